@@ -102,9 +102,9 @@ export class Member implements Node<MemberMessage, Timer> {
    * and starts a new probe: one `Ping`, with this member as its `origin`, and
    * an `AckTimeout` timer. A member with no peers sends nothing.
    *
-   * Each round must probe every peer exactly once, in random order, including
-   * those listed as dead, with no idle period between rounds (invariants 2
-   * and 3).
+   * Each round must probe every peer exactly once, in a new random order,
+   * including those listed as dead, with no idle period between rounds
+   * (invariants 2 and 3).
    *
    * A member must never reuse a `seq`, even after a restart or a jump of its
    * clock (invariant 1). A random number below 2 ** 32 is good enough.
@@ -116,8 +116,9 @@ export class Member implements Node<MemberMessage, Timer> {
   /**
    * Unless the probe `seq` has been acked, sends a `PingReq` with that `seq` to
    * `indirectChecks` relays, or to as many as there are. Relays are chosen at
-   * random for each probe, and exclude this member and the target. A target
-   * that is listed as dead is probed like any other.
+   * random for each probe, and exclude this member and the target. You may
+   * also exclude peers that are listed as suspect or dead, but a target that is
+   * listed as dead is probed like any other.
    */
   #probeIndirectly(ctx: Ctx, seq: number): void {
     return todo("17.3");
@@ -125,7 +126,8 @@ export class Member implements Node<MemberMessage, Timer> {
 
   /**
    * Pings the request's target on behalf of `origin`, with the same `seq`, even
-   * if the target is listed as dead.
+   * if the target is listed as dead. (A relay that keeps a table may instead
+   * use its own `origin` and `seq`, and restore the request's in the Ack.)
    */
   #relayProbe(ctx: Ctx, origin: NodeId, request: PingReq): void {
     return todo("17.3");

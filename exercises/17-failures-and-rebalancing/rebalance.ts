@@ -47,6 +47,7 @@ export function targetPlacement(
  *
  * Drop each replica that isn't in the target, but only once all of the shard's
  * target nodes have a complete replica, and never at a dead node (invariant 7).
+ * You may postpone drops while any transfer is starting or in flight.
  */
 export function nextActions(state: ClusterState): (Transfer | Drop)[] {
   return todo("17.5");

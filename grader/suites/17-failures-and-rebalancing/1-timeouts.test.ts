@@ -1,91 +1,53 @@
 import { test } from "vitest";
+import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import { assertEqual } from "../../testkit/index.ts";
-import { sampleIntervals } from "./cluster/heartbeats.ts";
+import { assertEqual, type Choices, checkProperty } from "../../testkit/index.ts";
 
 const exercise: Exercise = work;
 
-const intervals = [100, 90, 400, 100, 250, 0, 100, 1_000];
+/** Draws intervals that often tie, and whose numbers of digits differ. */
+function drawIntervals(random: Choices, minCount: number, maxCount: number): number[] {
+  const common = random.list(1, 3, () => random.size(0, 2_000));
+  const draw = () => (random.chance(0.5) ? random.size(0, 200_000) : random.pick(common));
+  return random.list(minCount, maxCount, draw, "logarithmic");
+}
 
-test("an interval longer than the timeout is a false positive", () => {
-  const { countFalsePositives } = exercise;
-  for (const [timeoutMs, falsePositives] of [
-    [95, 6],
-    [100, 3],
-    [399, 2],
-    [400, 1],
-    [1_000, 0],
-    [0, 7],
-  ] as const) {
-    assertEqual(
-      countFalsePositives(intervals, timeoutMs),
-      falsePositives,
-      `The intervals are ${intervals.join(", ")} ms. The number of false positives with a timeout of ${timeoutMs} ms`,
-    );
-  }
-  assertEqual(
-    countFalsePositives([], 100),
-    0,
-    "There are no intervals. The number of false positives with a timeout of 100 ms",
-  );
-});
+const countAbove = (intervals: readonly number[], ms: number) =>
+  intervals.filter((interval) => interval > ms).length;
 
-test("shortestTimeout stays within the allowed number of false positives", () => {
-  const { shortestTimeout } = exercise;
-  const before = [...intervals];
-  for (const [maxFalsePositives, timeoutMs] of [
-    [0, 1_000],
-    [1, 400],
-    [2, 250],
-    [3, 100],
-    [5, 100],
-    [6, 90],
-    [8, 0],
-    [99, 0],
-  ] as const) {
-    assertEqual(
-      shortestTimeout(intervals, maxFalsePositives),
-      timeoutMs,
-      `The intervals are ${intervals.join(", ")} ms. The shortest timeout when maxFalsePositives is ${maxFalsePositives}`,
-    );
-  }
-  assertEqual(
-    shortestTimeout([], 0),
-    0,
-    "There are no intervals. The shortest timeout with no false positives",
+function checkShortestTimeout(random: Choices, intervals: readonly number[]): void {
+  const limit = random.size(0, intervals.length + 2);
+  // The number of false positives changes only at these timeouts.
+  const expected = [0, ...intervals].reduce(
+    (best, ms) => (ms < best && countAbove(intervals, ms) <= limit ? ms : best),
+    Infinity,
   );
+  const argument = [...intervals];
   assertEqual(
-    intervals,
-    before,
-    "shortestTimeout must not modify its argument. The intervals after the call",
+    exercise.shortestTimeout(argument, limit),
+    expected,
+    `The intervals are ${formatValue(intervals)}. The shortest timeout when maxFalsePositives is ${limit}`,
   );
-});
+  assertEqual(argument, intervals, "shortestTimeout must not modify its argument. The intervals afterward");
+}
 
-// Longer samples have many ties, which the short one above can't cover.
-test("the two functions agree on thousands of heartbeats", () => {
-  const { countFalsePositives, shortestTimeout } = exercise;
-  for (const link of ["quiet", "busy"] as const) {
-    const sample = sampleIntervals(link, 2_000);
-    for (const maxFalsePositives of [0, 9, 10, 100]) {
-      const timeoutMs = shortestTimeout(sample, maxFalsePositives);
-      const countAbove = (ms: number) => sample.filter((interval) => interval > ms).length;
-      const context = `On a ${link} link with 2,000 heartbeats and maxFalsePositives = ${maxFalsePositives}, shortestTimeout returned ${timeoutMs} ms.`;
+test("an interval longer than the timeout is a false positive", () =>
+  checkProperty(
+    (random) => {
+      const intervals = drawIntervals(random, 0, 300);
+      const timeoutMs = random.pick([0, ...intervals]) + random.pick([0, 1]);
       assertEqual(
-        countAbove(timeoutMs) <= maxFalsePositives,
-        true,
-        `${context} Whether that timeout stays within the limit`,
+        exercise.countFalsePositives(intervals, timeoutMs),
+        countAbove(intervals, timeoutMs),
+        `The intervals are ${formatValue(intervals)}. The number of false positives with a timeout of ${timeoutMs} ms`,
       );
-      assertEqual(
-        countAbove(timeoutMs - 1) > maxFalsePositives,
-        true,
-        `${context} Whether a timeout 1 ms shorter exceeds the limit`,
-      );
-      assertEqual(
-        countFalsePositives(sample, timeoutMs),
-        countAbove(timeoutMs),
-        `${context} The result of countFalsePositives for that timeout`,
-      );
-    }
-  }
-});
+    },
+    { runs: 60 },
+  ));
+
+test("shortestTimeout stays within the allowed number of false positives", () =>
+  checkProperty((random) => checkShortestTimeout(random, drawIntervals(random, 0, 12)), { runs: 100 }));
+
+test("shortestTimeout handles a thousand heartbeats", () =>
+  checkProperty((random) => checkShortestTimeout(random, drawIntervals(random, 1_100, 1_500)), { runs: 2 }));

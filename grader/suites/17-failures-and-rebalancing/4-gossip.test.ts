@@ -1,3 +1,57 @@
-// The tests for 17.4, gossip and suspicion, by topic and in the order in which they run.
-import "./4-gossip/membership-list.test.ts";
-import "./4-gossip/suspicion.test.ts";
+import { test } from "vitest";
+import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalancing";
+import * as work from "#work/17-failures-and-rebalancing";
+import {
+  assertEqual,
+  checkModel,
+  checkNode,
+  checkProperty,
+  fuzz,
+  runScenario,
+  vary,
+} from "../../testkit/index.ts";
+import { type MemberFeatures, MemberModel } from "./model/member.ts";
+import { MembershipListModel } from "./model/membership-list.ts";
+import { drawUpdate, formatUpdate, getRank } from "./model/updates.ts";
+import { scenarios } from "./scenarios.ts";
+
+const exercise: Exercise = work;
+
+function checkMember(features: MemberFeatures, runs: number): void {
+  checkNode<MemberMessage>((random, node) => new MemberModel(exercise, random, node, features), { runs });
+}
+
+test("the higher incarnation wins, and on a tie the worse status does (invariant 5)", () =>
+  checkProperty((random) => {
+    const known = drawUpdate(random, vary("n3"), random.pick([0, 9, 99]));
+    const update = drawUpdate(random, known.node, known.incarnation);
+    assertEqual(
+      exercise.overrides(update, known),
+      getRank(update) > getRank(known),
+      `The known state is ${formatUpdate(known)}, and the update is ${formatUpdate(update)}. The result of overrides (invariant 5)`,
+    );
+  }));
+
+test("a list keeps the newest state of each peer, and gossips it a bounded number of times", () =>
+  checkModel((random) => new MembershipListModel(exercise, random, { refutations: false }), { runs: 15 }));
+
+test("a list refutes updates about its own member, and repeats a refutation that was missed", () =>
+  checkModel((random) => new MembershipListModel(exercise, random, { refutations: true }), { runs: 50 }));
+
+test("a member gives each suspect time to refute, and reports Down and Up", () =>
+  checkMember({ gossip: true }, 40));
+
+test("every message carries gossip, and members that are listed as dead are still probed", () =>
+  checkMember({ gossip: true, relaying: true, crashes: true }, 40));
+
+test("a member that was declared dead during a pause rejoins (invariant 3)", () => {
+  runScenario(scenarios.obituary, exercise, { minCompleted: 20 });
+});
+
+test("the two sides of a partition merge after it heals (invariant 3)", () => {
+  runScenario(scenarios.twoHalves, exercise, { minCompleted: 20 });
+});
+
+test("once the faults stop, every live member knows exactly which members are dead (invariant 3)", async () => {
+  await fuzz(scenarios.members, exercise, { minCompleted: 40 });
+});

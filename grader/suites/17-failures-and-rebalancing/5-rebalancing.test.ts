@@ -1,4 +1,160 @@
-// The tests for 17.5, rebalancing, by topic and in the order in which they run.
-import "./5-rebalancing/placement.test.ts";
-import "./5-rebalancing/transfers.test.ts";
-import "./5-rebalancing/cluster.test.ts";
+import { test } from "vitest";
+import { Stream } from "#lib/random";
+import type { NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { ClusterState, Exercise, Placement, Transfer } from "#protocol/17-failures-and-rebalancing";
+import * as work from "#work/17-failures-and-rebalancing";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  checkModel,
+  checkProperty,
+  drawNodeIds,
+  type ObjectModel,
+  vary,
+} from "../../testkit/index.ts";
+import { nodeNames } from "./cluster/members.ts";
+import { checkActions, checkTarget, countBusy, countTransfers, dealShards } from "./model/rebalancing.ts";
+
+const exercise: Exercise = work;
+
+/** Draws the live nodes, and a placement that includes dead nodes and shards with any number of replicas. */
+function drawCluster(random: Choices, minNodes: number, maxShards: number) {
+  const ids = drawNodeIds(random, random.between(minNodes, 8) + 2, vary("n"));
+  const drawReplicas = () => random.shuffle(ids).slice(0, random.int(6));
+  const placement = random.list(0, maxShards, drawReplicas, maxShards > 20 ? "logarithmic" : "uniform");
+  return { nodes: ids.slice(2), placement, factor: random.between(1, 4) };
+}
+
+function assertTransfers(
+  placement: Placement,
+  nodes: NodeId[],
+  factor: number,
+  expected: number,
+  cause: string,
+) {
+  assertEqual(
+    countTransfers(placement, checkTarget(exercise, placement, nodes, factor)),
+    expected,
+    `Excess data movement: the placement is ${formatValue(placement)}, replicationFactor is ${factor}, and ${cause}. The number of transfers needed to reach the target (invariant 10)`,
+  );
+}
+
+test("any placement leads to a balanced, fully replicated target (invariant 9)", () =>
+  checkProperty(
+    (random) => {
+      const { nodes, placement, factor } = drawCluster(random, 1, 70);
+      checkTarget(exercise, placement, nodes, factor);
+    },
+    { runs: 80 },
+  ));
+
+test("a balanced cluster stays as it is, and a new node receives only its share (invariant 10)", () =>
+  checkProperty(
+    (random) => {
+      const nodes = drawNodeIds(random, random.between(2, 12), vary("n"));
+      const [joiner, factor, shardCount] = [random.pick(nodes), random.between(1, 4), random.size(1, 60)];
+      const others = nodes.filter((id) => id !== joiner);
+      const placement = dealShards(random, others, shardCount, factor);
+      assertTransfers(placement, others, factor, 0, "it is already balanced");
+      const share = Math.floor((shardCount * Math.min(factor, nodes.length)) / nodes.length);
+      assertTransfers(placement, nodes, factor, share, `${joiner} joins`);
+    },
+    { runs: 50 },
+  ));
+
+test("few replicas move when a node dies or comes back (invariant 10)", () => {
+  const names = nodeNames(8).map(vary);
+  let [lostCount, transferCount] = [0, 0];
+  // The limit applies to an average, so these clusters have the same shapes under every seed.
+  for (let seed = 1; seed <= 50; seed++) {
+    const random = new Stream(seed, "cluster");
+    const factor = random.between(1, 3);
+    const nodes = random.shuffle(names).slice(0, random.between(factor + 1, 8));
+    const placement = checkTarget(
+      exercise,
+      Array.from({ length: random.between(1, 40) }, () => []),
+      nodes,
+      factor,
+    );
+    lostCount += placement.filter((ids) => ids.includes(nodes[0]!)).length;
+    transferCount += countTransfers(placement, checkTarget(exercise, placement, nodes.slice(1), factor));
+  }
+  assertThat(
+    transferCount <= 1.1 * lostCount,
+    `Excess data movement: one node died in each of many clusters, losing ${lostCount} replicas in total, and the new targets need ${transferCount} transfers. Expected at most ${Math.floor(1.1 * lostCount)} (invariant 10)`,
+  );
+  const [two, three, four] = [names.slice(0, 2), names.slice(0, 3), names.slice(0, 4)];
+  assertTransfers([two, two, three, three, three, three], three, 2, 0, `${names[2]} has just come back`);
+  assertTransfers([four, four, four, four, four, four], four, 2, 0, "all four nodes are alive");
+});
+
+/** Draws any state of a rebalancing cluster, with transfers in flight toward this target and older ones. */
+function drawState(random: Choices, maxInFlight: number): ClusterState {
+  const { nodes, placement, factor } = drawCluster(random, 2, 10);
+  const target = dealShards(random, nodes, placement.length, factor);
+  const maxTransfers = random.between(1, 4);
+  const inFlight: Transfer[] = [];
+  random.list(0, placement.length > 0 ? maxInFlight : 0, () => {
+    const shard = random.int(placement.length);
+    const free = random.shuffle(nodes).filter((id) => countBusy(inFlight, id) < maxTransfers);
+    const from = free.find((id) => placement[shard]!.includes(id));
+    const to = free.find((id) => !placement[shard]!.includes(id));
+    if (from && to && !inFlight.some((active) => active.to === to && active.shard === shard))
+      inFlight.push({ action: "transfer", shard, from, to });
+  });
+  return { nodes, placement, target, inFlight, maxTransfers };
+}
+
+test("nextActions starts every transfer that it can, most urgent first, and drops safely", () =>
+  checkProperty((random) => void checkActions(exercise, drawState(random, 0)), { runs: 80 }));
+
+test("nextActions accounts for the transfers in flight", () =>
+  checkProperty((random) => void checkActions(exercise, drawState(random, 6))));
+
+/** Simulates a cluster in which transfers take time, while nodes join, die and come back. */
+function createClusterModel(random: Choices): ObjectModel {
+  const ids = drawNodeIds(random, 7, vary("n"));
+  const [factor, maxTransfers] = [random.between(1, 3), random.between(1, 3)];
+  let nodes = ids.slice(0, random.between(2, 5));
+  const placement = dealShards(random, nodes, random.between(1, 10), factor).map((replicas) => [...replicas]);
+  let target = checkTarget(exercise, placement, nodes, factor);
+  let inFlight: Transfer[] = [];
+  // This ends, because checkActions accepts only actions that bring the cluster closer to the target.
+  const reconcile = (): void => {
+    const actions = checkActions(exercise, { nodes, placement, target, inFlight, maxTransfers });
+    for (const action of actions) {
+      if (action.action === "transfer") inFlight.push(action);
+      else {
+        placement[action.shard] = placement[action.shard]!.filter((id) => id !== action.node);
+        inFlight = inFlight.filter(({ shard, from }) => shard !== action.shard || from !== action.node);
+      }
+    }
+    if (actions.length > 0) reconcile();
+  };
+  const completeTransfer = () => {
+    const [transfer] = inFlight.splice(random.int(inFlight.length), 1);
+    placement[transfer!.shard]!.push(transfer!.to);
+  };
+  const changeMembership = () => {
+    const node = random.pick(ids);
+    if (!nodes.includes(node)) nodes = [...nodes, node];
+    else if (nodes.length > 1) nodes = nodes.filter((id) => id !== node);
+    inFlight = inFlight.filter(({ from, to }) => nodes.includes(from) && nodes.includes(to));
+    target = checkTarget(exercise, placement, nodes, factor);
+  };
+  return {
+    events: {
+      completeTransfer: { weight: 3, isEnabled: () => inFlight.length > 0, run: completeTransfer },
+      changeMembership: { weight: 1, run: changeMembership },
+    },
+    check: reconcile,
+    finish() {
+      for (reconcile(); inFlight.length > 0; reconcile()) completeTransfer();
+    },
+  };
+}
+
+test("rebalancing is safe and completes while nodes join, die and come back (invariants 7 to 9)", () =>
+  checkModel(createClusterModel, { runs: 25, steps: 20 }));

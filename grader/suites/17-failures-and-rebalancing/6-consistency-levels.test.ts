@@ -1,97 +1,94 @@
 import { test } from "vitest";
-import type { ConsistencyLevel, CountsByDc, Exercise } from "#protocol/17-failures-and-rebalancing";
+import { formatValue } from "#lib/trace";
+import type { CountsByDc, Exercise, Operation } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import { assertEqual } from "../../testkit/index.ts";
+import { assertEqual, type Choices, checkProperty, vary } from "../../testkit/index.ts";
 
 const exercise: Exercise = work;
 
 const levels = ["ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM", "ALL"] as const;
 
-/** "east 3, west 3" */
-const formatCounts = (counts: CountsByDc) =>
-  Object.entries(counts)
-    .map(([dc, count]) => `${dc} ${count}`)
-    .join(", ");
+function drawDeployment(random: Choices, maxDcs: number, maxReplicas: number) {
+  const names = random.shuffle(["east", "west", "east-2", "north", "south"].map(vary));
+  const entries = random.list(1, maxDcs, (i) => [names[i]!, random.between(1, maxReplicas)] as const);
+  return { dcs: entries.map(([dc]) => dc), replicas: Object.fromEntries(entries) };
+}
 
-test("each consistency level requires the right acks", () => {
-  const { isSatisfied } = exercise;
-  const replicas = { east: 3, west: 3, constructor: 2 };
-  for (const [acks, expected] of [
-    [{ east: 0, west: 0, constructor: 0 }, []],
-    [{ east: 0, west: 1, constructor: 0 }, ["ONE"]],
-    [{ east: 1, west: 3, constructor: 0 }, ["ONE"]],
-    [{ east: 0, west: 3, constructor: 2 }, ["ONE", "QUORUM"]],
-    [{ east: 2, west: 0, constructor: 0 }, ["ONE", "LOCAL_QUORUM"]],
-    [{ east: 3, west: 1, constructor: 1 }, ["ONE", "LOCAL_QUORUM", "QUORUM"]],
-    [{ east: 2, west: 2, constructor: 1 }, ["ONE", "LOCAL_QUORUM", "QUORUM"]],
-    [{ east: 2, west: 2, constructor: 2 }, ["ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM"]],
-    [{ east: 3, west: 3, constructor: 2 }, levels],
-  ] as const) {
-    assertEqual(
-      levels.filter((level) => isSatisfied({ level, localDc: "east" }, acks, replicas)),
-      expected,
-      `The replica counts are ${formatCounts(replicas)}, and the client is in east. The ack counts are ${formatCounts(acks)}. The levels that are satisfied`,
-    );
-  }
-});
+/** Decides by comparing the replicas that have responded with those that haven't. */
+function isEnough({ level, localDc }: Operation, acks: CountsByDc, replicas: CountsByDc): boolean {
+  const dcs = Object.keys(acks);
+  const getMargin = (dc: string) => 2 * acks[dc]! - replicas[dc]!;
+  if (level === "ONE") return dcs.some((dc) => acks[dc]! > 0);
+  if (level === "ALL") return dcs.every((dc) => acks[dc] === replicas[dc]);
+  if (level === "QUORUM") return dcs.reduce((total, dc) => total + getMargin(dc), 0) > 0;
+  return (level === "LOCAL_QUORUM" ? [localDc] : dcs).every((dc) => getMargin(dc) > 0);
+}
 
-test("an operation survives the loss of a data center only if enough replicas remain", () => {
-  const { survives } = exercise;
-  for (const [replicas, lost, available] of [
-    [{ east: 3, west: 3 }, "west", ["ONE", "LOCAL_QUORUM"]],
-    [{ east: 3, west: 2 }, "west", ["ONE", "LOCAL_QUORUM", "QUORUM"]],
-    [{ east: 2, west: 3 }, "west", ["ONE", "LOCAL_QUORUM"]],
-    [{ east: 3, west: 3, constructor: 3 }, "west", ["ONE", "LOCAL_QUORUM", "QUORUM"]],
-    [{ east: 2, west: 2, constructor: 1 }, "west", ["ONE", "LOCAL_QUORUM", "QUORUM"]],
-    [{ east: 1, west: 1, constructor: 3 }, "constructor", ["ONE", "LOCAL_QUORUM"]],
-    [{ east: 2, west: 3 }, "east", ["ONE", "QUORUM"]],
-  ] as const) {
-    const before = formatCounts(replicas);
-    assertEqual(
-      levels.filter((level) => survives({ level, localDc: "east" }, lost, replicas)),
-      available,
-      `The replica counts are ${before}, the client is in east, and ${lost} is lost. The levels that remain available`,
-    );
-    assertEqual(
-      formatCounts(replicas),
-      before,
-      "survives must not modify its argument. The replica counts after the call",
-    );
-  }
-});
+/** Lists the ways to divide the replicas of `dcs` into two disjoint sets. */
+function listSplits([dc, ...rest]: readonly string[], replicas: CountsByDc): [CountsByDc, CountsByDc][] {
+  if (dc === undefined) return [[{}, {}]];
+  return listSplits(rest, replicas).flatMap(([left, right]) =>
+    Array.from({ length: replicas[dc]! + 1 }, (_, count): [CountsByDc, CountsByDc] => [
+      { ...left, [dc]: count },
+      { ...right, [dc]: replicas[dc]! - count },
+    ]),
+  );
+}
 
-test("`quorumsIntersect` finds every case in which a read can miss a write", () => {
-  const { quorumsIntersect } = exercise;
-  const remote = (level: ConsistencyLevel) => ({ level, localDc: "west" });
-  const local = (level: ConsistencyLevel) => ({ level, localDc: "east" });
-  for (const [replicas, write, localLevels, remoteLevels] of [
-    [{ east: 3, west: 3 }, "ONE", ["ALL"], ["ALL"]],
-    [{ east: 3, west: 3 }, "LOCAL_QUORUM", ["LOCAL_QUORUM", "EACH_QUORUM", "ALL"], ["EACH_QUORUM", "ALL"]],
-    [{ east: 3, west: 3 }, "QUORUM", ["QUORUM", "EACH_QUORUM", "ALL"], ["QUORUM", "EACH_QUORUM", "ALL"]],
-    [
-      { east: 3, west: 3 },
-      "EACH_QUORUM",
-      ["LOCAL_QUORUM", "QUORUM", "EACH_QUORUM", "ALL"],
-      ["LOCAL_QUORUM", "QUORUM", "EACH_QUORUM", "ALL"],
-    ],
-    [{ east: 3, west: 3 }, "ALL", levels, levels],
-    [
-      { east: 3, west: 1 },
-      "QUORUM",
-      ["LOCAL_QUORUM", "QUORUM", "EACH_QUORUM", "ALL"],
-      ["QUORUM", "EACH_QUORUM", "ALL"],
-    ],
-  ] as const) {
-    for (const [at, expected] of [
-      ["east", localLevels],
-      ["west", remoteLevels],
-    ] as const) {
-      const read = at === "east" ? local : remote;
+test("each consistency level requires the right acks", () =>
+  checkProperty(
+    (random) => {
+      const { dcs, replicas } = drawDeployment(random, 5, random.pick([3, 4, 12]));
+      const localDc = random.pick(dcs);
+      const drawAcks = (count: number) =>
+        random.pick([0, count, Math.ceil(count / 2), random.int(count + 1)]);
+      const acks = Object.fromEntries(random.shuffle(dcs).map((dc) => [dc, drawAcks(replicas[dc]!)]));
       assertEqual(
-        levels.filter((level) => quorumsIntersect(read(level), local(write), replicas)),
-        expected,
-        `The replica counts are ${formatCounts(replicas)}, and a client in east has written at ${write}. The levels at which a read in ${at} is sure to see the write`,
+        levels.filter((level) => exercise.isSatisfied({ level, localDc }, acks, replicas)),
+        levels.filter((level) => isEnough({ level, localDc }, acks, replicas)),
+        `The replica counts are ${formatValue(replicas)}, and the client is in ${localDc}. The ack counts are ${formatValue(acks)}. The levels that are satisfied`,
       );
-    }
-  }
-});
+    },
+    { runs: 120 },
+  ));
+
+test("an operation survives the loss of a data center only if enough replicas remain", () =>
+  checkProperty(
+    (random) => {
+      const { dcs, replicas } = drawDeployment(random, 4, random.pick([2, 3, 7]));
+      const [localDc, lost] = [random.pick(dcs), random.pick(dcs)];
+      const acks = Object.fromEntries(dcs.map((dc) => [dc, dc === lost ? 0 : replicas[dc]!]));
+      const argument = { ...replicas };
+      const actual = levels.filter((level) => exercise.survives({ level, localDc }, lost, argument));
+      assertEqual(argument, replicas, "survives must not modify its argument. The replica counts afterward");
+      assertEqual(
+        actual,
+        levels.filter((level) => isEnough({ level, localDc }, acks, replicas)),
+        `The replica counts are ${formatValue(replicas)}, the client is in ${localDc}, and ${lost} is lost. The levels that remain available`,
+      );
+    },
+    { runs: 80 },
+  ));
+
+test("`quorumsIntersect` finds every case in which a read can miss a write", () =>
+  checkProperty(
+    (random) => {
+      const { dcs, replicas } = random.chance(0.5)
+        ? drawDeployment(random, 3, 3)
+        : drawDeployment(random, 2, 5);
+      const splits = listSplits(dcs, replicas);
+      const [readDc, writeDc] = [random.pick(dcs), random.pick(dcs)];
+      const reads = levels.map((level) => ({ level, localDc: readDc }));
+      for (const level of levels) {
+        const write = { level, localDc: writeDc };
+        const leftovers = splits.filter(([acks]) => isEnough(write, acks, replicas)).map(([, rest]) => rest);
+        const canMiss = (read: Operation) => leftovers.some((rest) => isEnough(read, rest, replicas));
+        assertEqual(
+          reads.filter((read) => exercise.quorumsIntersect(read, write, replicas)).map((read) => read.level),
+          reads.filter((read) => !canMiss(read)).map((read) => read.level),
+          `The replica counts are ${formatValue(replicas)}, and a client in ${writeDc} has written at ${level}. The levels at which a read in ${readDc} is sure to see the write`,
+        );
+      }
+    },
+    { runs: 50 },
+  ));

@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "17-failures-and-rebalancing",
   title: "Failure detection and rebalancing",
+  safetyInvariants: [7],
   parts: [
     {
       part: "17.1",

@@ -12,6 +12,9 @@ export const defaultConfig = {
   retransmitLimit: 9,
 };
 
+/** The time in which a member may postpone reading one message, and then postpone sending the result. */
+export const batchingMs = 10;
+
 export const nodeNames = (count: number): NodeId[] => Array.from({ length: count }, (_, i) => `n${i + 1}`);
 
 export interface MemberClusterOptions {
@@ -134,7 +137,7 @@ export function findSent<Type extends MemberMessage["type"]>(
 /** Checks that every reported failure is of a probe that got no Ack, direct or relayed. */
 function checkProbeFailures(): Invariant {
   /** The recent probes, keyed by origin and target, as in "n1 n2". */
-  const probes = new Map<string, { readonly seq: number; readonly ms: number; isAcked: boolean }[]>();
+  const probes = new Map<string, { readonly seq: number; readonly ms: number; ackedMs?: number }[]>();
   return {
     name: "a probe fails only if it gets no Ack for a whole period (invariant 1)",
     onEvent({ ms, node, inApp, message, effects }) {
@@ -143,13 +146,13 @@ function checkProbeFailures(): Invariant {
       if (received?.type === "Ack" && received.origin === node) {
         for (const [pair, sent] of probes) {
           if (!pair.startsWith(`${node} `)) continue;
-          for (const probe of sent) probe.isAcked ||= probe.seq === received.seq;
+          for (const probe of sent) if (probe.seq === received.seq) probe.ackedMs ??= ms;
         }
       }
       for (const { message: failure } of findSent(effects, "ProbeFailed")) {
         const sent = probes.get(`${node} ${failure.node}`);
         if (!sent) return `${node} reported a failed probe of ${failure.node}, which it has never probed.`;
-        if (sent.every(({ isAcked }) => isAcked))
+        if (sent.every(({ ackedMs = ms }) => ackedMs + batchingMs < ms))
           return `${node} reported a failed probe of ${failure.node}, although its last probe had been acked.`;
       }
       for (const { to, message: ping } of findSent(effects, "Ping")) {
@@ -157,7 +160,7 @@ function checkProbeFailures(): Invariant {
         const recent = (probes.get(`${node} ${to}`) ?? []).filter(
           (probe) => probe.ms > ms - defaultConfig.periodMs,
         );
-        probes.set(`${node} ${to}`, [...recent, { seq: ping.seq, ms, isAcked: false }]);
+        probes.set(`${node} ${to}`, [...recent, { seq: ping.seq, ms }]);
       }
       return undefined;
     },

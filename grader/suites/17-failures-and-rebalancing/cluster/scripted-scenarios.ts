@@ -1,6 +1,13 @@
 import { type Scenario, scenario } from "#lib/nemesis";
 import type { Invariant, NodeId, Simulation } from "#lib/sim";
-import { defaultConfig, findSent, MemberCluster, type MemberExports, nodeNames } from "./members.ts";
+import {
+  batchingMs,
+  defaultConfig,
+  findSent,
+  MemberCluster,
+  type MemberExports,
+  nodeNames,
+} from "./members.ts";
 
 const isBrokenLink = (a: NodeId, b: NodeId) => [a, b].sort().join() === "n2,n3";
 
@@ -74,7 +81,8 @@ function checkSuspicionTimeout(): Invariant {
         if (!firstFailureMs.has(message.node)) firstFailureMs.set(message.node, ms);
       }
       const early = findSent(effects, "Down").find(
-        ({ message }) => ms < (firstFailureMs.get(message.node) ?? ms) + defaultConfig.suspicionTimeoutMs,
+        ({ message }) =>
+          ms + batchingMs < (firstFailureMs.get(message.node) ?? ms) + defaultConfig.suspicionTimeoutMs,
       );
       if (!early) return undefined;
       const { node: suspect } = early.message;

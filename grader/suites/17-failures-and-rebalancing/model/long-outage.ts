@@ -1,0 +1,62 @@
+import type { NodeId } from "#lib/sim";
+import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalancing";
+import { assertThat, checkNode } from "../../../testkit/index.ts";
+import { MemberModel } from "./member.ts";
+import type { ProbeRecord } from "./probe-rules.ts";
+
+const [peerCount, roundCount] = [5, 20];
+
+/** Checks what shows only over hundreds of unanswered probes: random choices, and unique sequence numbers. */
+export function checkLongOutage(work: Exercise, localHealth: boolean): void {
+  const sizes = { memberCount: peerCount + 1, indirectChecks: 2 };
+  checkNode<MemberMessage>(
+    (random, node) => {
+      const model = new MemberModel(work, random, node, { localHealth, sizes });
+      const { periodMs } = model.config;
+      model.finish = () => {
+        node.crash();
+        node.runOutage((peerCount * roundCount + 1) * periodMs);
+        const probes = model.probeRules.probes.slice(0, peerCount * roundCount);
+        checkOrders(model.self, probes);
+        checkHelpers(model, probes, "relays", (probe) => probe.relays);
+        if (localHealth) checkHelpers(model, probes, "health checks", (probe) => [...probe.checks.keys()]);
+        node.jumpClock(-periodMs);
+        node.runOutage(periodMs);
+        for (let restarts = 0; restarts < 4; restarts++) {
+          node.crash(0, periodMs);
+          node.runOutage((localHealth ? 20 : 80) * periodMs);
+        }
+      };
+      return model;
+    },
+    { runs: 1, steps: 0 },
+  );
+}
+
+function checkOrders(self: NodeId, probes: readonly ProbeRecord[]): void {
+  const targets = probes.map(({ target }) => target);
+  const rounds = Array.from({ length: roundCount }, (_, i) =>
+    targets.slice(i * peerCount, (i + 1) * peerCount),
+  );
+  const orders = new Set(rounds.map((round) => round.join(", ")));
+  // Rotating a fixed order gives as many orders as there are peers.
+  assertThat(
+    orders.size > peerCount,
+    `In ${roundCount} rounds, ${self} probed its peers only in the order ${[...orders].join(" or ")}. Expected a new shuffle for each round`,
+  );
+}
+
+function checkHelpers(
+  { self, peers }: MemberModel,
+  probes: readonly ProbeRecord[],
+  name: string,
+  listHelpers: (probe: ProbeRecord) => readonly NodeId[],
+): void {
+  for (const target of peers) {
+    const used = new Set(probes.filter((probe) => probe.target === target).flatMap(listHelpers));
+    assertThat(
+      used.size > 2,
+      `In ${roundCount} probes of ${target}, ${self} used only ${[...used].join(" and ")} for ${name}. Expected a random choice each time, since any fixed set may be dead`,
+    );
+  }
+}

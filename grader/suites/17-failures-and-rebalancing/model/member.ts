@@ -1,0 +1,280 @@
+import { app, type NodeId } from "#lib/sim";
+import { formatMessage } from "#lib/trace";
+import type {
+  Ack,
+  Exercise,
+  MemberConfig,
+  MemberMessage,
+  MemberUpdate,
+  Ping,
+} from "#protocol/17-failures-and-rebalancing";
+import {
+  type Choices,
+  drawNodeIds,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+  vary,
+} from "../../../testkit/index.ts";
+import { GossipRules } from "./gossip-rules.ts";
+import { ProbeRules } from "./probe-rules.ts";
+import { drawUpdate, fail } from "./updates.ts";
+
+/** The features that a test adds to a member's own probes over an unreliable network. */
+export interface MemberFeatures {
+  readonly relaying?: boolean;
+  readonly crashes?: boolean;
+  readonly gossip?: boolean;
+  readonly localHealth?: boolean;
+  /** Fixes the numbers that are otherwise drawn for each run. */
+  readonly sizes?: { readonly memberCount: number; readonly indirectChecks: number };
+}
+
+/** A PingReq that the member has received. */
+interface RelayRequest {
+  readonly origin: NodeId;
+  readonly seq: number;
+  readonly target: NodeId;
+  readonly atMs: number;
+  isRelayed: boolean;
+}
+
+function drawConfig(random: Choices, { gossip, localHealth = false, sizes }: MemberFeatures): MemberConfig {
+  const memberCount = sizes?.memberCount ?? random.pick([3, 2, 3, 4, 5, 6, random.size(1, 24)]);
+  const periodMs = random.pick([200, 130, 1_000]);
+  return {
+    members: drawNodeIds(random, memberCount, vary("n")),
+    periodMs,
+    ackTimeoutMs: random.between(25, periodMs / 2 - 1),
+    indirectChecks: sizes?.indirectChecks ?? random.pick([2, 1, 3, localHealth ? 5 : 0]),
+    suspicionTimeoutMs: random.between(periodMs / 2, 4 * periodMs),
+    maxPiggybacked: gossip ? random.pick([3, 1, 2, 8]) : 0,
+    retransmitLimit: random.pick([3, 1, 9, 40]),
+    localHealth,
+  };
+}
+
+/** The contract of a SWIM member. */
+export class MemberModel implements NodeModel<MemberMessage> {
+  readonly self: NodeId;
+  readonly peers: readonly NodeId[];
+  readonly config: MemberConfig;
+  readonly probeRules: ProbeRules;
+  readonly timeScaleMs;
+  readonly events;
+  readonly faultWeights;
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #node: NodeDriver<MemberMessage>;
+  /** The peers that answer nothing, directly or through a relay. */
+  readonly #downPeers = new Set<NodeId>();
+  /** The number of times that the member has sent each Ack that it has had a reason to send. */
+  readonly #ackCounts = new Map<string, number>();
+  /** The requests that the member relayed as its own origin, keyed by the seq that it chose. */
+  readonly #renamedRequests = new Map<number, RelayRequest>();
+  #requests: RelayRequest[] = [];
+  #gossip: GossipRules | undefined;
+  #hasUsedDisk = false;
+
+  constructor(work: Exercise, random: Choices, node: NodeDriver<MemberMessage>, features: MemberFeatures) {
+    [this.#work, this.#random, this.#node] = [work, random, node];
+    this.config = drawConfig(random, features);
+    this.self = random.pick(this.config.members);
+    this.peers = this.config.members.filter((id) => id !== this.self);
+    this.probeRules = new ProbeRules(this.self, this.config, node);
+    this.timeScaleMs = Math.ceil(this.config.periodMs / 3);
+    for (const id of this.peers) if (random.chance(0.35)) this.#downPeers.add(id);
+    const hasPeers = () => this.peers.length > 0;
+    this.events = {
+      ping: { weight: features.gossip ? 4 : 1, isEnabled: hasPeers, run: () => this.#ping() },
+      requestRelay: {
+        weight: features.relaying ? 2 : 0,
+        isEnabled: () => this.peers.length > 1 && !this.probeRules.isPingDue(),
+        run: () => this.#requestRelay(),
+      },
+      failOrRecover: { weight: 0.5, isEnabled: hasPeers, run: () => this.#toggle(random.pick(this.peers)) },
+    };
+    // The member acts on timers, so time has to pass more often than it does by default.
+    const crashWeights = features.crashes
+      ? { crash: 12, crashInHandler: 4 }
+      : { crash: 0, crashInHandler: 0 };
+    this.faultWeights = { deliver: 200, wait: 100, healthyPeriod: 70, outage: 1, ...crashWeights };
+  }
+
+  createNode() {
+    return new this.#work.Member(this.config);
+  }
+
+  #toggle(id: NodeId): void {
+    if (!this.#downPeers.delete(id)) this.#downPeers.add(id);
+    this.#node.note(id, this.#downPeers.has(id) ? "stops responding" : "responds again");
+  }
+
+  /** Sequence numbers are unique only per origin, so a peer's may equal one of the member's own. */
+  #drawSeq(): number {
+    const probe = this.probeRules.probes.at(-1);
+    return this.#random.pick([0, 1, ...(probe ? [probe.seq, probe.seq, ...probe.checks.values()] : [])]);
+  }
+
+  #drawUpdates(from: NodeId, probability: number): MemberUpdate[] {
+    const [random, gossip] = [this.#random, this.#gossip];
+    if (!gossip || !random.chance(probability)) return [];
+    const subjects = random.list(1, Math.min(3, this.config.maxPiggybacked), () =>
+      random.pick(this.config.members),
+    );
+    return [...new Set(subjects)].map((id) => {
+      const update = drawUpdate(random, id, gossip.getIncarnation(id));
+      return id === from ? { ...update, status: "alive" } : update;
+    });
+  }
+
+  #ping(): void {
+    const [from, origin] = [this.#random.pick(this.peers), this.#random.pick(this.peers)];
+    this.#node.deliver(from, {
+      type: "Ping",
+      seq: this.#drawSeq(),
+      origin,
+      updates: this.#drawUpdates(from, 0.8),
+    });
+  }
+
+  #requestRelay(): void {
+    const from = this.#random.pick(this.peers);
+    const target = this.#random.pick(this.peers.filter((id) => id !== from));
+    this.#node.deliver(from, {
+      type: "PingReq",
+      seq: this.#drawSeq(),
+      target,
+      updates: this.#drawUpdates(from, 0.3),
+    });
+  }
+
+  onStart(): void {
+    // A member may persist its list, in which case the model doesn't know what it has recovered.
+    if (this.config.maxPiggybacked > 0)
+      this.#gossip = new GossipRules(this.self, this.config, this.#node, this.#hasUsedDisk);
+    this.probeRules.onStart(this.#gossip, !this.#hasUsedDisk);
+    this.#requests = [];
+    this.#renamedRequests.clear();
+  }
+
+  onDiskEffect(): void {
+    this.#hasUsedDisk = true;
+  }
+
+  onPeerReceive(peer: NodeId, message: MemberMessage): void {
+    if (this.#downPeers.has(peer) || (message.type !== "Ping" && message.type !== "PingReq")) return;
+    if (message.type === "PingReq" && this.#downPeers.has(message.target)) return;
+    const origin = message.type === "Ping" ? message.origin : this.self;
+    this.#node.enqueue(peer, {
+      type: "Ack",
+      seq: message.seq,
+      origin,
+      updates: this.#drawUpdates(peer, 0.2),
+    });
+  }
+
+  onDeliver(from: NodeId, message: MemberMessage): void {
+    if (this.probeRules.isSuspended || !("updates" in message)) return;
+    for (const update of message.updates) this.#gossip?.onUpdate(update);
+    if (message.type === "Ping") this.#expectAck(from, message, `a Ping from ${from}`);
+    else if (message.type === "PingReq") this.#expectRelay(from, message.seq, message.target);
+    else if (message.origin !== this.self) this.#expectAck(message.origin, message, `an Ack from ${from}`);
+    else {
+      const request = this.#renamedRequests.get(message.seq);
+      this.#renamedRequests.delete(message.seq);
+      if (!request) return this.probeRules.onAck(message.seq);
+      // A relay with a table may forget a request once the origin's period is over.
+      const isRequired = this.#node.nowMs < request.atMs + this.config.periodMs - this.config.ackTimeoutMs;
+      this.#expectAck(request.origin, request, `an Ack from ${from}`, isRequired);
+    }
+  }
+
+  #expectAck(
+    to: NodeId,
+    { seq, origin }: Pick<Ack, "seq" | "origin">,
+    cause: string,
+    isRequired = true,
+  ): void {
+    const key = `${to} ${seq} ${origin}`;
+    const count = this.#ackCounts.get(key) ?? 0;
+    this.#ackCounts.set(key, count);
+    this.#node.expectWithin(
+      0,
+      () => !isRequired || this.probeRules.isSuspended || this.#ackCounts.get(key) !== count,
+      () =>
+        `${this.self} received ${cause} for ${origin}'s probe ${seq}. Expected it to send ${to} an Ack with that seq and origin, but it sent none (invariant 1)`,
+    );
+  }
+
+  #expectRelay(origin: NodeId, seq: number, target: NodeId): void {
+    const request = { origin, seq, target, atMs: this.#node.nowMs, isRelayed: false };
+    const earlier = this.#requests.filter(
+      (other) => other.origin === origin && other.seq === seq && other.target === target,
+    );
+    this.#requests.push(request);
+    // A relay with a table may ignore a duplicate of a request that it is still working on.
+    const isDuplicate = earlier.some((other) => [...this.#renamedRequests.values()].includes(other));
+    this.#node.expectWithin(
+      0,
+      () => request.isRelayed || isDuplicate || this.probeRules.isSuspended,
+      () =>
+        `${this.self} received a PingReq for ${target} from ${origin}. Expected a Ping to ${target}, but it sent none (invariant 1)`,
+    );
+  }
+
+  onSend(to: NodeId, message: MemberMessage): void {
+    if (this.probeRules.isSuspended) return;
+    const reject = (reason: string) => fail(`${this.self} sent ${to} ${formatMessage(message)}. ${reason}`);
+    if (message.type === "Ping" || message.type === "PingReq" || message.type === "Ack") {
+      if (!this.peers.includes(to)) reject("Expected it to go to another member");
+      if (message.type === "Ping") this.#onPing(to, message);
+      else if (message.type === "PingReq") this.probeRules.onPingReq(to, message);
+      else {
+        const key = `${to} ${message.seq} ${message.origin}`;
+        const count =
+          this.#ackCounts.get(key) ??
+          reject("Expected an Ack only for a Ping from that member, or to forward an Ack to its origin");
+        this.#ackCounts.set(key, count + 1);
+      }
+      this.#gossip?.onGossip(to, message.type, message.updates);
+    } else if (to !== app) reject("Expected reports to go to its application");
+    else if (message.type === "ProbeFailed") this.probeRules.onProbeFailed(message.node);
+    else if (this.#gossip) this.#gossip.onReport(message);
+    else reject("Expected only ProbeFailed, because maxPiggybacked is 0");
+  }
+
+  #onPing(to: NodeId, { seq, origin }: Ping): void {
+    const requests = this.#requests.filter(({ target }) => target === to);
+    if (origin !== this.self) {
+      const matches = requests.filter((request) => request.origin === origin && request.seq === seq);
+      if (matches.length === 0)
+        fail(
+          `${this.self} sent ${to} a Ping with origin ${origin} and seq ${seq}, but had received no such PingReq`,
+        );
+      for (const request of matches) request.isRelayed = true;
+      return;
+    }
+    const request = requests.find(
+      ({ isRelayed, atMs }) => !isRelayed && atMs + maxBatchMs >= this.#node.nowMs,
+    );
+    if (!request) return this.probeRules.onPing(to, seq);
+    // This may be a relayed Ping under the member's own name, or a probe that happens to have the same target.
+    if (this.probeRules.isPingDue()) {
+      this.probeRules.isSuspended = true;
+      this.#gossip?.suspend();
+    }
+    const rival = this.#renamedRequests.get(seq);
+    const isTaken = (rival && rival.origin !== request.origin) || this.probeRules.probes.at(-1)?.seq === seq;
+    if (isTaken && !this.probeRules.isSuspended)
+      fail(
+        `${this.self} relayed ${request.origin}'s probe of ${to} with itself as the origin and seq ${seq}, which another probe is using, so their Acks look alike. Expected ${request.origin} as the origin, or an unused seq (invariant 1)`,
+      );
+    request.isRelayed = true;
+    this.#renamedRequests.set(seq, request);
+  }
+
+  finish(): void {
+    this.#node.runHealthy(this.config.periodMs + (this.#gossip ? this.config.suspicionTimeoutMs : 0));
+  }
+}

@@ -1,0 +1,123 @@
+import type { NodeId } from "#lib/sim";
+import { pluralize } from "#lib/trace";
+import type { Exercise, MemberConfig, MemberUpdate } from "#protocol/17-failures-and-rebalancing";
+import { type Choices, drawNodeIds, type ObjectModel, vary } from "../../../testkit/index.ts";
+import { defaultConfig } from "../cluster/members.ts";
+import { checkUpdateLimits, drawUpdate, fail, formatUpdate, formatUpdates, getRank } from "./updates.ts";
+
+/** The contract of a membership list. */
+export class MembershipListModel implements ObjectModel {
+  readonly events;
+  readonly #random: Choices;
+  readonly #self: NodeId;
+  readonly #config: MemberConfig;
+  readonly #list;
+  readonly #states = new Map<NodeId, MemberUpdate>();
+  /** The number of times that each pending update has been sent. */
+  readonly #pending = new Map<NodeId, number>();
+
+  constructor(work: Exercise, random: Choices, features: { readonly refutations: boolean }) {
+    const members = drawNodeIds(random, random.size(2, 24), vary("n"));
+    const [maxPiggybacked, retransmitLimit] = [random.size(1, 8), random.size(1, 9)];
+    this.#random = random;
+    this.#self = random.pick(members);
+    this.#config = { ...defaultConfig, members, maxPiggybacked, retransmitLimit };
+    this.#list = work.createMembershipList(this.#self, this.#config);
+    for (const node of members) this.#states.set(node, { node, status: "alive", incarnation: 0 });
+    const peers = members.filter((id) => id !== this.#self);
+    const take = () => this.#take(random.pick(peers));
+    const applyToPeer = () => this.#apply(random.pick(peers));
+    this.events = {
+      applyToPeer: { weight: 4, run: applyToPeer },
+      applyToMany: { weight: 0.3, run: () => random.list(1, peers.length, applyToPeer) },
+      applyToSelf: { weight: features.refutations ? 3 : 0, run: () => this.#apply(this.#self) },
+      // Whether an update is queued again shows most clearly when nothing else is pending.
+      applyWhenIdle: {
+        weight: 2,
+        run: () => {
+          for (let i = 0; i < 2 * retransmitLimit && this.#pending.size > 0; i++) take();
+          this.#apply(features.refutations && random.chance(0.8) ? this.#self : random.pick(peers));
+          take();
+        },
+      },
+      take: { weight: 4, run: take },
+      takeMany: { weight: 0.5, run: () => random.list(1, retransmitLimit + 1, take) },
+    };
+  }
+
+  #apply(node: NodeId): void {
+    const known = this.#states.get(node)!;
+    const update = drawUpdate(this.#random, node, known.incarnation);
+    const result = this.#list.apply({ ...update });
+    const isNews = getRank(update) > getRank(known);
+    const describe = () =>
+      `${this.#self}'s list has ${formatUpdate(known)}, and applies ${formatUpdate(update)}`;
+    let expected = isNews ? update : null;
+    if (isNews && node === this.#self) {
+      if (result?.node !== node || result.status !== "alive" || !(result.incarnation > update.incarnation))
+        fail(
+          `Missing refutation: ${describe()}. Expected apply to return ${node} alive with an incarnation above ${update.incarnation}, got ${formatUpdate(result)} (invariant 5)`,
+        );
+      expected = { ...result };
+    }
+    if (formatUpdate(result) !== formatUpdate(expected))
+      fail(
+        `${describe()}. Expected apply to return ${formatUpdate(expected)}, got ${formatUpdate(result)} (invariant 5)`,
+      );
+    const [state, actual] = [expected ?? known, this.#list.stateOf(node)];
+    if (formatUpdate(actual) !== formatUpdate(state))
+      fail(
+        `${describe()}. Expected stateOf to return ${formatUpdate(state)}, got ${formatUpdate(actual)} (invariant 5)`,
+      );
+    this.#states.set(node, state);
+    if (isNews || (node === this.#self && getRank(update) < getRank(known))) this.#pending.set(node, 0);
+  }
+
+  #take(to: NodeId): void {
+    const { maxPiggybacked, retransmitLimit } = this.#config;
+    const updates = this.#list.takeUpdates(to);
+    checkUpdateLimits(updates, to, maxPiggybacked);
+    const describe = () =>
+      `${this.#self}'s takeUpdates returned ${formatUpdates(updates)} for a message to ${to}`;
+    const formatState = (node: NodeId) => formatUpdate(this.#states.get(node));
+    const hasNotice = this.#states.get(to)!.status !== "alive";
+    if (hasNotice && formatUpdate(updates[0]) !== formatState(to))
+      fail(`${describe()}. Expected ${formatState(to)} first, so that ${to} can refute it (invariant 3)`);
+    let maxCount = 0;
+    const gossip = updates.slice(hasNotice ? 1 : 0);
+    for (const update of gossip) {
+      if (formatUpdate(update) !== formatState(update.node))
+        fail(`Stale gossip: ${describe()}. Expected the current state, ${formatState(update.node)}`);
+      const count = this.#pending.get(update.node);
+      if (count === undefined)
+        fail(
+          `Excess gossip: ${describe()}, but ${formatUpdate(update)} isn't pending. Expected each change to be sent only retransmitLimit times, which is ${retransmitLimit} (invariant 6)`,
+        );
+      maxCount = Math.max(maxCount, count);
+    }
+    for (const [node, count] of this.#pending) {
+      if (updates.some((update) => update.node === node)) continue;
+      const hasRoom = updates.length < maxPiggybacked;
+      if (!hasRoom && count >= maxCount) continue;
+      const reason = hasRoom
+        ? `maxPiggybacked is ${maxPiggybacked} and retransmitLimit is ${retransmitLimit}`
+        : `the least-sent go first, and one of those had been sent ${pluralize(maxCount, "time")}`;
+      fail(
+        `Missing gossip: ${describe()}. Expected ${formatState(node)}, which has counted ${pluralize(count, "send")} since it was last queued, because ${reason}`,
+      );
+    }
+    for (const { node } of gossip) {
+      const count = this.#pending.get(node)! + 1;
+      if (count < retransmitLimit) this.#pending.set(node, count);
+      else this.#pending.delete(node);
+    }
+  }
+
+  finish(): void {
+    for (const [node, state] of this.#states) {
+      const actual = formatUpdate(this.#list.stateOf(node));
+      if (actual !== formatUpdate(state))
+        fail(`${this.#self}'s state for ${node} at the end: expected ${formatUpdate(state)}, got ${actual}`);
+    }
+  }
+}

@@ -1,0 +1,194 @@
+import type { NodeId } from "#lib/sim";
+import type { MemberConfig, MemberMessage, PingReq } from "#protocol/17-failures-and-rebalancing";
+import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { type GossipRules, slackMs } from "./gossip-rules.ts";
+import { fail } from "./updates.ts";
+
+/** One protocol period, as seen from outside the member. */
+export interface ProbeRecord {
+  readonly seq: number;
+  readonly target: NodeId;
+  readonly sentMs: number;
+  readonly relays: NodeId[];
+  /** The seq of the health-check Ping that each peer was sent. */
+  readonly checks: Map<NodeId, number>;
+  ackedMs?: number;
+  isHealthy?: boolean;
+  isReported?: boolean;
+}
+
+/** The rules for a member's own probes (17.3) and health checks (17.7). */
+export class ProbeRules {
+  /** The probes of the current incarnation. */
+  probes: ProbeRecord[] = [];
+  /** Set when the model can no longer tell what the member's Pings are for, which ends all checks. */
+  isSuspended = false;
+  #gossip: GossipRules | undefined;
+  #isFresh = true;
+  readonly #self: NodeId;
+  readonly #peerIds: readonly NodeId[];
+  readonly #config: MemberConfig;
+  readonly #node: NodeDriver<MemberMessage>;
+  readonly #usedSeqs = new Set<number>();
+
+  constructor(self: NodeId, config: MemberConfig, node: NodeDriver<MemberMessage>) {
+    [this.#self, this.#config, this.#node] = [self, config, node];
+    this.#peerIds = config.members.filter((id) => id !== self);
+  }
+
+  /** `isFresh` says that the member can't have recovered an unfinished round from its disk. */
+  onStart(gossip: GossipRules | undefined, isFresh: boolean): void {
+    [this.probes, this.#gossip, this.#isFresh] = [[], gossip, isFresh];
+    if (this.#peerIds.length > 0) this.#expectProbe();
+  }
+
+  /** Returns whether a probe or a health check could be starting now. */
+  isPingDue(): boolean {
+    const { periodMs, ackTimeoutMs, localHealth } = this.#config;
+    const ageMs = this.#getAge(this.probes.at(-1));
+    return ageMs >= periodMs - maxBatchMs || (!!localHealth && Math.abs(ageMs - ackTimeoutMs) <= maxBatchMs);
+  }
+
+  onPing(to: NodeId, seq: number): void {
+    const { periodMs, localHealth } = this.#config;
+    const probe = this.probes.at(-1);
+    const isNewPeriod = !probe || this.#getAge(probe) >= periodMs - maxBatchMs;
+    if (!isNewPeriod && !localHealth)
+      fail(
+        `${this.#self} pinged ${to} only ${this.#getAge(probe)} ms after it probed ${probe.target}. Expected one probe per period of ${periodMs} ms (invariant 2)`,
+      );
+    if (this.#usedSeqs.has(seq) && (isNewPeriod || ![...probe.checks.values()].includes(seq)))
+      fail(
+        `Reused sequence number: ${this.#self}'s Ping to ${to} has seq ${seq}, as an earlier one did, so an Ack for that one would count for this one. Expected a new seq, even after a restart or a clock jump (invariant 1)`,
+      );
+    this.#usedSeqs.add(seq);
+    if (isNewPeriod) return this.#onProbe(to, seq);
+    this.#checkHelper(probe, "a health-check Ping", to, [...probe.checks.keys()]);
+    probe.checks.set(to, seq);
+  }
+
+  #onProbe(target: NodeId, seq: number): void {
+    const { periodMs, ackTimeoutMs, indirectChecks, localHealth } = this.#config;
+    const round = this.probes.slice(this.probes.length - (this.probes.length % this.#peerIds.length));
+    if (this.#isFresh && round.some((earlier) => earlier.target === target))
+      fail(
+        `${this.#self} has probed ${round.map((earlier) => earlier.target).join(", ")} in this round, and now probes ${target} again. Expected each of ${this.#peerIds.join(", ")} once per round (invariant 3)`,
+      );
+    const probe: ProbeRecord = { seq, target, sentMs: this.#node.nowMs, relays: [], checks: new Map() };
+    this.probes.push(probe);
+    this.#gossip?.onProbeStart(target);
+    this.#expectProbe();
+    const others = this.#peerIds.filter((id) => id !== target);
+    const expectHelpers = (name: string, getCount: () => number, getExpected: () => number) =>
+      this.#expect(
+        ackTimeoutMs,
+        () => probe.ackedMs !== undefined || getCount() >= getExpected(),
+        () =>
+          `${this.#self}'s probe of ${target} has had no Ack for ackTimeoutMs, and indirectChecks is ${indirectChecks}. The number of members that got ${name}: expected ${getExpected()}, got ${getCount()}`,
+      );
+    // A member may skip relays that it doesn't list as alive. That is decided at the ack timeout.
+    const countRelays = () =>
+      this.#gossip && this.#getAge(probe) >= ackTimeoutMs - maxBatchMs
+        ? others.filter((id) => this.#gossip?.isSurelyAlive(id)).length
+        : others.length;
+    expectHelpers(
+      "a PingReq",
+      () => probe.relays.length,
+      () => Math.min(indirectChecks, countRelays()),
+    );
+    if (localHealth)
+      expectHelpers(
+        "a health-check Ping",
+        () => probe.checks.size,
+        () => Math.min(indirectChecks, others.length),
+      );
+    if (!localHealth || others.length === 0) this.#expectReport(probe, periodMs, "");
+  }
+
+  onPingReq(to: NodeId, { seq, target }: PingReq): void {
+    const probe = this.probes.at(-1);
+    if (probe?.seq !== seq || probe.target !== target)
+      fail(
+        `${this.#self} sent a PingReq for ${target} with seq ${seq}. Expected those of its current probe${probe ? `, ${probe.target} and ${probe.seq}` : ", but it has none"}`,
+      );
+    this.#checkHelper(probe, "a PingReq", to, probe.relays);
+    probe.relays.push(to);
+  }
+
+  /** Checks a message that is sent because the direct Ping timed out. */
+  #checkHelper(probe: ProbeRecord, name: string, to: NodeId, earlier: readonly NodeId[]): void {
+    const { ackTimeoutMs, indirectChecks } = this.#config;
+    const ageMs = this.#getAge(probe);
+    const reject = (reason: string) =>
+      fail(`${this.#self} sent ${name} to ${to}, ${ageMs} ms into its probe of ${probe.target}. ${reason}`);
+    if (ageMs < ackTimeoutMs - maxBatchMs)
+      reject(`Expected it to wait for ackTimeoutMs, which is ${ackTimeoutMs}`);
+    if (this.#hasSeenAck(probe)) reject("Expected none, because the probe had been acked (invariant 2)");
+    if (to === probe.target) reject("Expected a member other than the target");
+    if (earlier.includes(to)) reject("Expected distinct members, but it had already sent one there");
+    if (earlier.length >= indirectChecks)
+      reject(`Expected at most indirectChecks, which is ${indirectChecks}`);
+  }
+
+  onAck(seq: number): void {
+    for (const probe of this.probes.slice(-2)) {
+      if (probe.seq === seq) probe.ackedMs ??= this.#node.nowMs;
+      if (probe.isHealthy || ![...probe.checks.values()].includes(seq)) continue;
+      probe.isHealthy = true;
+      const remainingMs = this.#config.periodMs - this.#getAge(probe);
+      if (remainingMs > slackMs) this.#expectReport(probe, remainingMs, ", although its health check did");
+    }
+  }
+
+  onProbeFailed(target: NodeId): void {
+    const { periodMs, localHealth } = this.#config;
+    const summary = `${this.#self} reported a failed probe of ${target}`;
+    const recent = this.probes.slice(-2).filter((probe) => probe.target === target && !probe.isReported);
+    const probe = recent.find((candidate) => Math.abs(this.#getAge(candidate) - periodMs) <= maxBatchMs);
+    if (!probe)
+      fail(
+        `${summary}, ${recent.length > 0 ? `${this.#getAge(recent.at(-1))} ms after it began` : "but had none outstanding"}. Expected one report, at the end of the probe's period of ${periodMs} ms (invariant 1)`,
+      );
+    if (this.#hasSeenAck(probe))
+      fail(
+        `False positive: ${summary}, although an Ack with its seq, ${probe.seq}, arrived in time (invariant 1)`,
+      );
+    if (localHealth && this.#peerIds.length > 1 && !probe.isHealthy)
+      fail(
+        `${summary}, although no health check was acked in that period. Expected no report (invariant 11)`,
+      );
+    probe.isReported = true;
+    this.#gossip?.onProbeFailed(target);
+  }
+
+  #expectReport(probe: ProbeRecord, ms: number, detail: string): void {
+    this.#expect(
+      ms,
+      () => probe.isReported === true || probe.ackedMs !== undefined,
+      () =>
+        `Undetected failure: ${this.#self}'s probe of ${probe.target}, with seq ${probe.seq}, got no Ack of its own for a whole period${detail}. Expected ProbeFailed, got none (invariant 1)`,
+    );
+  }
+
+  #expectProbe(): void {
+    const [count, { periodMs }] = [this.probes.length, this.#config];
+    this.#expect(
+      periodMs,
+      () => this.probes.length > count,
+      () =>
+        `${this.#self} started no probe for a whole period of ${periodMs} ms. Expected one per period (invariant 3)`,
+    );
+  }
+
+  #expect(ms: number, isMet: () => boolean, describe: () => string): void {
+    this.#node.expectWithin(ms, () => this.isSuspended || isMet(), describe);
+  }
+
+  #hasSeenAck({ ackedMs = Infinity }: ProbeRecord): boolean {
+    return ackedMs + slackMs < this.#node.nowMs;
+  }
+
+  #getAge(probe: ProbeRecord | undefined): number {
+    return probe ? this.#node.nowMs - probe.sentMs : Infinity;
+  }
+}
