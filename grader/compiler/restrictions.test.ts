@@ -30,6 +30,7 @@ test.each([
 
 test.each([
   ['import fs from "node:fs";', '1 imports "node:fs"; an exercise may import'],
+  ['import { x } from "./protocol.ts";', '1 imports "./protocol.ts"; write "#protocol/05-partitioning"'],
   ['import { x } from "./hash";', '1 imports "./hash"; write "./hash.ts"'],
   ['export * from "../06-x/a.ts";', "1 imports"],
   ['import type { A } from "#protocol/06-x";', "1 imports"],

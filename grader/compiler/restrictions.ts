@@ -80,13 +80,12 @@ function checkImport(
   const library = /^#lib\/([a-z]+)$/.exec(from)?.[1];
   if (from === `#protocol/${slug}` || (library !== undefined && hasLibrary(library))) return;
   if (/^\.\/[a-z0-9-]+\.ts$/i.test(from) && hasFile(from.slice(2))) return;
-  if (/^\.\/[a-z0-9-]+$/i.test(from) && hasFile(`${from.slice(2)}.ts`)) {
-    report(node, `imports "${from}"; write "${from}.ts"`);
+  const fixed = /^\.\/protocol(\.ts)?$/.test(from) ? `#protocol/${slug}` : `${from}.ts`;
+  if (fixed === `#protocol/${slug}` || (/^\.\/[a-z0-9-]+$/i.test(from) && hasFile(fixed.slice(2)))) {
+    report(node, `imports "${from}"; write "${fixed}"`);
   } else if (library !== undefined || /^\.\/[a-z0-9-]+\.ts$/i.test(from)) {
-    report(
-      node,
-      `imports "${from}", but there is no such ${library === undefined ? "file" : "library"}; check its name`,
-    );
+    const kind = library === undefined ? "file" : "library";
+    report(node, `imports "${from}", but there is no such ${kind}; check its name`);
   } else {
     report(
       node,

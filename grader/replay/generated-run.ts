@@ -106,7 +106,7 @@ function buildReport(
   id: TestReplay,
   maxLines: number,
 ): FailureReport {
-  const trace = new Trace();
+  const trace = new Trace({ states: true });
   const { result: failure, calls } = recordCalls(() => execute(check, choices, trace).failure);
   // A submission with hidden state may pass the second time. The original message is still the best that we have.
   const { message = "", where } = failure ?? original ?? {};
@@ -114,11 +114,17 @@ function buildReport(
   const report = { message, ...(where === undefined ? {} : { where }), faults: [], finalStates: [], replay };
   if (trace.length === 0) return { ...report, trace: formatCalls(calls, maxLines) };
   const lines = formatEvents(formatTraceLines(trace, { maxValueLength: 600 }), maxLines);
+  const rows = [...trace.rows()];
+  const nodes = [...new Set(rows.map(({ actor }) => actor))].filter((actor) => !actor.endsWith("'s app"));
+  const faults = rows.flatMap(({ kind, actor, ms, note = "" }) => {
+    if (kind === "crash") return `At ${ms} ms, ${actor} crashes ${note}`.trim();
+    return kind === "fault" ? `At ${ms} ms, ${actor}${note.startsWith("clock") ? "'s" : ""} ${note}` : [];
+  });
   const viewerData = buildViewerData({
     trace,
-    result: { nodes: [trace.row(0).actor] },
+    result: { nodes },
     failure: { kind: "invariant", invariant: "the node follows its contract", message, eventIndex: 0, ms: 0 },
-    failureTrace: { faults: [], lines, finalStates: [] },
+    failureTrace: { faults, lines, finalStates: [] },
     replay,
   });
   return { ...report, trace: lines, viewerData };

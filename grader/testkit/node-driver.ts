@@ -37,6 +37,7 @@ export class NodeDriver<Message> {
   readonly #deadlines = new Deadlines();
   #model!: NodeModel<Message>;
   #harness: NodeHarness<Message, unknown> | undefined;
+  #instance: object | undefined;
   #recorder: NodeRecorder | undefined;
   #interruption: { readonly crash: PlannedCrash; readonly text: string } | undefined;
   /** The node's messages to itself that are waiting for the current handler to end. */
@@ -181,13 +182,16 @@ export class NodeDriver<Message> {
     this.#recorder?.addEvent(this.incarnation === 1 ? "start" : "restart");
     this.lastSendMs = this.nowMs;
     this.#callHook(() => this.#model.onStart?.());
-    this.#runHandler(() => this.harness.restart(this.#model.createNode()));
+    const instance = this.#model.createNode();
+    this.#instance = instance;
+    this.#runHandler(() => this.harness.restart(instance));
   }
 
   #runHandler(run: () => unknown, repeatedReply?: Envelope<Message>): void {
     if (this.#isInHook) throw new Error("A model's hook must not run the node. Use enqueue instead");
     run();
     this.harness.clearSent();
+    this.#recorder?.addState(this.#instance, this.harness.disk);
     for (const effect of this.harness.effects) {
       this.#recorder?.addEffect(effect, this.#isOutage);
       if (effect.effect === "send") this.#onSend(effect.to, effect.message as Message, repeatedReply);
@@ -259,6 +263,7 @@ export class NodeDriver<Message> {
     const lostCount = harness.crash(survivingWrites);
     const loss = lostCount > 0 ? `losing ${lostCount} of ${pluralize(unsyncedCount, "unsynced write")}` : "";
     this.#recorder?.addEvent("crash", undefined, [text, loss].filter(Boolean).join(", "));
+    this.#recorder?.addState(undefined, harness.disk);
     this.#deadlines.clear();
     this.#loopback.length = 0;
     this.#callHook(() => this.#model.onCrash?.());

@@ -1,4 +1,4 @@
-import { app, type Effect, type NodeId } from "#lib/sim";
+import { app, type DiskImage, type Effect, type NodeId } from "#lib/sim";
 import type { Trace } from "#lib/trace";
 
 /** Writes the events of a single node to a trace, in the same form as a simulation does. */
@@ -44,6 +44,11 @@ export class NodeRecorder {
     const sendRow = trace.add("send", ms, self, cause, to, effect.message);
     if (isOutage && effect.to !== app) trace.add("lost", ms, to, sendRow, self, effect.message, "lost");
     else trace.add("message", ms, to, sendRow, self, effect.message);
+  }
+
+  /** Records the node's fields and durable disk after the current event. `node` is undefined after a crash. */
+  addState(node: object | undefined, disk: DiskImage): void {
+    this.#trace.state(this.#eventRow, this.#self, node, disk);
   }
 
   #formatName(id: NodeId): string {
