@@ -3,14 +3,16 @@ import type { Cell } from "#lib/query";
 import type { Column } from "#protocol/15-htap";
 
 /**
- * Returns the smallest encoding of the cells, as measured by `bytesOf`. Ties
- * may go either way.
+ * Returns the smallest encoding of the cells, as measured by `bytesOf`
+ * (invariant 11). Ties may go either way, and a dictionary's values may be in
+ * any order.
  *
  * `plain`, `dictionary` and `rle` can represent any column, even an empty one.
  * `delta` requires at least one cell, and only numbers.
  *
  * Encoding must be lossless (invariant 1). In particular, 1 and "1" are
- * different cells, as are null and "null".
+ * different cells, as are null and "null". A cell can be any string, even
+ * "constructor" or "__proto__", which every object inherits.
  */
 export function encode(cells: readonly Cell[]): Column {
   return todo("15.1");

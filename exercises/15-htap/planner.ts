@@ -10,8 +10,7 @@ import type { EngineChoice, Statistics } from "#protocol/15-htap";
  * one index, the most selective, and never visits more than `rowCount` rows. An
  * index serves only `=` and `in`, and yields `indexes[column]` rows for each
  * distinct value in the condition, even null. Without a usable index, the row
- * store scans the whole table. A column can have any name, even "constructor",
- * which every object inherits.
+ * store scans the whole table.
  *
  * The column store reads the required columns of the row groups that survive
  * pruning (15.2). If the delta store isn't empty, `id` is required too, and

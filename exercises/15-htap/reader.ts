@@ -23,8 +23,9 @@ type ReaderContext = Context<ReaderMessage, Timer>;
  * - A request is retransmitted every `retryMs` until it gets a reply, even if
  *   the wall clock jumps. Each query's Selects rotate through all the column
  *   stores, regardless of other queries and of duplicate replies.
- * - Replies may be late or duplicated. One for a completed or unknown query has
- *   no effect.
+ * - Replies may be late or duplicated. A late one still counts, but one for a
+ *   completed or unknown query has no effect.
+ * - Pending queries needn't survive a crash.
  */
 export class Reader implements Node<ReaderMessage, Timer> {
   readonly #config: ReaderConfig;

@@ -8,7 +8,11 @@ import type { Disk } from "#lib/sim";
  * for the manifest, but the layout is up to you.
  *
  * All rows have the same columns, though not necessarily in the same key order.
- * The column `id` holds the row's ID, which can be any string, including "".
+ * The column `id` holds the row's ID, which can be any string, including "",
+ * "constructor" and "__proto__", so prefer a Map to an object keyed by ID.
+ *
+ * The grader counts the bytes that you read and write, in the log as well as in
+ * records. See "I/O budgets" in the chapter.
  */
 
 /**

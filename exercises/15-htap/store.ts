@@ -44,7 +44,7 @@ export class ColumnStore implements Node<StoreMessage, "fetch"> {
    * Applies the entries that extend the log without a gap, and ignores
    * duplicates and entries beyond a gap. A batch may mix old and new entries.
    *
-   * If the position advances, then before this returns:
+   * If the position advances, then right away:
    *
    * - a `Fetch` has acknowledged the new position;
    * - the delta store has been merged if, and only if, it reached

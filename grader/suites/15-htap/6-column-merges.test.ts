@@ -1,208 +1,98 @@
 import { test } from "vitest";
-import type { Cell, Query, Row } from "#lib/query";
-import { formatValue } from "#lib/trace";
-import { bytesOf, type Columns, type Exercise } from "#protocol/15-htap";
+import type { Cell, Row } from "#lib/query";
+import { bytesOf, type Exercise } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { assertEqual, assertThat, fuzz } from "../../testkit/index.ts";
-import { rowGroupSize, shopOrders, sumOfAll } from "./cluster/shop.ts";
+import { assertEqual, type Choices, checkProperty, fuzz } from "../../testkit/index.ts";
+import { expandColumn, findSmallerEncoding, formatJson, listEncodings } from "./model/cells.ts";
+import { fail } from "./model/fail.ts";
+import { checkLocality } from "./model/locality.ts";
+import { drawCell, drawDomains } from "./model/queries.ts";
+import { checkStore } from "./model/store.ts";
 import { scenarios } from "./scenarios.ts";
-import {
-  assertDeltaTruncated,
-  assertWriteBudget,
-  createShopHarness,
-  formatLargestRecord,
-  sumAll,
-} from "./unit/io-budgets.ts";
-import { account, allAccounts, deletion, enumerateCrashes, StoreHarness } from "./unit/store-harness.ts";
-import { assertUpdatesApplied } from "./unit/updates.ts";
+import { checkMergeCrashes } from "./unit/crashes.ts";
+import { assertDeltaTruncated, sumAll } from "./unit/io-budgets.ts";
+import { account, allAccounts, StoreHarness } from "./unit/store-harness.ts";
 
 const exercise: Exercise = work;
 
-const accounts: readonly Row[] = [
-  { id: "n1", city: "Bern", balance: 0 },
-  { id: "n11", city: null, balance: 11 },
-  { id: "", city: "", balance: 5 },
-  { id: "constructor", city: "Oslo", balance: 0 },
-  { id: "kim", city: "Rome", balance: 7 },
-];
-
-const changes: readonly (readonly Row[])[] = [
-  [{ id: "n1", city: "Bern", balance: 1 }],
-  [{ balance: 11, id: "n11", city: "Bern" }],
-  [{ id: "", city: null, balance: 5 }],
-  [{ id: "constructor", city: "Bern", balance: null }],
-  // Two accounts swap balances, which changes the column but not its zone map.
-  [
-    { id: "kim", city: "Rome", balance: 11 },
-    { id: "n11", city: null, balance: 7 },
-  ],
-  [{ id: "n1", city: "Bern", balance: 0 }],
-  [{ id: "n111", city: "Lima", balance: 99 }],
-  [
-    { id: "toString", city: "Lima", balance: 99 },
-    { id: "kim", city: "Pune", balance: 0 },
-  ],
-  [],
-];
-
-function encodeColumns(work: Exercise, rows: readonly Row[]): Columns {
-  const names = Object.keys(rows[0]!);
-  return Object.fromEntries(names.map((name) => [name, work.encode(rows.map((row) => row[name] as Cell))]));
-}
-
-/** An update can change which encoding is the smallest. */
-function assertReencodes(work: Exercise): void {
-  const cells = Array.from({ length: 50 }, (_, i) => (i === 0 ? "Oslo" : "Bern"));
-  const rows = cells.map((city, i) => ({ id: `n${i}`, city }));
-  const plain: Columns = { ...encodeColumns(work, rows), city: { encoding: "plain", cells } };
-  const { city } = work.patch(plain, [{ id: "n0", city: "Bern" }]);
-  const maxBytes = bytesOf(work.encode(Array.from({ length: 50 }, () => "Bern")));
-  assertThat(
-    city !== undefined && bytesOf(city) <= maxBytes,
-    `A column held Oslo followed by 49 × Bern, and an update changed Oslo to Bern. The patched column (invariant 1): expected its smallest encoding, of ${maxBytes} bytes, got ${formatValue(city, 120)}`,
-  );
-}
-
-test("patch returns exactly the columns in which a cell changed (invariant 10)", () => {
-  for (const changed of changes) {
-    const updated = accounts.map((row) => changed.find(({ id }) => id === row.id) ?? row);
-    const names = Object.keys(accounts[0]!);
-    const different = names.filter((name) => updated.some((row, i) => row[name] !== accounts[i]![name]));
-    const patched = exercise.patch(encodeColumns(exercise, accounts), changed);
-    const situation = `The updates ${formatValue(changed, 200)} were applied to a row group that holds ${formatValue(accounts, 300)}.`;
-    assertEqual(
-      Object.keys(patched).sort(),
-      different.sort(),
-      `${situation} The columns that patch returned (invariant 10)`,
-    );
-    for (const name of different) {
-      const cells = updated.map((row) => row[name] as Cell);
-      assertEqual(
-        exercise.decode(patched[name]!),
-        cells,
-        `${situation} The patched column ${name} (invariant 4)`,
-      );
-    }
+function checkPatch(random: Choices): void {
+  const domains = drawDomains(random, random.size(2, 25));
+  const names = Object.keys(domains);
+  const drawRow = (id: Cell): Row =>
+    Object.fromEntries(names.map((name) => [name, name === "id" ? id : drawCell(random, domains[name])]));
+  const table = random.shuffle(domains.id ?? []).map(drawRow);
+  const stored = table.slice(random.int(2));
+  const drawUpdate = (): Row => {
+    const name = random.pick(names.slice(1));
+    const row = { ...random.pick(table), [name]: drawCell(random, domains[name]) };
+    return Object.fromEntries(random.shuffle(Object.entries(row)));
+  };
+  const updates = new Map(random.list(0, 5, drawUpdate).map((row) => [row.id, row]));
+  const updated = stored.map((row) => updates.get(row.id) ?? row);
+  const getCells = (rows: readonly Row[], name: string) => rows.map((row) => row[name] as Cell);
+  const columns = names.map((name) => [name, random.pick(listEncodings(getCells(stored, name)))]);
+  const patched = exercise.patch(Object.fromEntries(columns), [...updates.values()]) ?? {};
+  const situation = `The updates ${formatJson([...updates.values()])} were applied to a row group that holds ${formatJson(stored)}.`;
+  const different = names.filter((name) => updated.some((row, i) => row[name] !== stored[i]?.[name]));
+  const returned = Object.keys(patched).sort();
+  assertEqual(returned, different.sort(), `${situation} The columns that patch returned (invariant 10)`);
+  for (const [name, column] of Object.entries(patched)) {
+    const cells = getCells(updated, name);
+    assertEqual(expandColumn(column) ?? null, cells, `${situation} The patched column ${name} (invariant 4)`);
+    const smaller = findSmallerEncoding(cells, column);
+    if (smaller) fail(`${situation} The patched column ${name} (invariant 11): ${smaller}`);
   }
-  assertReencodes(exercise);
-});
+}
+
+test("patch returns exactly the columns in which a cell changed (invariant 10)", () =>
+  checkProperty(checkPatch, { runs: 100 }));
+
+const nameLength = 20_000;
+const setup = `With byColumn and mergeThreshold = 1, bob's balance dropped from 60 to 1, in a row group where ann's city has ${nameLength} characters.`;
 
 /**
- * Makes one column so large that rewriting it stands out, whatever the store's layout. The long
- * string is neither a minimum nor a maximum, so it appears in no zone map.
+ * Checks that an update doesn't rewrite a huge cell, which appears in no zone map, and returns the store.
+ * Every test of the store starts with this, because an ordinary merge would pass the rest.
  */
-function assertUnchangedColumnsKept(work: Exercise): void {
-  const nameLength = 20_000;
-  const col = new StoreHarness(work, { mergeThreshold: 1, byColumn: true });
-  col.commit(
-    account("ann", "m".repeat(nameLength), 0),
-    account("bob", "Bern", 0),
-    account("kim", "zermatt", 0),
-  );
-  col.commit(account("bob", "Bern", 1));
-  col.send(1);
+function checkOneUpdate(): StoreHarness {
+  const col = new StoreHarness(exercise, { mergeThreshold: 1, byColumn: true });
+  const ann = account("ann", "m".repeat(nameLength), 0);
+  col.send(col.commit(ann, account("bob", "Bern", 60), account("kim", "zermatt", 0)).position);
   col.written.clear();
-  col.send(2);
+  col.send(col.commit(account("bob", "Bern", 1)).position);
   const bytes = sumAll(col.written.values());
-  assertThat(
-    bytes < nameLength,
-    `Unchanged column rewritten: with byColumn and mergeThreshold = 1, only bob's balance changed, in a row group where ann's city has ${nameLength} characters (invariant 10): expected fewer than ${nameLength} bytes written, got ${bytes}, ${formatLargestRecord(col.written)}`,
+  if (bytes < nameLength) return col;
+  return fail(
+    `Unchanged column rewritten. ${setup} The bytes written (invariant 10): expected fewer than ${nameLength}, got ${bytes}`,
   );
 }
 
-// One insert and one delete among the updates must not force every row group to be rewritten.
 test("a column-wise merge writes only the columns that changed (invariant 10)", () => {
-  assertUnchangedColumnsKept(exercise);
-  const col = createShopHarness(exercise, 1, 1, { byColumn: true });
-  const changed = shopOrders.filter((_, i) => i % 40 === 7);
-  const [deleted, last] = [shopOrders[0]!, shopOrders.at(-1)!];
-  const { position } = col.commit(
-    ...changed.map((row) => ({ id: String(row.id), row: { ...row, amount: 10_000 } })),
-    deletion(String(deleted.id)),
-    { id: "o99999", row: { ...last, id: "o99999" } },
-  );
-  col.send(position);
-  const situation = `With byColumn and ${shopOrders.length} orders in row groups of ${rowGroupSize}, a transaction updated ${changed.length} amounts, deleted one order and inserted another.`;
-  const tableBytes = bytesOf(shopOrders);
-  const maxBytes = Math.round(tableBytes / 10);
-  const bytes = sumAll(col.written.values());
-  assertEqual(
-    col.checkQuery(situation, sumOfAll),
-    col.log.end,
-    `${situation} The position of col (invariant 4)`,
-  );
-  assertThat(
-    bytes <= maxBytes,
-    `Write budget exceeded. ${situation} Most row groups need only a new amount column (invariant 10): expected at most ${maxBytes} bytes written (1/10 of the table), got ${bytes}, ${formatLargestRecord(col.written)}`,
-  );
-  assertWriteBudget(exercise, 19, 20, { byColumn: true });
+  checkOneUpdate();
+  checkProperty((random) => checkLocality(exercise, random, "writes", true), { runs: 20 });
+});
+
+test("a column-wise merge frees the merged entries and narrows the zone maps (invariants 3 and 8)", () => {
+  const where = [{ column: "balance", is: ">=", to: 50 }] as const;
+  const read = checkOneUpdate().measureReads(setup, { ...allAccounts, columns: ["id", "city"], where });
+  if (bytesOf([...read.values()]) >= nameLength)
+    fail(
+      `${setup} A query for balance >= 50 should now prune the row group, but col read its city column. Did the merge narrow the zone map? (invariant 3)`,
+    );
   assertDeltaTruncated(exercise, { byColumn: true });
 });
 
-const rich: Query = { ...allAccounts, where: [{ column: "balance", is: ">=", to: 50 }] };
-
-/** A zone map that only ever widens gives correct results, but prunes less and less. */
-function assertZoneMapShrinks(work: Exercise): void {
-  const nameLength = 20_000;
-  const col = new StoreHarness(work, { mergeThreshold: 1, byColumn: true });
-  col.commit(
-    account("ann", "m".repeat(nameLength), 0),
-    account("bob", "Bern", 60),
-    account("kim", "zermatt", 0),
-  );
-  col.commit(account("bob", "Bern", 1));
-  col.sendAll();
-  col.read.clear();
-  const situation = "With byColumn and mergeThreshold = 1, the highest balance dropped from 60 to 1.";
-  col.checkQuery(situation, { ...rich, columns: ["id", "city"] });
-  assertThat(
-    bytesOf([...col.read.values()]) < nameLength,
-    `${situation} A query for balance >= 50 should now prune the row group, but col read its city column. Did the merge narrow the zone map? (invariant 3)`,
-  );
-}
-
-test("a column-wise merge applies every change and updates the zone maps (invariant 4)", () => {
-  assertUnchangedColumnsKept(exercise);
-  const col = new StoreHarness(exercise, { mergeThreshold: 1, byColumn: true });
-  col.commit(account("ann", "Bern", 5), account("kim", "Oslo", 7));
-  col.commit(account("kim", "Oslo", 60));
-  col.sendAll();
-  col.checkQuery("With byColumn and mergeThreshold = 1, kim's balance rose from 7 to 60.", rich);
-  assertUpdatesApplied(exercise, { byColumn: true });
-  assertZoneMapShrinks(exercise);
+test("a column-wise merge applies every change and updates the zone maps (invariants 4 to 7)", () => {
+  checkOneUpdate();
+  checkStore(exercise, { merges: true, crashes: true, byColumn: true }, 30);
 });
 
-// The merge after the restart has to repair whatever the interrupted one left behind.
-test("a crash during a column-wise merge loses nothing (invariants 4 and 5)", () => {
-  assertUnchangedColumnsKept(exercise);
-  const newHarness = () => {
-    const harness = new StoreHarness(exercise, { mergeThreshold: 2, rowGroupSize: 3, byColumn: true });
-    harness.commit(...["a", "b", "c", "d", "e", "f"].map((id, i) => account(id, "Bern", i)));
-    harness.commit(account("g", "Bern", 6), account("h", "Bern", 7), account("i", "Bern", 8));
-    harness.commit(account("a", "Bern", 60), account("e", "Oslo", 4));
-    harness.commit(account("b", "Rome", 70), account("h", "Bern", -7), deletion("g"), account("j", null, 80));
-    harness.commit(account("i", "Pune", 8));
-    harness.commit(account("i", "Pune", 8));
-    for (const position of [1, 2, 3]) harness.send(position);
-    return harness;
-  };
-  for (const { harness, text } of enumerateCrashes(newHarness, 4)) {
-    const crashed = `Entry 4 triggered a column-wise merge (mergeThreshold = 2). ${text}.`;
-    for (const query of [allAccounts, rich]) harness.checkQuery(crashed, query);
-    for (const position of [4, 5, 6]) {
-      harness.send(position);
-      const situation = `${crashed} After the restart, entries up to ${position} arrived.`;
-      for (const query of [allAccounts, rich])
-        assertEqual(
-          harness.checkQuery(situation, query),
-          position,
-          `${situation} The position of col (invariant 5)`,
-        );
-    }
-  }
+test("a crash at any point of a column-wise merge loses nothing (invariants 4 and 5)", () => {
+  checkOneUpdate();
+  checkProperty((random) => checkMergeCrashes(exercise, random, { byColumn: true }), { runs: 5 });
 });
 
 test("column-wise merges keep the stores consistent despite crashes and network faults (invariants 4 to 7)", async () => {
-  assertUnchangedColumnsKept(exercise);
+  checkOneUpdate();
   await fuzz(scenarios.byColumn, work, { minCompleted: 12 });
 });

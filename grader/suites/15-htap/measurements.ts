@@ -70,7 +70,7 @@ function merges(work: Exercise): string {
 /** Tabulates the bytes that one merge of 100 updates writes to each column, for both kinds of merge. */
 function written(work: Exercise): string {
   const lines = [false, true].map((byColumn) => {
-    const col = createShopHarness(work, 100, 1, { byColumn });
+    const col = createShopHarness(work, 100, byColumn);
     for (const row of changedOrders()) col.send(col.commit({ id: String(row.id), row }).position);
     const bytes = [...columns, "rowGroups"].map((name) =>
       sumAll([...col.written].flatMap(([key, count]) => (key.split("/").at(-1) === name ? count : []))),

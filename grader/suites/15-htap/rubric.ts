@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "15-htap",
   title: "HTAP and column stores",
+  safetyInvariants: [1, 2, 4, 5, 6],
   parts: [
     {
       part: "15.1",
@@ -59,6 +60,7 @@ export default rubric({
       title: "Linearizable reads with ReadIndex",
       points: 22,
       file: "reader.ts",
+      spreads: true,
       hints: [
         "A transfer has just been acknowledged as entry 60, and the column store is at position 59. How can the reader find out that 59 isn't enough?",
         "Get the row store's position first, and make the column store wait for it. See “The read index”.",
@@ -79,7 +81,7 @@ export default rubric({
         "A table has 1,000 rows and 10 columns. How many cells does each engine read to look up one row by its ID?",
         "Estimate each engine's cost as rows visited times cells per row, and compare. See “The cost model”.",
         steps(
-          "For the row store, take the minimum of `rowCount` and each usable index's matches, and multiply by `columnCount`. Use `Object.hasOwn` to test for an index.",
+          "For the row store, take the minimum of `rowCount` and each usable index's matches, and multiply by `columnCount`.",
           "For the column store, add up the rows of the groups from `pruneRowGroups`, and multiply by the number of columns from `listRequiredColumns`.",
           "If the delta store has rows, include `id` among those columns, without counting it twice, and add all the cells of those rows.",
         ),

@@ -76,7 +76,7 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
       durability,
     ],
     eventually: {
-      "every column store catches up with the log (invariant 5)": () =>
+      "every column store catches up with the log (invariant 7)": () =>
         writer.findUnfinished() ?? durability.findUnfinished(log.end) ?? true,
       "every query gets a result (invariant 7)": () =>
         clients.map(([, client]) => client.findUnfinished()).find((status) => status !== true) ?? true,

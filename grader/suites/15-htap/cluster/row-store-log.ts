@@ -45,6 +45,11 @@ export class RowStoreLog {
     if (this.#tables[position] !== undefined && canonical(rows) === canonical(expected)) return undefined;
     const prefix = `${node} answered ${toSql(query)} at position ${formatValue(position)}`;
     if (this.#tables[position] === undefined) return `${prefix}, but the log ends at ${this.end}.`;
+    if (Array.isArray(rows) && expected.length > 3) {
+      const index = [...expected, undefined].findIndex((row, i) => canonical(row) !== canonical(rows[i]));
+      const format = (row: Row | undefined) => (row ? formatValue(row, 160) : "no row");
+      return `${prefix} with the wrong rows. Row ${index + 1} of the result: expected ${format(expected[index])}, got ${format(rows[index])}`;
+    }
     return `${prefix} with the wrong rows: expected ${formatValue(expected, 160)}, got ${formatValue(rows, 160)}`;
   }
 }

@@ -1,27 +1,22 @@
+import { toSql } from "#lib/query";
 import { bytesOf, type Exercise, type StoreConfig } from "#protocol/15-htap";
-import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { rowGroupSize, shopOrders, sumOfAll } from "../cluster/shop.ts";
+import { assertThat, vary } from "../../../testkit/index.ts";
+import { rowGroupSize, shopOrders, sumOfAll, sumWhere } from "../cluster/shop.ts";
 import { account, deletion, StoreHarness } from "./store-harness.ts";
 
 /* Checks on how many bytes a column store reads, writes and retains. */
 
-export const shopSetup = `${shopOrders.length} orders are in row groups of ${rowGroupSize}, one per day`;
-export const tableBytes = bytesOf(shopOrders);
+const shopSetup = `${shopOrders.length} orders are in row groups of ${rowGroupSize}, one per day`;
+const tableBytes = bytesOf(shopOrders);
 /** A generous allowance for 12 accounts and 10 entries. */
 const maxDiskBytes = 4_000;
 
-/** Creates a column store and loads the shop's orders in exactly `mergeCount` merges. */
-export function createShopHarness(
-  work: Exercise,
-  mergeThreshold = 1,
-  mergeCount = 1,
-  config: Partial<StoreConfig> = {},
-): StoreHarness {
-  const col = new StoreHarness(work, { mergeThreshold, rowGroupSize, ...config });
+/** Creates a column store and loads the shop's orders in one merge. */
+export function createShopHarness(work: Exercise, mergeThreshold = 1, byColumn = false): StoreHarness {
+  const col = new StoreHarness(work, { mergeThreshold, rowGroupSize, byColumn });
   const orders = shopOrders.map((row) => ({ id: row.id as string, row }));
-  const entryCount = mergeThreshold * mergeCount;
-  const each = orders.length / entryCount;
-  for (let i = 0; i < entryCount; i++) col.commit(...orders.slice(i * each, (i + 1) * each));
+  const each = orders.length / mergeThreshold;
+  for (let i = 0; i < mergeThreshold; i++) col.commit(...orders.slice(i * each, (i + 1) * each));
   col.sendAll();
   col.written.clear();
   return col;
@@ -31,96 +26,60 @@ export function sumAll(numbers: Iterable<number>): number {
   return [...numbers].reduce((sum, count) => sum + count, 0);
 }
 
-/** Names the record that accounts for the most bytes, which is where to start looking. */
-export function formatLargestRecord(records: ReadonlyMap<string, number>): string {
-  const [first] = [...records].sort(([, a], [, b]) => b - a);
-  return first ? `including ${first[1]} for the record "${first[0]}"` : "";
-}
-
-/** Updates `count` orders, one per entry, and checks how many bytes the store writes. */
-export function assertWriteBudget(
-  work: Exercise,
-  count: number,
-  mergeThreshold: number,
-  config: Partial<StoreConfig> = {},
-): void {
-  const maxBytes = Math.round(tableBytes / 10);
-  const col = createShopHarness(work, mergeThreshold, 1, config);
-  for (const { id, ...row } of shopOrders.slice(-count)) {
-    const { position } = col.commit({ id: id as string, row: { id: id!, ...row, amount: 10_000 } });
-    col.send(position);
-  }
-  const changed = `${shopSetup}. With mergeThreshold = ${mergeThreshold}, ${count === 1 ? "one order was updated" : `${count} orders were updated, one per entry`}.`;
-  const bytes = sumAll(col.written.values());
-  assertEqual(col.checkQuery(changed, sumOfAll), col.log.end, `${changed} The position of col (invariant 4)`);
-  const reason =
-    count < mergeThreshold ? "No merge was due yet" : "Only one of the 20 row groups was affected";
+function assertBudget(bytes: ReadonlyMap<string, number>, divisor: number, situation: string): void {
+  const [total, maxBytes] = [sumAll(bytes.values()), Math.round(tableBytes / divisor)];
+  const [key, keyBytes] = [...bytes].sort(([, a], [, b]) => b - a)[0] ?? [];
   assertThat(
-    bytes <= maxBytes,
-    `Write budget exceeded: ${changed} ${reason} (invariant 8): expected at most ${maxBytes} bytes written (1/10 of the table), got ${bytes}, ${formatLargestRecord(col.written)}`,
+    total <= maxBytes,
+    `I/O budget exceeded: ${shopSetup}. ${situation}: expected at most ${maxBytes} bytes (1/${divisor} of the table), got ${total}, including ${keyBytes} for "${key}"`,
   );
 }
 
+/** Checks the budgets that the chapter lists for the shop's orders. */
+export function assertShopBudgets(work: Exercise): void {
+  const col = createShopHarness(work, 20);
+  for (const [query, divisor] of [
+    [sumOfAll, 10],
+    [sumWhere({ column: "day", is: "=", to: 12 }), 20],
+  ] as const) {
+    const read = [...col.measureReads(`${shopSetup}.`, query)];
+    const bytes = new Map(read.map(([key, value]) => [key, bytesOf(value)]));
+    assertBudget(bytes, divisor, `The bytes read for ${toSql(query)} (invariant 3)`);
+  }
+  const update = (index: number) => {
+    const row = { ...shopOrders[index], item: vary("gift"), amount: 10_000 };
+    col.send(col.commit({ id: String(shopOrders[index]?.id), row }).position);
+  };
+  for (let i = 1; i < 20; i++) update(3_900 + i);
+  assertBudget(col.written, 10, "The bytes written for 19 updates, with mergeThreshold = 20 (invariant 8)");
+  col.written.clear();
+  update(3_900);
+  assertBudget(col.written, 10, "The bytes written to merge 20 updates to one row group (invariant 8)");
+  col.checkQuery(`${shopSetup}, and 20 of them were updated.`, sumOfAll);
+}
+
+/** Checks that the disk doesn't grow with the number of entries. */
 export function assertDeltaTruncated(work: Exercise, config: Partial<StoreConfig> = {}): void {
+  const update = (position: number) => [account(vary(`n${position % 12}`), "Bern", position)];
+  const insertAndDelete = (position: number) => [account("ann", "Bern", position), deletion("ann")];
   // A batch of entries can jump past mergeThreshold without ever equaling it.
-  for (const batchSize of [1, 4]) assertDiskBounded(work, batchSize, config);
-  assertDiskBoundedAcrossRestarts(work, config);
-  assertDiskBoundedWhenEmpty(work, config);
-}
-
-function bytesOnDisk(col: StoreHarness): number {
-  const { records, entries } = col.node.bufferedDisk;
-  return bytesOf([...records]) + bytesOf(entries);
-}
-
-function assertDiskBounded(work: Exercise, batchSize: number, config: Partial<StoreConfig>): void {
-  const col = new StoreHarness(work, { mergeThreshold: 10, rowGroupSize: 4, ...config });
-  col.commit(account("n0", "Bern", 0));
-  col.send(1);
-  while (col.log.end < 300) {
-    const positions = Array.from({ length: batchSize }, () => {
-      const next = col.log.end + 1;
-      return col.commit(account(`n${next % 12}`, "Bern", next)).position;
-    });
-    col.send(...positions);
-    const position = col.log.end;
-    const bytes = bytesOnDisk(col);
-    assertThat(
-      bytes <= maxDiskBytes,
-      `Disk space leak: 12 accounts received ${position} updates, delivered ${batchSize === 1 ? "one at a time" : `${batchSize} at a time`}, with mergeThreshold = 10. col needs to keep only the accounts and 10 entries (invariant 8): expected at most ${maxDiskBytes} bytes on disk, got ${bytes}`,
-    );
+  for (const [entryCount, batchSize, getChanges, text] of [
+    [300, 1, update, "updated one of 12 accounts"],
+    [200, 4, update, "updated one of 12 accounts"],
+    [100, 1, insertAndDelete, "inserted ann's account and deleted it again"],
+  ] as const) {
+    const col = new StoreHarness(work, { mergeThreshold: 10, ...config });
+    const commit = () => col.commit(...getChanges(col.log.end + 1)).position;
+    col.send(commit());
+    while (col.log.end < entryCount) {
+      col.send(...Array.from({ length: batchSize }, commit));
+      const { records, entries } = col.node.bufferedDisk;
+      const bytes = bytesOf([...records]) + bytesOf(entries);
+      assertThat(
+        bytes <= maxDiskBytes,
+        `Disk space leak: col received ${col.log.end} entries, ${batchSize} at a time, with mergeThreshold = 10. Each ${text} (invariant 8): expected at most ${maxDiskBytes} bytes on disk, got ${bytes}`,
+      );
+    }
+    col.checkQuery(`Each of ${col.log.end} entries ${text}.`);
   }
-  col.checkQuery("12 accounts received 300 updates.");
-}
-
-/**
- * Checks that entries from before a restart count toward the next merge. No restart directly follows a
- * merge, because its final truncation needn't be durable yet.
- */
-function assertDiskBoundedAcrossRestarts(work: Exercise, config: Partial<StoreConfig>): void {
-  const col = new StoreHarness(work, { mergeThreshold: 10, ...config });
-  for (let position = 1; position <= 100; position++) {
-    col.commit(account(`n${position % 12}`, "Bern", position));
-    col.send(position);
-    const bytes = bytesOnDisk(col);
-    assertThat(
-      bytes <= maxDiskBytes,
-      `Disk space leak: col received ${position} entries for 12 accounts, and restarted after every fifth. Entries from before a restart still count toward the mergeThreshold of 10 (invariant 8): expected at most ${maxDiskBytes} bytes on disk, got ${bytes}`,
-    );
-    if (position % 5 === 3) col.crashAndRestart();
-  }
-}
-
-function assertDiskBoundedWhenEmpty(work: Exercise, config: Partial<StoreConfig>): void {
-  const col = new StoreHarness(work, { mergeThreshold: 10, ...config });
-  for (let position = 1; position <= 100; position++) {
-    col.commit(account("ann", "Bern", position), deletion("ann"));
-    col.send(position);
-    const bytes = bytesOnDisk(col);
-    assertThat(
-      bytes <= maxDiskBytes,
-      `Disk space leak: each of ${position} entries inserted ann's account and deleted it again, with mergeThreshold = 10. A merge with no rows to write must still empty the delta store (invariant 8): expected at most ${maxDiskBytes} bytes on disk, got ${bytes}`,
-    );
-  }
-  col.checkQuery("Each of 100 entries inserted ann's account and deleted it again.");
 }

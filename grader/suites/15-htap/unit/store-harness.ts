@@ -1,5 +1,5 @@
 import { type Query, type Row, toSql } from "#lib/query";
-import type { Effect, Node, NodeId } from "#lib/sim";
+import type { Effect, Node } from "#lib/sim";
 import {
   bytesOf,
   type Change,
@@ -9,12 +9,11 @@ import {
   type StoreConfig,
   type StoreMessage,
 } from "#protocol/15-htap";
-import { assertThat, type CrashPoint, crashPoints, RestartableHarness } from "../../../testkit/index.ts";
+import { assertThat, maxBatchMs, RestartableHarness } from "../../../testkit/index.ts";
 import { RowStoreLog } from "../cluster/row-store-log.ts";
 
 type StoreNode = Node<StoreMessage, unknown>;
 
-export const fetchMs = 50;
 export const allAccounts: Query = {
   from: "accounts",
   columns: ["id", "balance"],
@@ -26,14 +25,16 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
   readonly log = new RowStoreLog();
   /** The disk records that the store has read. Each counts once, as if it were cached after the first read. */
   readonly read: Map<string, unknown>;
-  /** The number of bytes written to each disk record. */
+  /** The number of bytes written to each disk record, and to the log beyond one copy of each entry. */
   readonly written = new Map<string, number>();
+  /** Every record and log entry that the store has written. */
+  readonly writtenValues: unknown[] = [];
   #seq = 0;
 
   constructor({ ColumnStore }: Exercise, config: Partial<StoreConfig> = {}) {
-    const fullConfig = { rowStore: "db", fetchMs, mergeThreshold: 1_000, rowGroupSize: 4, ...config };
+    const fullConfig = { rowStore: "db", fetchMs: 50, mergeThreshold: 1_000, rowGroupSize: 4, ...config };
     const read = new Map<string, unknown>();
-    super(() => recordReads(new ColumnStore(fullConfig), read), { self: "col", peers: ["db", "r1", "r11"] });
+    super(() => recordReads(new ColumnStore(fullConfig), read), { self: "col", peers: ["db", "r1"] });
     this.read = read;
   }
 
@@ -42,11 +43,18 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
     return this.log.add(changes);
   }
 
-  /** Delivers the entries at these positions in one message, and returns the positions acknowledged. */
-  send(...positions: readonly number[]): number[] {
-    const sent = this.node.receive("db", this.entries(...positions));
-    this.#countWrites(this.node.effects);
-    return listAcks(sent);
+  /** Delivers the entries at these positions in one message, and lets the store finish any batch. */
+  send(...positions: readonly number[]): void {
+    const { node } = this;
+    const untilMs = node.nowMs + maxBatchMs;
+    node.receive("db", this.entries(...positions));
+    const effects = [...node.effects];
+    for (let due = node.takeTimer(untilMs); due && effects.length < 10_000; due = node.takeTimer(untilMs)) {
+      node.fire(due.timer);
+      effects.push(...node.effects);
+    }
+    node.advance(untilMs - node.nowMs);
+    this.#countWrites(effects, bytesOf(positions.map((position) => this.log.entries[position - 1])));
   }
 
   entries(...positions: readonly number[]): StoreMessage {
@@ -55,13 +63,14 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
 
   /** Delivers the whole log, one entry at a time. */
   sendAll(): void {
-    for (let checkQuery = 1; checkQuery <= this.log.end; checkQuery++) this.send(checkQuery);
+    for (let position = 1; position <= this.log.end; position++) this.send(position);
   }
 
-  select(query: Query, minPosition = 0, from: NodeId = "r1", seq = ++this.#seq): Rows | undefined {
-    const sent = this.node.receive(from, { type: "Select", seq, query, minPosition });
-    const reply = sent.find(({ to, message }) => to === from && message.type === "Rows");
-    return reply?.message as Rows | undefined;
+  /** Runs a query, and returns the records that the store read. The whole log counts as one of them. */
+  measureReads(situation: string, query: Query): Map<string, unknown> {
+    this.read.clear();
+    this.checkQuery(situation, query);
+    return new Map([...this.read, ["disk.log", this.node.bufferedDisk.entries]]);
   }
 
   /** Runs a query, checks the rows against the row store's at the reported position, and returns it. */
@@ -69,27 +78,18 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
     const reply = this.#selectInSituation(situation, query);
     assertThat(
       reply !== undefined,
-      `${situation} Then col received ${toSql(query)} with minPosition = 0 (invariant 7): expected Rows immediately, got no reply`,
+      `${situation} Then col received ${toSql(query)} with minPosition = 0 (invariant 7): expected Rows, got no reply`,
     );
     const mismatch = this.log.findMismatch("col", query, reply);
     assertThat(mismatch === undefined, `${situation} Then ${mismatch} (invariant 4)`);
     return reply.position;
   }
 
-  wait(ms: number): number[] {
-    return listAcks(this.node.advance(ms));
-  }
-
-  /** Delivers entries, crashes and restarts the store, and returns every position that it acknowledged. */
-  sendAndCrash(positions: readonly number[], crash: CrashPoint): number[] {
-    const { before, after } = this.receiveCrashAndRestart("db", this.entries(...positions), crash);
-    return listAcks([...before, ...after]);
-  }
-
   /** A damaged table usually surfaces as a TypeError, which means little without the events that led to it. */
   #selectInSituation(situation: string, query: Query): Rows | undefined {
     try {
-      return this.select(query);
+      const sent = this.receiveAndSettle("r1", { type: "Select", seq: ++this.#seq, query, minPosition: 0 });
+      return sent.map(({ message }) => message).find((message) => message.type === "Rows");
     } catch (error) {
       const thrown = error as Error;
       if (thrown.name === "TypeError")
@@ -98,14 +98,18 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
     }
   }
 
-  #countWrites(effects: readonly Effect[]): void {
+  #countWrites(effects: readonly Effect[], entryBytes: number): void {
+    const add = (key: string, bytes: number) => this.written.set(key, (this.written.get(key) ?? 0) + bytes);
+    let appendedBytes = 0;
     for (const effect of effects) {
       if (effect.effect !== "write") continue;
       const { change } = effect;
       const records = change.write === "set" ? change.records : change.write === "delete" ? change.set : {};
-      for (const key in records)
-        this.written.set(key, (this.written.get(key) ?? 0) + bytesOf({ [key]: records[key] }));
+      for (const key in records) add(key, bytesOf({ [key]: records[key] }));
+      if (change.write === "append") appendedBytes += bytesOf(change.entry);
+      this.writtenValues.push(change.write === "append" ? change.entry : records);
     }
+    if (appendedBytes > entryBytes) add("disk.log", appendedBytes - entryBytes);
   }
 }
 
@@ -125,27 +129,6 @@ function recordReads(node: StoreNode, read: Map<string, unknown>): StoreNode {
     onMessage: (ctx, from, message) => node.onMessage(ctx, from, message),
     onTimer: (ctx, timer) => node.onTimer?.(ctx, timer),
   };
-}
-
-/** Yields a freshly restarted store for each way of crashing while handling these entries. */
-export function* enumerateCrashes(
-  newHarness: () => StoreHarness,
-  ...positions: readonly number[]
-): Generator<{
-  readonly harness: StoreHarness;
-  readonly text: string;
-  readonly acked: readonly number[];
-}> {
-  const faultFree = newHarness();
-  faultFree.send(...positions);
-  for (const crash of crashPoints("col", faultFree.node.effects)) {
-    const harness = newHarness();
-    yield { harness, text: crash.text, acked: harness.sendAndCrash(positions, crash) };
-  }
-}
-
-function listAcks(sent: readonly { readonly to: NodeId; readonly message: StoreMessage }[]): number[] {
-  return sent.flatMap(({ to, message }) => (to === "db" && message.type === "Fetch" ? [message.after] : []));
 }
 
 export function account(id: string, city: string | null, balance: number): Change {

@@ -1,0 +1,49 @@
+import type { Change, Exercise, StoreConfig } from "#protocol/15-htap";
+import { assertEqual, assertThat, type Choices, crashPoints, vary } from "../../../testkit/index.ts";
+import { account, allAccounts, deletion, StoreHarness } from "./store-harness.ts";
+
+/** Crashes a store at every point of a generated merge. The next merge has to repair whatever that one left behind. */
+export function checkMergeCrashes(work: Exercise, random: Choices, config: Partial<StoreConfig> = {}): void {
+  const rowGroupSize = random.between(2, 3);
+  const ids = ["a", "b", "c", "d", "e", "f"].map(vary);
+  const drawChange = (): Change => {
+    const id = random.pick([...ids, vary("bb")]);
+    return random.chance(0.4)
+      ? deletion(id)
+      : account(id, random.pick(["Bern", "Oslo"]), random.pick([0, 70]));
+  };
+  const transactions = [
+    ids.map((id, i) => account(id, "Bern", i)),
+    [account(vary("a"), "Bern", 9)],
+    random.list(0, 2, drawChange),
+    [account(random.pick(ids), "Bern", 60), ...random.list(0, 1, drawChange)],
+    [account(vary("y"), "Rome", 1)],
+    [account(vary("z"), null, 2)],
+  ];
+  const createStore = () => {
+    const col = new StoreHarness(work, { mergeThreshold: 2, rowGroupSize, ...config });
+    for (const changes of transactions) col.commit(...changes);
+    col.send(1, 2);
+    col.send(3);
+    return col;
+  };
+  const rich = { ...allAccounts, where: [{ column: "balance", is: ">=", to: 50 }] } as const;
+  const faultFree = createStore();
+  faultFree.node.receive("db", faultFree.entries(4));
+  for (const crash of crashPoints("col", faultFree.node.effects)) {
+    const col = createStore();
+    const { before, after } = col.receiveCrashAndRestart("db", col.entries(4), crash);
+    const acks = [...before, ...after].map(({ message }) => (message.type === "Fetch" ? message.after : 0));
+    const acked = Math.max(3, ...acks);
+    const crashed = `Entry 4 triggered a merge (mergeThreshold = 2). ${crash.text}.`;
+    const position = col.checkQuery(crashed);
+    assertThat(
+      position >= acked,
+      `Acknowledged entries lost. ${crashed} Its position after the restart (invariant 5): expected at least ${acked}, got ${position}`,
+    );
+    col.send(4, 5, 6);
+    const situation = `${crashed} After the restart, entries 4 to 6 arrived.`;
+    for (const query of [allAccounts, rich])
+      assertEqual(col.checkQuery(situation, query), 6, `${situation} The position of col (invariant 7)`);
+  }
+}
