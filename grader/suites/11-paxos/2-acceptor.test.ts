@@ -2,9 +2,10 @@ import { test } from "vitest";
 import { NodeHarness } from "#lib/sim";
 import type { AcceptorMessage, Exercise } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
-import { assertEqual, checkNode, receiveAndSettle, vary } from "../../testkit/index.ts";
+import { assertEqual, assertThat, checkNode, receiveAndSettle, vary } from "../../testkit/index.ts";
 import { AcceptorModel } from "./model/acceptor.ts";
 import { ballot } from "./unit/ballots.ts";
+import { getCommand, listSlots } from "./unit/long-log.ts";
 
 const { Acceptor }: Exercise = work;
 
@@ -45,3 +46,18 @@ test("a crash partway through a handler corrupts nothing (invariants 4 and 5)", 
   checkNode<AcceptorMessage>((random, node) => new AcceptorModel(work, random, node, "anywhere"), {
     steps: 25,
   }));
+
+test("a promise reports every slot of a long log (invariant 5)", () => {
+  const a1 = new NodeHarness(new Acceptor(), { self: "a1", peers: ["p1", "p2"] });
+  const slots = listSlots();
+  for (const slot of slots)
+    receiveAndSettle(a1, "p1", { type: "Accept", slot, ballot: ballot(1, "p1"), value: getCommand(slot) });
+  const replies = receiveAndSettle(a1, "p2", { type: "Prepare", ballot: ballot(2, "p2"), fromSlot: 1 });
+  const reports = replies.flatMap(({ message }) => (message.type === "PromiseReply" ? message.accepted : []));
+  const values = new Map(reports.map(({ slot, value }) => [slot, value]));
+  const lost = slots.find((slot) => values.get(slot) !== getCommand(slot));
+  assertThat(
+    lost === undefined,
+    `a1 got Accepts for ${slots.length} slots, and then a higher Prepare. Expected a promise that reports them all, but the proposal for slot ${lost} is missing (invariant ${replies.length > 0 ? 5 : 8})`,
+  );
+});

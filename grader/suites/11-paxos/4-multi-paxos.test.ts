@@ -1,6 +1,11 @@
 import { test } from "vitest";
+import { app } from "#lib/sim";
+import { noOp } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
+import { assertEqual, assertThat, receiveAndSettle } from "../../testkit/index.ts";
 import { checkLeader } from "./model/leader.ts";
+import { ballot } from "./unit/ballots.ts";
+import { getCommand, listSlots, startLeader } from "./unit/long-log.ts";
 
 test("one Prepare covers all commands, which are pipelined and retransmitted (invariants 1, 3 and 8)", () =>
   checkLeader(work, {}, 40));
@@ -13,3 +18,37 @@ test("a leader never reuses a ballot after a crash (invariant 3)", () =>
 
 test("a leader stays safe through rivals, crashes and stale replies together (invariants 1, 3 and 8)", () =>
   checkLeader(work, { rivals: true, crashes: true }, 80));
+
+test("a new leader recovers a long log with a long gap (invariants 1 and 8)", () => {
+  const l1 = startLeader(work, ["l1"]);
+  const prepare = receiveAndSettle(l1, app, { type: "BecomeLeader" })
+    .map(({ message }) => message)
+    .find((message) => message.type === "Prepare");
+  assertThat(
+    prepare !== undefined,
+    "l1 got BecomeLeader. Expected a Prepare, but it sent none (invariant 8)",
+  );
+  const slots = listSlots();
+  const { length } = slots;
+  const accepted = [...slots, 2 * length].map((slot) => ({
+    slot,
+    ballot: ballot(1, "l0"),
+    value: getCommand(slot),
+  }));
+  const sent = [
+    ...receiveAndSettle(l1, "a1", { type: "PromiseReply", ballot: prepare.ballot, accepted }),
+    ...receiveAndSettle(l1, "a2", { type: "PromiseReply", ballot: prepare.ballot, accepted: [] }),
+    ...receiveAndSettle(l1, app, { type: "Propose", value: getCommand(2 * length + 1) }),
+  ];
+  const proposed = new Map(
+    sent.flatMap(({ message }) => (message.type === "Accept" ? [[message.slot, message.value]] : [])),
+  );
+  for (let slot = 1; slot <= 2 * length + 1; slot++) {
+    const isGap = slot > length && slot < 2 * length;
+    assertEqual(
+      proposed.get(slot),
+      isGap ? noOp : getCommand(slot),
+      `l1's promises reported slots 1 to ${length} and slot ${2 * length}, and then it got a new command. Its proposal for slot ${slot} (invariant ${proposed.has(slot) && !isGap ? 1 : 8})`,
+    );
+  }
+});

@@ -1,8 +1,9 @@
 import { test } from "vitest";
 import * as work from "#work/11-paxos";
-import { fuzz } from "../../testkit/index.ts";
+import { assertThat, fuzz, receiveAndSettle } from "../../testkit/index.ts";
 import { checkLeader } from "./model/leader.ts";
 import { scenarios } from "./scenarios.ts";
+import { getCommand, listSlots, startLeader } from "./unit/long-log.ts";
 
 test("a chosen command is applied in order, and announced to the other leaders (invariants 2, 7 and 8)", () =>
   checkLeader(work, { learning: true }, 30));
@@ -12,6 +13,27 @@ test("a learner catches up on the slots that other leaders have filled (invarian
 
 test("after a crash, the log is applied again from slot 1 (invariant 7)", () =>
   checkLeader(work, { learning: true, rivals: true, crashes: true }, 50));
+
+test("a learner applies a long log, and passes all of it on (invariants 7 and 8)", () => {
+  const l1 = startLeader(work, ["l1", "l2", "l3"]);
+  const slots = listSlots();
+  const sent = [...slots.slice(1), 1].flatMap((slot) =>
+    receiveAndSettle(l1, "l2", { type: "Chosen", slot, value: getCommand(slot) }),
+  );
+  const applied = sent.flatMap(({ message }) => (message.type === "Apply" ? [message.value] : []));
+  const unapplied = slots.find((slot) => applied[slot - 1] !== getCommand(slot));
+  assertThat(
+    unapplied === undefined,
+    `l1 learned slots 2 to ${slots.length}, and then slot 1. Expected it to apply them all in order, but it didn't apply slot ${unapplied} in its turn (invariant ${applied.length < (unapplied ?? 0) ? 8 : 7})`,
+  );
+  const replies = receiveAndSettle(l1, "l3", { type: "CatchUp", fromSlot: 1 });
+  const answered = new Set(replies.map(({ message }) => message.type === "Chosen" && message.slot));
+  const unsent = slots.find((slot) => !answered.has(slot));
+  assertThat(
+    unsent === undefined,
+    `l1 has learned ${slots.length} slots, and l3 sent CatchUp from slot 1. Expected Chosen for each of them, got none for slot ${unsent} (invariant 8)`,
+  );
+});
 
 test("all learners apply the same log under random faults (invariants 1 to 4, 7 and 8)", async () => {
   await fuzz(scenarios.log, work, { minCompleted: 8 });

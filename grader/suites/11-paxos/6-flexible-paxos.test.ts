@@ -21,7 +21,7 @@ test("every phase 1 quorum intersects every phase 2 quorum", () =>
   }));
 
 test("a leader uses each phase's own quorum size (invariants 1 and 2)", () =>
-  checkLeader(work, { learning: true, rivals: true, flexibleQuorums: true }, 40));
+  checkLeader(work, { learning: true, rivals: true, flexibleQuorums: true }, 60));
 
 test("a proposer uses each phase's own quorum size (invariants 1 and 2)", () => {
   const features = { rivals: true, flexibleQuorums: true };

@@ -1,7 +1,7 @@
 import { agreement, type Fact, type KnownFacts, type SafetyProperty } from "#lib/check";
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import type { Ballot, LeaderMessage } from "#protocol/11-paxos";
+import type { Ballot, LeaderMessage, Proposal } from "#protocol/11-paxos";
 
 export function formatBallot({ round, proposer }: Ballot): string {
   return `${round}.${proposer}`;
@@ -11,13 +11,22 @@ export function isHigher(a: Ballot, b: Ballot): boolean {
   return a.round !== b.round ? a.round > b.round : a.proposer > b.proposer;
 }
 
+/** Returns whether a promise's reports include this ballot's proposal for the slot, or a later one. */
+export function isReported({ slot, ballot }: Omit<Proposal, "value">, reports: readonly Proposal[]): boolean {
+  return reports.some((report) => report.slot === slot && !isHigher(ballot, report.ballot));
+}
+
 /** A step that a node has taken in the protocol, stored as the value of a fact. */
 interface ProtocolStep {
-  readonly kind: "proposed" | "accepted" | "promised";
+  readonly kind: "proposed" | "accepted" | "prepared" | "promised";
   readonly node: NodeId;
   readonly ballot: Ballot;
   /** Set only for a proposal. */
   readonly value?: Json;
+  /** The slot of an acceptance, or the first slot of a Prepare. */
+  readonly slot?: number;
+  /** Set only for a promise. */
+  readonly reports?: readonly Proposal[];
 }
 
 function createFact(key: string, step: ProtocolStep, text: string): Fact {
@@ -79,17 +88,32 @@ const promisesAreKept: SafetyProperty<LeaderMessage> = {
   deriveFacts(action) {
     if (action.kind !== "send") return undefined;
     const { node, message } = action;
+    if (message.type === "Prepare" && message.fromSlot > 1) {
+      const [{ ballot, fromSlot: slot }, name] = [message, formatBallot(message.ballot)];
+      const text = `${node} prepared ballot ${name} from slot ${slot}`;
+      return createFact(`Prepare ${name}`, { kind: "prepared", node, ballot, slot }, text);
+    }
     if (message.type !== "PromiseReply" && message.type !== "Accepted") return undefined;
     const { ballot } = message;
     const kind = message.type === "PromiseReply" ? "promised" : "accepted";
-    return createFact(node, { kind, node, ballot }, `${node} ${kind} ballot ${formatBallot(ballot)}`);
+    const details = message.type === "PromiseReply" ? { reports: message.accepted } : { slot: message.slot };
+    return createFact(
+      node,
+      { kind, node, ballot, ...details },
+      `${node} ${kind} ballot ${formatBallot(ballot)}`,
+    );
   },
   check(fact, known: KnownFacts) {
-    const { kind, ballot } = getStep(fact);
+    const { kind, ballot, slot = 1 } = getStep(fact);
     if (kind !== "accepted") return undefined;
     const broken = known(fact.key).find((other) => {
       const before = getStep(other);
-      return before.kind === "promised" && isHigher(before.ballot, ballot);
+      if (before.kind !== "promised" || !isHigher(before.ballot, ballot)) return false;
+      // The replies in a batch may leave in any order, so only the promise's report shows which step came first.
+      const prepares = known(`Prepare ${formatBallot(before.ballot)}`).map(getStep);
+      return (
+        prepares.every((prepare) => prepare.slot! <= slot) && !isReported({ slot, ballot }, before.reports!)
+      );
     });
     return broken && `Broken promise: ${broken.text}, and later ${fact.text}.`;
   },

@@ -18,7 +18,8 @@ import {
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
-import { formatBallot, isHigher } from "../cluster/invariants.ts";
+import { formatBallot, isHigher, isReported } from "../cluster/invariants.ts";
+import type { AcceptedSlots } from "./acceptors.ts";
 
 type Crashes = "none" | "between handlers" | "anywhere";
 
@@ -26,13 +27,21 @@ type Crashes = "none" | "between handlers" | "anywhere";
 interface OpenRequest {
   readonly from: NodeId;
   readonly request: Prepare | Accept;
+  /** What earlier replies had committed the acceptor to when the request arrived. */
+  readonly promised: Ballot | undefined;
+  readonly accepted: AcceptedSlots;
+  /** Whether its ballot has since got a Nack, which doesn't say which request it answers. */
+  isRefused?: boolean;
+  /** The `fromSlot` of each Prepare in its ballot that was open at the same time. A promise may answer any of them. */
+  readonly fromSlots: Set<number>;
 }
 
 /**
  * The contract of an acceptor.
  *
  * Its replies commit it to a promise and to one proposal per slot. A request that it hasn't answered may or may not
- * have taken effect, because of batching or a crash, so the model allows both until a reply shows which.
+ * have taken effect, because of batching or a crash, so the model allows both until a reply shows which. The replies
+ * in a batch may leave in any order.
  */
 export class AcceptorModel implements NodeModel<AcceptorMessage> {
   readonly self = "a1";
@@ -53,6 +62,8 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
   readonly #values = new Map<string, Json>();
   readonly #received: (Prepare | Accept)[] = [];
   #open: OpenRequest[] = [];
+  /** The promises that have been sent, with the first slot that each covers. */
+  readonly #promises: (PromiseReply & { readonly fromSlot: number })[] = [];
   /** The highest ballot that a reply has committed the acceptor to. */
   #promised: Ballot | undefined;
   /** The latest proposal for each slot that a reply has committed the acceptor to. */
@@ -96,12 +107,19 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
   }
 
   onDeliver(from: NodeId, message: AcceptorMessage): void {
-    const open = { from, request: { ...message } as Prepare | Accept };
+    const request = { ...message } as Prepare | Accept;
+    const open: OpenRequest = {
+      from,
+      request,
+      promised: this.#promised,
+      accepted: new Map(this.#accepted),
+      fromSlots: new Set(),
+    };
     this.#received.push(open.request);
     this.#open.push(open);
     this.#node.expectWithin(
       0,
-      () => !this.#open.includes(open),
+      () => open.isRefused || !this.#open.includes(open),
       () => `a1 got ${describeRequest(open.request)}. Expected a reply, got none (invariant 8)`,
     );
   }
@@ -111,26 +129,50 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
   }
 
   onSend(to: NodeId, reply: AcceptorMessage): void {
-    const open = this.#open.find(({ from, request }) => from === to && isReplyTo(reply, request));
+    const candidates = this.#open.filter(({ from, request }) => from === to && isReplyTo(reply, request));
+    // Within a ballot, the requests that are granted precede those that are refused.
+    const open = candidates.at(reply.type === "Nack" ? -1 : 0);
     assertThat(
       open !== undefined,
       `a1 sent ${to} ${reply.type} for ballot ${formatBallot(reply.ballot)}, but has no such request to answer. Expected exactly one reply per request`,
     );
     this.#open.splice(this.#open.indexOf(open), 1);
     const { request } = open;
-    if (reply.type === "Nack") return this.#checkNack(request, reply);
-    const promised = this.#promised;
+    for (const { request: other } of candidates)
+      if (other.type === "Prepare") for (const { fromSlots } of candidates) fromSlots.add(other.fromSlot);
+    if (reply.type === "Nack") {
+      for (const other of candidates) other.isRefused = true;
+      return this.#checkNack(open, reply);
+    }
+    const promised = this.#findContradictedPromise(request) ?? open.promised;
     assertThat(
       !promised || !isHigher(promised, request.ballot),
       `Broken promise: a1's earlier replies promised ballot ${promised && formatBallot(promised)}. For ${describeRequest(request)}, expected Nack, got ${reply.type} (invariant 4)`,
     );
-    this.#promised = request.ballot;
-    if (request.type === "Accept")
-      this.#accepted.set(request.slot, { slot: request.slot, ballot: request.ballot, value: request.value });
-    else this.#checkPromise(request, reply as PromiseReply);
+    this.#recordPromise(request.ballot);
+    if (request.type === "Accept") this.#recordAcceptance(request);
+    else this.#checkPromise(open, reply as PromiseReply);
   }
 
-  #checkNack(request: Prepare | Accept, { promised }: Nack): void {
+  /** Returns the ballot of a promise whose report would be false if this request were granted. */
+  #findContradictedPromise(request: Prepare | Accept): Ballot | undefined {
+    if (request.type === "Prepare") return undefined;
+    return this.#promises.findLast(
+      ({ ballot, fromSlot, accepted }) =>
+        isHigher(ballot, request.ballot) && fromSlot <= request.slot && !isReported(request, accepted),
+    )?.ballot;
+  }
+
+  #recordPromise(ballot: Ballot): void {
+    if (!this.#promised || isHigher(ballot, this.#promised)) this.#promised = ballot;
+  }
+
+  #recordAcceptance({ slot, ballot, value }: Proposal): void {
+    const known = this.#accepted.get(slot);
+    if (!known || isHigher(ballot, known.ballot)) this.#accepted.set(slot, { slot, ballot, value });
+  }
+
+  #checkNack({ request, promised: earlier }: OpenRequest, { promised }: Nack): void {
     const summary = `a1 answered ${describeRequest(request)} with a Nack that reports ballot ${formatValue(promised && formatBallot(promised))}`;
     const isKnown = this.#received.some(({ ballot }) => canonical(ballot) === canonical(promised));
     assertThat(
@@ -138,16 +180,21 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
       `${summary}. Expected it to reject a request only for a higher ballot that it has promised (invariant 8)`,
     );
     assertThat(
-      !this.#promised || !isHigher(this.#promised, promised),
-      `${summary}. Expected its promised ballot, which is at least ${this.#promised && formatBallot(this.#promised)} (invariant 4)`,
+      !earlier || !isHigher(earlier, promised),
+      `${summary}. Expected its promised ballot, which is at least ${earlier && formatBallot(earlier)} (invariant 4)`,
     );
-    this.#promised = promised;
+    this.#recordPromise(promised);
     this.#nacked.add(request);
   }
 
-  #checkPromise({ ballot, fromSlot }: Prepare, { accepted }: PromiseReply): void {
+  #checkPromise({ accepted: earlier, fromSlots }: OpenRequest, reply: PromiseReply): void {
+    const { ballot, accepted } = reply;
+    const [lowestFromSlot, fromSlot] = [Math.min(...fromSlots), Math.max(...fromSlots)];
+    this.#promises.push({ ...reply, fromSlot });
     const summary = `a1's promise for ballot ${formatBallot(ballot)}`;
-    for (const [slot, expected] of this.#accepted) {
+    // An acceptance in a lower ballot must have come first, even if it was in the same batch.
+    const lower = [...this.#accepted].filter(([, proposal]) => isHigher(ballot, proposal.ballot));
+    for (const [slot, expected] of [...earlier, ...lower]) {
       const reported = accepted.find((proposal) => proposal.slot === slot);
       assertThat(
         slot < fromSlot || (reported !== undefined && !isHigher(expected.ballot, reported.ballot)),
@@ -158,15 +205,15 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
       const proposal = { slot, ballot: acceptedBallot, value };
       const isOnly = accepted.filter((other) => other.slot === slot).length === 1;
       assertThat(
-        slot >= fromSlot && isOnly,
-        `${summary} reports slots ${formatValue(accepted.map((other) => other.slot))}. Expected at most one proposal per slot, from slot ${fromSlot} on`,
+        slot >= lowestFromSlot && isOnly,
+        `${summary} reports slots ${formatValue(accepted.map((other) => other.slot))}. Expected at most one proposal per slot, from slot ${lowestFromSlot} on`,
       );
       const expected = canonical({ type: "Accept", ...proposal });
       assertThat(
         this.#received.some((request) => !this.#nacked.has(request) && canonical(request) === expected),
         `${summary} reports ${describeProposal(proposal)}, which it never accepted (invariant 1)`,
       );
-      this.#accepted.set(slot, proposal);
+      this.#recordAcceptance(proposal);
     }
   }
 

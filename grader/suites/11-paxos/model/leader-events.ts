@@ -23,7 +23,7 @@ export class LeaderEvents {
     this.#others = config.leaders.filter((id) => id !== "l1");
   }
 
-  list(hasRivals: boolean): NodeModel<LeaderMessage>["events"] {
+  list(hasRivals: boolean, isFlexible: boolean): NodeModel<LeaderMessage>["events"] {
     const random = this.#random;
     const catchUp = () =>
       this.#node.deliver(random.pick(this.#others), { type: "CatchUp", fromSlot: random.size(1, 12) });
@@ -33,6 +33,7 @@ export class LeaderEvents {
       propose: { weight: 4, run: () => this.#propose() },
       rival: { weight: hasRivals ? 1.5 : 0, run: () => this.#runRival() },
       steadyLoad: { weight: 0.3, run: () => this.#runSteadyLoad() },
+      shortOfQuorum: { weight: isFlexible ? 2 : 0, run: () => this.#runShortOfQuorum() },
       catchUp: { weight: this.#others.length > 0 ? 1.5 : 0, run: catchUp },
     };
   }
@@ -59,6 +60,18 @@ export class LeaderEvents {
     );
     for (const envelope of stale.slice(-10)) node.transmit(envelope);
     node.runOutage(3 * this.#config.retryMs);
+  }
+
+  /** Runs a phase with one acceptor too few for its quorum, which may still be a majority or the other phase's quorum. */
+  #runShortOfQuorum(): void {
+    const { acceptors, phase1Quorum, phase2Quorum, retryMs } = this.#config;
+    const { isLeading } = this.#rules;
+    const quorum = isLeading ? phase2Quorum : phase1Quorum;
+    this.#rules.acceptors.unreachable = this.#random.shuffle(acceptors).slice(quorum - 1);
+    if (isLeading) this.#propose();
+    else this.#becomeLeader();
+    this.#node.runHealthy(3 * retryMs);
+    this.#rules.acceptors.unreachable = [];
   }
 
   #propose(): void {

@@ -67,7 +67,7 @@ class LeaderModel implements NodeModel<LeaderMessage> {
     this.peers = [...this.#config.acceptors, ...others];
     this.timeScaleMs = this.#config.retryMs;
     this.#events = new LeaderEvents(random, node, this.#config, this.#rules);
-    this.events = this.#events.list(features.rivals ?? false);
+    this.events = this.#events.list(features.rivals ?? false, features.flexibleQuorums ?? false);
     this.faultWeights = { outage: 1, ...(features.crashes ? {} : { crash: 0, crashInHandler: 0 }) };
   }
 
