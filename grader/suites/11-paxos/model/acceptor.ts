@@ -65,9 +65,9 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
   /** The promises that have been sent, with the first slot that each covers. */
   readonly #promises: (PromiseReply & { readonly fromSlot: number })[] = [];
   /** The highest ballot that a reply has committed the acceptor to. */
-  #promised: Ballot | undefined;
+  #promised?: Ballot;
   /** The latest proposal for each slot that a reply has committed the acceptor to. */
-  readonly #accepted = new Map<number, Proposal>();
+  readonly #accepted: Map<number, Proposal> = new Map();
   readonly #nacked = new Set<Prepare | Accept>();
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<AcceptorMessage>, crashes: Crashes) {

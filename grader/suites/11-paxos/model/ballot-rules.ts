@@ -66,7 +66,7 @@ export class BallotRules {
   }
 
   onPeerReceive(peer: NodeId, message: LeaderMessage): void {
-    if (message.type !== "Prepare" && message.type !== "Accept") return;
+    if (message.type !== "Accept" && message.type !== "Prepare") return;
     if (this.#config.acceptors.includes(peer) && !this.acceptors.unreachable.includes(peer))
       this.#node.enqueue(peer, this.acceptors.handle(peer, message));
   }

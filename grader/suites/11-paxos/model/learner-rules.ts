@@ -36,7 +36,7 @@ export class LearnerRules {
     if (message.type === "Chosen") {
       this.#rules.learnable.set(message.slot, message.value);
       this.#learn(message.slot, false);
-    } else if (message.type === "CatchUp") {
+    } else if ("CatchUp" === message.type) {
       this.#requests = [
         ...this.#requests.filter(({ atMs }) => !this.#rules.isSettled(atMs)),
         { from, fromSlot: message.fromSlot, atMs: this.#node.nowMs },
