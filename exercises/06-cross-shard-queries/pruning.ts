@@ -5,7 +5,7 @@ import type { Table } from "#protocol/06-cross-shard-queries";
 
 /**
  * Returns the shards that could hold a row matching the query's WHERE clause,
- * in any order and without duplicates (invariant 1).
+ * in any order and without duplicates (invariants 1 and 13).
  *
  * A row is stored on `shardOf(key, shards)`, where `key` is its value in the
  * `table.shardKey` column. Conditions are combined with AND, so omit every

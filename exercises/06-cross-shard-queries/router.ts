@@ -18,7 +18,8 @@ type RouterContext = Context<RouterMessage, Timer>;
  *
  * For each QueryRequest, the router sends a Select with the same `seq` and the
  * query `this.#rewrite(query)` to each of the request's `shards`. It
- * retransmits every `retryMs`, but only to the shards that haven't replied.
+ * retransmits every `retryMs`, but only to the shards that haven't replied, and
+ * only until the query ends. The first retry may come early, but no other may.
  *
  * The application (`app`) gets exactly one reply per request (invariant 4):
  *

@@ -19,8 +19,9 @@ export function toShardQuery(query: Query): Query {
  *
  * Returns what `select` would return for `query` on the unsharded table: the
  * same rows and columns, in the same order, except that ties may be broken
- * either way. The shards have already applied the WHERE clause, and the columns
- * it mentions may be absent from `parts`.
+ * either way. Without ORDER BY, all rows tie, so a LIMIT may keep any of them.
+ * The shards have already applied the WHERE clause, and the columns it mentions
+ * may be absent from `parts`.
  */
 export function mergeRows(query: Query, parts: readonly (readonly Row[])[]): Row[] {
   return todo("06.2");

@@ -1,117 +1,83 @@
 import { test } from "vitest";
 import { type Cell, type Condition, type Query, select, toSql } from "#lib/query";
 import type { NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
 import { type Exercise, shardOf } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { assertEqual, assertThat } from "../../testkit/index.ts";
-import { orders, randomCase, shards } from "./cluster/orders.ts";
+import { type Choices, checkProperty } from "../../testkit/index.ts";
+import { drawCondition, drawSchema, listAllowedShards, type Schema } from "./model/queries.ts";
+import { fail } from "./model/results.ts";
 
 const exercise: Exercise = work;
 
-type PruneShards = Exercise["pruneShards"];
-
-function selectOrdersWhere(...where: Condition[]): Query {
-  return { from: "orders", columns: ["id"], where };
+/** Returns the shards that could hold a matching row. It leaves out those that only a contradiction excludes. */
+function listRequiredShards({ from, where = [] }: Query, { table, shards }: Schema): readonly NodeId[] {
+  const { shardKey } = table;
+  const conditions = where.filter(({ column }) => column === shardKey);
+  const smallestKey = shardKey === "customer" ? "" : -1;
+  const candidates = [smallestKey, ...conditions.flatMap(({ to }) => to)].map((key) => ({ [shardKey]: key }));
+  const matching = select(candidates, { from, columns: [shardKey], where: conditions });
+  const isRange = conditions.every(({ is }) => is === "<" || is === ">=");
+  return isRange && matching.length > 0
+    ? shards
+    : matching.map((row) => shardOf(row[shardKey] as Cell, shards));
 }
 
-/** leo is on s0, ann and anna are on s1, bob is on s2, and kim is on s3. */
-function assertPrunesTo(pruneShards: PruneShards, query: Query, expected: readonly NodeId[]): void {
-  const actual = [...pruneShards(query, orders, shards)].sort();
-  assertEqual(
-    actual,
-    expected,
-    `${namePruningError(actual, expected)}. ${describePlacement(query)}. The shards that pruneShards returned for ${toSql(query)} (invariant 1)`,
+function checkPruning(drawWhere: (random: Choices, schema: Schema) => Condition[], runs = 40): void {
+  checkProperty(
+    (random) => {
+      const schema = drawSchema(random);
+      const { table, shards } = schema;
+      const where = drawWhere(random, schema);
+      const query = {
+        from: table.name,
+        columns: ["id"],
+        ...((where.length > 0 || random.chance(0.5)) && { where }),
+      };
+      const actual = exercise.pruneShards(query, table, shards);
+      const reject = (anomaly: string, reason: string) =>
+        fail(
+          `${anomaly}: for ${toSql(query)}, with the shard key ${table.shardKey} and the shards ${formatValue(shards)}, pruneShards returned ${formatValue(actual)}. ${reason}`,
+        );
+      if (!Array.isArray(actual)) reject("Wrong type", "Expected an array");
+      const lost = listRequiredShards(query, schema).find((shard) => !actual.includes(shard));
+      if (lost)
+        reject("Over-pruning", `Expected it to keep ${lost}, which could hold a matching row (invariant 1)`);
+      const allowed = listAllowedShards(query, schema);
+      if (actual.some((shard) => !allowed.includes(shard)))
+        reject("Under-pruning", `The conditions allow only ${formatValue(allowed)} (invariant 13)`);
+      if (new Set(actual).size < actual.length)
+        reject("Duplicate shard", "Expected each only once (invariant 13)");
+    },
+    { runs },
   );
 }
 
-function namePruningError(actual: readonly NodeId[], expected: readonly NodeId[]): string {
-  if (expected.some((shard) => !actual.includes(shard))) return "Over-pruning";
-  return actual.some((shard) => !expected.includes(shard)) ? "Under-pruning" : "Duplicate shard";
-}
+test("equality on the shard key leaves one shard (invariants 1 and 13)", () =>
+  checkPruning((random, schema) => [drawCondition(random, schema, schema.table.shardKey, "=")]));
 
-/** Says which shard owns each customer that an `=` or `in` condition names. */
-function describePlacement({ where = [] }: Query): string {
-  const keys = where
-    .filter(({ column, is }) => column === orders.shardKey && (is === "=" || is === "in"))
-    .flatMap(({ to }) => to)
-    .filter((key) => key !== null);
-  const owners = [...new Set(keys)].map((key) => `'${key}' on ${shardOf(key, shards)}`);
-  return `The orders table is hash-sharded by customer${owners.length > 0 ? `, with ${owners.join(" and ")}` : ""}`;
-}
+test("conditions on other columns prune nothing (invariant 1)", () =>
+  checkPruning((random, schema) =>
+    random
+      .list(0, 3, () => drawCondition(random, schema))
+      .filter(({ column }) => column !== schema.table.shardKey),
+  ));
 
-test("equality on the shard key leaves one shard (invariant 1)", () => {
-  const { pruneShards } = exercise;
-  for (const [customer, shard] of [
-    ["leo", "s0"],
-    ["ann", "s1"],
-    ["bob", "s2"],
-    ["", "s3"],
-  ] as const) {
-    assertPrunesTo(pruneShards, selectOrdersWhere({ column: "customer", is: "=", to: customer }), [shard]);
-  }
-  const items = { name: "items", shardKey: "id" };
-  const query: Query = { from: "items", columns: ["id"], where: [{ column: "id", is: "=", to: 0 }] };
-  assertEqual(
-    pruneShards(query, items, shards),
-    [shardOf(0, shards)],
-    `The items table is sharded by id. The shards that pruneShards returned for ${toSql(query)} (invariant 1)`,
-  );
-});
+test("range conditions on the shard key are pruned correctly (invariant 1)", () =>
+  checkPruning((random, schema) =>
+    random.list(1, 2, () =>
+      drawCondition(random, schema, schema.table.shardKey, random.pick(["<", ">="] as const)),
+    ),
+  ));
 
-test("conditions on other columns prune nothing (invariant 1)", () => {
-  const { pruneShards } = exercise;
-  assertPrunesTo(pruneShards, { from: "orders", columns: ["id"] }, shards);
-  assertPrunesTo(pruneShards, selectOrdersWhere({ column: "city", is: "=", to: "ann" }), shards);
-  assertPrunesTo(pruneShards, selectOrdersWhere({ column: "city", is: "in", to: ["ann", "bob"] }), shards);
-});
+test("an IN list leaves the shards that own its keys (invariants 1 and 13)", () =>
+  checkPruning((random, schema) => [drawCondition(random, schema, schema.table.shardKey, "in")], 100));
 
-test("range conditions on the shard key are pruned correctly (invariant 1)", () => {
-  const { pruneShards } = exercise;
-  assertPrunesTo(pruneShards, selectOrdersWhere({ column: "customer", is: "<", to: "bob" }), shards);
-  assertPrunesTo(pruneShards, selectOrdersWhere({ column: "customer", is: ">=", to: "bob" }), shards);
-});
-
-test("an IN list leaves the shards that own its keys (invariant 1)", () => {
-  const { pruneShards } = exercise;
-  const among = (...to: Cell[]) => selectOrdersWhere({ column: "customer", is: "in", to });
-  assertPrunesTo(pruneShards, among("bob", "leo"), ["s0", "s2"]);
-  assertPrunesTo(pruneShards, among("ann", "anna", "ann"), ["s1"]);
-  assertPrunesTo(pruneShards, among(null, "kim"), ["s3"]);
-  assertPrunesTo(pruneShards, among(), []);
-});
-
-test("every condition of a conjunction is used for pruning (invariant 1)", () => {
-  const { pruneShards } = exercise;
-  const [ann, bob] = ["ann", "bob"].map((to): Condition => ({ column: "customer", is: "=", to })) as [
-    Condition,
-    Condition,
-  ];
-  const list: Condition = { column: "customer", is: "in", to: ["bob", "kim"] };
-  assertPrunesTo(pruneShards, selectOrdersWhere(bob, list), ["s2"]);
-  assertPrunesTo(pruneShards, selectOrdersWhere(list, { column: "customer", is: ">=", to: "a" }), [
-    "s2",
-    "s3",
-  ]);
-  assertPrunesTo(pruneShards, selectOrdersWhere({ column: "city", is: "=", to: "Bern" }, ann), ["s1"]);
-  assertPrunesTo(pruneShards, selectOrdersWhere(ann, bob), []);
-  assertPrunesTo(pruneShards, selectOrdersWhere({ column: "customer", is: "=", to: null }), []);
-});
-
-// Compares the pruned set with the location of every matching row.
-test("no shard with a matching row is pruned (invariant 1)", () => {
-  const { pruneShards } = exercise;
-  for (let seed = 1; seed <= 1_000; seed++) {
-    const { rows, query } = randomCase("rows", seed);
-    const targets = pruneShards(query, orders, shards);
-    const { limit, offset, ...unlimited } = query;
-    const [lost] = select(rows, { ...unlimited, columns: ["customer"] }).filter(
-      ({ customer }) => !targets.includes(shardOf(customer as Cell, shards)),
-    );
-    if (!lost) continue;
-    const shard = shardOf(lost.customer as Cell, shards);
-    assertThat(
-      false,
-      `Over-pruning: ${toSql(query)} matches an order by ${JSON.stringify(lost.customer)} on ${shard}, but pruneShards returned ${targets.join(", ") || "no shard"} (invariant 1)`,
-    );
-  }
-});
+test("every condition of a conjunction is used for pruning (invariants 1 and 13)", () =>
+  checkPruning(
+    (random, schema) =>
+      random.list(2, 5, () =>
+        drawCondition(random, schema, random.chance(0.7) ? schema.table.shardKey : undefined),
+      ),
+    200,
+  ));

@@ -1,167 +1,168 @@
 import { test } from "vitest";
-import type { Row } from "#lib/query";
+import type { Cell, Row } from "#lib/query";
 import { formatValue } from "#lib/trace";
 import type { Exercise, JoinPlan, JoinSide, Movement } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { assertEqual, assertThat, countSteps, runScenario } from "../../testkit/index.ts";
-import { type JoinedTable, nestedLoopJoin, rowsFor, serializeUnordered, toJoinSide } from "./cluster/join.ts";
-import { shards } from "./cluster/orders.ts";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  checkProperty,
+  countSteps,
+  drawKeys,
+  runScenario,
+  vary,
+} from "../../testkit/index.ts";
+import { nestedLoopJoin, serializeUnordered } from "./cluster/join.ts";
+import { fail } from "./model/results.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
-function assertJoins(hashJoin: Exercise["hashJoin"], left: readonly Row[], right: readonly Row[]): void {
-  const expected = nestedLoopJoin(
-    { shardKey: "id", joinKey: "item", rows: left },
-    { shardKey: "label", joinKey: "label", rows: right },
-  );
-  const actual = hashJoin(left, right, ["item", "label"]);
-  assertThat(
-    serializeUnordered(actual) === serializeUnordered(expected),
-    `Wrong result for the join of ${formatValue(left, 200)} and ${formatValue(right, 200)} on item = label (invariant 9): expected ${formatValue(expected, 300)}, got ${formatValue(actual, 300)}`,
+function checkHashJoin(drawDomain: (random: Choices) => readonly Cell[]): void {
+  checkProperty(
+    (random) => {
+      const [keys, leftKey, rightKey] = [drawDomain(random), vary("item"), vary("label")];
+      // Without a unique column, a table can have identical rows.
+      const drawRows = (key: string, other: string) =>
+        random.list(
+          0,
+          31,
+          () => ({ [other]: random.pick([1, 2, null]), [key]: random.pick(keys) }),
+          "logarithmic",
+        );
+      const [left, right] = [drawRows(leftKey, "pieces"), drawRows(rightKey, "price")];
+      const expected = nestedLoopJoin(
+        { shardKey: leftKey, joinKey: leftKey, rows: left },
+        { shardKey: rightKey, joinKey: rightKey, rows: right },
+      );
+      const actual = exercise.hashJoin(left, right, [leftKey, rightKey]);
+      if (Array.isArray(actual) && serializeUnordered(actual) === serializeUnordered(expected)) return;
+      fail(
+        `Wrong result for the join of ${formatValue(left, 200)} and ${formatValue(right, 200)} on ${leftKey} = ${rightKey} (invariant 9): expected ${formatValue(expected, 300)}, got ${formatValue(actual, 300)}`,
+      );
+    },
+    { runs: 60 },
   );
 }
 
-test("hashJoin returns each matching pair once (invariant 9)", () => {
-  const { hashJoin } = exercise;
-  const item = (id: number, item: string | null) => ({ id, item });
-  const label = (label: string | null, price: number) => ({ label, price });
-  assertJoins(hashJoin, [item(1, "tea"), item(2, "ale")], [label("ale", 5), label("jam", 6)]);
-  assertJoins(hashJoin, [item(1, "tea"), item(2, "tea")], [label("tea", 5), label("tea", 6)]);
-  assertJoins(hashJoin, [item(1, null), item(2, "null"), item(3, "")], [label(null, 5), label("", 6)]);
-  assertJoins(hashJoin, [item(1, null), item(2, "tea")], [label("null", 5), label("", 6)]);
-  assertJoins(hashJoin, [item(1, "constructor"), item(2, "__proto__")], [label("__proto__", 5)]);
-  assertJoins(hashJoin, [], [label("tea", 5)]);
-  const numbers = [{ label: 1, price: 5 }];
-  assertJoins(
-    hashJoin,
-    [
-      { id: 1, item: 1 },
-      { id: 2, item: 0 },
-    ],
-    numbers,
-  );
-});
+test("hashJoin returns each matching pair once (invariant 9)", () =>
+  checkHashJoin((random) =>
+    random.chance(0.3) ? [1, 0, -1, 10, 2 ** 32] : drawKeys(random, random.between(2, 12)),
+  ));
+
+test("null matches nothing, but other empty values do (invariant 9)", () =>
+  checkHashJoin((random) => (random.chance(0.3) ? [null, 0, 1] : [null, "null", "", "0"])));
 
 test("hashJoin runs in linear time", () => {
-  const { hashJoin } = exercise;
-  const left = Array.from({ length: 1_000 }, (_, id) => ({ id, item: `item ${id}` }));
-  const right = Array.from({ length: 1_000 }, (_, i) => ({ label: `item ${i + 500}`, price: i }));
-  let actual: Row[] = [];
-  const used = countSteps(() => {
-    actual = hashJoin(left, right, ["item", "label"]);
-  });
-  assertEqual(
-    actual.length,
-    500,
-    "1,000 orders were joined with 1,000 items, and 500 pairs match. The number of rows returned",
-  );
-  const maxSteps = 20_000 + actual.length;
-  assertThat(
-    used <= maxSteps,
-    `Joining 1,000 orders with 1,000 items took too many steps (loop iterations and function calls): expected at most ${maxSteps}, got ${used}`,
-  );
+  const left = Array.from({ length: 1_000 }, (_, id) => ({ id, item: vary(`item ${id}`) }));
+  // In the second join, all the right rows have the same key.
+  for (const [step, pairCount] of [
+    [1, 500],
+    [0, 1_000],
+  ] as const) {
+    const right = left.map((_, i) => ({ label: vary(`item ${500 + i * step}`), price: i }));
+    let actual: Row[] = [];
+    const used = countSteps(() => {
+      actual = exercise.hashJoin(left, right, ["item", "label"]);
+    });
+    assertEqual(
+      actual?.length,
+      pairCount,
+      "The number of rows in a join of 1,000 orders with 1,000 items (invariant 9)",
+    );
+    const maxSteps = 20_000 + pairCount;
+    assertThat(
+      used <= maxSteps,
+      `Joining 1,000 orders with 1,000 items took too many steps (loop iterations and function calls): expected at most ${maxSteps}, got ${used}`,
+    );
+  }
 });
 
-/** Every combination of sharding the two tables by the join key or by another column. */
-const shardKeyPairs = [
-  ["key", "key"],
-  ["key", "id"],
-  ["id", "key"],
-  ["id", "id"],
-] as const;
-
-const sizes = [
-  [12, 12],
-  [40, 3],
-  [3, 40],
-  [40, 16],
-  [16, 40],
-] as const;
-
-function createTable(name: string, shardKey: string, size: number): JoinedTable {
-  const rows = Array.from({ length: size }, (_, i) => ({
-    [`${name}_id`]: `${name}${i}`,
-    [`${name}_key`]: i % 7 === 6 ? null : `k${i % 5}`,
-  }));
-  // A shard key is never null.
-  const isByKey = shardKey === "key";
-  const stored = isByKey ? rows.filter((row) => row[`${name}_key`] !== null) : rows;
-  return { shardKey: `${name}_${shardKey}`, joinKey: `${name}_key`, rows: stored };
+/** The arguments of `planJoin`. */
+interface JoinInput {
+  readonly left: JoinSide;
+  readonly right: JoinSide;
+  readonly shardCount: number;
 }
 
-function forEachTablePair(check: (left: JoinedTable, right: JoinedTable) => void): void {
-  for (const [leftKey, rightKey] of shardKeyPairs) {
-    for (const [leftSize, rightSize] of sizes) {
-      check(createTable("l", leftKey, leftSize), createTable("r", rightKey, rightSize));
-    }
-  }
+type Moves = Pick<JoinPlan, "left" | "right">;
+
+const movements: readonly Movement[] = ["local", "broadcast", "shuffle"];
+
+function drawJoin(random: Choices): JoinInput {
+  const shardCount = random.chance(0.2) ? random.size(1, 500) : random.between(2, 8);
+  const smaller = random.size(0, random.pick([20, 1_000_000]));
+  // The best plan changes where the ratio of the sizes is near the number of shards.
+  const larger = smaller * random.between(1, 2 * shardCount) + random.size(0, smaller + 3);
+  const [leftCount = 0, rightCount = 0] = random.shuffle([smaller, larger]);
+  const drawSide = (joinKey: string, rowCount: number) => {
+    return { shardKey: random.pick([`${joinKey}_id`, joinKey]), joinKey, rowCount };
+  };
+  return { left: drawSide(vary("item"), leftCount), right: drawSide(vary("label"), rightCount), shardCount };
 }
 
-/** Moves the rows according to a plan, and joins them on each shard. */
-function executePlan(
-  { left: leftMove, right: rightMove }: JoinPlan,
-  left: JoinedTable,
-  right: JoinedTable,
-): Row[] {
-  const at = (table: JoinedTable, move: Movement, to: string): JoinedTable => ({
-    ...table,
-    rows: shards.flatMap((from) => rowsFor(from, to, table, move)),
-  });
-  return shards.flatMap((shard) => nestedLoopJoin(at(left, leftMove, shard), at(right, rightMove, shard)));
+/** Says what goes wrong with a plan, if anything. */
+function findPlanError({ left, right, shardCount }: JoinInput, moves: Moves): string | undefined {
+  if (shardCount === 1 || left.rowCount === 0 || right.rowCount === 0) return undefined;
+  if (moves.left === "broadcast" && moves.right === "broadcast") return "every pair meets on every shard";
+  if (moves.left === "broadcast" || moves.right === "broadcast") return undefined;
+  const endsOnKeyOwner = (side: JoinSide, move: Movement) =>
+    move === "shuffle" || side.shardKey === side.joinKey;
+  if (endsOnKeyOwner(left, moves.left) && endsOnKeyOwner(right, moves.right)) return undefined;
+  return "matching rows can end up on different shards";
+}
+
+function countMovedRows({ left, right, shardCount }: JoinInput, moves: Moves): number {
+  const copies = { local: 0, broadcast: shardCount - 1, shuffle: (shardCount - 1) / shardCount };
+  return left.rowCount * copies[moves.left] + right.rowCount * copies[moves.right];
 }
 
 const describeSide = ({ shardKey, joinKey, rowCount }: JoinSide) =>
   `${rowCount} rows (shard key ${shardKey}, join key ${joinKey})`;
 
-const describePlan = ({ left, right }: JoinPlan) => `{ left: ${left}, right: ${right} }`;
-
-test("the plan brings each matching pair together on exactly one shard (invariant 9)", () => {
-  const { planJoin } = exercise;
-  forEachTablePair((left, right) => {
-    const plan = planJoin(toJoinSide(left), toJoinSide(right), shards.length);
-    const [found, expected] = [executePlan(plan, left, right).length, nestedLoopJoin(left, right).length];
-    assertThat(
-      found === expected,
-      `${found < expected ? "Missing" : "Duplicate"} pairs: the left table has ${describeSide(toJoinSide(left))}, and the right has ${describeSide(toJoinSide(right))}. The number of rows that the shards produce with your plan ${describePlan(plan)} (invariant 9): expected ${expected}, got ${found}`,
-    );
-  });
-});
-
-const moves: readonly Movement[] = ["local", "broadcast", "shuffle"];
-
-/** Returns the expected number of rows that cross the network. */
-function countMovedRows({ rowCount }: JoinSide, move: Movement, shardCount: number): number {
-  if (move === "local") return 0;
-  return move === "broadcast" ? rowCount * (shardCount - 1) : (rowCount * (shardCount - 1)) / shardCount;
+/** Checks generated plans. `findProblem` completes the sentence "Your plan …" if something is wrong. */
+function checkPlans(
+  findProblem: (input: JoinInput, plan: JoinPlan) => string | undefined,
+  runs: number,
+): void {
+  checkProperty(
+    (random) => {
+      const input = drawJoin(random);
+      const { left, right, shardCount } = input;
+      const plan = exercise.planJoin(left, right, shardCount);
+      const isValid = movements.includes(plan?.left) && movements.includes(plan?.right);
+      const problem = isValid ? findProblem(input, plan) : "is not a JoinPlan";
+      if (problem)
+        fail(
+          `On ${shardCount} shards, the left table has ${describeSide(left)}, and the right has ${describeSide(right)}. Your plan ${formatValue(plan)} ${problem}`,
+        );
+    },
+    { runs },
+  );
 }
 
-/** Returns the plans that produce a correct join. They are the same for any number of shards above one. */
-function findCorrectMoves(left: JoinedTable, right: JoinedTable): readonly (readonly [Movement, Movement])[] {
-  const expected = nestedLoopJoin(left, right).length;
-  const all = moves.flatMap((leftMove) => moves.map((rightMove) => [leftMove, rightMove] as const));
-  return all.filter(([leftMove, rightMove]) => {
-    return executePlan({ left: leftMove, right: rightMove, rowsMoved: 0 }, left, right).length === expected;
-  });
-}
+const isClose = (a: number, b: number) => Math.abs(a - b) <= 1e-6 + 1e-12 * b;
 
-test("the plan moves as few rows as possible (invariant 10)", () => {
-  const { planJoin } = exercise;
-  forEachTablePair((leftTable, rightTable) => {
-    const [left, right] = [toJoinSide(leftTable), toJoinSide(rightTable)];
-    const choices = findCorrectMoves(leftTable, rightTable);
-    for (const shardCount of [shards.length, 2, 10]) {
-      const cost = (leftMove: Movement, rightMove: Movement) =>
-        countMovedRows(left, leftMove, shardCount) + countMovedRows(right, rightMove, shardCount);
-      const best = Math.min(...choices.map(([leftMove, rightMove]) => cost(leftMove, rightMove)));
-      const plan = planJoin(left, right, shardCount);
-      const moved = cost(plan.left, plan.right);
-      const text = `On ${shardCount} shards, the left table has ${describeSide(left)}, and the right has ${describeSide(right)}. Your plan ${describePlan(plan)} moves ${moved} rows`;
-      assertThat(moved <= best, `${text}, but the best plan moves ${best} (invariant 10)`);
-      assertThat(Math.abs(plan.rowsMoved - moved) < 1e-6, `${text}, but its rowsMoved is ${plan.rowsMoved}`);
-    }
-  });
-});
+test("the plan brings each matching pair together on exactly one shard (invariant 9)", () =>
+  checkPlans((input, plan) => {
+    const error = findPlanError(input, plan);
+    return error && `is incorrect, because ${error} (invariant 9)`;
+  }, 200));
+
+test("the plan moves as few rows as possible (invariant 10)", () =>
+  checkPlans((input, plan) => {
+    const candidates = movements.flatMap((left) => movements.map((right) => ({ left, right })));
+    const costs = candidates
+      .filter((moves) => !findPlanError(input, moves))
+      .map((moves) => countMovedRows(input, moves));
+    const [moved, best] = [countMovedRows(input, plan), Math.min(...costs)];
+    if (moved > best && !isClose(moved, best))
+      return `moves ${moved} rows, but the best plan moves ${best} (invariant 10)`;
+    return isClose(plan.rowsMoved, moved)
+      ? undefined
+      : `moves ${moved} rows, but its rowsMoved is ${plan.rowsMoved}`;
+  }, 400));
 
 test("four shards execute the plan correctly (invariant 9)", () => {
   runScenario(scenarios.join, work, { minCompleted: 4 });

@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "06-cross-shard-queries",
   title: "Cross-shard queries",
+  safetyInvariants: [1, 2, 5, 6, 9],
   parts: [
     {
       part: "06.1",
@@ -42,6 +43,7 @@ export default rubric({
       title: "Partial aggregation",
       points: 24,
       file: "aggregates.ts",
+      spreads: true,
       hints: [
         "One shard has a single order of 10, and another has nine orders of 20. What must each report for the router to find the overall average?",
         "Distributive aggregates merge directly, AVG merges as a sum and a count, and holistic ones need the values. See “Distributive, algebraic and holistic aggregates”.",

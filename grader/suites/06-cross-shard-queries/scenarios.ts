@@ -37,7 +37,7 @@ export const scenarios = {
     healMs: 20_000,
     build: (setting) =>
       indexCluster(setting, {
-        users: ["ann", "anna", "constructor"],
+        users: ["ann", "anna", "bob"],
         emails: ["a@x", "b@x", ""],
         indexers: ["n1", "n2", "n3"],
         count: 15,

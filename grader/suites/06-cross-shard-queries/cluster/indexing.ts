@@ -57,7 +57,13 @@ export function indexCluster(setting: ScenarioContext, plan: IndexPlan): Cluster
       ...Object.fromEntries(plan.indexers.map((id, i) => [id, callers[i]])),
     } as never,
     history: history as never,
-    invariants: [indexIsComplete(store), saves, repliesOnce(callers), findsAreLinearizable(history)],
+    invariants: [
+      { name: "every request goes to the shard that owns its key", onEvent: () => store.misroutedRequest },
+      indexIsComplete(store),
+      saves,
+      repliesOnce(callers),
+      findsAreLinearizable(history),
+    ],
     eventually: {
       "every Save and Find gets a reply (invariant 8)": () => findUnanswered(callers),
     },

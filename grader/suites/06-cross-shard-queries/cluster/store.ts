@@ -1,21 +1,32 @@
 import type { NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { formatMessage, formatValue } from "#lib/trace";
 import { type IndexMessage, shardOf } from "#protocol/06-cross-shard-queries";
-import { shards } from "./orders.ts";
+import { shards as defaultShards } from "./orders.ts";
 
 interface StoredRow {
   readonly email: string;
   readonly version: number;
 }
 
-/** The user rows and index entries of all four shards. Every change is immediately durable. */
+/** The user rows and index entries of all the shards. Every change is immediately durable. */
 export class Store {
   readonly rows = new Map<string, StoredRow>();
   /** Maps an email to its users, and each user to the entry's version. */
   readonly index = new Map<string, Map<string, number>>();
   readonly #written = new Map<string, boolean>();
   readonly #writes: { readonly user: string; readonly email: string }[] = [];
+  readonly #shards: readonly NodeId[];
   #violation: string | undefined;
+  /** Describes the first request that arrived at a shard that doesn't own its key. */
+  misroutedRequest: string | undefined;
+
+  constructor(shards = defaultShards) {
+    this.#shards = shards;
+  }
+
+  getRow(user: string): { readonly email: string | null; readonly version: number } {
+    return this.rows.get(user) ?? { email: null, version: 0 };
+  }
 
   /** Creates a row and its index entry before a run begins. */
   seed(user: string, email: string): void {
@@ -23,25 +34,42 @@ export class Store {
     this.index.set(email, new Map([[user, 1]]));
   }
 
-  /** Performs a complete Save on behalf of another indexer, in one step. */
-  saveConcurrently(user: string, email: string): void {
-    const { email: old, version } = this.rows.get(user)!;
-    const common = { seq: version, user };
-    const steps: IndexMessage[] = [
-      { type: "IndexPut", ...common, email, version: version + 1 },
-      { type: "Write", ...common, email, version },
-      { type: "IndexDelete", ...common, email: old, version: version + 1 },
-    ];
-    for (const step of steps) this.handle("another indexer", findOwner(step) as NodeId, step);
+  /** Performs the first step of another indexer's Save, which leaves a stale entry if it goes no further. */
+  putConcurrently(user: string, email: string): void {
+    this.#apply("n2", { type: "IndexPut", seq: 0, user, email, version: this.getRow(user).version + 1 });
   }
 
-  /** Applies a request and returns the reply, if any. Requests sent to the wrong shard are ignored. */
+  /** Performs another indexer's Save in one step. Its IndexDelete may be lost. */
+  saveConcurrently(user: string, email: string, deletesOldEntry: boolean): void {
+    const { email: old, version } = this.getRow(user);
+    if (old === email) return;
+    this.putConcurrently(user, email);
+    this.#write(user, email, version);
+    if (old !== null && deletesOldEntry)
+      this.#apply("n2", { type: "IndexDelete", seq: 0, user, email: old, version: version + 1 });
+  }
+
+  /** Describes what is wrong with sending a message to this shard, if anything. */
+  findWrongShard(from: NodeId, shard: NodeId, message: IndexMessage): string | undefined {
+    const owner = findOwner(message, this.#shards);
+    if (shard === owner) return undefined;
+    if (owner === undefined)
+      return `${from} sent ${shard} ${formatMessage(message)}, which is not a shard request`;
+    return `Wrong shard for ${from}'s ${formatMessage(message)}: expected ${owner}, got ${shard}`;
+  }
+
+  /** Applies a request and returns the reply, if any. A request to the wrong shard is recorded instead. */
   handle(from: NodeId, shard: NodeId, message: IndexMessage): IndexMessage | undefined {
+    const wrongShard = this.findWrongShard(from, shard, message);
+    this.misroutedRequest ??= wrongShard;
+    return wrongShard ? undefined : this.#apply(from, message);
+  }
+
+  #apply(from: NodeId, message: IndexMessage): IndexMessage | undefined {
     const { seq } = message;
-    if (shard !== findOwner(message)) return undefined;
     switch (message.type) {
       case "Read": {
-        const { email, version } = this.rows.get(message.user) ?? { email: null, version: 0 };
+        const { email, version } = this.getRow(message.user);
         return { type: "UserRow", seq, user: message.user, email, version };
       }
       case "Write": {
@@ -105,7 +133,7 @@ export class Store {
 }
 
 /** Returns the shard that owns a request's key. */
-export function findOwner(message: IndexMessage): NodeId | undefined {
+function findOwner(message: IndexMessage, shards: readonly NodeId[]): NodeId | undefined {
   if (message.type === "Read" || message.type === "Write") return shardOf(message.user, shards);
   if (message.type === "IndexPut" || message.type === "IndexDelete" || message.type === "IndexLookup") {
     return shardOf(message.email, shards);

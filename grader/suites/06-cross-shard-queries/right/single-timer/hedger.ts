@@ -3,15 +3,17 @@ import type { Fetch, HedgerConfig, HedgerMessage } from "#protocol/06-cross-shar
 
 interface Waiting {
   readonly fetch: Fetch;
-  readonly hedgeAtMs: number;
+  /** The number of ticks left until the hedge delay has certainly passed. */
+  ticksLeft: number;
   isHedged: boolean;
 }
 
-/** Uses a single timer, and scans for overdue Fetches whenever it fires. */
+/** Uses a single timer that ticks every millisecond, and scans for overdue Fetches whenever it fires. */
 export class Hedger implements Node<HedgerMessage, "poll"> {
   fetchCount = 0;
   hedgeCount = 0;
   waiting: Waiting[] = [];
+  isTicking = false;
   readonly hedgeDelayMs: number;
 
   constructor({ hedgeDelayMs }: HedgerConfig) {
@@ -22,7 +24,7 @@ export class Hedger implements Node<HedgerMessage, "poll"> {
     if (message.type === "Fetch") {
       this.fetchCount += 1;
       this.forget(message.seq);
-      this.waiting.push({ fetch: message, hedgeAtMs: ctx.now + this.hedgeDelayMs, isHedged: false });
+      this.waiting.push({ fetch: message, ticksLeft: this.hedgeDelayMs + 1, isHedged: false });
       this.sendSelect(ctx, message, message.replicas[0]);
       this.scheduleTimer(ctx);
     } else if (from !== app && message.type === "Rows" && this.forget(message.seq)) {
@@ -31,9 +33,11 @@ export class Hedger implements Node<HedgerMessage, "poll"> {
   }
 
   onTimer(ctx: Context<HedgerMessage, "poll">): void {
+    this.isTicking = false;
     for (const waiter of this.waiting) {
+      waiter.ticksLeft -= 1;
       const isAllowed = this.hedgeCount < Math.floor(this.fetchCount / 10);
-      if (waiter.isHedged || waiter.hedgeAtMs > ctx.now || !isAllowed) continue;
+      if (waiter.isHedged || waiter.ticksLeft > 0 || !isAllowed) continue;
       waiter.isHedged = true;
       this.hedgeCount += 1;
       this.sendSelect(ctx, waiter.fetch, waiter.fetch.replicas[1]);
@@ -52,9 +56,10 @@ export class Hedger implements Node<HedgerMessage, "poll"> {
     return this.waiting.length < before;
   }
 
-  /** Sets the timer for the next Fetch to reach its hedge delay. */
+  /** Keeps the timer running while any Fetch has yet to reach its hedge delay. */
   scheduleTimer(ctx: Context<HedgerMessage, "poll">): void {
-    const next = this.waiting.filter(({ hedgeAtMs, isHedged }) => !isHedged && hedgeAtMs > ctx.now);
-    if (next.length > 0) ctx.setTimer("poll", Math.min(...next.map(({ hedgeAtMs }) => hedgeAtMs)) - ctx.now);
+    if (this.isTicking || !this.waiting.some(({ ticksLeft }) => ticksLeft > 0)) return;
+    this.isTicking = true;
+    ctx.setTimer("poll", 1);
   }
 }

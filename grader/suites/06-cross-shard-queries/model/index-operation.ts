@@ -1,0 +1,154 @@
+import type { NodeId } from "#lib/sim";
+import { formatMessage, formatValue } from "#lib/trace";
+import type { Find, IndexDelete, IndexMessage, Save } from "#protocol/06-cross-shard-queries";
+import type { NodeDriver } from "../../../testkit/index.ts";
+import type { Store } from "../cluster/store.ts";
+import { fail } from "./results.ts";
+import { maxLagMs } from "./timing.ts";
+
+/** A message, with the shard that it went to or came from. */
+export interface ShardMessage {
+  readonly shard: NodeId;
+  readonly message: IndexMessage;
+}
+
+/** The contract of one Save or Find. */
+export class IndexOperation {
+  readonly request: Save | Find;
+  readonly name: string;
+  /** The requests that the indexer has sent for this operation, and the replies that the shards have sent. */
+  readonly sent: ShardMessage[] = [];
+  readonly replies: ShardMessage[] = [];
+  endMs: number | undefined;
+  readonly #node: NodeDriver<IndexMessage>;
+  readonly #retryMs: number;
+  /** The users who have had the email at some instant since the request, and those who have had it throughout. */
+  readonly #everHad: Set<string>;
+  readonly #alwaysHad: Set<string>;
+  /** The users in the IndexEntries that the indexer has received. */
+  readonly #listed = new Set<string>();
+  /** For a Find, how often each row has been read, or null once a reply has arrived. */
+  readonly #readCounts = new Map<string, number | null>();
+  /** The entries that this operation's Writes have made stale. */
+  readonly #staleEntries: { readonly email: string; readonly version: number }[] = [];
+  readonly #deletes: IndexDelete[] = [];
+
+  constructor(request: Save | Find, store: Store, node: NodeDriver<IndexMessage>, retryMs: number) {
+    [this.request, this.#node, this.#retryMs] = [request, node, retryMs];
+    const owner = request.type === "Save" ? ` for ${request.user}` : "";
+    this.name = `${request.type} ${request.seq} (${formatValue(request.email)}${owner})`;
+    const users = [...store.rows.keys()].filter((user) => store.getRow(user).email === request.email);
+    [this.#everHad, this.#alwaysHad] = [new Set(users), new Set(users)];
+  }
+
+  onRowChange(user: string, email: string): void {
+    if (email === this.request.email) this.#everHad.add(user);
+    else this.#alwaysHad.delete(user);
+  }
+
+  /** Records that this operation's Write replaced an email, whose entry had the given version. */
+  onReplace(email: string, version: number): void {
+    this.#staleEntries.push({ email, version });
+  }
+
+  onShardReply(reply: IndexMessage): void {
+    if (reply.type === "IndexEntries") for (const user of reply.users) this.#listed.add(user);
+    if (reply.type === "UserRow") this.#readCounts.set(reply.user, null);
+  }
+
+  /** Requires another request, or the end of the operation, within `ms`. */
+  expectRequest(ms: number): void {
+    const count = this.sent.length;
+    this.#node.expectWithin(
+      ms,
+      () => this.sent.length > count || this.endMs !== undefined,
+      () =>
+        count === 0
+          ? `n1 received ${this.name}. Expected a request to a shard, but it sent none (invariant 8)`
+          : `Missing retry: ${this.name} is unfinished, but n1 has sent nothing for it since its ${this.sent.at(-1)?.message.type}. Expected a retransmission after retryMs (${ms} ms) (invariant 8)`,
+    );
+  }
+
+  onShardRequest(shard: NodeId, message: IndexMessage): void {
+    const { request } = this;
+    const reject = (reason: string) => fail(`n1 sent ${formatMessage(message)} for ${this.name}, ${reason}`);
+    if (message.type === "IndexDelete") {
+      const isRepeat = this.#deletes.some(
+        ({ email, version }) => email === message.email && version === message.version,
+      );
+      if (isRepeat && request.type === "Save") reject("for the second time. Expected it only once");
+      this.#deletes.push(message);
+      return;
+    }
+    const sinceEndMs = this.#node.nowMs - (this.endMs ?? this.#node.nowMs);
+    if (sinceEndMs > maxLagMs) reject(`which ended ${sinceEndMs} ms ago. Expected no more requests`);
+    if (
+      message.type === "Write" &&
+      !(request.type === "Save" && message.user === request.user && message.email === request.email)
+    )
+      reject("which didn't ask for that change (invariant 6)");
+    if (message.type === "Read" && request.type === "Find") {
+      if (!this.#listed.has(message.user)) reject("but the index hasn't listed that user (invariant 7)");
+      this.#expectReadRetry(message.user);
+    }
+    this.sent.push({ shard, message });
+    this.expectRequest(this.#retryMs);
+  }
+
+  get requestCount(): number {
+    return this.sent.length + this.#deletes.length;
+  }
+
+  #expectReadRetry(user: string): void {
+    const previous = this.#readCounts.get(user);
+    if (previous === null) return;
+    const count = (previous ?? 0) + 1;
+    this.#readCounts.set(user, count);
+    this.#node.expectWithin(
+      this.#retryMs,
+      () => this.#readCounts.get(user) !== count || this.endMs !== undefined,
+      () =>
+        `Missing retry: during ${this.name}, the Read for ${user} got no reply. Expected a retransmission after retryMs (${this.#retryMs} ms), but n1 sent none (invariant 8)`,
+    );
+  }
+
+  onResult(result: IndexMessage): void {
+    const { request } = this;
+    if (this.endMs !== undefined) fail(`Duplicate reply: n1 replied to ${this.name} twice (invariant 8)`);
+    this.endMs = this.#node.nowMs;
+    if (request.type === "Save" && result.type === "Saved") this.#onSaved(request.user);
+    else if (request.type === "Find" && result.type === "Found" && Array.isArray(result.users))
+      this.#onFound(result.users);
+    else
+      fail(
+        `n1 replied to ${this.name} with ${formatMessage(result)}. Expected ${request.type === "Save" ? "Saved" : "Found"}`,
+      );
+  }
+
+  #onSaved(user: string): void {
+    if (!this.#everHad.has(user))
+      fail(
+        `Lost write: n1 acknowledged ${this.name}, but the row hasn't had that email at any time since the request (invariant 6)`,
+      );
+    for (const { email, version } of this.#staleEntries) {
+      this.#node.expectWithin(
+        0,
+        () =>
+          this.#deletes.some((sent) => sent.user === user && sent.email === email && sent.version >= version),
+        () =>
+          `Stale index entry: ${this.name} replaced ${formatValue(email)}, whose entry has version ${version}. Expected an IndexDelete that removes it, got ${this.#deletes.map((sent) => formatMessage(sent)).join(" and ") || "none"} (invariant 7)`,
+      );
+    }
+  }
+
+  #onFound(users: readonly string[]): void {
+    const reject = (reason: string) =>
+      fail(`Wrong lookup: ${this.name} returned ${formatValue(users)}, ${reason} (invariant 6)`);
+    for (const [i, user] of users.entries()) {
+      if (users.indexOf(user) < i) reject(`which lists ${user} twice`);
+      if (!this.#everHad.has(user)) reject(`but ${user} didn't have that email at any time during the Find`);
+    }
+    for (const user of this.#alwaysHad)
+      if (!users.includes(user)) reject(`without ${user}, who had that email throughout`);
+  }
+}
