@@ -17,7 +17,8 @@ import { type GatewayContext, RpcClient } from "./rpc.ts";
  * behave like a single linearizable store (invariant 5).
  *
  * The application may have many requests in flight. To reply to it, import
- * `app` from #lib/sim and call `ctx.send(app, …)`.
+ * `app` from #lib/sim and call `ctx.send(app, …)`. Any string can be a key,
+ * including "" and "__proto__".
  *
  * The stores and the operator never crash, but gateways do, and the network may
  * drop, duplicate and delay messages. Requests in flight at a crash may go

@@ -25,7 +25,8 @@ export function longestOutage(log: readonly LoggedRequest[]): number {
 /**
  * Measures the impact of a failure at `failedMs` (invariant 2). `recovered`
  * holds the rows found afterward, which may include writes made since the
- * failure. A key with no row has the value null, as if deleted.
+ * failure. A key with no row has the value null, as if deleted. Any string
+ * can be a key, including "" and "__proto__".
  *
  * - `lostWrites` counts the writes acknowledged ("ok") before `failedMs` for
  *   which the key's recovered value comes neither from that write nor from one

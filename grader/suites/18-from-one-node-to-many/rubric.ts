@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "18-from-one-node-to-many",
   title: "Operations and live migration",
+  safetyInvariants: [5, 6, 7, 9, 11],
   parts: [
     {
       part: "18.1",
@@ -60,6 +61,7 @@ export default rubric({
       title: "Dual writes",
       points: 30,
       file: "gateway.ts",
+      also: ["rpc.ts"],
       hints: [
         "g1 is in `dualWrite`, and g2 is already in `new`. A client reads y through g1, and then through g2. Which store serves each read?",
         "In `dualWrite`, a value must reach the new store before any client sees it, and no gateway may fall two phases behind another. See “Write-back on reads” and “Changing phases safely”.",
@@ -77,6 +79,7 @@ export default rubric({
       title: "Backfill",
       points: 18,
       file: "gateway.ts",
+      also: ["rpc.ts"],
       hints: [
         "The last ten rows are on their way to the new store. What if the network drops one of them?",
         "Copy a page at a time, and scan the next only when the new store has acknowledged every row of this one. See “Backfill”.",

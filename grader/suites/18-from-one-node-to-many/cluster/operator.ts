@@ -1,11 +1,14 @@
 import type { Application, Context, NodeId } from "#lib/sim";
 import type { Cutover, GatewayMessage, Phase } from "#protocol/18-from-one-node-to-many";
 
+/** A phase, or a stage of the cutover. */
+export type GatewayMode = Phase | Cutover["stage"];
+
 /**
  * A step of a migration. "backfill" goes through the first gateway, whereas "bulkCopy" bypasses the
  * gateways, for parts that don't test the backfill.
  */
-export type Step = Phase | Cutover["stage"] | "backfill" | "bulkCopy";
+export type Step = GatewayMode | "backfill" | "bulkCopy";
 
 export interface OperatorPlan {
   readonly gateways: readonly NodeId[];
@@ -75,7 +78,7 @@ export class Operator implements Application<GatewayMessage, "next" | "retransmi
   }
 }
 
-function toMessage(action: Exclude<Step, "bulkCopy">, step: number): GatewayMessage {
+export function toMessage(action: Exclude<Step, "bulkCopy">, step: number): GatewayMessage {
   if (action === "backfill") return { type: "Backfill", step };
   return action === "freeze" || action === "newOnly"
     ? { type: "Cutover", step, stage: action }

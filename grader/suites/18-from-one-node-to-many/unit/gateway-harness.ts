@@ -1,21 +1,11 @@
-import { app } from "#lib/sim";
-import type {
-  Cutover,
-  Exercise,
-  GatewayMessage,
-  Phase,
-  Reply,
-  Row,
-  RpcRequest,
-} from "#protocol/18-from-one-node-to-many";
-import { assertEqual, assertThat, RestartableHarness } from "../../../testkit/index.ts";
-import * as cluster from "../cluster/migration.ts";
+import { app, type NodeId } from "#lib/sim";
+import type { Exercise, GatewayMessage, Read, Row, RpcRequest } from "#protocol/18-from-one-node-to-many";
+import { assertEqual, assertThat, maxBatchMs, RestartableHarness, vary } from "../../../testkit/index.ts";
+import { type GatewayMode, toMessage } from "../cluster/operator.ts";
 import { Store } from "../cluster/stores.ts";
 
-export type GatewayClass = Exercise["Gateway"];
 /** The node IDs differ from those in the text, to catch gateways that hard-code them. */
-export const config = { ...cluster.config, old: "s1", new: "s2", operator: "lead" };
-export const { retryMs } = config;
+export const config = { old: "s1", new: "s2", operator: "lead", retryMs: 60 };
 
 /** A request that the gateway has sent, and the store that it is addressed to. */
 export interface SentRequest {
@@ -28,132 +18,148 @@ export class GatewayHarness extends RestartableHarness<GatewayMessage> {
   readonly stores: { readonly old: Store; readonly new: Store };
   #seq = 0;
 
-  constructor(Gateway: GatewayClass, rows: readonly Row[] = [], self = "g1") {
-    super(() => new Gateway(config), {
-      self,
-      peers: [config.old, config.new, config.operator],
-      nowMs: 3_600_000,
-    });
+  constructor({ Gateway }: Exercise, rows: readonly Row[] = [], self: NodeId = "g1") {
+    super(() => new Gateway(config), { self, peers: [config.old, config.new, config.operator] });
     this.stores = { old: new Store(rows), new: new Store() };
   }
 
-  /** Sends a Get from the application, and returns its sequence number. */
-  get(key: string): number {
-    this.node.receive(app, { type: "Get", seq: this.#seq, key });
-    return this.#seq++;
+  get(key: string): void {
+    this.node.receive(app, { type: "Get", seq: this.#seq++, key });
   }
 
-  /** Sends a Put from the application, and returns its sequence number. */
-  put(key: string, value: string | null): number {
-    this.node.receive(app, { type: "Put", seq: this.#seq, key, value });
-    return this.#seq++;
+  put(key: string, value: string | null): void {
+    this.node.receive(app, { type: "Put", seq: this.#seq++, key, value });
   }
 
-  /** Removes and returns the requests sent to the stores since the last call. */
+  /** Lets the gateway finish any batch, and then removes and returns the requests that it has sent to the stores. */
   takeRequests(): SentRequest[] {
-    const sent = this.node.sent.filter(({ to }) => to === config.old || to === config.new);
-    this.node.sent = this.node.sent.filter((envelope) => !sent.includes(envelope));
+    this.node.advance(maxBatchMs);
+    const isToStore = ({ to }: { to: NodeId }) => to === config.old || to === config.new;
+    const sent = this.node.sent.filter(isToStore);
+    this.node.sent = this.node.sent.filter((envelope) => !isToStore(envelope));
     return sent.map(({ to, message }) => ({
       store: to === config.old ? "old" : "new",
       request: message as RpcRequest,
     }));
   }
 
-  /** Executes a request at its store, and returns the reply without delivering it. */
-  execute({ store, request }: SentRequest): Reply {
-    return this.stores[store].handle(request);
-  }
-
-  /** Executes the requests at their stores, and delivers the replies. */
-  serve(requests: readonly SentRequest[]): void {
-    for (const sent of requests) this.node.receive(config[sent.store], this.execute(sent));
-  }
-
-  /** Serves requests until the gateway sends no more, and returns all of them. */
-  settle(): SentRequest[] {
-    const all: SentRequest[] = [];
+  /** Serves requests until the gateway sends no more, and returns them without their retransmissions. */
+  settle(isServed: (request: RpcRequest) => boolean = () => true): SentRequest[] {
+    const byId = new Map<string, SentRequest>();
+    let count = 0;
     for (let sent = this.takeRequests(); sent.length > 0; sent = this.takeRequests()) {
       assertThat(
-        all.length < 2_000,
-        `Infinite loop: the stores have replied to ${all.length} requests, and g1 is still sending more`,
+        count < 2_000,
+        `Infinite loop: the stores have replied to ${count} requests, and g1 is still sending more`,
       );
-      all.push(...sent);
-      this.serve(sent);
+      count += sent.length;
+      for (const { store, request } of sent) {
+        byId.set(request.id, { store, request });
+        if (isServed(request)) this.node.receive(config[store], this.stores[store].handle(request));
+      }
     }
-    return all;
+    return [...byId.values()];
   }
 
-  /** Returns the value in a request's Done, or undefined if there is no Done yet. */
-  getResult(seq: number): string | null | undefined {
-    const values = this.node.sent.flatMap(({ to, message }) =>
-      to === app && message.type === "Done" && message.seq === seq ? [message.value] : [],
-    );
-    assertThat(
-      values.length <= 1,
-      `Duplicate response: g1 sent Done ${values.length} times for one request. Expected at most one Done`,
-    );
-    return values[0];
-  }
-
-  /** Reports whether the gateway has sent Done for a request. */
-  isDone(seq: number): boolean {
-    return this.getResult(seq) !== undefined;
-  }
-
-  setPhase(step: number, phase: Phase): void {
-    this.node.receive(config.operator, { type: "SetPhase", step, phase });
-  }
-
-  backfill(step: number): void {
-    this.node.receive(config.operator, { type: "Backfill", step });
-  }
-
-  cutOver(step: number, stage: Cutover["stage"]): void {
-    this.node.receive(config.operator, { type: "Cutover", step, stage });
-  }
-
-  /** Returns the steps that the gateway has acknowledged with messages of this type. */
-  listAcks(type: "SetPhaseOk" | "BackfillDone" = "SetPhaseOk"): number[] {
-    return this.node.sent.flatMap(({ to, message }) =>
-      to === config.operator && message.type === type ? [message.step] : [],
+  /** Serves every request, and asserts that each Get and Put so far has had a Done. */
+  finishRequests(situation: string): void {
+    this.settle();
+    const count = this.node.sent.filter(({ to }) => to === app).length;
+    assertEqual(
+      count,
+      this.#seq,
+      `${situation}, and the stores then replied to everything. The number of Done messages (invariant 8)`,
     );
   }
 
-  hasAcked(step: number): boolean {
-    return this.listAcks().includes(step);
+  hasAcked(step: number, type: "SetPhaseOk" | "BackfillDone" = "SetPhaseOk"): boolean {
+    return this.node.sent.some(
+      ({ to, message }) => to === config.operator && message.type === type && message.step === step,
+    );
   }
 
-  hasAckedBackfill(step: number): boolean {
-    return this.listAcks("BackfillDone").includes(step);
-  }
-
-  /** Takes the gateway through these phases as steps 1, 2 and so on. */
-  stepThrough(...phases: readonly Phase[]): void {
-    for (const [i, phase] of phases.entries()) {
-      this.setPhase(i + 1, phase);
+  /** Sends a step until it is acknowledged, which must take at most one retransmission. */
+  completeStep(step: number, mode: GatewayMode): void {
+    for (let count = 0; count < 2 && !this.hasAcked(step); count++) {
+      this.receiveAndSettle(config.operator, toMessage(mode, step));
       this.settle();
-      this.setPhase(i + 1, phase);
-      assertThat(
-        this.hasAcked(i + 1),
-        `With no requests in flight, g1 received SetPhase ${phase} (step ${i + 1}) twice, but sent no SetPhaseOk (invariant 8)`,
-      );
     }
+    assertThat(
+      this.hasAcked(step),
+      `Stalled migration: with no requests in flight, g1 received step ${step} (${mode}) twice, but sent no SetPhaseOk (invariant 8)`,
+    );
+  }
+
+  /** Infers the phase or stage from the requests for a Put and a Get. */
+  probeMode(): GatewayMode {
+    this.put(vary("x"), vary("a"));
+    const [write, replication] = this.settle();
+    if (write?.store !== "old") return write ? "newOnly" : "freeze";
+    if (!replication) return "old";
+    this.get(vary("y"));
+    return this.settle()[0]?.store === "new" ? "new" : "dualWrite";
   }
 }
 
-/** A request without its ID, and the store that should receive it. */
-export type ExpectedRequest = { readonly to: "old" | "new" } & (
-  | { readonly type: "Read"; readonly key: string }
-  | { readonly type: "Write"; readonly key: string; readonly value: string | null }
-  | { readonly type: "PutIfNewer"; readonly row: Row }
-);
+/** Creates a gateway that has acknowledged these modes as steps 1, 2 and so on. */
+export function createInMode(work: Exercise, modes: readonly GatewayMode[]): GatewayHarness {
+  const harness = new GatewayHarness(work);
+  for (const [i, mode] of modes.entries()) harness.completeStep(i + 1, mode);
+  return harness;
+}
 
-/** Asserts that the gateway sent exactly these requests, ignoring their IDs. */
-export function assertRequests(
-  sent: readonly SentRequest[],
-  expected: readonly ExpectedRequest[],
-  message: string,
-): void {
-  const actual = sent.map(({ store, request: { id: _, ...request } }) => ({ to: store, ...request }));
-  assertEqual(actual, expected, message);
+/** Keeps a request in flight during the last change of mode, for much longer than a generated run would. */
+export function checkSlowDrain(work: Exercise, type: "Get" | "Put", modes: readonly GatewayMode[]): void {
+  const [mode, step] = [modes.at(-1) as GatewayMode, modes.length];
+  const harness = createInMode(work, modes.slice(0, -1));
+  harness.stores.old.putIfNewer({ key: vary("x"), version: 9, value: null });
+  if (type === "Put") harness.put(vary("x"), vary("a"));
+  else harness.get(vary("x"));
+  for (let count = 0; count < 55; count++) {
+    // The old store replies near the end, and the new store only afterward.
+    harness.settle((request) => count >= 50 && request.type !== "PutIfNewer");
+    harness.node.receive(config.operator, toMessage(mode, step));
+    harness.node.advance(2 * config.retryMs);
+    assertThat(
+      !harness.hasAcked(step),
+      `Not drained: after ${harness.node.nowMs} ms, g1 acknowledged step ${step} (${mode}), although a ${type} from phase ${modes.at(-2)} was still waiting for a store (invariant 7)`,
+    );
+  }
+  // A busy gateway always has some request in flight. Only those about x get replies.
+  harness.get(vary("y"));
+  harness.put(vary("y"), vary("b"));
+  harness.node.advance(2 * config.retryMs);
+  harness.settle(
+    (request) => (request.type === "PutIfNewer" ? request.row : (request as Read)).key === vary("x"),
+  );
+  harness.receiveAndSettle(config.operator, toMessage(mode, step));
+  assertThat(
+    harness.hasAcked(step),
+    `Stalled migration: the operator retransmitted step ${step} (${mode}) when the only unfinished requests had arrived after it. Expected SetPhaseOk, got none (invariant 8)`,
+  );
+}
+
+/** Takes a gateway through these modes, and crashes it at every point of the last change. */
+export function checkCrashPoints(work: Exercise, modes: readonly GatewayMode[]): void {
+  const [mode, step] = [modes.at(-1) as GatewayMode, modes.length];
+  const setUp = () => createInMode(work, modes.slice(0, -1));
+  const message = toMessage(mode, step);
+  for (const crash of setUp().listCrashPoints(config.operator, message)) {
+    for (const crashesAgain of [false, true]) {
+      const harness = setUp();
+      harness.receiveCrashAndRestart(config.operator, message, crash);
+      harness.completeStep(step, mode);
+      if (crashesAgain) {
+        const stale = toMessage(modes.at(-2) ?? mode, Math.max(1, step - 1));
+        harness.receiveAndSettle(config.operator, stale);
+        harness.crashAndRestart();
+        harness.receiveAndSettle(config.operator, stale);
+      }
+      assertEqual(
+        harness.probeMode(),
+        mode,
+        `While handling step ${step} (${mode}), ${crash.text}. It has acknowledged the step${crashesAgain ? ", and crashed again between two duplicates of a step" : ""}. The rules that it now follows (invariant 7)`,
+      );
+    }
+  }
 }

@@ -1,0 +1,158 @@
+import { formatValue } from "#lib/trace";
+import type { Done, GatewayMessage, Get, Put, Row, Write } from "#protocol/18-from-one-node-to-many";
+import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import type { GatewayMode } from "../cluster/operator.ts";
+import { describeCall, fail, type StoreCall, type StoreCalls } from "./store-calls.ts";
+
+/** A Get or Put that has had no Done. */
+export interface OpenRequest {
+  readonly message: Get | Put;
+  readonly arrivedMs: number;
+  /** The index of the first store call that was made after the request arrived. */
+  readonly firstCall: number;
+  /** The phases and stages whose rules the request may follow. Around a change of step, there are several. */
+  modes: GatewayMode[];
+  /** Whether the request had certainly started when a later step arrived, which must then wait for it. */
+  mustDrain: boolean;
+  /** Whether the gateway has crashed since. It may then forget the request, or finish it. */
+  isLost: boolean;
+  write?: StoreCall;
+}
+
+const readsOldStore = (mode: GatewayMode) => mode === "old" || mode === "dualWrite";
+const writesOldStore = (mode: GatewayMode) => mode !== "freeze" && mode !== "newOnly";
+const quote = (text: unknown) => JSON.stringify(text) ?? "undefined";
+
+export function describeRequest({ message, modes }: OpenRequest): string {
+  const value = message.type === "Put" ? ` = ${quote(message.value)}` : "";
+  return `a ${message.type} of ${quote(message.key)}${value} in ${modes.join(" or ")}`;
+}
+
+/** The rules for Gets and Puts: which store calls each may make, and which replies justify its Done. */
+export class ClientRequests {
+  readonly open: OpenRequest[] = [];
+  readonly #node: NodeDriver<GatewayMessage>;
+  readonly #calls: StoreCalls;
+
+  constructor(node: NodeDriver<GatewayMessage>, calls: StoreCalls) {
+    [this.#node, this.#calls] = [node, calls];
+  }
+
+  add(message: Get | Put, modes: GatewayMode[]): OpenRequest {
+    const [arrivedMs, firstCall] = [this.#node.nowMs, this.#calls.all.length];
+    const request = { message, arrivedMs, firstCall, modes, mustDrain: false, isLost: false };
+    this.open.push(request);
+    return request;
+  }
+
+  /** The model never has two identical Puts open, so a Write belongs to at most one. */
+  findPut({ key, value }: Pick<Write, "key" | "value">): OpenRequest | undefined {
+    return this.open.find(
+      ({ message }) => message.type === "Put" && message.key === key && message.value === value,
+    );
+  }
+
+  listGets(key: string | undefined): OpenRequest[] {
+    return this.open.filter(({ message }) => message.type === "Get" && message.key === key);
+  }
+
+  /** Requires a request to finish or to make its next store call, unless it may wait. */
+  expectProgress(request: OpenRequest, mayWait: (request: OpenRequest) => boolean): void {
+    if (request.isLost) return;
+    this.#node.expectWithin(
+      maxBatchMs,
+      () => this.#calls.hasPending(request.message.key) || !this.open.includes(request) || mayWait(request),
+      () =>
+        `Stalled request: g1 received ${describeRequest(request)}, and isn't waiting for any reply about that key. Expected a request to a store or a Done, got neither (invariant 8)`,
+    );
+  }
+
+  checkRead(call: StoreCall): void {
+    const gets = this.listGets(call.key);
+    const isAllowed = (mode: GatewayMode) => readsOldStore(mode) === (call.store === "old");
+    if (gets.some(({ modes }) => modes.some(isAllowed))) return;
+    const get = gets.at(-1);
+    if (!get) fail(`g1 sent ${describeCall(call)}, but no Get of that key is in flight (invariant 10)`);
+    fail(
+      `Wrong store: for ${describeRequest(get)}, g1 sent a Read to the ${call.store} store. Expected it to read only the ${call.store === "old" ? "new" : "old"} one${this.#explainWrongMode(call.store === "old" ? 10 : 5)}`,
+    );
+  }
+
+  /** Checks a retransmission too, since the gateway may have acknowledged a freeze in the meantime. */
+  checkWrite(call: StoreCall): void {
+    const put = this.findPut(call.request as Write);
+    if (call.sendCount > 1 && put?.write !== call) return;
+    if (!put) fail(`g1 sent ${describeCall(call)} with a new ID, but no such Put is in flight (invariant 6)`);
+    if (put.write && put.write !== call)
+      fail(
+        `Duplicate write: for ${describeRequest(put)}, g1 sent Writes with the IDs ${quote(put.write.request.id)} and ${quote(call.request.id)}, and a store would apply both. Expected one ID (invariant 6)`,
+      );
+    put.write = call;
+    if (call.store === "old" ? put.modes.some(writesOldStore) : put.modes.includes("newOnly")) return;
+    const stage = put.modes.includes("newOnly") ? "a Write to the new store" : "it to wait";
+    fail(
+      `Two sources of truth: for ${describeRequest(put)}, g1 sent a Write to the ${call.store} store. Expected ${put.modes.some(writesOldStore) ? "a Write to the old store" : stage}${this.#explainWrongMode(11)}`,
+    );
+  }
+
+  /** After a crash, the likeliest reason for following the wrong rules is a step that wasn't durable. */
+  #explainWrongMode(invariant: number): string {
+    const note = this.#node.incarnation > 1 ? ". g1 has restarted, so check what it restores" : "";
+    return `${note} (invariant ${invariant})`;
+  }
+
+  onDone({ seq, value }: Done): void {
+    const request = this.open.find(({ message }) => message.seq === seq);
+    if (!request)
+      fail(
+        `Duplicate response: g1 sent Done for request ${formatValue(seq)}, which isn't in flight. Expected at most one Done per request`,
+      );
+    if (request.message.type === "Get") this.#checkGetDone(request, value);
+    else this.#checkPutDone(request, value);
+    this.open.splice(this.open.indexOf(request), 1);
+  }
+
+  #checkPutDone(put: OpenRequest, value: string | null): void {
+    const row = put.write?.replies[0]?.[0];
+    if (!row)
+      fail(
+        `Early acknowledgment: g1 sent Done for ${describeRequest(put)} before a store had replied to its Write (invariant 5)`,
+      );
+    if (!put.modes.includes("old")) this.#checkReplicated(put, row);
+    if (value !== null)
+      fail(`The value in the Done for ${describeRequest(put)}: expected null, got ${quote(value)}`);
+  }
+
+  /** A Get may use any Read that was sent after it arrived, or a newer row that the new store has shown since. */
+  #checkGetDone(get: OpenRequest, value: string | null): void {
+    const calls = this.#calls.all.slice(get.firstCall).filter(({ key }) => key === get.message.key);
+    const listRows = (isWanted: (call: StoreCall) => boolean) =>
+      calls.filter(isWanted).flatMap(({ replies }) => replies.map(([row]) => row));
+    const read = listRows(
+      ({ request, store }) =>
+        request.type === "Read" && get.modes.some((mode) => readsOldStore(mode) === (store === "old")),
+    );
+    if (read.length === 0)
+      fail(
+        `Possibly stale read: g1 answered ${describeRequest(get)} with ${quote(value)}. Expected it to wait for the reply to a Read that it sent to that phase's store after the Get arrived (invariant 5)`,
+      );
+    const minVersion = Math.min(...read.map((row) => row?.version ?? 0));
+    const newer = listRows(({ request }) => request.type !== "Read").filter(
+      (row) => row !== undefined && row.version > minVersion,
+    );
+    const matches = [...read, ...newer].filter((row) => (row?.value ?? null) === value);
+    if (matches.length === 0)
+      fail(
+        `Wrong result for ${describeRequest(get)}: expected ${quote(read[0]?.value ?? null)}, which the store returned, got ${quote(value)} (invariant 5)`,
+      );
+    if (get.modes.includes("old") || matches.some((row) => !row || this.#calls.isReplicated(row))) return;
+    this.#checkReplicated(get, matches[0] as Row);
+  }
+
+  #checkReplicated(request: OpenRequest, row: Row): void {
+    if (this.#calls.isReplicated(row)) return;
+    fail(
+      `Early acknowledgment: g1 sent Done for ${describeRequest(request)} before the new store had acknowledged ${formatValue(row)}. A gateway in phase new could still return an older value${this.#explainWrongMode(5)}`,
+    );
+  }
+}
