@@ -214,7 +214,7 @@ class LeaderModel implements NodeModel<LeaderMessage> {
       2 * retryMs,
       () => isOver() || findNeglected() === undefined,
       () =>
-        `${findNeglected()} hasn't answered l1. Expected l1 to retransmit ${describe()} every ${retryMs} ms, but it didn't for ${2 * retryMs} ms. Does other traffic reset the timer? (invariant 8)`,
+        `${findNeglected()} hasn't answered l1. Expected l1 to retransmit ${describe()} every ${retryMs} ms, but it didn't for ${2 * retryMs} ms. Does other traffic reset the timer, or does it depend on ctx.now? (invariant 8)`,
     );
   }
 

@@ -56,6 +56,7 @@ export class ProposerModel implements NodeModel<LeaderMessage> {
           this.#propose();
         },
       },
+      repeatReply: { weight: 1, run: () => this.#repeatNextReply() },
       rival: { weight: features.rivals ? 2 : 0, run: () => this.#runRival() },
     };
     // A healthy network ends the protocol, so keep those periods rare.
@@ -75,6 +76,16 @@ export class ProposerModel implements NodeModel<LeaderMessage> {
 
   #propose(): void {
     this.#node.deliver(app, { type: "Propose", value: drawJson(this.#random) });
+  }
+
+  /** Delivers the next reply several times in a row, before any other acceptor's can arrive. */
+  #repeatNextReply(): void {
+    const node = this.#node;
+    const listReplies = () => node.network.delivered.filter(({ to }) => to === this.self);
+    const count = listReplies().length;
+    node.runHealthy(maxBatchMs, () => listReplies().length > count);
+    const reply = listReplies()[count];
+    for (let i = 0; reply && i < 2; i++) node.transmit(reply);
   }
 
   #runRival(): void {
