@@ -2,8 +2,9 @@ import { test } from "vitest";
 import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
 import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
+import type { MemberFeatures } from "./model/config.ts";
 import { checkLongOutage } from "./model/long-outage.ts";
-import { type MemberFeatures, MemberModel } from "./model/member.ts";
+import { MemberModel } from "./model/member.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;

@@ -10,7 +10,8 @@ import {
   runScenario,
   vary,
 } from "../../testkit/index.ts";
-import { type MemberFeatures, MemberModel } from "./model/member.ts";
+import type { MemberFeatures } from "./model/config.ts";
+import { MemberModel } from "./model/member.ts";
 import { MembershipListModel } from "./model/membership-list.ts";
 import { drawUpdate, formatUpdate, getRank } from "./model/updates.ts";
 import { scenarios } from "./scenarios.ts";

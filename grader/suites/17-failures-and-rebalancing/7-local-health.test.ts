@@ -2,8 +2,9 @@ import { test } from "vitest";
 import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
 import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
+import type { MemberFeatures } from "./model/config.ts";
 import { checkLongOutage } from "./model/long-outage.ts";
-import { type MemberFeatures, MemberModel } from "./model/member.ts";
+import { MemberModel } from "./model/member.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
@@ -13,7 +14,7 @@ function checkMember(features: MemberFeatures, runs: number): void {
 }
 
 test("a member reports a failed probe if and only if its health check was acked", () =>
-  checkMember({ localHealth: true }, 30));
+  checkMember({ localHealth: true, relaying: true }, 40));
 
 test("an unhealthy member suspects no one, and health checks carry gossip", () =>
   checkMember({ localHealth: true, gossip: true }, 20));

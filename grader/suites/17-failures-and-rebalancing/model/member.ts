@@ -8,27 +8,11 @@ import type {
   MemberUpdate,
   Ping,
 } from "#protocol/17-failures-and-rebalancing";
-import {
-  type Choices,
-  drawNodeIds,
-  maxBatchMs,
-  type NodeDriver,
-  type NodeModel,
-  vary,
-} from "../../../testkit/index.ts";
+import { type Choices, maxBatchMs, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
+import { drawConfig, type MemberFeatures } from "./config.ts";
 import { GossipRules } from "./gossip-rules.ts";
 import { ProbeRules } from "./probe-rules.ts";
 import { drawUpdate, fail } from "./updates.ts";
-
-/** The features that a test adds to a member's own probes over an unreliable network. */
-export interface MemberFeatures {
-  readonly relaying?: boolean;
-  readonly crashes?: boolean;
-  readonly gossip?: boolean;
-  readonly localHealth?: boolean;
-  /** Fixes the numbers that are otherwise drawn for each run. */
-  readonly sizes?: { readonly memberCount: number; readonly indirectChecks: number };
-}
 
 /** A PingReq that the member has received. */
 interface RelayRequest {
@@ -37,21 +21,6 @@ interface RelayRequest {
   readonly target: NodeId;
   readonly atMs: number;
   isRelayed: boolean;
-}
-
-function drawConfig(random: Choices, { gossip, localHealth = false, sizes }: MemberFeatures): MemberConfig {
-  const memberCount = sizes?.memberCount ?? random.pick([3, 2, 3, 4, 5, 6, random.size(1, 24)]);
-  const periodMs = random.pick([200, 130, 1_000]);
-  return {
-    members: drawNodeIds(random, memberCount, vary("n")),
-    periodMs,
-    ackTimeoutMs: random.between(25, periodMs / 2 - 1),
-    indirectChecks: sizes?.indirectChecks ?? random.pick([2, 1, 3, localHealth ? 5 : 0]),
-    suspicionTimeoutMs: random.between(periodMs / 2, 4 * periodMs),
-    maxPiggybacked: gossip ? random.pick([3, 1, 2, 8]) : 0,
-    retransmitLimit: random.pick([3, 1, 9, 40]),
-    localHealth,
-  };
 }
 
 /** The contract of a SWIM member. */
@@ -92,6 +61,12 @@ export class MemberModel implements NodeModel<MemberMessage> {
         isEnabled: () => this.peers.length > 1 && !this.probeRules.isPingDue(),
         run: () => this.#requestRelay(),
       },
+      relayAfterTimeout: {
+        weight: features.relaying ? 1 : 0,
+        isEnabled: () => this.peers.length > 1 && this.probeRules.probes.length > 0,
+        run: () => this.#relayAfterTimeout(),
+      },
+      ackLate: { weight: 1, isEnabled: () => this.probeRules.probes.length > 0, run: () => this.#ackLate() },
       failOrRecover: { weight: 0.5, isEnabled: hasPeers, run: () => this.#toggle(random.pick(this.peers)) },
     };
     // The member acts on timers, so time has to pass more often than it does by default.
@@ -147,6 +122,24 @@ export class MemberModel implements NodeModel<MemberMessage> {
       target,
       updates: this.#drawUpdates(from, 0.3),
     });
+  }
+
+  /** Loses all of one period's Pings, so that the only Ack in that period is one that the member forwards. */
+  #relayAfterTimeout(): void {
+    const { periodMs, ackTimeoutMs } = this.config;
+    const timeoutMs = this.probeRules.probes.at(-1)!.sentMs + periodMs + ackTimeoutMs;
+    this.#node.runOutage(timeoutMs + 3 * maxBatchMs - this.#node.nowMs);
+    this.#requestRelay();
+    this.#node.runHealthy(4 * maxBatchMs);
+  }
+
+  /** Acks one of this period's Pings only after the next period's Pings have had their replies. */
+  #ackLate(): void {
+    const { target, seq, checks, sentMs } = this.probeRules.probes.at(-1)!;
+    const [from, lateSeq] = this.#random.pick([[target, seq] as const, ...checks]);
+    const timeoutMs = sentMs + this.config.periodMs + this.config.ackTimeoutMs;
+    this.#node.runHealthy(timeoutMs + 4 * maxBatchMs - this.#node.nowMs);
+    this.#node.deliver(from, { type: "Ack", seq: lateSeq, origin: this.self, updates: [] });
   }
 
   onStart(): void {
@@ -275,6 +268,7 @@ export class MemberModel implements NodeModel<MemberMessage> {
   }
 
   finish(): void {
-    this.#node.runHealthy(this.config.periodMs + (this.#gossip ? this.config.suspicionTimeoutMs : 0));
+    const { periodMs, suspicionTimeoutMs } = this.config;
+    this.#node.runHealthy(periodMs + (this.#gossip ? suspicionTimeoutMs : this.peers.length * periodMs));
   }
 }

@@ -1,0 +1,30 @@
+import type { MemberConfig } from "#protocol/17-failures-and-rebalancing";
+import { type Choices, drawNodeIds, vary } from "../../../testkit/index.ts";
+
+/** The features that a test adds to a member's own probes over an unreliable network. */
+export interface MemberFeatures {
+  readonly relaying?: boolean;
+  readonly crashes?: boolean;
+  readonly gossip?: boolean;
+  readonly localHealth?: boolean;
+  /** Fixes the numbers that are otherwise drawn for each run. */
+  readonly sizes?: { readonly memberCount: number; readonly indirectChecks: number };
+}
+
+export function drawConfig(
+  random: Choices,
+  { gossip, localHealth = false, sizes }: MemberFeatures,
+): MemberConfig {
+  const memberCount = sizes?.memberCount ?? random.pick([3, 2, 3, 4, 5, 13, random.size(1, 40)]);
+  const periodMs = random.pick([200, 130, 1_000]);
+  return {
+    members: drawNodeIds(random, memberCount, vary("n")),
+    periodMs,
+    ackTimeoutMs: random.between(25, periodMs / 2 - 1),
+    indirectChecks: sizes?.indirectChecks ?? random.pick([2, 1, 3, localHealth ? 5 : 0]),
+    suspicionTimeoutMs: random.between(periodMs / 2, 4 * periodMs),
+    maxPiggybacked: gossip ? random.pick([3, 1, 2, 8]) : 0,
+    retransmitLimit: random.pick([3, 1, 9, 40]),
+    localHealth,
+  };
+}
