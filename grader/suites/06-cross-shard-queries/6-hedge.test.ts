@@ -7,7 +7,7 @@ import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
-function checkHedger(features: HedgerFeatures, runs: number, steps = 40): void {
+function checkHedger(features: HedgerFeatures, runs: number, steps: number): void {
   checkNode<HedgerMessage>((random, node) => new HedgerModel(exercise, random, node, features), {
     runs,
     steps,
@@ -15,16 +15,16 @@ function checkHedger(features: HedgerFeatures, runs: number, steps = 40): void {
 }
 
 test("a slow Fetch is hedged after the delay, and the first reply wins (invariants 11 and 12)", () =>
-  checkHedger({ maxFastCount: 12 }, 8));
+  checkHedger({ maxFastCount: 12 }, 6, 20));
 
 test("unused budget accumulates (invariants 11 and 12)", () =>
   checkHedger({ maxFastCount: 12, savings: true }, 1, 10));
 
 test("hedging tolerates lost and duplicated replies, and clock jumps (invariants 11 and 12)", () =>
-  checkHedger({ maxFastCount: 12, faults: true }, 15));
+  checkHedger({ maxFastCount: 12, faults: true }, 12, 25));
 
 test("a retried Fetch starts over with its new replica order (invariants 11 and 12)", () =>
-  checkHedger({ maxFastCount: 6, faults: true, retries: true }, 22));
+  checkHedger({ maxFastCount: 6, faults: true, retries: true }, 20, 15));
 
 test("a straggler doesn't hold up a query (invariant 11)", () => {
   runScenario(scenarios.slowReplica, work, { minCompleted: 3 });

@@ -214,6 +214,12 @@ export class HedgerModel implements NodeModel<HedgerMessage> {
     }
     this.#node.advance(3 * this.#delayMs);
     this.check();
+    // Either replica's reply must be enough by itself.
+    for (const { fetch } of this.#listOverdue().filter(({ isHedged }) => isHedged)) {
+      const { seq, replicas } = fetch;
+      this.#node.deliver(this.#random.pick(replicas), { type: "Rows", seq, rows: getRows(seq) });
+    }
+    this.#node.settle();
     this.#node.runHealthy(this.#delayMs);
   }
 }
