@@ -98,8 +98,9 @@ class GatewayModel implements NodeModel<GatewayMessage> {
     return this.#random.pick([vary("a"), vary("b"), vary("c"), null, null, "", "0", "null"]);
   }
 
-  #sendRequest(type: "Get" | "Put", key = this.#random.pick(this.#keys)): void {
+  #sendRequest(type: "Get" | "Put"): void {
     const seq = this.#seq++;
+    const key = this.#random.chance(0.15) ? vary(`unused${seq}`) : this.#random.pick(this.#keys);
     if (type === "Get") return this.#node.deliver(app, { type, seq, key });
     const drawn = this.#drawValue();
     const value = this.#rules.requests.findPut({ key, value: drawn }) ? vary(`v${seq}`) : drawn;
