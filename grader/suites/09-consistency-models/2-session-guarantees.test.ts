@@ -1,4 +1,5 @@
 import { test } from "vitest";
+import { app } from "#lib/sim";
 import type { GatewayConfig, GatewayMessage, Guarantee } from "#protocol/09-consistency-models";
 import * as work from "#work/09-consistency-models";
 import {
@@ -8,6 +9,7 @@ import {
   checkProperty,
   drawNodeIds,
   fuzz,
+  maxBatchMs,
   runScenario,
   vary,
 } from "../../testkit/index.ts";
@@ -103,6 +105,34 @@ test("a gateway follows its contract across crashes (invariants 1 to 7)", () =>
     runs: 80,
     steps: 50,
   }));
+
+test("any number of requests may be in flight at once (invariant 7)", () => {
+  const gateway = startGateway(work, createConfig(guarantees), "g1");
+  const ids = Array.from({ length: 1100 }, (_, i) => i + 1);
+  for (const id of ids) {
+    const fields = { id, key: vary(`k${id}`), token: null };
+    gateway.receive(
+      app,
+      id % 2 === 0 ? { type: "Read", ...fields } : { type: "Write", ...fields, value: id },
+    );
+  }
+  gateway.advance(maxBatchMs);
+  for (const [i, { to, message }] of [...gateway.sent].entries()) {
+    if (message.type === "Get")
+      gateway.receive(to, { type: "GetReply", opId: message.opId, value: null, write: null });
+    if (message.type === "Put")
+      gateway.receive(to, { type: "PutReply", opId: message.opId, write: { node: to, seq: i + 1 } });
+  }
+  gateway.advance(maxBatchMs);
+  const outcomes = new Map(
+    gateway.sent.flatMap(({ message }) => (message.type === "Reply" ? [[message.id, message.outcome]] : [])),
+  );
+  const failedId = ids.find((id) => outcomes.get(id) !== "ok");
+  assertThat(
+    failedId === undefined,
+    `g1 received ${ids.length} requests at once, and the replicas answered every Get and Put. Expected request ${failedId} to end with ok, got ${outcomes.get(failedId ?? 0) ?? "no Reply"} (invariant 7)`,
+  );
+});
 
 test("a user who reloads the page sees her own comment (invariant 1)", () => {
   runScenario(scenarios.reload, work, { minCompleted: 10 });

@@ -1,9 +1,10 @@
 import { test } from "vitest";
 import type { ReplicaMessage } from "#protocol/09-consistency-models";
 import * as work from "#work/09-consistency-models";
-import { checkNode, fuzz } from "../../testkit/index.ts";
+import { checkNode, fuzz, varyNumber } from "../../testkit/index.ts";
 import { type ReplicaFeatures, ReplicaModel } from "./model/replica.ts";
 import { scenarios } from "./scenarios.ts";
+import { GossipRounds } from "./unit/catch-up.ts";
 
 function checkReplica(features: ReplicaFeatures, runs: number): void {
   checkNode<ReplicaMessage>((random, node) => new ReplicaModel(work, random, node, features), { runs });
@@ -20,6 +21,25 @@ test("a replica's own posts survive a crash at any point (invariants 8 and 9)", 
 
 test("every exposed post survives a crash at any point (invariants 8 and 9)", () =>
   checkReplica({ peerPosts: true, crashes: true }, 120));
+
+// The backlog is longer than most batches, and neither author's posts can be delivered without the other's.
+test("a replica catches up after a long partition (invariant 9)", () => {
+  const replicas = ["n1", "n2", "n3"];
+  const rounds = new GossipRounds(work, replicas);
+  // Short bursts keep the test cheap for a design that pushes all its unacknowledged posts after every write.
+  for (const burstCount of [1, varyNumber(26, 26, 28)]) {
+    for (const author of ["n1", "n2"]) {
+      for (let burst = 0; burst < burstCount; burst++) {
+        rounds.write(author, 5);
+        rounds.converge(["n1", "n2"], "n1 and n2 take turns posting while n3 is cut off");
+      }
+    }
+  }
+  rounds.converge(
+    replicas,
+    "n1 and n2 took turns posting while n3 was cut off, and then the partition healed",
+  );
+});
 
 test("a conversation stays causally consistent under random faults (invariants 8 to 10)", async () => {
   await fuzz(scenarios.conversation, work, { minCompleted: 50 });

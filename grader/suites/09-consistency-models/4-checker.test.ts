@@ -130,6 +130,10 @@ test("an incomplete write may take effect late, or never (invariant 11)", () => 
   );
   assertVerdict([createRead(2, a, 10, 20), createWrite(1, a, 30, null)], false);
   assertVerdict([createWrite(1, a, 0, 10), createRead(2, null, 20, null), createRead(3, a, 30, 40)], true);
+  // The value returns after being overwritten, which takes a second write of it.
+  const flicker = [createRead(2, a, 10, 20), createWrite(3, b, 30, 40), createRead(4, a, 50, 60)];
+  assertVerdict([incomplete, ...flicker], false);
+  assertVerdict([incomplete, createWrite(5, a, 5, null), ...flicker], true);
 });
 
 /**
@@ -143,12 +147,14 @@ function drawHistory(random: Choices, minLength: number, maxLength: number): Reg
     random.pick([100, 4]),
     random.int(3),
   ];
+  // Incomplete operations multiply the configurations, so only short histories have many.
+  const incompleteChance = maxLength <= 12 ? random.pick([0.1, 0.1, 0.4]) : 0.1;
   const draw = () => (valueKind === 2 ? drawValue(random) : random.int(valueKind === 0 ? 3 : 30));
   const planned = random.list(minLength, maxLength, (i) => {
     const invokedMs = clientMs[i % clientMs.length]! + random.int(maxDurationMs / 4 + 1);
     const durationMs = random.int(maxDurationMs);
     clientMs[i % clientMs.length] = invokedMs + durationMs + 1;
-    const returnedMs = random.chance(0.1) ? null : invokedMs + durationMs;
+    const returnedMs = random.chance(incompleteChance) ? null : invokedMs + durationMs;
     const operation = {
       id: 1 + idStride * i,
       write: random.chance(0.5) ? draw() : null,

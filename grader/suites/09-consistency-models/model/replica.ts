@@ -43,6 +43,7 @@ export class ReplicaModel implements NodeModel<ReplicaMessage> {
   readonly #node: NodeDriver<ReplicaMessage>;
   readonly #config: ReplicaConfig;
   readonly #keys: readonly string[];
+  readonly #repeatsValues: boolean;
   readonly #rules: ReplicaRules;
   readonly #peers: Peers;
   /** For each unanswered request, the check of its reply. */
@@ -63,6 +64,7 @@ export class ReplicaModel implements NodeModel<ReplicaMessage> {
     this.peers = this.#config.replicas.filter((id) => id !== this.self);
     this.timeScaleMs = this.#config.gossipMs;
     this.#keys = drawKeys(random, random.between(1, 4), { allowUnusual: true, allowInherited: true });
+    this.#repeatsValues = random.chance(0.3);
     this.#rules = new ReplicaRules(this.self, () => node.nowMs);
     this.#peers = new Peers(random, this.#rules.posts);
     const peerWrite = () =>
@@ -90,8 +92,9 @@ export class ReplicaModel implements NodeModel<ReplicaMessage> {
     return new this.#work.Replica(this.#config);
   }
 
-  /** Most values are unique, so that a read identifies its post. */
+  /** Most values are unique, so that a read identifies its post. In some runs, posts often leave a value unchanged. */
   #drawValue(): Json {
+    if (this.#repeatsValues) return vary(this.#random.pick(["on", "on", "off"]));
     return this.#random.chance(0.2) ? drawJson(this.#random) : vary(`v${this.#rules.posts.all.length + 1}`);
   }
 
