@@ -7,7 +7,7 @@ import { assertEqual, assertThat, type Choices, checkProperty } from "../../test
 const { countStaleReads }: Exercise = work;
 
 /** Follows a trial millisecond by millisecond. */
-function isStale(replicas: readonly Delays[], w: number, r: number, gapMs: number): boolean {
+function isStaleTrial(replicas: readonly Delays[], w: number, r: number, gapMs: number): boolean {
   let completedMs = 0;
   while (replicas.filter(({ write, ack }) => write + ack <= completedMs).length < w) completedMs++;
   const responders: Delays[] = [];
@@ -43,7 +43,7 @@ function checkTrials(random: Choices, trialCount: number, maxMs: number): void {
       : `There are ${trials.length} trials`;
   assertEqual(
     countStaleReads(argument, w, r, gapMs),
-    trials.filter((replicas) => isStale(replicas, w, r, gapMs)).length,
+    trials.filter((replicas) => isStaleTrial(replicas, w, r, gapMs)).length,
     `${setup}. With w = ${w}, r = ${r} and gapMs = ${gapMs}, the number of stale reads`,
   );
   assertThat(

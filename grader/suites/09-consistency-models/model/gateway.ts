@@ -25,7 +25,7 @@ import { guarantees } from "../cluster/users.ts";
 import { assertDeps, type Session } from "../unit/sessions.ts";
 
 interface PendingRequest {
-  readonly request: Read | Write;
+  readonly request: Write | Read;
   readonly session: Session;
   readonly startMs: number;
   /** The replica and opId of the first Put. */

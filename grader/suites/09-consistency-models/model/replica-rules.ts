@@ -69,7 +69,7 @@ export class ReplicaRules {
 
   /** Checks the result of a read, given the lower bound when the read arrived. */
   checkRead(key: string, value: Json, delivered: VersionVector): void {
-    const posts = this.posts.all.filter((post) => post.key === key);
+    const posts = this.posts.all.filter((candidate) => candidate.key === key);
     const known = posts.filter(({ id }) => includes(delivered, id));
     const matching = posts.filter((post) => canonical(post.value) === canonical(value));
     const allowed = matching.filter(

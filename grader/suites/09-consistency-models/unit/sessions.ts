@@ -30,7 +30,7 @@ const rules: { readonly [guarantee in Guarantee]: readonly [type: "Get" | "Put",
     "writes follow reads": ["Put", "read"],
   };
 
-/** Checks that a request waits for what the enabled guarantees require of this session, and for nothing else. */
+/** Checks that a request waits for what the enabled guarantees require of its session, and for nothing else. */
 export function assertDeps(
   enabled: readonly Guarantee[],
   { steps }: Session,
