@@ -12,10 +12,11 @@ type OfficeContext = Context<TicketMessage, Timer>;
  *
  * Every Sell gets exactly one SellReply, sent to `app` (from #lib/sim),
  * unless the office crashes first. It succeeds immediately if the office owns
- * a ticket, even during a partition. Otherwise it succeeds as soon as a ticket
- * arrives for it, oldest Sell first, or fails `deadlineMs` after it was
- * received. The office sends RequestTickets to all the other offices as soon as
- * a Sell has to wait, and at least every `retryMs` until none is waiting.
+ * a ticket, even during a partition. Otherwise it succeeds as soon as Gossip
+ * brings a ticket for it, if not before, oldest Sell first, or fails
+ * `deadlineMs` after it was received. The office sends RequestTickets to all
+ * the other offices as soon as a Sell has to wait, and at least every `retryMs`
+ * until none is waiting.
  *
  * An office answers RequestTickets with Gossip. If the requester has run out
  * and this office hasn't, it first transfers at least one ticket; how many is

@@ -16,6 +16,12 @@ test("an update can replace a few of many siblings (invariants 5 and 6)", () =>
 test("replicas converge although gossip is lost, duplicated and reordered (invariants 5 to 7)", () =>
   checkModel((random, trace) => new ApRegisterModel(work, random, trace, "network"), { runs: 40 }));
 
+test("replicas converge however long a partition has lasted (invariant 7)", () =>
+  checkModel((random, trace) => new ApRegisterModel(work, random, trace, "none").addLongPartition(), {
+    runs: 1,
+    steps: 4,
+  }));
+
 test("whatever a node has revealed survives a crash (invariants 5 and 6)", () =>
   checkModel((random, trace) => new ApRegisterModel(work, random, trace, "crashes"), {
     runs: 80,

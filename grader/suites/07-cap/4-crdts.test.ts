@@ -64,6 +64,14 @@ test("an OR-Set contains the items that were added and not removed (invariant 9)
   );
   const odd = oddItems.reduce((state, item) => freeze(addItem(state, "n1", item)), freeze(emptyOrSet()));
   assertEqual(itemsOf(odd), [...oddItems].sort(), `n1 added ${JSON.stringify(oddItems)} to a set. Its items`);
+  const similar = ["caf\u00e9", "cafe\u0301", "Caf\u00e9", "caf\u00e9 ", "cafe"];
+  const full = similar.reduce((state, item) => freeze(addItem(state, "n1", item)), freeze(emptyOrSet()));
+  for (const item of similar)
+    assertEqual(
+      itemsOf(removeItem(full, "n1", item)),
+      similar.filter((other) => other !== item).sort(),
+      `n1 removed "${item}" from the set ${JSON.stringify(similar)}, whose first two items encode the accent differently. Its items`,
+    );
 });
 
 test("a remove cancels only the adds that it has observed (invariant 9)", () => {

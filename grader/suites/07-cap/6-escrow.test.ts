@@ -82,6 +82,26 @@ test("a ticket is never lost in transit (invariant 11)", () => {
   );
 });
 
+test("an office that has passed its tickets on gets more", () => {
+  const offices = createOffices({ n1: 6 });
+  offices.sell("n2");
+  run(offices, 10, ["n1"]);
+  const transfer = offices.inFlight.splice(0);
+  run(offices, 6 * retryMs, []);
+  for (const packet of transfer) offices.deliver(packet);
+  for (let count = 0; count < 5; count++) {
+    offices.sell("n11");
+    run(offices, 6 * retryMs, ["n2", "n11"]);
+  }
+  const { soldCount } = offices;
+  const customer = offices.sell("n2");
+  run(offices, 3 * retryMs, ["n1", "n2", "n11"]);
+  assertSold(
+    customer,
+    `n1 started with 6 tickets. Its transfer reached n2 too late for a customer, and n11, which could reach only n2, sold ${soldCount}. Then the network heals for ${3 * retryMs} ms, and a customer arrives at n2`,
+  );
+});
+
 test("lost, duplicated and reordered messages never cause overselling (invariants 2 and 11)", () =>
   checkTicketOffices(work, false, 50));
 

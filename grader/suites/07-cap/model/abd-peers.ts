@@ -20,12 +20,12 @@ export class AbdPeers {
     this.reachable = ids;
   }
 
-  /** Runs another coordinator's write, which may reach only a few replicas. */
-  write(replicas?: readonly NodeId[]): void {
+  /** Runs another coordinator's write, which may reach only a few replicas, and may follow many that n1 missed. */
+  write(replicas?: readonly NodeId[], missedCount = 0): void {
     const [random, { writes }] = [this.#random, this.#rules];
     const lastCounter = Math.max(0, ...[...writes.values()].map(({ version }) => version.counter));
     const version = {
-      counter: Math.max(1, lastCounter + random.pick([1, 0, 0, 0, -1, 8])),
+      counter: Math.max(1, lastCounter + missedCount + random.pick([1, 0, 0, 0, -1, 8])),
       node: random.pick(this.#ids),
     };
     if (writes.has(formatVersion(version))) return;

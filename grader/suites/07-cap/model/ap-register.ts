@@ -137,6 +137,16 @@ export class ApRegisterModel implements ObjectModel {
     return this;
   }
 
+  /** Isolates every node for a long time, and then updates each of them. */
+  addLongPartition(): this {
+    for (let period = 0; period < 1_200; period++) {
+      this.#cluster.advance(this.#config.retryMs);
+      this.#cluster.inFlight = [];
+    }
+    for (const node of this.#config.nodes) this.#update(node);
+    return this;
+  }
+
   /** Draws what an update replaces. Its client may have read long ago, or may keep some of the siblings that it read. */
   #drawReplaced({ replies }: NodeView): readonly string[] {
     const random = this.#random;

@@ -34,6 +34,7 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
   /** The requests to n1's replica that are unanswered, with what it stored when they arrived. */
   #unanswered: { readonly key: string; readonly stored: Version | undefined }[] = [];
   #lastId = 0;
+  #queryCount = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<CpMessage>, features: CpFeatures) {
     [this.#work, this.#random, this.#node] = [work, random, node];
@@ -59,14 +60,7 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
         weight: features.crashes && features.otherCoordinators ? 0.7 : 0,
         run: () => this.#interruptStore(),
       },
-      manyRequests: {
-        weight: 0.05,
-        run: () =>
-          this.#expectSuccess(
-            random.list(12, 15, () => this.#request()),
-            "had many requests at once",
-          ),
-      },
+      manyRequests: { weight: 0.05, run: () => this.#requestMany() },
     };
     this.faultWeights = {
       duplicate: 50,
@@ -108,8 +102,23 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
       () => operation.state !== "pending",
       () => `Expected a Reply to n1's ${describe(operation)} within ${deadlineMs} ms, got none (invariant 2)`,
     );
+    const queryCount = this.#queryCount;
+    this.#node.expectWithin(
+      0,
+      () => this.#queryCount > queryCount || operation.state !== "pending",
+      () =>
+        `n1 sent no ReplicaRead for its ${describe(operation)}. Expected one at once, however many requests are in flight (invariant 4)`,
+    );
     this.#node.deliver(app, request);
     return operation;
+  }
+
+  #requestMany(): void {
+    const operations = this.#random.list(12, 140, () => this.#request(), "logarithmic");
+    this.#node.settle();
+    operations.push(this.#request());
+    this.#node.settle();
+    this.#expectSuccess(operations, "had many requests at once");
   }
 
   /** Reads while the replicas disagree, and then delivers messages that concern a different version. */
@@ -154,6 +163,7 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
   /** Crashes n1 as a write reaches the disk, loses the messages in flight, and starts another write. */
   #interruptWrite(): void {
     const node = this.#node;
+    if (this.#random.chance(0.4)) this.#peers.write(this.peers, 100_000);
     const write = this.#request(true);
     node.plannedCrash = { minWrites: 1, position: this.#random.int(60), survivingWrites: 0, downMs: 0 };
     node.runHealthy(4 * maxBatchMs, () => write.state !== "pending");
@@ -198,6 +208,7 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
   onSend(to: NodeId, message: CpMessage): void {
     if (message.type === "Reply")
       return this.#rules.checkReply(message, this.#node.nowMs, this.#config.deadlineMs);
+    if (message.type === "ReplicaRead") this.#queryCount++;
     if (message.type === "ReplicaWrite") this.#rules.checkVersioned(message);
     if (message.type === "ReplicaRead" || message.type === "ReplicaWrite") {
       if (this.#rules.pending.length === 0)
