@@ -48,10 +48,11 @@ export class AbdPeers {
 
   receive(peer: NodeId, message: CpMessage): void {
     if (!this.reachable.includes(peer)) return;
-    if (message.type === "ReplicaWrite") {
+    const { type } = message;
+    if (type === "ReplicaWrite") {
       this.#store(peer, message);
       this.#node.enqueue(peer, { type: "ReplicaWriteAck", version: message.version });
-    } else if (message.type === "ReplicaRead") {
+    } else if (type === "ReplicaRead") {
       const reply = {
         type: "ReplicaReadReply",
         opId: message.opId,

@@ -5,7 +5,7 @@ import { AssertionFailure } from "../../../testkit/index.ts";
 
 /** A request from n1's application. */
 export interface Operation {
-  readonly request: Read | Write;
+  readonly request: Write | Read;
   readonly startMs: number;
   /** What n1 was known to store when the request arrived. */
   readonly ownStored: Version | undefined;

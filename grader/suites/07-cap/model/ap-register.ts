@@ -86,7 +86,8 @@ export class ApRegisterModel implements ObjectModel {
   }
 
   #onSend(from: NodeId, _to: NodeId, message: ApMessage): void {
-    if (message.type === "Gossip") {
+    const isGossip = message.type === "Gossip";
+    if (isGossip) {
       this.#views.get(from)!.gossipCount++;
       return this.#expectGossip(from);
     }

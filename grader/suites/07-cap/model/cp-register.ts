@@ -89,28 +89,28 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
     const request = isWrite
       ? ({ type: "Write", id, value: this.#drawOwnValue() } as const)
       : ({ type: "Read", id } as const);
-    const operation: Operation = {
+    const started: Operation = {
       request,
       startMs: this.#node.nowMs,
       ownStored: this.#rules.stored,
       reports: new Map(),
       state: "pending",
     };
-    this.#rules.operations.push(operation);
+    this.#rules.operations.push(started);
     this.#node.expectWithin(
       deadlineMs,
-      () => operation.state !== "pending",
-      () => `Expected a Reply to n1's ${describe(operation)} within ${deadlineMs} ms, got none (invariant 2)`,
+      () => started.state !== "pending",
+      () => `Expected a Reply to n1's ${describe(started)} within ${deadlineMs} ms, got none (invariant 2)`,
     );
     const queryCount = this.#queryCount;
     this.#node.expectWithin(
       0,
-      () => this.#queryCount > queryCount || operation.state !== "pending",
+      () => this.#queryCount > queryCount || started.state !== "pending",
       () =>
-        `n1 sent no ReplicaRead for its ${describe(operation)}. Expected one at once, however many requests are in flight (invariant 4)`,
+        `n1 sent no ReplicaRead for its ${describe(started)}. Expected one at once, however many requests are in flight (invariant 4)`,
     );
     this.#node.deliver(app, request);
-    return operation;
+    return started;
   }
 
   #requestMany(): void {
