@@ -15,13 +15,15 @@ const createDeposit = ([account]: readonly string[]): Work => [
 ];
 
 test("a participant that has answered Abort never votes yes, even after a crash", () =>
-  checkParticipant(work, withCrashes, 40, (p1, random, node) => {
-    const [holder, txn] = [
-      p1.create(createDeposit(p1.accounts)),
-      p1.create(createDeposit(p1.accounts), others),
-    ];
-    const votesNoFirst = random.chance(0.5);
-    if (votesNoFirst) for (const prepared of [holder, txn]) p1.prepare(prepared);
+  checkParticipant(work, withCrashes, 60, (p1, random, node) => {
+    // An earlier no vote isn't binding, because its reason may be gone when the Prepare arrives again.
+    const obstacle = random.pick(["none", "lock", "overdraft"]);
+    const account = p1.accounts[0] as string;
+    const amount = obstacle === "overdraft" ? -(p1.config.accounts[account] as number) - 1 : 1;
+    const holder = p1.create(createDeposit(p1.accounts));
+    const txn = p1.create([{ op: "add", account, amount, ref: "r" }], others);
+    if (obstacle === "lock") p1.prepare(holder);
+    if (obstacle !== "none") p1.prepare(txn);
     node.settle();
     if (random.chance(0.4)) planCrash(random, node);
     p1.inquire(txn);
@@ -30,6 +32,7 @@ test("a participant that has answered Abort never votes yes, even after a crash"
     if (random.chance(0.5)) node.crash();
     p1.sendOutcome(holder, "abort");
     node.settle();
+    if (obstacle === "overdraft") p1.runTransaction(createDeposit(p1.accounts), "commit");
     p1.prepare(txn);
   }));
 
