@@ -9,8 +9,8 @@ import { newShard } from "./shard.ts";
  * their disks.
  *
  * True time always lies between the `earliest` and `latest` of `ctx.clock()`,
- * and `ctx.now` is the midpoint. A timestamp is a whole number of milliseconds
- * plus this oracle's `fraction`.
+ * and `ctx.now` is the midpoint. The interval may widen over time. A timestamp
+ * is a whole number of milliseconds plus this oracle's `fraction`.
  *
  * - Every `GetTimestamp` gets a `TimestampReply` with the same `requestId`. The
  *   gateway retransmits every `retryMs`. One reply covers all the duplicates so

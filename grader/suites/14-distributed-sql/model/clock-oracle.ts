@@ -46,7 +46,7 @@ export function askSlowOracle({ ClockOracle }: Exercise, nowMs: number, uncertai
 
 const maxOutstanding = 12;
 
-/** The contract of a clock oracle. Its clock stays within the error bound, but may step while the oracle is down. */
+/** The contract of a clock oracle. Its clock stays within a growing error bound, and may step back in a crash. */
 export class ClockOracleModel implements NodeModel<GatewayMessage> {
   readonly self = "k1";
   readonly peers = ["g1"];
@@ -57,7 +57,7 @@ export class ClockOracleModel implements NodeModel<GatewayMessage> {
   readonly #random: Choices;
   readonly #node: NodeDriver<GatewayMessage>;
   readonly #fraction: number;
-  readonly #uncertaintyMs: number;
+  #uncertaintyMs: number;
   readonly #restartsReads: boolean;
   /** For each request, the largest timestamp that had been revealed when it first arrived. */
   readonly #floors = new Map<string, Timestamp>();
@@ -98,6 +98,11 @@ export class ClockOracleModel implements NodeModel<GatewayMessage> {
       flood: { weight: bursts ? 0.1 : 0, run: () => this.#request(random.size(maxOutstanding, 120)) },
       tick: { weight: 2, run: () => node.advance(random.size(1, 2 * this.#uncertaintyMs)) },
       retransmit: { weight: 2, run: () => this.#retransmit() },
+      drift: {
+        weight: 0.5,
+        isEnabled: () => isIdle() && this.#uncertaintyMs < 250,
+        run: () => this.#drift(),
+      },
       crashBetweenBursts: {
         weight: crashes ? 1 : 0,
         isEnabled: isIdle,
@@ -137,6 +142,14 @@ export class ClockOracleModel implements NodeModel<GatewayMessage> {
     this.#node.advance(this.timeScaleMs);
     for (const requestId of [...this.#open.keys()].slice(0, maxOutstanding))
       this.#node.deliver("g1", { type: "GetTimestamp", requestId });
+  }
+
+  /** The clock runs ahead, and its error bound grows to match. */
+  #drift(): void {
+    const bound = this.#uncertaintyMs + this.#random.between(10, 60);
+    this.#uncertaintyMs = bound;
+    Object.assign(this.#node.harness, { clockErrorMs: bound, uncertaintyMs: bound });
+    this.#node.note("k1", `has a clock that is now ${bound} ms fast, with an error bound to match`);
   }
 
   #crashBetweenBursts(): void {

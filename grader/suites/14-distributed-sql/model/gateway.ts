@@ -54,6 +54,8 @@ class GatewayModel implements NodeModel<GatewayMessage> {
   readonly #replies = new Map<string, GatewayMessage[]>();
   /** How often a duplicate of an earlier reply arrives just ahead of a new one, when it is most easily mistaken for it. */
   #echoRate: number;
+  /** If set, the first Commit or Rollback for each transaction and key is lost. These have been already. */
+  #lostEndings: Set<string> | undefined;
   #requestCount = 0;
   #shouldBeIdle = false;
 
@@ -184,6 +186,12 @@ class GatewayModel implements NodeModel<GatewayMessage> {
     const command = message as Command;
     if (!this.#features.locks && !this.#world.clearWay(command, this.#node.nowMs)) return;
     const { startTs, key } = command;
+    const ending = `${key} ${startTs}`;
+    if (
+      (command.type === "Commit" || command.type === "Rollback") &&
+      this.#lostEndings?.has(ending) === false
+    )
+      return void this.#lostEndings.add(ending);
     const reply = this.#world.apply(command);
     if (reply) this.#reply(peer, key, { ...reply, startTs, key });
   }
@@ -199,11 +207,53 @@ class GatewayModel implements NodeModel<GatewayMessage> {
   finish(): void {
     [this.#world.ambushes, this.#echoRate] = [[], 0];
     this.#runToCompletion();
-    if (this.#features.endurance) this.#endure();
+    const { endurance, faults, locks } = this.#features;
+    if (endurance) this.#endure();
+    if (locks === "ttl" && faults) this.#loseCleanup();
+    if (locks === "wound-wait") this.#overtake();
     const { retryMs, lockTtlMs } = this.#world.config;
     this.#node.runHealthy(4 * retryMs);
     this.#shouldBeIdle = true;
     this.#node.advance(lockTtlMs + 2 * retryMs);
+  }
+
+  #resolveAllLocks(): void {
+    for (const key of this.#world.listLockedKeys())
+      if (this.#world.store.at(key).lock) this.#node.note("g2", this.#world.resolveLock(key));
+  }
+
+  /** Leaves locks that only this gateway will resolve, and loses its first try at each step. */
+  #loseCleanup(): void {
+    const world = this.#world;
+    const updates = world.sql.ids.slice(0, 2).map((id) => world.sql.drawUpdate(id));
+    this.#resolveAllLocks();
+    this.#node.note("g2", world.stallRival(updates.join("; "), world.issueTimestamp()));
+    this.#lostEndings = new Set();
+    this.#execute(updates);
+    this.#runToCompletion();
+  }
+
+  /** Has a transaction run into a younger one at the same gateway, which has stalled while holding its locks. */
+  #overtake(): void {
+    const [node, world] = [this.#node, this.#world];
+    const update = world.sql.drawUpdate(world.sql.ids[0] as string);
+    const runAndStall = (hopCount: number) => {
+      for (let hop = 0; hop < hopCount; hop++) {
+        if (node.network.inFlight.length === 0) node.settle();
+        this.#progress(node.network.inFlight.length);
+      }
+      node.settle();
+      return node.network.inFlight.splice(0);
+    };
+    this.#resolveAllLocks();
+    node.runHealthy(world.config.retryMs);
+    this.#execute([update], true);
+    const older = runAndStall(2);
+    this.#execute([update], true);
+    const younger = runAndStall(this.#random.between(5, 9));
+    node.network.inFlight.push(...older);
+    node.network.inFlight.push(...runAndStall(4), ...younger);
+    this.#runToCompletion();
   }
 
   #endure(): void {

@@ -156,11 +156,17 @@ export class ShardModel implements ObjectModel {
     const { burstSize = 0, lateCommands } = this.#features;
     const earlier = [...this.#sent];
     const key = this.#keys.find((each) => !this.#contract.store.at(each).lock) ?? (this.#keys[0] as Key);
+    const overtaken: Command[] = [];
     for (let count = 0; count < burstSize; count++) {
       this.#now += 1000;
-      if (lateCommands && count % 8 > 0) this.#send({ type: "Rollback", startTs: this.#now++, key });
-      else this.#runToCommit(this.#begin([key]));
+      if (lateCommands && count % 8 > 0) {
+        const startTs = this.#now++;
+        this.#send({ type: "Rollback", startTs, key });
+        overtaken.push({ type: "Prewrite", key, startTs, priorityTs: startTs, primary: key, row: null });
+      } else this.#runToCommit(this.#begin([key]));
     }
+    // These go first, because a repeated Rollback would restore a forgotten record.
+    for (const prewrite of overtaken.slice(0, 3)) this.#send(prewrite);
     for (const command of earlier) this.#send(command);
     for (const txn of this.#txns.slice(0, 10)) {
       this.#send({ type: "Get", startTs: txn.startTs, key: this.#random.pick(this.#keys) });

@@ -160,6 +160,7 @@ export class Gateway implements Node<GatewayMessage, string> {
     const attempt = [...this.#active.values()].find(({ startTs }) => startTs === reply.startTs);
     if (!attempt) return;
     const { key, type } = reply;
+    if (type === "WriteConflict" && attempt.phase.startsWith("commit")) return;
     if (type === "Aborted" || (type === "WriteConflict" && attempt.pending.has(key)))
       return this.#retry(ctx, attempt);
     if (!attempt.pending.has(key)) return;
