@@ -1,14 +1,23 @@
 import fc from "fast-check";
 import type { Choice } from "../testkit/choices.ts";
 
-/** A label is meaningful only as a whole, so it is kept or removed but never simplified. */
-const label = fc.limitShrink(fc.string({ unit: "binary" }), 0);
+/** Wraps an arbitrary so that fast-check accepts its values in an example, but never changes them. */
+const freeze = <T>(arbitrary: fc.Arbitrary<T>) => fc.limitShrink(arbitrary, 0);
 
-/** Describes recordings whose lists are nested up to `depth` levels. */
-function describeRecording(depth: number): fc.Arbitrary<readonly Choice[]> {
-  const lists = depth > 0 ? [fc.array(describeRecording(depth - 1))] : [];
-  return fc.array(fc.oneof(fc.maxSafeNat(), label, ...lists));
+/** Describes recordings whose lists are nested up to `depth` levels. A label is meaningful only as a whole. */
+function describeRecording(integer: fc.Arbitrary<number>, depth: number): fc.Arbitrary<readonly Choice[]> {
+  const lists = depth > 0 ? [fc.array(describeRecording(integer, depth - 1))] : [];
+  return fc.array(fc.oneof(integer, freeze(fc.string({ unit: "binary" })), ...lists));
 }
+
+const maxDepth = 6;
+const wholeElement = freeze(describeRecording(fc.maxSafeNat(), maxDepth));
+/** Lets only the elements of the outermost lists go, such as a run's events. */
+const outerLists = fc.oneof(
+  freeze(fc.maxSafeNat()),
+  freeze(fc.string({ unit: "binary" })),
+  fc.array(wholeElement),
+);
 
 /**
  * Simplifies the recording of a failing run, by having fast-check remove list elements and lower integers.
@@ -19,8 +28,18 @@ export function shrinkChoices(
   failing: readonly Choice[],
   stillFails: (choices: readonly Choice[]) => boolean,
 ): readonly Choice[] {
-  const property = fc.property(describeRecording(6), (choices) => !stillFails(choices));
-  // The only run is the example, so nothing is generated and the seed is irrelevant.
-  const { counterexample } = fc.check(property, { examples: [[failing]], numRuns: 1, seed: 0 });
-  return counterexample?.[0] ?? failing;
+  const shrink = (arbitrary: fc.Arbitrary<readonly Choice[]>, example: readonly Choice[]) => {
+    const property = fc.property(arbitrary, (choices) => !stillFails(choices));
+    // The only run is the example, so nothing is generated and the seed is irrelevant.
+    return fc.check(property, { examples: [[example]], numRuns: 1, seed: 0 }).counterexample?.[0] ?? example;
+  };
+  const removeEvents = (example: readonly Choice[]) =>
+    shrink(fc.tuple(...example.map(() => outerLists)), example);
+  // fast-check simplifies each element before it tries to remove the next, which would spend the budget on events that
+  // don't matter. Each pass can also make the other's work possible.
+  const simplified = shrink(
+    describeRecording(fc.maxSafeNat(), maxDepth),
+    removeEvents(removeEvents(failing)),
+  );
+  return removeEvents(simplified);
 }

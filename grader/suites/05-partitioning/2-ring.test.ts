@@ -19,6 +19,18 @@ test("a preference list has distinct members, which keep their order as nodes jo
     steps: 24,
   }));
 
+test("a preference list can name every node of a large ring", () => {
+  const nodes = makeNodeIds(300);
+  const ring = buildRing(16, nodes);
+  for (const key of ["a", "b", "c"].map(vary)) {
+    const count = new Set(ring.preferenceList(key, nodes.length)).size;
+    assertThat(
+      count === nodes.length,
+      `Short preference list: a ring has ${nodes.length} nodes with 16 tokens each. For all of them in the preference list of ${key}, expected ${nodes.length} distinct nodes, got ${count}`,
+    );
+  }
+});
+
 test("a lookup takes O(log n) steps", () => {
   const small = measureLookupSteps(buildRing(16, makeNodeIds(4)));
   const large = measureLookupSteps(buildRing(128, makeNodeIds(128)));
