@@ -4,7 +4,7 @@ import { pluralize } from "#lib/trace";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
 import { assertThat, checkModel, checkProperty, fuzz, runScenario, vary } from "../../testkit/index.ts";
-import { baseConfig, formatEntry, makeRow } from "./cluster/rows.ts";
+import { baseConfig, formatEntry, makeRow, rowsEqual } from "./cluster/rows.ts";
 import { checkReplica } from "./model/replica.ts";
 import { createPairModel } from "./model/replica-pair.ts";
 import { fail } from "./model/setup.ts";
@@ -127,6 +127,24 @@ test("a replica keeps starting rounds with every other replica", () => {
 
 test("two replicas converge, durably, once each has started a round (invariant 12)", () =>
   checkModel((random) => createPairModel(exercise, random), { runs: 40, steps: 8 }));
+
+test("anti-entropy transfers rows of any size (invariant 12)", () => {
+  const rows = [
+    makeRow(vary("x"), 1, "n1", "a".repeat(70_000)),
+    makeRow(vary("y").padEnd(5_000, "y"), 2, "n1", "b"),
+    makeRow(vary("z"), 3, "n1", "c".repeat(5_000)),
+  ];
+  const pair = new ReplicaPair(Replica, rows, []);
+  pair.runAntiEntropy(0);
+  pair.runAntiEntropy(1);
+  for (const row of rows) {
+    const actual = pair.harnesses[1].readRow(row.key);
+    assertThat(
+      rowsEqual(actual, row),
+      `Replicas didn't converge: only n1 had a row with a key of length ${row.key.length} and a value of length ${row.value?.length}. Each started a round. Expected n2 to have that row, got ${actual ? "a different one" : "no row"} (invariant 12)`,
+    );
+  }
+});
 
 test("rows from anti-entropy follow the same rules as any others (invariants 1 to 10)", () =>
   checkReplica(exercise, {

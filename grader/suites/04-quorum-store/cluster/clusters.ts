@@ -1,6 +1,6 @@
 import { History } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
-import type { NodeId } from "#lib/sim";
+import { app, type NodeId } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
 import { Client, randomSteps, type Step } from "./clients.ts";
 import { InvariantMonitor } from "./invariant-monitor.ts";
@@ -10,6 +10,7 @@ import {
   formatAction,
   formatOutcome,
   type KeyHistory,
+  type KeyOperation,
 } from "./key-history.ts";
 import { Prober } from "./prober.ts";
 import { formatRow, versionsEqual } from "./rows.ts";
@@ -139,7 +140,7 @@ export function withFinalReads(scenarioCtx: ScenarioContext, workload: Workload)
     script(_sim, event) {
       if (event.inApp || event.node !== first) return;
       const message = event.message as Message | undefined;
-      if (message?.type === "Get") contacted.set(message.key, new Set([first]));
+      if (message?.type === "Get") contacted.set(message.key, new Set());
       const open = history.operations.findLast(
         (operation) => operation.process === first && operation.input.op === "get",
       );
@@ -149,18 +150,21 @@ export function withFinalReads(scenarioCtx: ScenarioContext, workload: Workload)
         if (sent.type === "ReplicaRead" && sent.key === open?.input.key)
           ops.set(sent.opId, `${sent.key} ${open.id}`);
       }
-      if (message?.type !== "ReplicaReadReply" || event.from === undefined) return;
-      const lastRead = history.operations.findLast(
-        (operation) =>
-          operation.process === first && operation.input.op === "get" && operation.input.key === message.key,
-      );
-      if (ops.get(message.opId) === `${message.key} ${lastRead?.id}`)
-        contacted.get(message.key)?.add(event.from);
+      if (message?.type === "ReplicaReadReply" && event.from !== undefined) {
+        const readId = findLastRead(history, first, message.key)?.id;
+        if (ops.get(message.opId) === `${message.key} ${readId}`) contacted.get(message.key)?.add(event.from);
+      }
+      if (!open || !event.effects.some((effect) => effect.effect === "send" && effect.to === app)) return;
+      // The coordinator needn't read its own row, but it must have if it replies with fewer than R responses.
+      const responders = contacted.get(open.input.key);
+      if (responders && responders.size < workload.config.r) responders.add(first);
     },
     eventually: {
       ...cluster.eventually,
       "the replicas that respond to a read converge (invariant 9)": () => {
         for (const [key, nodes] of contacted) {
+          // Shrinking may have removed the final read.
+          if (!isFinalRead(history, findLastRead(history, first, key), workload.healedMs)) continue;
           const text = findDivergence(prober, key, [...nodes]);
           if (text) return `${first} has read ${key}. ${text}`;
         }
@@ -168,6 +172,21 @@ export function withFinalReads(scenarioCtx: ScenarioContext, workload: Workload)
       },
     },
   };
+}
+
+function findLastRead(history: KeyHistory, node: NodeId, key: string): KeyOperation | undefined {
+  return history.operations.findLast(
+    ({ process, input }) => process === node && input.op === "get" && input.key === key,
+  );
+}
+
+/** Returns whether a get began after the faults had healed, and after every write of its key had ended. */
+function isFinalRead(history: KeyHistory, read: KeyOperation | undefined, healedMs: number): boolean {
+  if (!read || read.invokedMs < healedMs) return false;
+  return history.operations.every(
+    ({ input, returnedAt }) =>
+      input.op === "get" || input.key !== read.input.key || (returnedAt ?? 0) < read.invokedAt,
+  );
 }
 
 /** Has n1 put and delete an extra key after the workload, and checks that its tombstone is purged. */
