@@ -138,7 +138,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
     await other.addInitScript(`localStorage.setItem("work/${slug}", '{"hash.ts":"// mine"}')`);
     await other.goto(link);
     await other.getByRole("button", { name: "View the trace" }).click();
-    await other.frameLocator("iframe").getByText("is never lost").first().waitFor();
+    await other.frameLocator("iframe").getByText("Lost write").first().waitFor();
     expect(await other.evaluate(`localStorage.getItem("work/${slug}")`)).toBe('{"hash.ts":"// mine"}');
     await other.close();
   });

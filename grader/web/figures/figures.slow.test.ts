@@ -231,7 +231,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     const container = page.locator("#workspace .properties");
     await container.getByText(/^Caught so far: /).waitFor();
     const text = await container.innerText();
-    expect(text).toMatch(/no hash is below 0\s+catches 1 of 11 wrong answers: 6\n/);
+    expect(text).toMatch(/no hash is below 0\s+catches 1 of 10 wrong answers: 5\n/);
     expect(text).toMatch(
       /✗ all keys have one hash\s+This property fails on a correct solution, in the following run:\s+hashKey\(a\) = \d+/,
     );

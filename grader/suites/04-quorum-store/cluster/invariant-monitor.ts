@@ -169,7 +169,7 @@ export class InvariantMonitor {
 
   /** Returns whether a node has told anyone that it has this version or a newer one. */
   #isHolder(node: NodeId, key: string, version: Version): boolean {
-    const known = this.#known.get(`${node} ${key}`)?.version;
+    const known = this.#known.get(`${node} ${key}`)?.version ?? this.#hintsReturned.get(`${node} ${key}`);
     return this.#holdersOf(key, version).has(node) || (known !== undefined && !isOlder(known, version));
   }
 
@@ -185,7 +185,12 @@ export class InvariantMonitor {
   }
 
   #onReadResponse(node: NodeId, key: string, row: Row | null): void {
-    if (!this.#config.replicas.includes(node)) return;
+    if (!this.#config.replicas.includes(node)) {
+      const name = `${node} ${key}`;
+      if (row && isOlder(this.#hintsReturned.get(name), row.version))
+        this.#hintsReturned.set(name, row.version);
+      return;
+    }
     const known = this.#known.get(`${node} ${key}`);
     if (known && isOlder(row?.version, known.version)) {
       if (row === null && this.#mayBePurged(key, known.version)) return;
@@ -202,6 +207,8 @@ export class InvariantMonitor {
     return this.#newestTombstone.has(key) && !isOlder(this.#newestTombstone.get(key), version);
   }
 
+  /** The newest version that each fallback node has returned. It may later hand that hint off and forget it. */
+  readonly #hintsReturned = new Map<string, Version>();
   readonly #newestTombstone = new Map<string, Version>();
   readonly #failed = new Set<number>();
   readonly #repliedIds = new Set<number>();
