@@ -3,7 +3,7 @@
  * the submissions in between.
  */
 
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { listChapters, loadRubric, readPristineStubs } from "../../course/chapters.ts";
@@ -51,6 +51,20 @@ test.each(chapters)("the solution of %s has full marks", async (slug) => {
   expect([verdict.points, verdict.stretchPoints]).toEqual([verdict.maxPoints, verdict.maxStretchPoints]);
 });
 
+/** Returns a stub. If the solution's other files need helpers that it lacks, only the stub's functions are undone. */
+function restoreStub(slug: string, file: string, stub: string, part: string): string {
+  const solution = readFileSync(join(projectRoot, "solutions", slug, file), "utf8");
+  const exported = /^export function (\w+)/gm;
+  const names = [...stub.matchAll(exported)].map(([, name]) => name);
+  if (names.length === 0 || [...solution.matchAll(exported)].every(([, name]) => names.includes(name)))
+    return stub;
+  const undo = (declaration: string, name: string) =>
+    names.includes(name)
+      ? `${declaration}() { return todo("${part}"); }\nfunction ${name}Unused`
+      : declaration;
+  return `import { todo } from "#lib/exercise";\n${solution.replace(exported, undo)}`;
+}
+
 test.each(inject("thorough") ? chapters : ["04-quorum-store"])(
   "no part of %s needs a stretch part",
   async (slug) => {
@@ -61,7 +75,7 @@ test.each(inject("thorough") ? chapters : ["04-quorum-store"])(
         for (const [file, text] of Object.entries(readPristineStubs(projectRoot, slug))) {
           const todos = findTodos(text);
           if (todos.length > 0 && todos.every((part) => part === skipped))
-            writeFileSync(join(folder, file), text);
+            writeFileSync(join(folder, file), restoreStub(slug, file, text, skipped));
         }
         const others = parts.map(({ part }) => part).filter((part) => part !== skipped);
         const overlay = [folder, join(projectRoot, "solutions", slug)];
