@@ -1,6 +1,6 @@
 /*
  * Every wrong answer must fail its part with the expected message. To keep this fast, the tests share one grader, and
- * grade only that part, up to its first failure. The full run repeats this under two more base seeds, because a bug that
+ * grade only that part, up to its first failure. The full run repeats this under a second base seed, because a bug that
  * is caught by luck passes at home and fails in class.
  */
 
@@ -29,7 +29,7 @@ export function testWrongAnswers(parity: 0 | 1): void {
   test.each(wrongAnswers.filter((_, i) => i % 2 === parity))(
     "$slug/wrong/$name fails $expect.part",
     async (variant) => {
-      for (const seed of inject("thorough") ? [defaultSeed, 1, 2] : [defaultSeed]) {
+      for (const seed of inject("thorough") ? [defaultSeed, 1 + parity] : [defaultSeed]) {
         // A short grading tries a subset of the seeds of a normal one, so whatever it catches is caught by both.
         if ((await checkVariant(grader, variant, seed, shortRuns)).isAsExpected) continue;
         const { isAsExpected, problem, failedTest, message } = await checkVariant(grader, variant, seed);

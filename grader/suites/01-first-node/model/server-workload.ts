@@ -18,7 +18,7 @@ export class ServerWorkload {
   /** The first attempts of the requests that their clients are still waiting on, oldest first. */
   readonly inFlight: ClientAttempt[] = [];
   readonly #random: Choices;
-  readonly #lastIds = new Map<NodeId, number>();
+  readonly #latestRequestIds = new Map<NodeId, number>();
   readonly #clientCount: number;
 
   constructor(random: Choices) {
@@ -26,7 +26,7 @@ export class ServerWorkload {
     this.#clientCount = random.between(1, 3);
     this.counters = drawKeys(random, random.between(1, 3), { allowUnusual: true, allowInherited: true });
     // Some runs cross from 9 to 10 or from 99 to 100, where numbers and strings sort differently.
-    for (const client of this.clients) this.#lastIds.set(client, random.pick([0, 0, 7, 97]));
+    for (const client of this.clients) this.#latestRequestIds.set(client, random.pick([0, 0, 7, 97]));
   }
 
   /** Draws an operation. Amounts are mostly small, so that counters often reach 0 or would pass it. */
@@ -42,8 +42,9 @@ export class ServerWorkload {
   start(operation: Operation): ClientAttempt {
     const random = this.#random;
     const from = random.pick(this.clients.slice(0, this.#clientCount));
-    const requestId = (this.#lastIds.get(from) ?? 0) + (random.chance(0.1) ? random.size(1, 100) : 1);
-    this.#lastIds.set(from, requestId);
+    const requestId =
+      (this.#latestRequestIds.get(from) ?? 0) + (random.chance(0.1) ? random.size(1, 100) : 1);
+    this.#latestRequestIds.set(from, requestId);
     const attempt = { from, request: { ...operation, requestId, firstIncomplete: requestId } };
     this.inFlight.push(attempt);
     return this.retry(attempt);

@@ -40,7 +40,7 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
   readonly #random: Choices;
   readonly #node: NodeDriver<LoadMessage>;
   readonly #config;
-  readonly #inFlight = new Set<number>();
+  readonly #unansweredIds = new Set<number>();
   #nextId = 0;
   #test: LoadTest | undefined;
   /** When g was last able to act again, after a pause or a wait for a connection. */
@@ -55,13 +55,13 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
     };
     this.peers = [this.#config.server];
     const canStart = () => !this.#test || (this.#test.isReported && features.severalTests === true);
-    const isWaiting = () => this.#inFlight.size > 0;
+    const isWaiting = () => this.#unansweredIds.size > 0;
     this.events = {
       measure: { weight: 6, isEnabled: canStart, run: () => this.#measure() },
       respond: {
         weight: 8,
         isEnabled: isWaiting,
-        run: () => this.#respond(random.pick([...this.#inFlight])),
+        run: () => this.#respond(random.pick([...this.#unansweredIds])),
       },
       stall: { weight: 0.3, run: () => node.advance(random.size(30, 5000)) },
       complete: { weight: 0.5, run: () => this.finish() },
@@ -108,8 +108,8 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
   }
 
   onDeliver(_from: NodeId, message: LoadMessage): void {
-    const wasFull = this.#inFlight.size === this.#config.connections;
-    if (message.type !== "Response" || !this.#inFlight.delete(message.id)) return;
+    const wasFull = this.#unansweredIds.size === this.#config.connections;
+    if (message.type !== "Response" || !this.#unansweredIds.delete(message.id)) return;
     this.#lastResponseMs = this.#node.nowMs;
     if (wasFull) this.#unblockedMs = this.#node.nowMs;
     this.#test?.latencies.push(this.#node.nowMs - this.#getDueMs(message.id));
@@ -138,14 +138,14 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
       fail("Too many requests", `Expected the load test to end after ${pluralize(count, "request")}`);
     const dueMs = this.#getDueMs(id);
     if (nowMs < dueMs) fail("Early request", `Expected it when it is due, at ${dueMs} ms`);
-    if (this.#inFlight.size >= this.#config.connections)
+    if (this.#unansweredIds.size >= this.#config.connections)
       fail(
         "Connections miscounted",
         `Expected it to wait, because all ${this.#config.connections} of its connections are busy`,
       );
     if (nowMs > Math.max(dueMs, this.#unblockedMs))
       throw this.#createLateFailure(`but it went out at ${nowMs} ms`);
-    this.#inFlight.add(this.#nextId++);
+    this.#unansweredIds.add(this.#nextId++);
   }
 
   #createLateFailure(outcome: string): AssertionFailure {
@@ -191,7 +191,7 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
       `Missing report (invariant 4): the last response arrived at ${this.#lastResponseMs} ms. Expected a LatencyReport then, got none`,
     );
     const canSend =
-      this.#nextId < test.firstId + test.count && this.#inFlight.size < this.#config.connections;
+      this.#nextId < test.firstId + test.count && this.#unansweredIds.size < this.#config.connections;
     if (canSend && this.#getDueMs(this.#nextId) <= node.nowMs)
       throw this.#createLateFailure(`but it hadn't been sent by ${node.nowMs} ms`);
   }
@@ -201,7 +201,7 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
     const spreadMs = this.#random.size(1, 50);
     for (let i = 0; this.#test && !this.#test.isReported; i++) {
       this.#node.advance(1 + ((7 * i) % spreadMs));
-      const id = [...this.#inFlight].at(-1);
+      const id = [...this.#unansweredIds].at(-1);
       if (id === undefined) this.#node.advance(this.#test.intervalMs);
       else this.#respond(id);
       this.check();

@@ -37,10 +37,10 @@ function drawHubCase(random: Choices): PlacementCase {
 export function drawCase(random: Choices): PlacementCase {
   if (random.chance(0.1)) return drawHubCase(random);
   const rtts = random.chance(0.1) ? roundTrips : drawRoundTrips(random);
-  const regions = Object.keys(rtts);
-  const replicas = random.between(1, regions.length);
+  const names = Object.keys(rtts);
+  const replicas = random.between(1, names.length);
   // Some regions have no users.
-  const users = random.shuffle(regions).slice(0, random.between(1, regions.length));
+  const users = random.shuffle(names).slice(0, random.between(1, names.length));
   const weights = users.map((user) => [user, random.between(1, 9)] as const);
   const sum = weights.reduce((total, [, weight]) => total + weight, 0);
   const regionShares = Object.fromEntries(weights.map(([user, weight]) => [user, weight / sum]));
