@@ -89,6 +89,16 @@ function getSlot(hash: number): number {
   throw new AssertionFailure(`slotOf(${hash}): expected an integer from 0 to ${slotCount - 1}, got ${slot}`);
 }
 
+test("slotOf maps every hash to a slot, and always the same one", () =>
+  checkProperty((random) => {
+    const hash = drawHash(random);
+    const slot = slotOf(hash);
+    assertThat(
+      Number.isInteger(slot) && slot >= 0 && slot < slotCount && slotOf(hash) === slot,
+      `Invalid slot: slotOf(${hash}) returned ${slot}, and then ${slotOf(hash)}. Expected the same integer from 0 to ${slotCount - 1}`,
+    );
+  }));
+
 test("slotOf spreads hashes uniformly over slots 0 to 16,383", () => {
   for (const hash of [0, 1, slotCount - 1, slotCount, 2 ** 31, 2 ** 32 - 1]) getSlot(hash);
   const random = new Stream(varyNumber(9, 1, 1_000_000), "slots");
