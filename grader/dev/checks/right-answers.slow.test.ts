@@ -1,6 +1,6 @@
 /*
  * Every alternative solution must pass every part. A suite that rejects one is testing the design instead of the
- * specification. The variants take turns with three base seeds. To check a single chapter quickly, run `npm run test:variants NN`.
+ * specification. To check a single chapter quickly, run `npm run test:variants NN`.
  */
 
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -23,17 +23,16 @@ beforeAll(async () => {
 });
 afterAll(() => grader.close());
 
-test.each(variants.filter(({ kind }) => kind === "right").map((variant, i) => ({ ...variant, seed: i % 3 })))(
+test.each(variants.filter(({ kind }) => kind === "right"))(
   "$slug/right/$name passes every part",
-  async ({ slug, name, seed }) => {
+  async ({ slug, name }) => {
     const overlay = buildVariantOverlay(projectRoot, slug, name);
     const submission = compile(slug, overlay);
     const allParts = (await loadRubric(projectRoot, slug)).parts.map(({ part }) => part);
     // Most variants change only one file, so skip the parts that have already passed with identical code.
     const parts = allParts.filter((part) => !pool.hasPassed(part, submission));
     expect(parts, "the parts that reach this variant's changes").not.toEqual([]);
-    const failure = findFirstFailure(await grader.grade({ chapter: slug, overlay, parts, seed }));
-    if (failure)
-      expect.fail(`With base seed ${seed}, it failed "${failure.failedTest}"\n\n${failure.message}`);
+    const failure = findFirstFailure(await grader.grade({ chapter: slug, overlay, parts }));
+    if (failure) expect.fail(`It failed "${failure.failedTest}"\n\n${failure.message}`);
   },
 );

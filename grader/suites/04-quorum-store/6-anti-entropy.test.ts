@@ -146,7 +146,7 @@ test("anti-entropy transfers rows of any size (invariant 12)", () => {
   }
 });
 
-test("rows from anti-entropy follow the same rules as any others (invariants 1 to 10)", () =>
+test("a replica keeps invariants 1 to 10 during anti-entropy, deletes and purges", () =>
   checkReplica(exercise, {
     role: "coordinator",
     faults: "all",

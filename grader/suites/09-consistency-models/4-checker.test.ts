@@ -178,7 +178,7 @@ function drawHistory(random: Choices, minLength: number, maxLength: number): Reg
   return random.chance(0.3) ? random.shuffle(operations) : operations;
 }
 
-/** Returns an equal value, whose fields are in the opposite order if it has any. */
+/** Copies a value and reverses its key order, to catch checkers that compare by reference or with `JSON.stringify`. */
 function copyReordered(value: Json): Json {
   if (typeof value !== "object" || value === null) return value;
   return Array.isArray(value) ? [...value] : Object.fromEntries(Object.entries(value).reverse());

@@ -55,8 +55,8 @@ interface OpenRead {
 /**
  * The contract of a replica's storage.
  *
- * The model can't see the disk, so it tracks bounds. The node's row for a key must be one that it knows about, and at
- * least as new as any that it has committed itself to, unless a purge explains the difference.
+ * The model can't see the disk, so it tracks bounds. The stored row for a key must be one that the node has received,
+ * and at least as new as any that it has acknowledged or returned, unless it has since purged a tombstone for the key.
  */
 export class LocalStore {
   readonly #setup: RunSetup;
