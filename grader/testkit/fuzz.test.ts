@@ -68,7 +68,7 @@ test("includes the skipped operations in the replay string of a failing retry", 
     }
   })() as AssertionFailure;
   expect(thrown).toBeInstanceOf(AssertionFailure);
-  expect(thrown.replay).toBe("00/requests:1:skip(c1,1)+skip(c1,3)+skip(c1,5)+skip(c1,7)");
+  expect(thrown.replay).toBe("00/requests:1:skip.c1.1+skip.c1.3+skip.c1.5+skip.c1.7");
   const { seed, injectedFaults = [] } = parseReplay(thrown.replay ?? "");
   expect(run(failing, submission, { seed, injectedFaults }).failure?.message).toBe("The check failed.");
 });

@@ -139,7 +139,7 @@ test("a replay injects only the listed faults", () => {
 test("stop and cut faults start and end at the given times", () => {
   const trace = new Trace();
   const { injectedFaults } = parseReplay(
-    "00/count:1:stop(n1,100)=250+cut(c1&c2,1000)=300+cut(n1|c1,1500)=10",
+    "00/count:1:stop.n1.100=250+cut.c1-and-c2.1000=300+cut.n1-from-c1.1500=10",
   );
   const result = run(
     createScenario([]),
@@ -180,7 +180,7 @@ test.each([
   ["05/move:41", { scenario: "05/move", seed: 41 }],
   ["05/move:41:no-faults", { scenario: "05/move", seed: 41, injectedFaults: [] }],
   [
-    "05/move:41:delay(n1>n2,3)=40+skip(c1,0)+skip(c1,4..6)",
+    "05/move:41:delay.n1-to-n2.3=40+skip.c1.0+skip.c1.4-6",
     {
       scenario: "05/move",
       seed: 41,
@@ -200,13 +200,13 @@ test.each([
   "05/move",
   "05/move:x",
   "05:1",
-  "05/move:1:drop(n1)",
+  "05/move:1:drop.n1",
   "05/move:1:a:b",
   "05/move:99999999999999999",
-  "05/move:1:skip(c1,5..4)",
-  "05/move:1:skip(c1,0..99999)",
-  "05/move:1:skip(c1,1)=2",
-  "05/move:1:drop(n1>n2,1..2)",
+  "05/move:1:skip.c1.5-4",
+  "05/move:1:skip.c1.0-99999",
+  "05/move:1:skip.c1.1=2",
+  "05/move:1:drop.n1-to-n2.1-2",
 ])("rejects the malformed replay string %s", (text) => {
   expect(() => parseReplay(text)).toThrow(/replay string/);
 });

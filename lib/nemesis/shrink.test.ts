@@ -183,12 +183,12 @@ test("skipping operations preserves the indexes and inputs of the others", () =>
       ctx.send(from, { type: "Added", id: message.id, total: 0 });
     }
   }
-  const { injectedFaults = [] } = parseReplay("00/count:1:skip(c1,0..9)+skip(c2,0..11)");
+  const { injectedFaults = [] } = parseReplay("00/count:1:skip.c1.0-9+skip.c2.0-11");
   const result = run(counting, { Counter: Recording }, { seed: 1, injectedFaults });
   expect(ids).toEqual(["c1.10", "c1.11"]);
   expect(result.failure).toBeUndefined();
   expect([...result.issued]).toEqual([["c1", new Set([10, 11])]]);
-  expect(formatReplay(result)).toBe("00/count:1:skip(c1,0..9)+skip(c2,0..11)");
+  expect(formatReplay(result)).toBe("00/count:1:skip.c1.0-9+skip.c2.0-11");
 });
 
 test("a run that stops at untilMs skips its liveness checks", () => {

@@ -2,8 +2,8 @@ import type { NodeId, Simulation } from "#lib/sim";
 import type { FaultDecisions } from "./decisions.ts";
 
 /**
- * Injects the faults that have an explicit start time and duration, such as `stop(n3,1205)=500` and
- * `cut(n3,900)=400`. They come only from replay strings and are never drawn at random.
+ * Injects the faults that have an explicit start time and duration, such as `stop.n3.1205=500` and
+ * `cut.n3.900=400`. They come only from replay strings and are never drawn at random.
  */
 export class TimedFaults {
   /** One callback for each ongoing fault, which ends that fault. */

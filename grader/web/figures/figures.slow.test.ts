@@ -167,7 +167,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     await page.mouse.up();
     await container.getByText(/^Ping from n1 to n2 is \d+ ms late/).waitFor();
     expect(await getReplayInput(container).inputValue()).toMatch(
-      /^08\/lamport-pings:1:delay\(n1>n2,0\)=\d+$/,
+      /^08\/lamport-pings:1:delay\.n1-to-n2\.0=\d+$/,
     );
     await closePage();
   });
@@ -178,14 +178,14 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     await container.getByRole("button", { name: /^n3, leader/ }).dispatchEvent("click");
     await container.getByText("n3 is isolated from 190 to 1600 ms").waitFor();
     const replay = await getReplayInput(container).inputValue();
-    expect(replay).toBe("12/five:1:cut(n3,190)=1410");
+    expect(replay).toBe("12/five:1:cut.n3.190=1410");
     const replayed = await promisify(execFile)(
       "node",
       ["grader/cli.mjs", "replay", replay, "--against", "solutions"],
       { cwd: copy, maxBuffer: 1e8 },
     );
     expect(replayed.stdout).toContain("n3 and the others cannot reach each other for 1410 ms");
-    await getReplayInput(container).fill("12/five:1:stop(n3,300)=200");
+    await getReplayInput(container).fill("12/five:1:stop.n3.300=200");
     await page.keyboard.press("Enter");
     await container.getByText("n3 is down from 300 to 500 ms").waitFor();
     await getReplayInput(container).fill("five:1");

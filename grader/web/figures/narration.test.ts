@@ -26,20 +26,20 @@ test("a step describes what a node receives and does, using the figure's labels"
 });
 
 test("a lost message is narrated after it is sent and before the resulting timeout", async () => {
-  expect((await narrateTransfer("drop(p1>c,0)")).join(" ")).toMatch(
+  expect((await narrateTransfer("drop.p1-to-c.0")).join(" ")).toMatch(
     /sends “yes” to c.*The network loses “yes” on its way from p1 to c\..*A timer fires on c\./,
   );
 });
 
 test("a crash interrupts a step, and the narration mentions unsynced writes", async () => {
-  expect((await narrateTransfer("crash(p1,1)=1")).join(" ")).toMatch(
+  expect((await narrateTransfer("crash.p1.1=1")).join(" ")).toMatch(
     /p1 writes to its disk\. p1 crashes before it can sync\..*p1 restarts\./,
   );
-  expect((await narrateTransfer("crash(p1,1)=2")).join(" ")).toContain(
+  expect((await narrateTransfer("crash.p1.1=2")).join(" ")).toContain(
     "its disk and syncs. p1 crashes, and loses",
   );
 });
 
 test("the network isn't blamed for a message to a node that is down", async () => {
-  expect(await narrateTransfer("crash(p1,1)=4")).toContain("p1 is down, so “Commit” from c is lost.");
+  expect(await narrateTransfer("crash.p1.1=4")).toContain("p1 is down, so “Commit” from c is lost.");
 });

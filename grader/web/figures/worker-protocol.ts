@@ -57,7 +57,7 @@ export interface NodeStep {
   readonly ms: number;
   readonly node: string;
   readonly kind: "start" | "message" | "timer" | "crash" | "restart";
-  /** The zero-based index of this handler invocation on its node, like the 5 in `crash(n1,5)`. */
+  /** The zero-based index of this handler invocation on its node, like the 5 in `crash.n1.5`. */
   readonly count: number;
   /** The handler's effects in order. The list is incomplete if a crash interrupted the handler. */
   readonly effects: readonly Effect["effect"][];

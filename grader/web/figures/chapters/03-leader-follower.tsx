@@ -130,8 +130,8 @@ export const figures: { readonly [name: string]: Figure } = {
   distance,
   "lost-orders": createRunFigure({
     runs: {
-      Asynchronous: { replay: "03/orders-wait-for-none:1:cut(n1,200)=700" },
-      "One synchronous follower": { replay: "03/orders-wait-for-one:1:cut(n1,200)=700" },
+      Asynchronous: { replay: "03/orders-wait-for-none:1:cut.n1.200=700" },
+      "One synchronous follower": { replay: "03/orders-wait-for-one:1:cut.n1.200=700" },
     },
     fromMs: 180,
     untilMs: 1_300,

@@ -110,8 +110,8 @@ export const figures: { readonly [name: string]: Figure } = {
   quorums,
   "read-repair": createRunFigure({
     runs: {
-      "without read repair": { replay: "04/behind:1:stop(n3,200)=500" },
-      "with read repair": { replay: "04/repaired:1:stop(n3,200)=500" },
+      "without read repair": { replay: "04/behind:1:stop.n3.200=500" },
+      "with read repair": { replay: "04/repaired:1:stop.n3.200=500" },
     },
     fromMs: 150,
     untilMs: 1_200,
@@ -121,10 +121,10 @@ export const figures: { readonly [name: string]: Figure } = {
   tombstone: createRunFigure({
     runs: {
       "a delete removes the row": {
-        replay: "04/deleted:1:stop(n3,200)=500",
+        replay: "04/deleted:1:stop.n3.200=500",
         wrong: "delete-removes-the-row",
       },
-      "a delete leaves a tombstone": { replay: "04/deleted:1:stop(n3,200)=500" },
+      "a delete leaves a tombstone": { replay: "04/deleted:1:stop.n3.200=500" },
     },
     fromMs: 150,
     untilMs: 1_200,

@@ -153,8 +153,8 @@ const latency = createComputedFigure<LatencyInput, readonly Latency[]>({
 export const figures: { readonly [name: string]: Figure } = {
   "cp-or-ap": createRunFigure({
     runs: {
-      "CP register": { replay: "07/cp-register:1:cut(n1,300)=700" },
-      "AP register": { replay: "07/ap-register:1:cut(n1,300)=700" },
+      "CP register": { replay: "07/cp-register:1:cut.n1.300=700" },
+      "AP register": { replay: "07/ap-register:1:cut.n1.300=700" },
     },
     fromMs: 200,
     untilMs: 1_600,

@@ -79,8 +79,8 @@ export const figures: { readonly [name: string]: Figure } = {
   }),
   "last-writer": createRunFigure({
     runs: {
-      "wall clock": { replay: "08/writes-by-clock:1:skew(n1,0)=100" },
-      "hybrid logical clock": { replay: "08/writes-by-hlc:1:skew(n1,0)=100" },
+      "wall clock": { replay: "08/writes-by-clock:1:skew.n1.0=100" },
+      "hybrid logical clock": { replay: "08/writes-by-hlc:1:skew.n1.0=100" },
     },
     untilMs: 300,
     describe: describeRead,
@@ -88,8 +88,8 @@ export const figures: { readonly [name: string]: Figure } = {
   }),
   "commit-wait": createRunFigure({
     runs: {
-      "no commit wait": { replay: "08/call:1:skew(n1,0)=50", wrong: "no-commit-wait" },
-      "commit wait": { replay: "08/call:1:skew(n1,0)=50" },
+      "no commit wait": { replay: "08/call:1:skew.n1.0=50", wrong: "no-commit-wait" },
+      "commit wait": { replay: "08/call:1:skew.n1.0=50" },
     },
     untilMs: 900,
     describe: describeTimestamps,

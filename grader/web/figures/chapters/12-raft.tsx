@@ -110,8 +110,8 @@ const timeouts = createComputedFigure<{ readonly spreadMs: number }, Elections>(
 export const figures: { readonly [name: string]: Figure } = {
   majority: createRunFigure({
     runs: {
-      "2 votes of 4": { replay: "12/four:3:cut(n1&n2,0)=700", wrong: "half-is-a-majority" },
-      "3 votes of 4": { replay: "12/four:3:cut(n1&n2,0)=700" },
+      "2 votes of 4": { replay: "12/four:3:cut.n1-and-n2.0=700", wrong: "half-is-a-majority" },
+      "3 votes of 4": { replay: "12/four:3:cut.n1-and-n2.0=700" },
     },
     fromMs: 0,
     untilMs: 1_200,

@@ -160,8 +160,8 @@ export const figures: { readonly [name: string]: Figure } = {
   }),
   clocks: createRunFigure({
     runs: {
-      "no commit wait": { replay: "14/call:1:skew(k1,0)=40", wrong: "no-commit-wait" },
-      "commit wait": { replay: "14/call:1:skew(k1,0)=40" },
+      "no commit wait": { replay: "14/call:1:skew.k1.0=40", wrong: "no-commit-wait" },
+      "commit wait": { replay: "14/call:1:skew.k1.0=40" },
     },
     untilMs: 450,
     describe: describeBobsRead,

@@ -156,8 +156,8 @@ export const figures: { readonly [name: string]: Figure } = {
   merge,
   transfer: createRunFigure({
     runs: {
-      "without ReadIndex": { replay: "15/transfer:1:drop(db>col,1)", wrong: "skips-read-index" },
-      "with ReadIndex": { replay: "15/transfer:1:drop(db>col,1)" },
+      "without ReadIndex": { replay: "15/transfer:1:drop.db-to-col.1", wrong: "skips-read-index" },
+      "with ReadIndex": { replay: "15/transfer:1:drop.db-to-col.1" },
     },
     untilMs: 300,
     describe: describeResult,
