@@ -27,7 +27,7 @@ export function formatUsage(command: string, options: OptionSpecs, args: readonl
   const [chapter, part] = pickExampleTarget(args);
   const positionals = (commands[command]?.args ?? "").replaceAll("NN.2", part).replaceAll("NN", chapter);
   const flags = Object.keys(options).map((name) => `[${formatFlag(name, options)}]`);
-  const separator = flags.length > 0 && !positionals.startsWith("-- ") ? "--" : "";
+  const separator = flags.length > 0 ? "--" : "";
   return ["Usage: npm run", command, positionals, separator, ...flags].filter(Boolean).join(" ");
 }
 

@@ -27,9 +27,9 @@ export const commands = {
   replay: {
     audience: "learner",
     bundled: true,
-    args: "-- 'NN/SCENARIO:SEED'",
-    summary: "Reproduces a run from its replay string and prints the trace.",
-    exitStatus: "0 no invariant was violated, 1 an invariant was violated, 2 the run could not be replayed.",
+    args: "[NN.2/test1 | NN/SCENARIO:SEED]",
+    summary: "Reruns one failure and prints its trace, with your console output.",
+    exitStatus: "0 the run passes, 1 it fails, 2 it could not be replayed.",
   },
   quiz: {
     audience: "learner",

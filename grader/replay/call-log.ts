@@ -2,26 +2,46 @@ import { formatValue } from "#lib/trace";
 
 const maxValueLength = 600;
 
-/** The calls recorded so far, or undefined while recording is off. */
-let calls: string[] | undefined;
+/** The log that is recording, if any. */
+let log: CallLog | undefined;
 /** The number of objects that have been given each name. */
 const nameCounts = new Map<string, number>();
 
+/** A line for each call that is made through {@link observeCalls} between `start` and `stop`. */
+export class CallLog {
+  readonly lines: string[] = [];
+  /** The indexes of the lines whose calls haven't returned yet, outermost first. */
+  readonly running: number[] = [];
+
+  start(): void {
+    log = this;
+    nameCounts.clear();
+  }
+
+  stop(): void {
+    log = undefined;
+  }
+
+  /** Appends a line and returns its index. */
+  add(line: string): number {
+    return this.lines.push(line) - 1;
+  }
+}
+
 /** Runs `action`, and returns its result and a line for each call that it made through {@link observeCalls}. */
 export function recordCalls<T>(action: () => T): { result: T; calls: string[] } {
-  const recorded: string[] = [];
-  calls = recorded;
-  nameCounts.clear();
+  const recording = new CallLog();
+  recording.start();
   try {
-    return { result: action(), calls: recorded };
+    return { result: action(), calls: recording.lines };
   } finally {
-    calls = undefined;
+    recording.stop();
   }
 }
 
 /** Adds a line to the recording, if there is one. */
 export function recordLine(line: string): void {
-  calls?.push(line);
+  log?.add(line);
 }
 
 /** Wraps a submission's exports, so that {@link recordCalls} sees calls of its functions and its objects' methods. */
@@ -50,12 +70,18 @@ function observeFunction(name: string, callee: Callable, receiver: unknown): Cal
 }
 
 function recordCall(name: string, args: readonly unknown[], call: () => unknown): unknown {
-  const lines = calls ?? [];
+  const { lines, running } = log ?? new CallLog();
   // Format the arguments first, because the call may modify them or throw.
-  const format = (value: unknown) => (calls ? formatValue(value, maxValueLength) : "");
+  const format = (value: unknown) => (log ? formatValue(value, maxValueLength) : "");
   const text = `${name}(${args.map(format).join(", ")})`;
   const index = lines.push(`${text} threw`) - 1;
-  const result = call();
+  let result: unknown;
+  running.push(index);
+  try {
+    result = call();
+  } finally {
+    running.pop();
+  }
   if (!hasMethods(result)) {
     lines[index] = result === undefined ? text : `${text} = ${format(result)}`;
     return result;
@@ -66,7 +92,7 @@ function recordCall(name: string, args: readonly unknown[], call: () => unknown)
     {},
     {
       get(_, key) {
-        const value: unknown = Reflect.get(result, key);
+        const value: unknown = Reflect.get(result as object, key);
         return typeof value === "function"
           ? observeFunction(`${objectName}.${String(key)}`, value as Callable, result)
           : value;

@@ -1,3 +1,4 @@
+import type { RunRecording } from "../runner/worker/journal.ts";
 import type { RunViewerData } from "./viewer/data.ts";
 
 /**
@@ -18,6 +19,8 @@ export interface FailureReport {
   readonly finalStates: readonly string[];
   /** The replay string of the run that this report describes. */
   readonly replay: string;
+  /** The decisions of the run, if it was generated. */
+  readonly recording?: RunRecording;
   /** The data for the trace viewer page. It is absent if the run involved no node. */
   readonly viewerData?: RunViewerData;
 }

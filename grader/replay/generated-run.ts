@@ -2,11 +2,11 @@ import { getStepCount, resetStepBudget } from "#lib/exercise";
 import { MisuseError } from "#lib/sim";
 import { formatTraceLines, pluralize, Trace, type TraceLine } from "#lib/trace";
 import { findCitedInvariants } from "../course/rubric.ts";
-import { formatTestReplay, type TestReplay } from "../runner/test-replay.ts";
-import { importSubmission, importTests } from "../runner/worker/chapter-modules.ts";
+import { formatTestName, formatTestReplay, type TestName, type TestReplay } from "../runner/test-replay.ts";
+import { importSubmission, importTests, type SuiteTest } from "../runner/worker/chapter-modules.ts";
 import { explainError } from "../runner/worker/explain-error.ts";
 import { setCheckInterceptor } from "../runner/worker/generated-tests.ts";
-import type { TestOutcome } from "../runner/worker/journal.ts";
+import type { RunRecording, TestOutcome } from "../runner/worker/journal.ts";
 import { getSettings, seedsPerBase, setSettings } from "../runner/worker/settings.ts";
 import { type Choice, Choices } from "../testkit/choices.ts";
 import type { GeneratedCheck } from "../testkit/generated.ts";
@@ -30,51 +30,70 @@ interface GeneratedRun {
 
 /** Yields a report of a failing generated run, and then one of the simplest version that can be found. */
 export async function* minimizeGeneratedRun(replay: TestReplay, slug: string): AsyncGenerator<FailureReport> {
-  const run = await rerunTest(replay, slug);
+  const { run, check } = await rerunTest(replay, slug);
   if (!run.failure) return;
-  yield buildReport(run, replay, maxReportLines);
-  yield buildReport(shrinkRun(run), replay, maxReportLines);
+  const report = (version: GeneratedRun) => ({
+    ...buildReport(version, replay),
+    recording: { check, choices: version.choices },
+  });
+  yield report(run);
+  yield report(shrinkRun(run));
 }
 
-/** Reruns a generated run, shrinks it if it fails, and returns its whole trace and its verdict as text. */
-export async function formatGeneratedRun(
-  replay: TestReplay,
-  slug: string,
-): Promise<{ lines: string[]; isViolated: boolean }> {
-  const run = await rerunTest(replay, slug);
-  const { trace, message, where } = buildReport(shrinkRun(run), replay, Number.POSITIVE_INFINITY);
-  const verdict = run.failure
-    ? [`✗ ${message}`, ...(where ? [`  where ${where}`] : [])]
-    : ["✓ This run passes."];
-  return { lines: [...trace, "", ...verdict], isViolated: run.failure !== undefined };
+/** Reruns a generated run, shrinks it if it fails, and returns its decisions. */
+export async function recordShrunkRun(replay: TestReplay, slug: string): Promise<RunRecording> {
+  const { run, check } = await rerunTest(replay, slug);
+  return { check, choices: shrinkRun(run).choices };
 }
 
 /** Runs each of a test's checks with the seed, and returns the first run that fails, or else the first run. */
-async function rerunTest({ part, index, seed }: TestReplay, slug: string): Promise<GeneratedRun> {
-  setSettings({ ...getSettings(), seed: Math.floor(seed / seedsPerBase) });
+async function rerunTest(replay: TestReplay, slug: string): Promise<{ run: GeneratedRun; check: number }> {
+  const runs = (await loadChecks(replay, slug)).map((check) => execute(check, replay.seed));
+  const check = Math.max(
+    0,
+    runs.findIndex(({ failure }) => failure),
+  );
+  return { run: runs[check] as GeneratedRun, check };
+}
+
+/** Loads a test whose calls of the submission can be recorded. */
+export async function findTest({ part, index }: TestName, slug: string): Promise<SuiteTest> {
   const tests = await importTests(slug, part, observeCalls((await importSubmission(slug)) as object));
   const test = tests[index];
-  if (!test)
-    throw new MisuseError(`There is no test ${index + 1}: ${part} has ${pluralize(tests.length, "test")}.`);
+  if (test) return test;
+  throw new MisuseError(`There is no test ${index + 1}: ${part} has ${pluralize(tests.length, "test")}.`);
+}
+
+/** Returns the generated checks of a test, without running them. */
+export async function loadChecks(
+  replay: TestReplay,
+  slug: string,
+): Promise<[GeneratedCheck, ...GeneratedCheck[]]> {
+  setSettings({ ...getSettings(), seed: Math.floor(replay.seed / seedsPerBase) });
+  const test = await findTest(replay, slug);
   const checks: GeneratedCheck[] = [];
   setCheckInterceptor((check) => checks.push(check as GeneratedCheck));
   try {
     await test.run();
-  } catch (error) {
-    // Scripted checks may follow the generated ones, and their failures aren't part of this run.
-    if (checks.length === 0) throw error;
+  } catch {
+    // The test may also have scripted checks, and their failures aren't part of a generated run.
   } finally {
     setCheckInterceptor(undefined);
   }
-  const runs = checks.map((check) => execute(check, seed));
-  const run = runs.find(({ failure }) => failure) ?? runs[0];
-  if (!run)
-    throw new MisuseError(`Test ${index + 1} of ${part}, "${test.name}", has no generated runs to replay.`);
-  return run;
+  const [first, ...rest] = checks;
+  if (first) return [first, ...rest];
+  throw new MisuseError(
+    `"${test.name}" didn't reach a generated run. To replay the whole test: npm run replay ${formatTestName(replay)}`,
+  );
 }
 
-function execute(check: GeneratedCheck, source: number | readonly Choice[], trace?: Trace): GeneratedRun {
-  const random = new Choices(source);
+/** Runs a check once, with the decisions from a seed or a recording. */
+export function execute(
+  check: GeneratedCheck,
+  source: number | readonly unknown[],
+  trace?: Trace,
+): GeneratedRun {
+  const random = new Choices(source as number | readonly Choice[]);
   resetStepBudget();
   try {
     check(random, trace);
@@ -101,19 +120,15 @@ function shrinkRun(run: GeneratedRun): GeneratedRun {
   return { check, choices, failure };
 }
 
-function buildReport(
-  { check, choices, failure: original }: GeneratedRun,
-  id: TestReplay,
-  maxLines: number,
-): FailureReport {
+function buildReport({ check, choices, failure: original }: GeneratedRun, id: TestReplay): FailureReport {
   const trace = new Trace({ states: true });
   const { result: failure, calls } = recordCalls(() => execute(check, choices, trace).failure);
   // A submission with hidden state may pass the second time. The original message is still the best that we have.
   const { message = "", where } = failure ?? original ?? {};
   const replay = formatTestReplay(id);
   const report = { message, ...(where === undefined ? {} : { where }), faults: [], finalStates: [], replay };
-  if (trace.length === 0) return { ...report, trace: formatCalls(calls, maxLines) };
-  const lines = formatEvents(formatTraceLines(trace, { maxValueLength: 600 }), maxLines);
+  if (trace.length === 0) return { ...report, trace: formatCalls(calls, maxReportLines) };
+  const lines = formatGeneratedTrace(trace, maxReportLines);
   const rows = [...trace.rows()];
   const nodes = [...new Set(rows.map(({ actor }) => actor))].filter((actor) => !actor.endsWith("'s app"));
   const faults = rows.flatMap(({ kind, actor, ms, note = "" }) => {
@@ -128,6 +143,11 @@ function buildReport(
     replay,
   });
   return { ...report, trace: lines, viewerData };
+}
+
+/** Formats the events of a generated run, by default all of them. */
+export function formatGeneratedTrace(trace: Trace, maxLines = Number.POSITIVE_INFINITY): string[] {
+  return formatEvents(formatTraceLines(trace, { maxValueLength: 600 }), maxLines);
 }
 
 function formatCalls(calls: readonly string[], maxLines: number): string[] {

@@ -1,27 +1,213 @@
+/*
+ * Implements `npm run replay`. Everything runs in the caller's process, with no watchdog, so that a debugger can pause
+ * it indefinitely. The step counter still stops infinite loops.
+ */
+import { parseExplorationReplay } from "#lib/explore";
+import { parseReplay, run } from "#lib/nemesis";
+import type { Failure } from "#lib/sim";
+import { formatTrace, formatViolation, pluralize } from "#lib/trace";
+import type { SubmissionSource } from "../compiler/compile-files.ts";
+import { readSubmissionSource } from "../compiler/compile-folder.ts";
 import type { Overlay } from "../compiler/overlay.ts";
-import type { Grader } from "../runner/grader.ts";
-import { replayTask } from "./replay-task.ts";
+import { wrap } from "../report/wrap.ts";
+import { formatTestReplay, parseTestReplay, type TestName, type TestReplay } from "../runner/test-replay.ts";
+import { importSubmission } from "../runner/worker/chapter-modules.ts";
+import { explainError, type SerializedError } from "../runner/worker/explain-error.ts";
+import type { RunRecording, TestOutcome } from "../runner/worker/journal.ts";
+import { getSettings, seedsPerBase, setSettings } from "../runner/worker/settings.ts";
+import { beginTest, endTest } from "../runner/worker/test-outcome.ts";
+import type { FailureReport } from "./failure-report.ts";
+import { execute, findTest, formatGeneratedTrace, loadChecks, recordShrunkRun } from "./generated-run.ts";
+import { loadForDebugging, loadForSearch, toScriptUrl } from "./load-for-replay.ts";
+import { minimizeFailure } from "./minimize.ts";
+import { observeRun } from "./observe-run.ts";
+import { PrintedOutput } from "./printed-output.ts";
+import { findExploration, findScenario, rerunExploration } from "./rerun.ts";
 
-/** The result of replaying a run. */
-export interface ReplayOutput {
-  /** The full trace, followed by the verdict. */
-  readonly lines: readonly string[];
-  /** Whether the run violated an invariant or reached a `todo`. */
-  readonly isViolated: boolean;
-  /** The reason that the run couldn't be replayed, or an empty string if it could. */
-  readonly error: string;
+/** Identifies what to replay, and the submission to replay it on. */
+export interface ReplayRequest {
+  readonly root: string;
+  readonly slug: string;
+  readonly overlay: Overlay;
+  /** A replay string, or a test in which to look for a failing run. */
+  readonly target: string | TestName;
+  /** The decisions of a generated run that has already been shrunk. */
+  readonly recording?: RunRecording | undefined;
+  /** The base seed, for a target that has no seed of its own. */
+  readonly seed: number;
+  readonly runs: number;
 }
 
-/** Reproduces the run that a replay string identifies, in a worker, and returns it as text. */
-export async function replay(
-  grader: Grader,
-  overlay: Overlay,
-  replayString: string,
+/** The result of a replay. */
+export interface ReplayOutput {
+  /** The events or calls with the submission's printed output, followed by the failure if there was one. */
+  readonly lines: readonly string[];
+  readonly hasFailed: boolean;
+  /** The replay string that reproduces this on any machine. */
+  readonly replay: string;
+}
+
+type FailureSummary = Pick<TestOutcome, "invariant" | "message" | "where">;
+
+interface ReplayedRun {
+  readonly lines: readonly string[];
+  readonly failure: FailureSummary | undefined;
+}
+
+/** Executes one run of the submission exactly once, and returns it as text. */
+export async function replay(request: ReplayRequest): Promise<ReplayOutput> {
+  const { root, slug, overlay, seed, runs } = request;
+  const source = readSubmissionSource(slug, overlay);
+  setSettings({ seed, runs });
+  // This discards whatever is printed outside the run itself, which is captured separately.
+  return await new PrintedOutput().capture(
+    () => "",
+    async () => {
+      const { replay, execute } = await planReplay(request, source);
+      const loading = new PrintedOutput();
+      await loading.capture(
+        () => "",
+        () => loadForDebugging(root, source),
+      );
+      const { lines, failure } = await execute();
+      const loadLines = loading.list().flatMap(([, printed]) => ["     while your files load", ...printed]);
+      const restorePaths = (text: string) =>
+        source.files.reduce(
+          (result, { file, path }) =>
+            result.replaceAll(toScriptUrl(path), path).replaceAll(`search:${file}.js`, path),
+          text,
+        );
+      const verdict = failure ? formatFailure(failure, restorePaths) : [];
+      return { lines: [...loadLines, ...lines, ...verdict], hasFailed: failure !== undefined, replay };
+    },
+  );
+}
+
+/**
+ * Does any searching that is needed to pin down the run, on a copy of the submission in which breakpoints don't bind.
+ * The caller then loads the copy in which they do, and calls `execute`.
+ */
+async function planReplay(
+  { root, slug, target, recording }: ReplayRequest,
+  source: SubmissionSource,
+): Promise<{ replay: string; execute(): Promise<ReplayedRun> }> {
+  const prepareSearch = () => loadForSearch(root, source);
+  let [replay, shrunk] = [typeof target === "string" ? target.trim() : "", recording];
+  if (typeof target !== "string") {
+    await prepareSearch();
+    ({ replay, recording: shrunk } = await findFailingRun(target, slug));
+  }
+  const test = parseTestReplay(replay);
+  if (test && test.seed % seedsPerBase === 0) return { replay, execute: () => replayTest(test, slug) };
+  if (test) {
+    if (!shrunk) await prepareSearch();
+    const decisions = shrunk ?? (await recordShrunkRun(test, slug));
+    return { replay, execute: () => replayGeneratedRun(test, slug, decisions) };
+  }
+  const exploration = parseExplorationReplay(replay);
+  if (exploration === undefined) return { replay, execute: () => replayScenario(replay, slug) };
+  await prepareSearch();
+  return { replay, execute: await planCounterexample(exploration, slug) };
+}
+
+/** Runs a test as grading would. Returns its shrunk failing run or, if there is none, the whole test. */
+async function findFailingRun(
+  name: TestName,
   slug: string,
-): Promise<ReplayOutput> {
-  const [result] = await grader.runTask(replayTask, { chapter: slug, overlay, inputs: [replayString] });
-  const { output, failure } = result ?? {};
-  // Reaching a todo() is an outcome of the run, which the trace already shows, and not a failure to replay it.
-  const isViolated = output?.isViolated === true || failure?.status === "not-started";
-  return { lines: output?.lines ?? [], isViolated, error: isViolated ? "" : (failure?.message ?? "") };
+): Promise<Pick<FailureReport, "replay" | "recording">> {
+  const wholeTest = { replay: formatTestReplay({ ...name, seed: getSettings().seed * seedsPerBase }) };
+  const { runSeed, replay } = await runTest((await findTest(name, slug)).run);
+  const failing = runSeed === undefined ? replay : formatTestReplay({ ...name, seed: runSeed });
+  let report: FailureReport | undefined;
+  if (failing !== undefined) for await (report of minimizeFailure(failing, slug));
+  return report ?? wholeTest;
+}
+
+async function runTest(test: () => unknown): Promise<TestOutcome> {
+  beginTest();
+  try {
+    await test();
+    return endTest([]).outcome;
+  } catch (error) {
+    return endTest([
+      typeof error === "object" && error ? (error as SerializedError) : { message: String(error) },
+    ]).outcome;
+  }
+}
+
+async function replayTest(name: TestReplay, slug: string): Promise<ReplayedRun> {
+  setSettings({ ...getSettings(), seed: name.seed / seedsPerBase });
+  // Loading the test file is part of the run, because its top-level code may call the submission.
+  const { result, lines } = await observeRun(
+    async () => runTest((await findTest(name, slug)).run),
+    formatTrace,
+  );
+  return { lines, failure: result.status === "passed" ? undefined : result };
+}
+
+async function replayGeneratedRun(
+  test: TestReplay,
+  slug: string,
+  recording: RunRecording,
+): Promise<ReplayedRun> {
+  const checks = await loadChecks(test, slug);
+  const check = checks[recording.check] ?? checks[0];
+  const { result, lines } = await observeRun(
+    (trace) => execute(check, recording.choices, trace),
+    formatGeneratedTrace,
+  );
+  return { lines, failure: result.failure };
+}
+
+async function replayScenario(replayString: string, slug: string): Promise<ReplayedRun> {
+  const { scenario: name, ...options } = parseReplay(replayString);
+  const [scenario, submission] = [await findScenario(name, slug), await importSubmission(slug)];
+  const { result, lines } = await observeRun(
+    (recorder) => run(scenario, submission, { ...options, recorder }),
+    formatTrace,
+  );
+  const { failure, eventCount, virtualMs, hash, completed } = result;
+  const counts = `${pluralize(eventCount, "event")}, ${pluralize(completed, "completed operation")}`;
+  return {
+    lines: [...lines, "", `${counts}, ${virtualMs} ms, trace hash ${hash}`],
+    failure: failure && summarize(failure),
+  };
+}
+
+/** Runs the model checker, and returns a function that follows the path of its counterexample. */
+async function planCounterexample(name: string, slug: string): Promise<() => Promise<ReplayedRun>> {
+  const { violation } = (await rerunExploration(name, slug)) ?? {};
+  const failure = violation && summarize(violation);
+  return async () => {
+    if (!violation) return { lines: ["The model checker found no invariant violation."], failure };
+    const options = (await findExploration(name, slug)).options(await importSubmission(slug));
+    const { lines } = await observeRun((trace) => violation.record(trace, options), formatTrace);
+    return { lines, failure };
+  };
+}
+
+function summarize({
+  invariant,
+  message,
+  error,
+}: Pick<Failure, "invariant" | "message" | "error">): FailureSummary {
+  const stack = error instanceof Error ? error.stack : undefined;
+  return explainError({ name: "AssertionFailure", message, stack, invariant });
+}
+
+function formatFailure(
+  { invariant, message, where }: FailureSummary,
+  restorePaths: (text: string) => string,
+): string[] {
+  const paragraphs = [
+    ...(invariant === undefined ? [] : [formatViolation(invariant)]),
+    restorePaths(message),
+  ];
+  const [first = "", ...rest] = paragraphs.flatMap((text) => wrap(text, 2));
+  return [
+    "",
+    `✗ ${first.trimStart()}`,
+    ...rest,
+    ...(where === undefined ? [] : [`  where ${restorePaths(where)}`]),
+  ];
 }

@@ -23,17 +23,24 @@ export interface CounterexampleRun {
 /** Reproduces the run that a replay string identifies. It must be called in a worker, whose submission it uses. */
 export async function rerun(replayString: string, slug: string): Promise<RerunResult> {
   const replay = parseReplay(replayString);
-  const { scenarios } = await importScenarios(slug);
-  const scenario = findByName(Object.values(scenarios), replay.scenario, "scenario");
+  const scenario = await findScenario(replay.scenario, slug);
   const submission = await importSubmission(slug);
   return { scenario, submission, ...recordRun(scenario, submission, replay) };
 }
 
 /** Runs the named exploration, and returns its counterexample or undefined if there is none. */
 export async function rerunExploration(name: string, slug: string): Promise<CounterexampleRun | undefined> {
-  const { explorations = {} } = await importScenarios(slug);
-  const exploration = findByName(Object.values(explorations), name, "exploration");
-  return runExploration(exploration, await importSubmission(slug));
+  return runExploration(await findExploration(name, slug), await importSubmission(slug));
+}
+
+/** Returns the chapter's scenario with the given name, or throws a `MisuseError` that lists the valid names. */
+export async function findScenario(name: string, slug: string): Promise<Scenario<unknown>> {
+  return findByName(Object.values((await importScenarios(slug)).scenarios), name, "scenario");
+}
+
+/** Returns the chapter's exploration with the given name, or throws a `MisuseError` that lists the valid names. */
+export async function findExploration(name: string, slug: string): Promise<NamedExploration<unknown>> {
+  return findByName(Object.values((await importScenarios(slug)).explorations ?? {}), name, "exploration");
 }
 
 /**

@@ -118,7 +118,7 @@ test("a failure shows the invariant, message, faults, trace and footer, in that 
 
       where    exercises/90-counter/add.ts:7
       viewer   .workbook/traces/90.1-0001.html
-      replay   npm run replay -- '90/add:41'
+      replay   npm run replay 90.1/test2
       hint     npm run hint 90.1        (2 left)
 
   ✓ 90.2 Add                                                             3 of 3
@@ -188,9 +188,9 @@ test("a summarized failure shows the last sentences of its message and its repla
       why      … Then { a: 1 } came once more once more once more once more
                once more once more once more once more once more once more
                again: expected 5, got 4 (add.ts:9)
-      replay   npm run replay -- '90/add:2'
+      replay   npm run replay 90.1/test2
     ✗ three: for the same reason, at exercises/90-counter/add.ts:8
-      replay   npm run replay -- '90/add:41'
+      replay   npm run replay 90.1/test3
 `);
   const widths = lines.filter((line) => line.includes("this and")).map((line) => line.length);
   expect(Math.max(...widths)).toBeLessThanOrEqual(78);
@@ -229,9 +229,9 @@ test("tests with the same message are grouped, each with its own replay command"
   expect(formatChapter(verdict, context).join("\n")).toContain(`
     ✗ 2 more: for the same reason
         two
-          replay   npm run replay -- '90/add:41'
+          replay   npm run replay 90.1/test2
         three
-          replay   npm run replay -- '90/add:42'
+          replay   npm run replay 90.1/test3
 `);
 });
 

@@ -19,8 +19,6 @@ export interface TerminalContext {
   readonly folder: string;
   /** Whether that folder holds the learner's own code. Hints are offered only if it does. */
   readonly isOwnSubmission: boolean;
-  /** The value of `--against`, if given, to be repeated in replay commands. */
-  readonly against?: string;
   /** Returns the number of hints for a part that the learner hasn't seen. */
   hintsLeft(part: string): number;
   /** Whether to print the notes of passing tests, such as the statistics of a fuzz run. */
@@ -87,7 +85,7 @@ function formatPart(part: PartVerdict, context: TerminalContext): string[] {
   const hasDistinctRun = ({ outcome }: TestVerdict) =>
     outcome.replay && outcome.message !== first?.outcome.message;
   const withRun = first?.outcome.replay ? undefined : rest.find(hasDistinctRun);
-  const blocks = [first, withRun].flatMap((test) => (test ? [formatFailure(test, context)] : []));
+  const blocks = [first, withRun].flatMap((test) => (test ? [formatFailure(test)] : []));
   lines.push(
     ...blocks.flatMap((item, i) => (i > 0 ? ["", ...item] : item)),
     ...formatHintCommand(part, context),
@@ -96,7 +94,6 @@ function formatPart(part: PartVerdict, context: TerminalContext): string[] {
     ...formatOtherFailures(
       first,
       rest.filter((test) => test !== withRun),
-      context,
     ),
     ...extras,
     "",
@@ -104,7 +101,7 @@ function formatPart(part: PartVerdict, context: TerminalContext): string[] {
   return lines;
 }
 
-function formatFailure(test: TestVerdict, context: TerminalContext): string[] {
+function formatFailure(test: TestVerdict): string[] {
   const { message, invariant, trace = [], finalStates = [], where, viewer } = test.outcome;
   const lines = [...formatFailedTitle(formatTestHeading(test)), ""];
   if (invariant) lines.push(...wrap(formatViolation(invariant), 6), "");
@@ -113,7 +110,7 @@ function formatFailure(test: TestVerdict, context: TerminalContext): string[] {
   if (finalStates.length > 0) lines.push(...finalStates.map((line) => `        ${line}`), "");
   if (where) lines.push(`      where    ${cyan(where)}`);
   if (viewer) lines.push(`      viewer   ${cyan(viewer)}`);
-  return [...lines, ...formatReplayCommand(test, context, 6)];
+  return [...lines, ...formatReplayCommand(test, 6)];
 }
 
 /** The maximum number of lines for injected faults. Only a run that didn't shrink well needs more. */
@@ -131,15 +128,10 @@ function formatFaults({ outcome: { faults, viewer } }: TestVerdict): string[] {
   return [...head, `        … ${from} earlier faults omitted; see ${where}`, ...blocks.slice(from).flat()];
 }
 
-/** Formats the command that reproduces a test's failing run, if it has one. */
-function formatReplayCommand(
-  { outcome: { replay } }: TestVerdict,
-  { against }: TerminalContext,
-  indent: number,
-): string[] {
-  if (replay === undefined) return [];
-  const againstFlag = against === undefined ? "" : ` --against ${against}`;
-  return [`${" ".repeat(indent)}replay   npm run replay -- '${replay}'${againstFlag}`];
+/** Formats the command that replays a failure. The short name also stands for the seed and the folder that was graded. */
+function formatReplayCommand({ id, status, outcome }: TestVerdict, indent: number): string[] {
+  if (status !== "failed" || outcome.kind === "ModuleLoadError") return [];
+  return [`${" ".repeat(indent)}replay   npm run replay ${id}`];
 }
 
 function formatHintCommand({ rubric }: PartVerdict, context: TerminalContext): string[] {
@@ -151,11 +143,7 @@ function formatHintCommand({ rubric }: PartVerdict, context: TerminalContext): s
 const maxReasonLines = 4;
 
 /** Summarizes the failures that aren't shown in full, grouping tests that failed for the same reason. */
-function formatOtherFailures(
-  first: TestVerdict | undefined,
-  others: readonly TestVerdict[],
-  context: TerminalContext,
-): string[] {
+function formatOtherFailures(first: TestVerdict | undefined, others: readonly TestVerdict[]): string[] {
   const groups = new Map<string, TestVerdict[]>();
   for (const test of others) {
     const reason = formatBriefReason(test, first);
@@ -173,10 +161,10 @@ function formatOtherFailures(
       first?.outcome.kind === "ModuleLoadError" && test.outcome.message === first.outcome.message;
     if (more.length > 0 && !isLoadError) {
       for (const item of [test, ...more])
-        lines.push(...formatListedTitle(formatTestHeading(item)), ...formatReplayCommand(item, context, 10));
+        lines.push(...formatListedTitle(formatTestHeading(item)), ...formatReplayCommand(item, 10));
     }
     if (!isShort) lines.push(...wrapTail("      why      ", reason, maxReasonLines));
-    if (more.length === 0) lines.push(...formatReplayCommand(test, context, 6));
+    if (more.length === 0) lines.push(...formatReplayCommand(test, 6));
   }
   return lines.length > 0 ? ["", ...lines] : [];
 }
@@ -213,9 +201,12 @@ function formatTypeErrors(errors: readonly string[]): string[] {
   return lines;
 }
 
-function formatOutput({ output, omittedLines }: PartVerdict): string[] {
+function formatOutput({ output, omittedLines, tests }: PartVerdict): string[] {
   if (output.length === 0) return [];
   const more = omittedLines > 0 ? [`      … ${pluralize(omittedLines, "more line")}`] : [];
+  const test = tests.find(({ status }) => status === "failed") ?? tests[0];
+  if (test && (omittedLines > 0 || output.some((line) => line.endsWith("…"))))
+    more.push(`      To see all that one test prints: npm run replay ${test.id}`);
   return ["", `    ${dim("printed by your code")}`, ...output.map((line) => `      ${line}`), ...more];
 }
 

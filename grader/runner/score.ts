@@ -1,10 +1,12 @@
 import type { PartRubric, Rubric } from "../course/rubric.ts";
 import { findCitedInvariants, splitPoints } from "../course/rubric.ts";
-import { formatTestReplay } from "./test-replay.ts";
+import { formatTestName, formatTestReplay } from "./test-replay.ts";
 import type { TestOutcome } from "./worker/journal.ts";
 
 /** The scored result of one test. */
 export interface TestVerdict {
+  /** The short name, such as "05.2/test3", which `npm run replay` accepts. */
+  readonly id: string;
   readonly name: string;
   readonly status: "passed" | "failed" | "not-started" | "error";
   /** The value of the test, in hundredths of a point. */
@@ -16,7 +18,10 @@ export interface TestVerdict {
  * Returns the title of a test for display above its failure message. A title lists every invariant that the test
  * checks, so that list is dropped if the failure names a specific one.
  */
-export function formatTestHeading({ name, outcome: { invariant = "", message } }: TestVerdict): string {
+export function formatTestHeading({
+  name,
+  outcome: { invariant = "", message },
+}: Omit<TestVerdict, "id">): string {
   const namesInvariant = /\(invariants? \d/.test(invariant + message);
   return namesInvariant ? name.replace(/ \(invariants? \d[^)]*\)$/, "") : name;
 }
@@ -110,8 +115,9 @@ export function formatCap({ cappedBy }: Pick<PartVerdict, "cappedBy">): string |
   return `This part is capped at half of its points, because it violates safety invariant ${cappedBy}.`;
 }
 
-/** Gives the failure of a generated run its replay string, which only the rubric's order of tests determines. */
-function addReplay(test: TestVerdict, part: string, index: number): TestVerdict {
+/** Gives a test its short name, and a failed generated run its replay string. Both depend on the rubric's order. */
+function addReplay(scored: Omit<TestVerdict, "id">, part: string, index: number): TestVerdict {
+  const test = { id: formatTestName({ part, index }), ...scored };
   const { runSeed, ...outcome } = test.outcome;
   if (runSeed === undefined) return test;
   return { ...test, outcome: { ...outcome, replay: formatTestReplay({ part, index, seed: runSeed }) } };
@@ -132,7 +138,11 @@ function countTodos(texts: readonly string[]): Map<string, number> {
   return counts;
 }
 
-function scoreTest(name: string, maxPoints: number, { outcomes, missing }: PartResults): TestVerdict {
+function scoreTest(
+  name: string,
+  maxPoints: number,
+  { outcomes, missing }: PartResults,
+): Omit<TestVerdict, "id"> {
   const outcome = outcomes.get(name);
   if (outcome && outcome.status !== "skipped") return { name, status: outcome.status, maxPoints, outcome };
   const message =

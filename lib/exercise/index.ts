@@ -42,9 +42,20 @@ export { clearReachedTodos, getReachedTodos, NotImplemented, todo } from "./todo
 declare global {
   interface Console {
     log(...values: unknown[]): void;
+    info(...values: unknown[]): void;
+    warn(...values: unknown[]): void;
+    error(...values: unknown[]): void;
+    debug(...values: unknown[]): void;
+    trace(...values: unknown[]): void;
+    group(...values: unknown[]): void;
+    groupEnd(): void;
+    table(rows: unknown): void;
+    dir(value: unknown): void;
+    count(label?: string): void;
+    assert(condition: unknown, ...values: unknown[]): void;
   }
   /**
-   * Prints to the terminal, for quick debugging. Use `ctx.log` for output that should appear in the trace.
+   * Prints for debugging. Grading shows only the first lines, and `npm run replay` shows each line at its event.
    */
   var console: Console;
 }

@@ -28,8 +28,12 @@ export interface Counterexample {
    * lost or is still in flight.
    */
   readonly steps: readonly PathStep[];
-  /** Replays the path into a recorder, such as a `Trace` from `lib/trace`, as if it were a simulated run. */
-  record(recorder: Recorder): void;
+  /**
+   * Replays the path into a recorder, such as a `Trace` from `lib/trace`, as if it were a simulated run.
+   *
+   * @param system Creates the nodes and clients that follow the path. It defaults to the one that was explored.
+   */
+  record(recorder: Recorder, system?: Pick<ExploreOptions, "nodes" | "clients">): void;
 }
 
 /** The result of {@link explore}. */
@@ -130,7 +134,13 @@ function buildCounterexample(search: FinishedSearch, found: readonly SearchMove[
     message,
     ...("error" in cause && { error: cause.error }),
     steps: dropInitialStarts(steps),
-    record: (recorder) => new PathRecorder(space.specs, recorder).record(steps, message),
+    record(recorder, { nodes, clients } = search.options) {
+      const specs = space.specs.map((spec) => ({
+        ...spec,
+        create: nodes[spec.id] ?? clients?.[spec.id] ?? spec.create,
+      }));
+      new PathRecorder(specs, recorder).record(steps, message);
+    },
   };
 }
 

@@ -2,6 +2,7 @@ import { resetStepBudget, takeRunawayLocation } from "#lib/exercise";
 import type { Actor } from "./actor.ts";
 import type { RecordingContext } from "./context.ts";
 import type { Effect, Failure } from "./events.ts";
+import { handlerObserver, type ObservedEvent } from "./handler-observer.ts";
 import { getTypeName } from "./json.ts";
 import type { NodeId } from "./node.ts";
 import { setRunningNode, takeMisuse } from "./nondeterminism-traps.ts";
@@ -48,6 +49,7 @@ export function runHandler(
   // Discard any misuse left over from before this handler.
   takeMisuse();
   resetStepBudget();
+  handlerObserver?.onEnter(pending, nowMs);
   setRunningNode(actor.name);
   currentRun = actor.runToken;
   let failure: HandlerFailure | undefined;
@@ -61,6 +63,7 @@ export function runHandler(
   setRunningNode(undefined);
   currentRun = undefined;
   const effects = ctx.end();
+  handlerObserver?.onExit(effects);
   // A misuse fails the run even if the handler caught the error.
   const misuse = takeMisuse();
   const runawayLocation = takeRunawayLocation();
@@ -69,7 +72,8 @@ export function runHandler(
   return failure ? { failure } : { effects };
 }
 
-function dispatch(node: AnyNode, ctx: RecordingContext, pending: PendingEvent): unknown {
+/** Calls the handler that corresponds to an event, and returns its result. */
+export function dispatch(node: AnyNode, ctx: RecordingContext, pending: ObservedEvent): unknown {
   switch (pending.kind) {
     case "message":
       return node.onMessage(ctx, pending.from as NodeId, pending.message);

@@ -54,6 +54,7 @@ export type {
   Violation,
 } from "./events.ts";
 export { getCurrentRun, type HandlerFailure, type HandlerResult, runHandler } from "./handler.ts";
+export { type HandlerObserver, type ObservedEvent, setHandlerObserver } from "./handler-observer.ts";
 export { type InspectedState, inspectState, listFields, privateFields } from "./inspect-state.ts";
 export { canonical, copyAndFreeze, type Json, MisuseError, timerKey } from "./json.ts";
 export { app, type Context, type Node, type NodeId } from "./node.ts";

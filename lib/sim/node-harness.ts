@@ -3,6 +3,8 @@ import { Stream } from "#lib/random";
 import { RecordingContext } from "./context.ts";
 import { type DiskImage, DurableDisk } from "./disk.ts";
 import type { Effect } from "./events.ts";
+import { dispatch } from "./handler.ts";
+import { handlerObserver, type ObservedEvent } from "./handler-observer.ts";
 import { copyAndFreeze, MisuseError } from "./json.ts";
 import { app, type Node, type NodeId } from "./node.ts";
 import type {
@@ -12,6 +14,7 @@ import type {
   SurvivingWrites,
 } from "./node-harness-types.ts";
 import { installTraps, setRunningNode, takeMisuse } from "./nondeterminism-traps.ts";
+import type { AnyNode } from "./options.ts";
 import { describeTimer } from "./runaway-messages.ts";
 
 /**
@@ -50,6 +53,8 @@ export class NodeHarness<Message, Timer = never> {
   #node: Node<Message, Timer> | undefined;
   #ctx: RecordingContext | undefined;
   #incarnationCount = 0;
+  /** The number of effects that were applied, if a crash interrupted the most recent handler. */
+  #appliedCount: number | undefined;
 
   /** Creates a harness with an empty disk and calls the node's `onStart`, unless `startsDown` is set. */
   constructor(node: Node<Message, Timer>, options: NodeHarnessOptions) {
@@ -101,8 +106,7 @@ export class NodeHarness<Message, Timer = never> {
 
   /** Delivers a message from `from`, and returns the messages sent in response. */
   receive(from: NodeId, message: Message): SentMessage<Message>[] {
-    const copy = this.#copyMessage(message);
-    return this.#run((node, ctx) => node.onMessage(ctx, from, copy));
+    return this.#run({ kind: "message", node: this.self, from, message: this.#copyMessage(message) });
   }
 
   #copyMessage(message: Message): Message {
@@ -117,7 +121,7 @@ export class NodeHarness<Message, Timer = never> {
 
   /** Calls `onTimer` immediately, whether or not the timer is pending. A pending timer stays pending. */
   fire(timer: Timer): SentMessage<Message>[] {
-    return this.#run((node, ctx) => node.onTimer?.(ctx, timer));
+    return this.#run({ kind: "timer", node: this.self, timer });
   }
 
   /**
@@ -146,9 +150,11 @@ export class NodeHarness<Message, Timer = never> {
   crash(survivingWrites: SurvivingWrites = "none"): number {
     this.#timers.clear();
     this.#node = undefined;
-    return this.#disk.crash(
+    const lostCount = this.#disk.crash(
       survivingWrites === "none" ? 0 : survivingWrites === "all" ? -1 : survivingWrites,
     );
+    handlerObserver?.onCrash(this.self, lostCount, this.#appliedCount);
+    return lostCount;
   }
 
   /** Delivers a message, applies the handler's first `effectCount` effects, and crashes the node. */
@@ -159,7 +165,7 @@ export class NodeHarness<Message, Timer = never> {
     survivingWrites: SurvivingWrites = "none",
   ): SentMessage<Message>[] {
     const copy = this.#copyMessage(message);
-    const sent = this.#run((node, ctx) => node.onMessage(ctx, from, copy), effectCount);
+    const sent = this.#run({ kind: "message", node: this.self, from, message: copy }, effectCount);
     this.crash(survivingWrites);
     return sent;
   }
@@ -170,7 +176,7 @@ export class NodeHarness<Message, Timer = never> {
     effectCount: number,
     survivingWrites: SurvivingWrites = "none",
   ): SentMessage<Message>[] {
-    const sent = this.#run((node, ctx) => node.onTimer?.(ctx, timer), effectCount);
+    const sent = this.#run({ kind: "timer", node: this.self, timer }, effectCount);
     this.crash(survivingWrites);
     return sent;
   }
@@ -201,25 +207,27 @@ export class NodeHarness<Message, Timer = never> {
     const random = new Stream(this.#options.seed ?? 1, "random", this.self, ++this.#incarnationCount);
     const known = new Set([...this.#options.peers, this.self, app]);
     this.#ctx = new RecordingContext(this.self, random, this.#disk.durable.copy(), (id) => known.has(id));
-    return this.#run((started, ctx) => started.onStart?.(ctx), effectCount);
+    return this.#run(
+      { kind: this.#incarnationCount > 1 ? "restart" : "start", node: this.self },
+      effectCount,
+    );
   }
 
-  #run(
-    callHandler: (node: Node<Message, Timer>, ctx: RecordingContext) => unknown,
-    effectCount?: number,
-  ): SentMessage<Message>[] {
+  #run(event: ObservedEvent, effectCount?: number): SentMessage<Message>[] {
     if (!this.#node || !this.#ctx) throw new MisuseError(`${this.self} has crashed: call restart first`);
     this.#ctx.begin(this.nowMs + this.clockErrorMs, this.nowMs, this.uncertaintyMs);
     resetStepBudget();
     // Discard any misuse left over from before this handler.
     takeMisuse();
+    handlerObserver?.onEnter(event, this.nowMs);
     setRunningNode(this.self);
     let returned: unknown;
     try {
-      returned = callHandler(this.#node, this.#ctx);
+      returned = dispatch(this.#node as AnyNode, this.#ctx, event);
     } finally {
       setRunningNode(undefined);
       this.effects = this.#ctx.end();
+      handlerObserver?.onExit(this.effects);
     }
     const misuse = takeMisuse();
     if (misuse) throw misuse;
@@ -228,8 +236,8 @@ export class NodeHarness<Message, Timer = never> {
         `A handler of ${this.self} returned a promise: handlers can't be async. Continue in the handler for the response`,
       );
     }
-    const appliedCount = effectCount ?? this.#options.decideCrash?.(this.effects);
-    if (appliedCount !== undefined) this.effects = this.effects.slice(0, appliedCount);
+    this.#appliedCount = effectCount ?? this.#options.decideCrash?.(this.effects);
+    if (this.#appliedCount !== undefined) this.effects = this.effects.slice(0, this.#appliedCount);
     const previousCount = this.sent.length;
     for (const effect of this.effects) this.#perform(effect);
     return this.sent.slice(previousCount);

@@ -31,6 +31,11 @@ export function buildLines(trace: Trace, maxValueLength?: number): EventLine[] {
   return lines;
 }
 
+/** Returns the number of the row that each line of a formatted trace describes. Line 1 is at index 0. */
+export function listLineRows(trace: Trace): number[] {
+  return buildLines(trace).map(({ row }) => row.number);
+}
+
 /** Formats a line's effects, as in "n1 writes x = 7, syncs", or the reason that its message wasn't delivered. */
 export function formatNote({ row, deliveryNote, effects }: EventLine): string {
   if (effects.length === 0) return deliveryNote;
@@ -106,7 +111,7 @@ function describeRow(
 export const duplicateMark = "(duplicate)";
 
 /** Formats one effect of a handler, such as "writes x = 7". */
-export function formatEffect(row: TraceRow): string {
+export function formatEffect(row: Pick<TraceRow, "kind" | "payload" | "note">): string {
   if (row.kind === "sync") return "syncs";
   return row.kind === "log" ? `logs "${row.note}"` : formatWrite(row.payload as DiskWrite);
 }

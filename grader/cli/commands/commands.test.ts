@@ -74,13 +74,13 @@ test.each([["--help"], ["-h"], ["05.3", "--help"]])("%s prints the usage", (...a
 test("the help for replay explains its exit status", () => {
   const { against } = flags;
   expect(formatCommandHelp("replay", { against }, ["05/move:41"])).toBe(
-    `Usage: npm run replay -- '05/SCENARIO:SEED' [--against solutions | DIR]
+    `Usage: npm run replay [05.2/test1 | 05/SCENARIO:SEED] -- [--against solutions | DIR]
 
-Reproduces a run from its replay string and prints the trace.
+Reruns one failure and prints its trace, with your console output.
 
   --against solutions | DIR   the code to run
 
-Exit status: 0 no invariant was violated, 1 an invariant was violated, 2 the run could not be replayed.`,
+Exit status: 0 the run passes, 1 it fails, 2 it could not be replayed.`,
   );
 });
 

@@ -1,42 +1,65 @@
 import { parseExplorationReplay } from "#lib/explore";
 import { parseReplay } from "#lib/nemesis";
+import { displayPath } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import { findTarget, UsageError } from "../../course/chapters.ts";
+import { findPart, findTarget, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
+import { readFailures, type SavedFailures } from "../../replay/failure-store.ts";
 import { replay } from "../../replay/replay.ts";
-import { Grader } from "../../runner/grader.ts";
-import { parseTestReplay } from "../../runner/test-replay.ts";
+import { wrap } from "../../report/wrap.ts";
+import { parseTestName, parseTestReplay } from "../../runner/test-replay.ts";
+import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { parseArguments } from "../args.ts";
-import { onTerminationSignal } from "../on-signal.ts";
 
-/** Reproduces a run from its replay string and prints the trace. */
+const options = {
+  against: {
+    placeholder: "solutions | DIR",
+    description: "run these files instead of the ones that were graded",
+  },
+} as const;
+
+/** Reproduces a failure, given its short name or its replay string, and prints the trace. */
 export async function command(args: string[]): Promise<number> {
-  const options = {
-    against: {
-      placeholder: "solutions | DIR",
-      description: "run these files instead of yours",
-    },
-  } as const;
   const { positionals, values } = parseArguments("replay", args, options, 1);
-  const [replayString] = positionals;
-  if (replayString === undefined)
-    throw new UsageError("Specify a replay string: npm run replay -- '01/retry:7'.");
-  const name =
-    parseTestReplay(replayString)?.part ??
-    parseExplorationReplay(replayString) ??
-    parseReplay(replayString).scenario;
-  const { slug } = findTarget(chaptersRoot, name.slice(0, 2));
-  const overlay = resolveOverlay(chaptersRoot, slug, values.against);
-  const grader = await Grader.open({ root: chaptersRoot });
-  const release = onTerminationSignal(() => grader.killWorkers());
-  try {
-    const output = await replay(grader, overlay, replayString, slug);
-    for (const text of output.lines) console.log(text);
-    if (output.error === "") return output.isViolated ? 1 : 0;
-    console.error(output.error);
-    return 2;
-  } finally {
-    release();
-    await grader.close();
-  }
+  const failures = readFailures(chaptersRoot);
+  const name = resolveName(positionals[0], failures);
+  const saved = failures && Object.hasOwn(failures.byName, name) ? failures.byName[name] : undefined;
+  const test = parseTestName(name) ?? parseTestReplay(name);
+  const chapter = (test?.part ?? parseExplorationReplay(name) ?? parseReplay(name).scenario).slice(0, 2);
+  const { slug } = findTarget(chaptersRoot, chapter);
+  // This also explains that a handout without suites has nothing to replay.
+  const rubric = await loadRubric(chaptersRoot, slug);
+  const title = test && findPart(rubric, test.part).tests[test.index];
+  const against = values.against ?? saved?.against;
+  const overlay = resolveOverlay(chaptersRoot, slug, against);
+  if (title) console.log(`${wrap(`${name}: ${title}`, 0).join("\n")}\n`);
+  if (against !== undefined) console.log(`Running the files in ${displayPath(overlay[0] as string)}\n`);
+  const output = await replay({
+    root: chaptersRoot,
+    slug,
+    overlay,
+    target: saved?.replay ?? parseTestName(name) ?? name,
+    recording: saved?.recording,
+    seed: saved?.seed ?? defaultSeed,
+    runs: saved?.runs ?? defaultRuns,
+  });
+  const passes = `✓ This run ${saved ? "now passes" : "passes"}. To try the others: npm run grade ${test?.part ?? chapter}`;
+  const sharing = output.replay === name ? [] : ["", `On another machine: npm run replay ${output.replay}`];
+  console.log([...output.lines, ...(output.hasFailed ? sharing : ["", passes])].join("\n"));
+  return output.hasFailed ? 1 : 0;
+}
+
+/** Returns the argument, which defaults to the first failure of the last verdict. */
+function resolveName(argument: string | undefined, failures: SavedFailures | undefined): string {
+  if (argument?.includes("/")) return argument.trim();
+  if (argument !== undefined)
+    throw new UsageError(
+      `Expected the name of a failure such as 01.1/test2, or a replay string such as 05/move:41, got "${argument}". Without an argument, the first failure of the last verdict is replayed.`,
+    );
+  if (failures?.first !== undefined) return failures.first;
+  throw new UsageError(
+    failures
+      ? "The last verdict had no failures. To replay a test anyway, name it: npm run replay 01.1/test2"
+      : "There is no failure to replay yet. Grade a part first, for example: npm run grade 01.1",
+  );
 }

@@ -5,6 +5,7 @@ import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { type ChapterTarget, listChapters } from "../../course/chapters.ts";
 import { statePath } from "../../course/paths.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
+import { saveFailures } from "../../replay/failure-store.ts";
 import { annotateGitHub } from "../../report/github.ts";
 import { HintStore } from "../../report/hint-store.ts";
 import { buildReport, writeFileAtomic } from "../../report/json.ts";
@@ -88,11 +89,13 @@ export function buildGradeOptions(
 
 /** Writes the JSON report, prints the total and the next step, and returns the exit status. */
 export function finishGrading(request: GradeRequest, verdicts: readonly ChapterVerdict[]): number {
-  const { root, seed, runs, json } = request;
+  const { root, seed, runs, json, against } = request;
   const getContext = createContextLookup(request);
   const report = buildReport(seed, verdicts);
   const text = `${JSON.stringify(report, null, 2)}\n`;
   writeFileAtomic(statePath(root, "report.json"), text);
+  const isFolder = against !== undefined && against !== "solutions" && against !== "exercises";
+  saveFailures(root, verdicts, { seed, runs, against: isFolder ? resolve(against) : against });
   if (json !== undefined) writeFileAtomic(resolve(json), text);
   const footer = ["", formatProgress(verdicts), `base seed ${seed}, ${pluralize(runs, "run")} per fuzz test`];
   print([
@@ -126,7 +129,6 @@ export function createContextLookup({
   return (slug) => ({
     folder: resolveOverlay(root, slug, against)[0] as string,
     isOwnSubmission: against === undefined,
-    ...(against === undefined ? {} : { against }),
     hintsLeft: (part) => hints.remaining(part),
     showTestNotes: runs !== defaultRuns,
     ...findNextChapter(listChapters(root), slug),

@@ -42,10 +42,10 @@ test("a failed run is explained with a few faults, a short trace and a viewer pa
 
 test("the replay string violates the same invariant in another process", async () => {
   const { invariant, message, replay: replayString = "" } = findOutcome(fuzzTest) ?? {};
-  const result = await replay(grader, wrongAnswer, replayString, slug);
-  expect(result.isViolated).toBe(true);
-  expect(result.lines).toContain(formatViolation(invariant ?? ""));
-  expect(result.lines).toContain(`  ${message}`);
+  const request = { root: projectRoot, slug, overlay: wrongAnswer, seed: 0, runs: 200 };
+  const { hasFailed, lines } = await replay({ ...request, target: replayString });
+  expect(hasFailed).toBe(true);
+  expect(lines.join(" ").replace(/ +/g, " ")).toContain(`${formatViolation(invariant ?? "")} ${message}`);
 });
 
 test("a failed unit test has neither a trace nor a viewer page", () => {

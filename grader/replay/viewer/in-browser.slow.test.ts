@@ -66,7 +66,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the trace viewer in a brows
     expect(await page.locator("h1").innerText()).toBe(`Invariant violated: ${data.invariant}`);
     expect(await page.locator("header").innerText()).toContain(data.message);
     expect(await page.locator(".faults").innerText()).toContain(`${data.faults.length} injected faults`);
-    expect(await page.locator(".replay code").innerText()).toBe(`npm run replay -- '${data.replay}'`);
+    expect(await page.locator(".replay code").innerText()).toBe(`npm run replay ${data.replay}`);
     expect(await page.locator(".row.violation").getAttribute("class")).toContain("selected");
     const [row, diagram] = [
       await page.locator(".row.violation").boundingBox(),

@@ -21,10 +21,7 @@ function print(...values: unknown[]): void {
 
 const noop = () => {};
 
-/**
- * The `console` that a submission sees. It keeps the first lines of each part for the report, and only counts the rest.
- */
-export const submissionConsole = {
+const methods = {
   log: print,
   info: print,
   warn: print,
@@ -37,11 +34,36 @@ export const submissionConsole = {
     if (!condition) print("Assertion failed:", ...values);
   },
   group: print,
+  groupCollapsed: print,
   groupEnd: noop,
   count: noop,
+  countReset: noop,
   time: noop,
+  timeLog: noop,
   timeEnd: noop,
 };
+
+type ConsoleHandler = (method: string, values: unknown[]) => void;
+let redirect: ConsoleHandler | undefined;
+
+/**
+ * The `console` that a submission sees. It keeps the first lines of each part for the report, and only counts the rest.
+ */
+export const submissionConsole = Object.fromEntries(
+  Object.entries(methods).map(([name, method]) => [
+    name,
+    (...values: unknown[]) => (redirect ? redirect(name, values) : Reflect.apply(method, undefined, values)),
+  ]),
+) as typeof methods;
+
+/** Sends every call of the submission's console to `handler` instead, and returns a function that undoes this. */
+export function redirectConsole(handler: ConsoleHandler): () => void {
+  const previous = redirect;
+  redirect = handler;
+  return () => {
+    redirect = previous;
+  };
+}
 
 /** Sends all further lines to `listener`, starting with any that were buffered. */
 export function setOutputListener(listener: (line: string) => void): void {

@@ -124,11 +124,13 @@ export function findErrorLocation(error: unknown, skipFrames = 0): string | unde
 }
 
 /** Returns the stack frames that are in the submission. V8 writes "at f (path:1:2)", and Firefox "f@path:1:2". */
-function listSubmissionFrames(stack: string | undefined): string[] {
+export function listSubmissionFrames(stack: string | undefined): string[] {
   return (stack ?? "").split("\n").flatMap((line) => {
-    const frame = /(?:\(|at |async |@)((?:file:\/\/)?[^()]+):(\d+):(\d+)\)?$/.exec(line);
+    // A replay names scripts by their file URLs, which may contain parentheses but no spaces.
+    const frame =
+      /(file:\/\/\S+):(\d+):\d+\)?$/.exec(line) ?? /(?:\(|at |async |@)([^()]+):(\d+):\d+\)?$/.exec(line);
     if (!frame) return [];
-    const path = (frame[1] as string).replace(/^async /, "").replace(/^file:\/\//, "");
+    const path = (frame[1] as string).replace(/^async /, "");
     return toSubmissionLocation(path, Number(frame[2])) ?? [];
   });
 }

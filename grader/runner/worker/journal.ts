@@ -23,8 +23,18 @@ export interface TestOutcome {
   readonly replay?: string;
   /** The seed of the generated run that failed. Scoring turns it into a replay string. */
   readonly runSeed?: number;
+  /** The decisions of the generated run that `trace` shows. */
+  readonly recording?: RunRecording;
   /** The path of the run's trace viewer page. */
   readonly viewer?: string;
+}
+
+/** The decisions of a shrunk generated run, with which it can be repeated without shrinking it again. */
+export interface RunRecording {
+  /** The position of the run's check among those of its test. */
+  readonly check: number;
+  /** The decisions, as recorded by the testkit's `Choices`. */
+  readonly choices: readonly unknown[];
 }
 
 /** One line of a worker's journal, the JSON Lines file in which it logs the progress of a suite. */

@@ -4,19 +4,19 @@
  * resume where it stopped.
  */
 
-import { createRequire } from "node:module";
 import * as exercise from "#lib/exercise";
 import * as sim from "#lib/sim";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import type { TaskJob } from "../pool.ts";
 import type { WorkerTask } from "../task.ts";
-import { type SuiteTest, setModuleLoader } from "./chapter-modules.ts";
+import type { SuiteTest } from "./chapter-modules.ts";
 import { countOmittedLines, resetOutput, setOutputListener } from "./console.ts";
 import type { SerializedError } from "./explain-error.ts";
 import { startHeartbeat } from "./heartbeat.ts";
 import { IntrinsicsSnapshot, listIntrinsics } from "./intrinsics-check.ts";
 import { beginJournal, JournalWriter } from "./journal.ts";
 import { libModules } from "./lib-modules.ts";
+import { type ChapterBundles, loadChapter } from "./load-chapter.ts";
 import { loadBundle, loadBundleText } from "./load-script.ts";
 import { loadSubmission, registerSubmission, setLoadingListener } from "./module-loader.ts";
 import { setProgressListener } from "./progress.ts";
@@ -37,8 +37,7 @@ export interface WorkerRequest {
   readonly task: TaskJob | undefined;
   /** The command that starts a sandbox. Without it, the submission runs in the worker itself. */
   readonly sandbox: SandboxCommand | undefined;
-  /** The paths of the bundles of the chapter's suites and protocol. */
-  readonly bundles: { readonly suites: string; readonly protocol: string };
+  readonly bundles: ChapterBundles;
 }
 
 /** A worker's summary of a finished suite. The outcomes of the individual tests are in its journal. */
@@ -61,9 +60,6 @@ export type WorkerMessage =
   | { readonly uncaughtError: SerializedError };
 
 type Modules = { readonly [id: string]: unknown };
-type SuitesBundle = { readonly files: { readonly [name: string]: () => Promise<unknown> } };
-
-const nodeRequire = createRequire(import.meta.url);
 
 async function runSuite(request: WorkerRequest): Promise<Omit<WorkerResponse, "isTainted">> {
   const { suite } = request;
@@ -126,37 +122,14 @@ async function loadSuite(
   usedExports: Set<string>,
 ): Promise<SuiteTest[]> {
   const { slug } = submission;
-  const modules: { [id: string]: unknown } = {
-    ...libModules,
-    "workbook:worker": sharedModules,
-    // Suites are ordinary vitest files, but `test` is all that they use. `loadTests` supplies it.
-    vitest: {},
-  };
-  const require = (id: string) => (id in modules ? modules[id] : nodeRequire(id));
-  modules[`#protocol/${slug}`] = loadBundle(bundles.protocol, require);
-  const libraries = Object.fromEntries(submission.libraries.map((id) => [id, modules[id]]));
-  const exports = sandbox
-    ? await registerSubmission(slug, await createSandboxProxy(submission, bundles.protocol, sandbox))
-    : await loadSubmission(submission, libraries);
-  const tracked = trackAccess(exports, usedExports);
-  modules[`#work/${slug}`] = tracked;
-  const loadSuiteFiles = (overrides: Modules = {}) =>
-    (loadBundle(bundles.suites, (id) => overrides[id] ?? require(id)) as SuitesBundle).files;
-  const loadTests = async (part: string, work: object) => {
-    const tests: SuiteTest[] = [];
-    const vitest = { test: (name: string, run: () => unknown) => tests.push({ name, run }) };
-    const importTestFile = loadSuiteFiles({ vitest, [`#work/${slug}`]: work })[
-      part.slice(part.indexOf(".") + 1)
-    ];
-    if (!importTestFile) throw new Error(`there is no suite ${part}`);
-    await importTestFile();
-    return tests;
-  };
-  setModuleLoader(async (id, work) => {
-    if (work) return await loadTests(id, work);
-    return id in modules ? modules[id] : await loadSuiteFiles()[id]?.();
+  const { require, loadTests } = await loadChapter(slug, bundles, async (modules) => {
+    const libraries = Object.fromEntries(submission.libraries.map((id) => [id, modules[id]]));
+    const exports = sandbox
+      ? await registerSubmission(slug, await createSandboxProxy(submission, bundles.protocol, sandbox))
+      : await loadSubmission(submission, libraries);
+    return trackAccess(exports, usedExports);
   });
-  return task ? loadTask(task, slug, require) : await loadTests(suite, tracked);
+  return task ? loadTask(task, slug, require) : await loadTests(suite);
 }
 
 /** Returns one call of the task per input, named by its index, so that each is supervised like a test. */

@@ -43,7 +43,7 @@ function renderFaults({ data: { faults }, rows }: ViewerModel): HTMLElement {
 }
 
 function replayView(replay: string): HTMLElement {
-  const command = `npm run replay -- '${replay}'`;
+  const command = `npm run replay ${replay}`;
   const code = el("code", {}, command);
   const button = el("button", { type: "button", click: () => copy(command, code, button) }, "copy");
   return el("section", { class: "replay" }, el("h2", {}, "Replay"), el("p", {}, code, " ", button));

@@ -1,0 +1,83 @@
+import { Console } from "node:console";
+import inspector from "node:inspector";
+import { Writable } from "node:stream";
+import { pluralize } from "#lib/trace";
+import { redirectConsole } from "../runner/worker/console.ts";
+import { findErrorLocation, listSubmissionFrames } from "../runner/worker/explain-error.ts";
+
+/** The limit per event or call. It keeps an infinite loop that prints from burying the trace. */
+const maxPrintsPerPosition = 500;
+
+/** Collects what the submission prints, grouped by the position in the run at which it did so. */
+export class PrintedOutput {
+  readonly #groups = new Map<string, { lines: string[]; count: number }>();
+  readonly #console: Console;
+  #text = "";
+
+  constructor() {
+    const stdout = new Writable({
+      write: (chunk, _encoding, done) => {
+        this.#text += String(chunk);
+        done();
+      },
+    });
+    this.#console = new Console({ stdout, colorMode: false, inspectOptions: { depth: 6, breakLength: 60 } });
+  }
+
+  /** Runs `action`, and files everything that the submission prints under the current result of `getPosition`. */
+  async capture<T>(getPosition: () => string, action: () => T | Promise<T>): Promise<T> {
+    const restore = redirectConsole((method, values) => this.#print(getPosition(), method, values));
+    try {
+      return await action();
+    } finally {
+      restore();
+    }
+  }
+
+  /** Returns each position at which something was printed, in order, with its formatted lines. */
+  list(): [position: string, lines: string[]][] {
+    return [...this.#groups].map(([position, { lines, count }]) => {
+      const omitted = count - maxPrintsPerPosition;
+      return [position, omitted > 0 ? [...lines, `     » … and ${pluralize(omitted, "more line")}`] : lines];
+    });
+  }
+
+  #print(position: string, method: string, values: unknown[]): void {
+    const group = this.#groups.get(position) ?? { lines: [], count: 0 };
+    if (group.count >= maxPrintsPerPosition) {
+      group.count++;
+      return;
+    }
+    const caller = new Error();
+    const text = this.#format(method, values, caller);
+    if (text === "") return;
+    const location = shortenLocation(findErrorLocation(caller) ?? "");
+    const [first, ...rest] = text.slice(0, -1).split("\n");
+    const label = method === "error" || method === "warn" ? `${method}: ` : "";
+    // A table's borders line up only if all of its lines start in the same column.
+    const lines = method === "table" ? ["", first, ...rest] : [label + first, ...rest];
+    const formatted = lines.map((line, i) =>
+      (i === 0 ? `     » ${location}  ${line}` : `       ${line}`).trimEnd(),
+    );
+    group.lines.push(...formatted);
+    group.count++;
+    this.#groups.set(position, group);
+    // The trace is printed at the end, which is too late for someone who is stepping through the run.
+    if (inspector.url()) inspector.console.log(formatted.join("\n").trim());
+  }
+
+  #format(method: string, values: unknown[], caller: Error): string {
+    this.#text = "";
+    if (method === "trace") {
+      this.#console.log(...values);
+      for (const frame of listSubmissionFrames(caller.stack).slice(1))
+        this.#console.log(`called from ${shortenLocation(frame)}`);
+    } else Reflect.apply(Reflect.get(this.#console, method), this.#console, values);
+    return this.#text;
+  }
+}
+
+/** Reduces a location to "server.ts:12". All files of a submission are in one folder. */
+function shortenLocation(location: string): string {
+  return decodeURIComponent(location.slice(location.lastIndexOf("/") + 1));
+}
