@@ -6,6 +6,8 @@ declare module "vitest" {
   export interface ProvidedContext {
     /** Whether tests should run their full, slow set of cases instead of the sample that `npm test` uses. */
     readonly thorough: boolean;
+    /** A temporary folder that all test files of this run share, so that they can do expensive work only once. */
+    readonly sharedFolder: string;
   }
 }
 
@@ -59,6 +61,7 @@ export default defineConfig(({ mode }) => ({
       ...(isThorough(mode) ? [] : ["**/*.slow.test.ts"]),
     ],
     provide: { thorough: isThorough(mode) },
+    globalSetup: "grader/vitest-global-setup.ts",
     sequence: { sequencer: SlowestFirstSequencer },
     pool: "forks",
     maxWorkers: 2,

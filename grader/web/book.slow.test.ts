@@ -1,15 +1,12 @@
-import { execFile } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { missingBrowserReason, openBrowser } from "../replay/viewer/chromium.ts";
-import { type BookServer, serveBook } from "./test-server.ts";
+import { type BookServer, builtBookFolder as book, buildBook, serveBook } from "./test-server.ts";
 
 const root = join(import.meta.dirname, "../..");
-const book = join(root, ".workbook/book");
 const files = () =>
   readdirSync(book, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -18,8 +15,7 @@ const files = () =>
 let server: BookServer;
 
 beforeAll(async () => {
-  const { stdout } = await promisify(execFile)("node", ["grader/cli.mjs", "build:book"], { cwd: root });
-  expect(stdout).toMatch(
+  expect(await buildBook()).toMatch(
     /^The book is in \.workbook\/book: \d+ pages, [\d.]+ MB\. Any web server can host it\.\n$/,
   );
   server = await serveBook(book);

@@ -1,11 +1,15 @@
 import { execFile } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { extname, join } from "node:path";
 import { promisify } from "node:util";
-import { projectRoot } from "../course/paths.ts";
+import { inject, vi } from "vitest";
+import { projectRoot, statePath } from "../course/paths.ts";
+import { writeFileAtomic } from "../report/json.ts";
+
+/** The folder that `buildBook` writes. */
+export const builtBookFolder = statePath(projectRoot, "book");
 
 const contentTypes: { readonly [extension: string]: string } = {
   ".html": "text/html",
@@ -42,25 +46,29 @@ export async function serveBook(folder: string): Promise<BookServer> {
   };
 }
 
-/** Builds the book into a temporary folder and serves it. Closing the server deletes the folder. */
+/**
+ * Runs `npm run build:book`, and returns what it printed. The build takes half a minute, so the first test file to ask
+ * runs it, and the others wait for its result.
+ */
+export async function buildBook(): Promise<string> {
+  const resultFile = join(inject("sharedFolder"), "book.json");
+  const isFirst = mkdirSync(join(inject("sharedFolder"), "book.lock"), { recursive: true }) !== undefined;
+  if (isFirst) {
+    const result = await promisify(execFile)(process.execPath, ["grader/cli.mjs", "build:book"], {
+      cwd: projectRoot,
+    }).catch((error) => ({ error: String(error) }));
+    writeFileAtomic(resultFile, JSON.stringify(result));
+  }
+  const { stdout, error } = await vi.waitFor(() => JSON.parse(readFileSync(resultFile, "utf8")), {
+    timeout: 590_000,
+    interval: 250,
+  });
+  if (error) throw new Error(error);
+  return stdout;
+}
+
+/** Builds the book, unless another test file has, and serves it. */
 export async function buildAndServeBook(): Promise<BookServer> {
-  const folder = mkdtempSync(join(tmpdir(), "workbook-book-"));
-  const options = {
-    configFile: join(import.meta.dirname, "vite.config.ts"),
-    configLoader: "native",
-    logLevel: "error",
-    build: { outDir: folder },
-  };
-  // Build in a subprocess, like `npm run build:book`. Otherwise vitest's loader would load the question modules.
-  const script = `import { build } from "vite"; await build(${JSON.stringify(options)});`;
-  const args = ["--import", "tsx", "--input-type=module", "--eval", script];
-  await promisify(execFile)(process.execPath, args, { cwd: projectRoot });
-  const { base, close } = await serveBook(folder);
-  return {
-    base,
-    close: () => {
-      close();
-      rmSync(folder, { recursive: true });
-    },
-  };
+  await buildBook();
+  return await serveBook(builtBookFolder);
 }

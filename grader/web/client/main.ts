@@ -6,6 +6,7 @@ import { saveScores, showProgress } from "./progress.ts";
 import { addPropertyButtons } from "./property-buttons.ts";
 import { showQuizProgress, startQuiz } from "./quiz.ts";
 import { showReadingProgress, trackReading } from "./reading-progress.ts";
+import { readStored, writeStored } from "./storage.ts";
 import { addTracePlayers } from "./trace-player.ts";
 
 const root = document.documentElement;
@@ -16,7 +17,7 @@ find("#theme").addEventListener("click", () => {
     ? root.dataset.theme === "dark"
     : matchMedia("(prefers-color-scheme: dark)").matches;
   root.dataset.theme = isDark ? "light" : "dark";
-  localStorage.setItem("theme", root.dataset.theme);
+  writeStored("theme", root.dataset.theme);
 });
 
 const menu = find<HTMLButtonElement>("#menu");
@@ -86,8 +87,7 @@ const openEditor = async (target?: string) => {
   await openWorkspace(find("#workspace"), editorButton?.dataset.chapter ?? "", target);
 };
 editorButton?.addEventListener("click", () => openEditor());
-if (editorButton && (localStorage.getItem("workspace") === "open" || location.hash.startsWith("#run=")))
-  openEditor();
+if (editorButton && (readStored("workspace") === "open" || location.hash.startsWith("#run="))) openEditor();
 // Turn mentions of exercise files and of `npm run grade` into buttons that open the editor.
 for (const code of document.querySelectorAll("article code")) {
   const [, file, part] =

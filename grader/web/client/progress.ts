@@ -1,4 +1,5 @@
 import type { CoursePart } from "../pages/course.ts";
+import { readStoredJson, writeStored } from "./storage.ts";
 
 /** The points that a part earned when it was last graded. */
 export interface PartScore {
@@ -15,14 +16,14 @@ const course: Course = JSON.parse(document.querySelector("#course")?.textContent
 const getStorageKey = (source: ScoreSource) => `points/${source}`;
 
 function readScores(source: ScoreSource): { [part: string]: number } {
-  return JSON.parse(localStorage.getItem(getStorageKey(source)) ?? "{}");
+  return readStoredJson(getStorageKey(source)) ?? {};
 }
 
 /** Saves scores to localStorage and refreshes the display. Parts that aren't listed keep their previous scores. */
 export function saveScores(source: ScoreSource, scores: readonly PartScore[]): void {
   const saved = readScores(source);
   for (const { part, points } of scores) saved[part] = points;
-  localStorage.setItem(getStorageKey(source), JSON.stringify(saved));
+  writeStored(getStorageKey(source), saved);
   showProgress();
 }
 

@@ -9,6 +9,7 @@ import {
 import { renderTraceTable } from "../pages/trace-table.ts";
 import { isLocalServer } from "./local-api.ts";
 import { hasFullMarks } from "./progress.ts";
+import { readStoredJson, writeStored } from "./storage.ts";
 import { addTracePlayers } from "./trace-player.ts";
 
 type Reviews = { [id: string]: ReviewState };
@@ -16,14 +17,14 @@ type Reviews = { [id: string]: ReviewState };
 /** Loads quiz progress. The local server shares it with `npm run quiz`; otherwise it is kept in localStorage. */
 async function loadReviews(): Promise<Reviews> {
   if (isLocalServer) return await (await fetch("./quiz-progress.json")).json();
-  return JSON.parse(localStorage.getItem("quiz-progress") ?? "{}");
+  return readStoredJson("quiz-progress") ?? {};
 }
 
 async function recordAnswer(reviews: Reviews, id: string, isRight: boolean): Promise<void> {
   reviews[id] = nextReview(reviews[id], isRight, formatDay(new Date()));
   if (isLocalServer)
     await fetch("./quiz-progress.json", { method: "POST", body: JSON.stringify({ id, isRight }) });
-  else localStorage.setItem("quiz-progress", JSON.stringify(reviews));
+  else writeStored("quiz-progress", reviews);
 }
 
 /** Shows each chapter's quiz score in the table of contents. */

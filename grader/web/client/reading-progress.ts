@@ -1,11 +1,12 @@
 import { markSectionRead, type ReadingProgress, type ReadSection } from "../server/reading-progress.ts";
 import { isLocalServer } from "./local-api.ts";
+import { readStoredJson, writeStored } from "./storage.ts";
 
-const readLocalProgress = (): ReadingProgress => JSON.parse(localStorage.getItem("reading") ?? "{}");
+const readLocalProgress = (): ReadingProgress => readStoredJson("reading") ?? {};
 
 function saveSection(read: ReadSection): void {
   if (isLocalServer) fetch("./reading.json", { method: "POST", body: JSON.stringify(read) });
-  else localStorage.setItem("reading", JSON.stringify(markSectionRead(readLocalProgress(), read)));
+  else writeStored("reading", markSectionRead(readLocalProgress(), read));
 }
 
 /** A section's end must stay visible this long to count as read, so that scrolling past it doesn't. */

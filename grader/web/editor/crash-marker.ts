@@ -1,3 +1,5 @@
+import { readStored, removeStored, writeStored } from "../client/storage.ts";
+
 const runningKey = "running";
 
 /**
@@ -5,13 +7,13 @@ const runningKey = "running";
  * next page load explain what happened.
  */
 export function recordRunningTests(names: readonly string[]): void {
-  if (names.length === 0) localStorage.removeItem(runningKey);
-  else localStorage.setItem(runningKey, names.join("” or “"));
+  if (names.length === 0) removeStored(runningKey);
+  else writeStored(runningKey, names.join("” or “"));
 }
 
 /** Returns the titles of the tests that were running when the tab last crashed, if any, and clears the record. */
 export function takeCrashedTests(): string | undefined {
-  const names = localStorage.getItem(runningKey) ?? undefined;
-  localStorage.removeItem(runningKey);
+  const names = readStored(runningKey);
+  removeStored(runningKey);
   return names;
 }

@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { PartRubric, Rubric } from "../../course/rubric.ts";
+import { writeStored } from "../client/storage.ts";
 import { CodeEditor } from "./code-mirror.ts";
 import type { GradingState } from "./results-pane.tsx";
 import { grade } from "./runner.ts";
@@ -41,10 +42,7 @@ export function useGrading(
   return [state, gradeParts];
 }
 
-/**
- * Mounts a code editor in the element that `container` is attached to, and keeps it in sync with the workspace.
- * Call `reload` after changing a file by other means than typing.
- */
+/** Mounts a code editor in the element that `container` is attached to, and keeps it in sync with the workspace. */
 export function useCodeEditor(
   workspace: WorkspaceFiles,
   file: string,
@@ -84,7 +82,7 @@ export function useCodeEditor(
     document
       .querySelector("#workspace [aria-selected=true]")
       ?.scrollIntoView({ block: "nearest", inline: "nearest" });
-    localStorage.setItem(`file/${workspace.slug}`, file);
+    writeStored(`file/${workspace.slug}`, file);
   }, [file]);
-  return { container, editor, reload };
+  return { container, editor };
 }

@@ -1,64 +1,85 @@
-import { useRef } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { isLocalServer } from "../client/local-api.ts";
+import { type FileBackup, listBackups } from "./backups.ts";
 import { packTar, unpackTar } from "./tar.ts";
 import type { WorkspaceFiles } from "./workspace-files.ts";
 
-interface MenuProps {
-  readonly workspace: WorkspaceFiles;
-  readonly file: string;
-  readonly onChange: () => void;
+const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+
+/** Downloads a chapter's files, including unsaved edits, as a tar archive. */
+export function exportFiles(workspace: WorkspaceFiles): void {
+  const texts = workspace.files.map((name) => [`exercises/${workspace.slug}/${name}`, workspace.text(name)]);
+  const tar = new Blob([packTar(Object.fromEntries(texts)) as BlobPart], { type: "application/x-tar" });
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(tar);
+  link.download = `${workspace.slug}.tar`;
+  link.click();
+  URL.revokeObjectURL(link.href);
 }
 
-/** Renders the editor's overflow menu, with commands to export, import and reset files. */
-export function FileMenu({ workspace, file, onChange }: MenuProps) {
-  const input = useRef<HTMLInputElement>(null);
-  const folder = `exercises/${workspace.slug}/`;
-  const importFiles = async () => {
-    for (const upload of input.current?.files ?? []) {
-      const texts = upload.name.endsWith(".tar")
-        ? unpackTar(new Uint8Array(await upload.arrayBuffer()))
-        : { [upload.name]: await upload.text() };
-      for (const [path, text] of Object.entries(texts)) {
-        const name = path.replace(folder, "");
-        if (workspace.files.includes(name)) workspace.write(name, text);
-      }
+/** Replaces the chapter's files with the uploaded ones, and tells the reader about any that don't belong to it. */
+async function importFiles(workspace: WorkspaceFiles, uploads: readonly File[]): Promise<void> {
+  const skipped: string[] = [];
+  for (const upload of uploads) {
+    const texts = await readUpload(upload).catch(() => ({}));
+    if (Object.keys(texts).length === 0) skipped.push(upload.name);
+    for (const [path, text] of Object.entries<string>(texts)) {
+      const name = path.replace(`exercises/${workspace.slug}/`, "");
+      if (workspace.files.includes(name)) workspace.replace(name, text, "before the import");
+      else skipped.push(path);
     }
-    onChange();
+  }
+  if (skipped.length > 0)
+    alert(`Not imported: ${skipped.join(", ")}.\n\nThis chapter's files are ${workspace.files.join(", ")}.`);
+}
+
+async function readUpload(upload: File) {
+  if (upload.name.endsWith(".tar")) return unpackTar(new Uint8Array(await upload.arrayBuffer()));
+  return { [upload.name]: await upload.text() };
+}
+
+/** Renders the editor's overflow menu, with commands to export, import, reset and restore files. */
+export function FileMenu({ workspace, file }: { readonly workspace: WorkspaceFiles; readonly file: string }) {
+  const input = useRef<HTMLInputElement>(null);
+  const [isOpen, setOpen] = useState(false);
+  const upload = ({ currentTarget }: { currentTarget: HTMLInputElement }) => {
+    importFiles(workspace, [...(currentTarget.files ?? [])]);
+    // Otherwise, choosing the same file again would fire no event.
+    currentTarget.value = "";
   };
-  const exportFiles = () => {
-    const texts = workspace.files.map((name) => [folder + name, workspace.text(name)]);
-    const tar = new Blob([packTar(Object.fromEntries(texts)) as BlobPart], { type: "application/x-tar" });
-    const link = document.createElement("a");
-    link.href = URL.createObjectURL(tar);
-    link.download = `${workspace.slug}.tar`;
-    link.click();
-    URL.revokeObjectURL(link.href);
-  };
-  const reset = () => {
-    if (!confirm(`Reset ${file} to its stub? Your changes will be lost.`)) return;
-    workspace.reset(file);
-    onChange();
+  const restore = ({ text }: FileBackup) => workspace.replace(file, text, "before restoring a backup");
+  const renderCommand = (label: string, detail: string, run: () => void) => {
+    const onClick = () => {
+      setOpen(false);
+      run();
+    };
+    return (
+      <button type="button" onClick={onClick}>
+        {label}
+        <small>{detail}</small>
+      </button>
+    );
   };
   return (
-    <details class="menu">
+    <details class="menu" open={isOpen} onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
       <summary aria-label="More">⋯</summary>
       <div>
-        {!isLocalServer && (
-          <>
-            <button type="button" onClick={exportFiles}>
-              Export files
-              <small>Extract them in a clone: tar -xf {workspace.slug}.tar</small>
-            </button>
-            <button type="button" onClick={() => input.current?.click()}>
-              Import files
-              <small>.ts files, or an exported .tar</small>
-            </button>
-          </>
+        {!isLocalServer && [
+          renderCommand("Export files", `Extract them in a clone: tar -xf ${workspace.slug}.tar`, () =>
+            exportFiles(workspace),
+          ),
+          renderCommand("Import files", ".ts files, or an exported .tar", () => input.current?.click()),
+        ]}
+        {workspace.files.includes(file) &&
+          renderCommand(`Reset ${file} to its stub`, "Your version is kept in this menu", () =>
+            workspace.reset(file),
+          )}
+        {listBackups(workspace.slug, file).map((backup) =>
+          renderCommand(`Restore the version of ${timeFormat.format(backup.time)}`, backup.reason, () =>
+            restore(backup),
+          ),
         )}
-        <button type="button" onClick={reset}>
-          Reset to stub
-        </button>
-        <input ref={input} type="file" multiple accept=".ts,.tar" hidden onChange={importFiles} />
+        <input ref={input} type="file" multiple accept=".ts,.tar" hidden onChange={upload} />
       </div>
     </details>
   );

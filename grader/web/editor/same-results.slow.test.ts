@@ -135,11 +135,11 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
     await context.close();
 
     const other = await browser.newPage();
-    await other.addInitScript(`localStorage.setItem("work/${slug}", '{"hash.ts":"// mine"}')`);
+    await other.addInitScript(`localStorage.setItem("work/${slug}/server.ts", '{"text":"// mine"}')`);
     await other.goto(link);
     await other.getByRole("button", { name: "View the trace" }).click();
     await other.frameLocator("iframe").getByText("Lost write").first().waitFor();
-    expect(await other.evaluate(`localStorage.getItem("work/${slug}")`)).toBe('{"hash.ts":"// mine"}');
+    expect(await other.evaluate(`localStorage.getItem("work/${slug}/server.ts")`)).toBe('{"text":"// mine"}');
     await other.close();
   });
 });

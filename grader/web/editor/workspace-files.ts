@@ -1,10 +1,12 @@
 import type { SubmissionSource } from "../../compiler/compile-files.ts";
 import { findNotStartedParts } from "../../runner/score.ts";
 import { isLocalServer } from "../client/local-api.ts";
+import { addBackup } from "./backups.ts";
+import { FileSaver } from "./file-saver.ts";
 import {
   createBrowserStorage,
   createFolderStorage,
-  createMemoryStorage,
+  createSharedStorage,
   type FileContents,
   type FileStorage,
 } from "./file-storage.ts";
@@ -15,49 +17,86 @@ const libraries = Object.keys(import.meta.glob("../../../lib/*/index.ts")).map(
   (path) => path.split("/").at(-2) ?? "",
 );
 
+/** The reader's own files of each chapter. The editor and the figures share them, unsaved edits included. */
+const openChapters = new Map<string, Promise<WorkspaceFiles>>();
+
+/** The changes that this edition of the book makes to the stub of a file that the reader has already edited. */
+export interface StubUpdate {
+  readonly oldStub: string;
+  readonly newStub: string;
+}
+
 /** A chapter's files as the editor sees them: the stubs, overlaid with the reader's edits. */
 export class WorkspaceFiles {
   readonly slug: string;
+  /** The files whose edits conflicted with an external change, until the reader has decided which version to keep. */
+  readonly conflicts = new Set<string>();
   readonly #stubs: FileContents;
   readonly #storage: FileStorage;
-  #edits: { [file: string]: string } = {};
+  readonly #saver: FileSaver;
+  readonly #changeListeners: ((file: string) => void)[] = [];
+  readonly #statusListeners: (() => void)[] = [];
 
   private constructor(slug: string, stubs: FileContents, storage: FileStorage) {
     this.slug = slug;
     this.#stubs = stubs;
     this.#storage = storage;
-    for (const [file, text] of Object.entries(storage.texts)) this.#update(file, text);
+    this.#saver = new FileSaver(slug, storage, {
+      onExternalChange: (file) => this.#notify(file),
+      onConflict: (file) => {
+        this.conflicts.add(file);
+        this.#notify(file);
+      },
+      onStatusChange: () => this.#notify(),
+    });
   }
 
   /** Opens the reader's own files or, if `shared` is given, the files from a shared link. */
-  static async open(slug: string, shared?: FileContents): Promise<WorkspaceFiles> {
-    const texts = await stubs[`../../suites/${slug}/stubs.json`]?.();
-    const properties = supportsProperties ? await fetchStarterProperties(slug) : {};
-    const openStorage = () => (isLocalServer ? createFolderStorage(slug) : createBrowserStorage(slug));
-    return new WorkspaceFiles(
-      slug,
-      { ...texts, ...properties },
-      shared ? createMemoryStorage(shared) : await openStorage(),
-    );
+  static open(slug: string, shared?: FileContents): Promise<WorkspaceFiles> {
+    if (shared) return WorkspaceFiles.#load(slug, shared);
+    const files = openChapters.get(slug) ?? WorkspaceFiles.#load(slug);
+    openChapters.set(slug, files);
+    files.catch(() => openChapters.delete(slug));
+    return files;
   }
 
-  /** Calls the listener with the name of each file that another program changes. */
+  static async #load(slug: string, shared?: FileContents): Promise<WorkspaceFiles> {
+    const properties = supportsProperties ? await fetchStarterProperties(slug) : {};
+    const texts = { ...(await stubs[`../../suites/${slug}/stubs.json`]?.()), ...properties };
+    const openStorage = () => (isLocalServer ? createFolderStorage(slug) : createBrowserStorage(slug, texts));
+    const files = new WorkspaceFiles(slug, texts, shared ? createSharedStorage(shared) : openStorage());
+    await files.#saver.start();
+    return files;
+  }
+
+  /** Calls the listener with the name of each file that changes by other means than `write`. */
   onExternalChange(listener: (file: string) => void): void {
-    this.#storage.onExternalChange((file, text) => {
-      if (text === this.text(file)) return;
-      this.#update(file, text);
-      listener(file);
-    });
+    this.#changeListeners.push(listener);
+  }
+
+  /** Calls the listener whenever `saveFailure`, `conflicts`, a stub update or the backups may have changed. */
+  onStatusChange(listener: () => void): void {
+    this.#statusListeners.push(listener);
+  }
+
+  #notify(changedFile?: string): void {
+    if (changedFile) for (const listener of this.#changeListeners) listener(changedFile);
+    for (const listener of this.#statusListeners) listener();
+  }
+
+  /** The reason why edits aren't being saved, or undefined if they are. */
+  get saveFailure(): string | undefined {
+    return this.#saver.failure;
   }
 
   /** The files that differ from the stubs. */
   get changed(): FileContents {
-    return { ...this.#edits };
+    return Object.fromEntries(Object.entries(this.#saver.texts).filter(([file]) => this.isChanged(file)));
   }
 
   /** The names of the editable files. */
   get files(): string[] {
-    return [...new Set([...Object.keys(this.#stubs), ...Object.keys(this.#edits)])].filter(
+    return Object.keys({ ...this.#stubs, ...this.changed }).filter(
       (file) => file !== "index.ts" && file !== "protocol.ts",
     );
   }
@@ -68,25 +107,42 @@ export class WorkspaceFiles {
   }
 
   text(file: string): string {
-    return this.#edits[file] ?? this.#stubs[file] ?? "";
+    return this.#saver.texts[file] ?? this.#stubs[file] ?? "";
   }
 
   isChanged(file: string): boolean {
-    return this.#edits[file] !== undefined;
+    return this.text(file) !== (this.#stubs[file] ?? "");
   }
 
+  /** Saves what the reader has typed. */
   write(file: string, text: string): void {
-    this.#update(file, text);
-    this.#storage.save(file, text, !this.isChanged(file));
+    this.#saver.write(file, text);
   }
 
-  #update(file: string, text: string): void {
-    if (text === this.#stubs[file]) delete this.#edits[file];
-    else this.#edits[file] = text;
+  /** Replaces a file's whole text, after backing it up. `reason` labels the backup, as in "before the import". */
+  replace(file: string, text: string, reason: string): void {
+    if (text === this.text(file)) return;
+    const isBackedUp = !this.isChanged(file) || addBackup(this.slug, file, this.text(file), reason);
+    if (!isBackedUp && !confirm(`Your browser can't store a backup of ${file}. Replace the file anyway?`))
+      return;
+    this.write(file, text);
+    this.#notify(file);
   }
 
   reset(file: string): void {
-    this.write(file, this.#stubs[file] ?? "");
+    this.replace(file, this.#stubs[file] ?? "", "before the reset");
+  }
+
+  /** Returns how a file's stub has changed since the reader started editing it. A removed file's new stub is empty. */
+  findStubUpdate(file: string): StubUpdate | undefined {
+    const [oldStub, newStub] = [this.#storage.getOriginalStub?.(file), this.#stubs[file] ?? ""];
+    return oldStub === undefined || oldStub === newStub ? undefined : { oldStub, newStub };
+  }
+
+  /** Marks a file's stub update as handled. */
+  adoptStub(file: string): void {
+    this.#storage.adoptStub?.(file);
+    this.#notify();
   }
 
   /** The parts whose stubs are still unchanged. */

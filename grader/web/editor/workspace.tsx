@@ -1,6 +1,7 @@
 import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { listPartFiles, type PartRubric, type Rubric } from "../../course/rubric.ts";
+import { readStored, removeStored, writeStored } from "../client/storage.ts";
 import { FileTabs, GradeBar } from "./controls.tsx";
 import { protocolFile, useCodeEditor, useGrading } from "./hooks.ts";
 import { FileMenu } from "./menu.tsx";
@@ -14,6 +15,7 @@ import { listTestDiagnostics, ResultsPane } from "./results-pane.tsx";
 import { warmUp } from "./runner.ts";
 import { readSharedRun, type SharedRun } from "./share-link.ts";
 import { SharedRunPrompt } from "./shared-run.tsx";
+import { StorageNotices } from "./storage-notices.tsx";
 import { WorkspaceFiles } from "./workspace-files.ts";
 import "./workspace.css";
 
@@ -31,7 +33,7 @@ export async function openWorkspace(container: HTMLElement, slug: string, target
     document.body.classList.add("writing");
     container.hidden = false;
   });
-  localStorage.setItem("workspace", "open");
+  writeStored("workspace", "open");
   if (!showTarget) {
     warmUp();
     const shared = await readSharedRun();
@@ -53,7 +55,7 @@ function closeWorkspace(): void {
     document.body.classList.remove("writing");
     (document.querySelector("#workspace") as HTMLElement).hidden = true;
   });
-  localStorage.removeItem("workspace");
+  removeStored("workspace");
 }
 
 /** Applies a layout change that reflows the text, and scrolls so that the passage being read stays in place. */
@@ -90,9 +92,7 @@ interface WorkspaceProps {
 function useWorkspace({ workspace, rubric, initialTarget }: WorkspaceProps) {
   const files = [...new Set([...rubric.parts.flatMap(listPartFiles), ...workspace.files])];
   const initial = parseTarget(rubric, initialTarget);
-  const [file, setFile] = useState(
-    initial.file ?? localStorage.getItem(`file/${workspace.slug}`) ?? files[0] ?? "",
-  );
+  const [file, setFile] = useState(initial.file ?? readStored(`file/${workspace.slug}`) ?? files[0] ?? "");
   const [grading, gradeParts] = useGrading(workspace, rubric);
   const [properties, checkProperties] = usePropertyCheck(workspace.slug);
   // An empty string selects all parts.
@@ -109,7 +109,7 @@ function useWorkspace({ workspace, rubric, initialTarget }: WorkspaceProps) {
     const parts = findParts(file);
     gradeParts(wholeChapter || parts.length === 0 ? rubric.parts : parts);
   };
-  const { container, editor, reload } = useCodeEditor(workspace, file, submit);
+  const { container, editor } = useCodeEditor(workspace, file, submit);
 
   const goTo = (location: string) => {
     const [, name = file, line = "1"] = /([\w-]+\.ts):(\d+)$/.exec(location) ?? [];
@@ -141,7 +141,7 @@ function useWorkspace({ workspace, rubric, initialTarget }: WorkspaceProps) {
     scrollToPart(findParts(name)[0]);
   };
   const state = { files, file, grading, properties, propertiesPart, container };
-  return { ...state, findParts, selectFile, setPropertiesPart, submit, reload, goTo };
+  return { ...state, findParts, selectFile, setPropertiesPart, submit, goTo };
 }
 
 function Workspace(props: WorkspaceProps) {
@@ -158,11 +158,12 @@ function Workspace(props: WorkspaceProps) {
           findParts={findParts}
           onSelect={model.selectFile}
         />
-        <FileMenu workspace={workspace} file={file} onChange={() => model.reload(file)} />
+        <FileMenu workspace={workspace} file={file} />
         <button type="button" class="plain" aria-label="Close the editor" onClick={closeWorkspace}>
           ✕
         </button>
       </div>
+      <StorageNotices workspace={workspace} />
       <div class="editor" ref={model.container} />
       {file === propertiesFile ? (
         <PropertiesPane

@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { SubmissionSource } from "../../compiler/compile-files.ts";
 import { isLocalServer, onFileSaved } from "../client/local-api.ts";
+import { listStoredKeys } from "../client/storage.ts";
 import type { FigureWorkerRequest, FigureWorkerResponse } from "./worker.ts";
 import type { FigureRequest, FigureResult } from "./worker-protocol.ts";
 
@@ -11,9 +12,13 @@ type Reply = { readonly result?: FigureResult; readonly error?: string };
 
 /** Returns the chapter's code from the in-page editor, or undefined if the reader hasn't changed anything there. */
 async function readEditorSource(slug: string): Promise<SubmissionSource | undefined> {
-  if ((localStorage.getItem(`work/${slug}`) ?? "{}") === "{}") return undefined;
+  // An open editor may hold edits that couldn't be saved.
+  const mayHaveEdits =
+    listStoredKeys(`work/${slug}`).length > 0 || document.body.classList.contains("writing");
+  if (isLocalServer || !mayHaveEdits) return undefined;
   const { WorkspaceFiles } = await import("../editor/workspace-files.ts");
-  return (await WorkspaceFiles.open(slug)).toSource();
+  const files = await WorkspaceFiles.open(slug);
+  return Object.keys(files.changed).length > 0 ? files.toSource() : undefined;
 }
 
 /** Manages the single worker that all figures on a page share. */

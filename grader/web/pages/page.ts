@@ -64,7 +64,7 @@ export function renderDocument({ title, name, course, body, data = {} }: Documen
 <title>${title}</title>
 <link rel="icon" href="data:,">
 <link rel="stylesheet" href="./client/style.css">
-<script>{const t=localStorage.getItem("theme");if(t)document.documentElement.dataset.theme=t}</script>
+<script>try{const t=localStorage.getItem("theme");if(t)document.documentElement.dataset.theme=t}catch{}</script>
 <script type="module" src="./client/main.ts"></script>
 </head>
 <body${name === "index" ? ' class="cover-page"' : ""}>

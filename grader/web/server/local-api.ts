@@ -91,7 +91,8 @@ export const rejectCrossOrigin: Connect.NextHandleFunction = (request, response,
 /**
  * Creates the middleware for the learner's files and progress:
  *
- * - `GET /exercises/SLUG.json` and `PUT /exercises/SLUG/FILE.ts` read and write exercises for the editor.
+ * - `GET /exercises/SLUG.json` and `PUT /exercises/SLUG/FILE.ts` read and write exercises for the editor. The body of
+ *   a PUT is `{ text, expected }`; see `compareAndWrite`.
  * - `GET /compiled/SLUG/TARGET.json` returns compiled code for the figures. See `findOverlay` for the targets.
  * - `GET /report.json` returns the points from the last `npm run grade`.
  * - `GET` and `POST` on `/quiz-progress.json` and `/reading.json` read and update quiz and reading progress.
@@ -136,12 +137,24 @@ function serveFiles(root: string): Connect.NextHandleFunction {
         return sendJson(Object.fromEntries(texts));
       }
       if (method !== "PUT" || request.headers.origin === undefined) return next();
-      writeFileAtomic(join(folder, file), await text(request));
-      response.end();
+      sendJson(compareAndWrite(join(folder, file), JSON.parse(await text(request))));
     } catch (error) {
       next(error);
     }
   };
+}
+
+/**
+ * Writes a file, unless another program has changed it since the page read `expected`. Returns the text that the file
+ * has afterward.
+ */
+function compareAndWrite(path: string, { text, expected }: { text: unknown; expected: unknown }): string {
+  if (typeof text !== "string" || typeof expected !== "string")
+    throw new Error(`A request to write ${path} must have the strings "text" and "expected".`);
+  const current = existsSync(path) ? readFileSync(path, "utf8") : expected;
+  if (current !== expected) return current;
+  writeFileAtomic(path, text);
+  return text;
 }
 
 /**

@@ -48,7 +48,8 @@ test("`npm start` prints the book's address and serves nothing but the book", as
     // Only the book's own pages may write exercises. The test writes the file's current content, so nothing changes.
     const own = { origin: `http://127.0.0.1:${port}` };
     const stub = readFileSync(join(root, "exercises/05-partitioning/hash.ts"), "utf8");
-    expect(await getStatus("/exercises/05-partitioning/hash.ts", own, stub)).toBe(200);
+    const body = JSON.stringify({ text: stub, expected: stub });
+    expect(await getStatus("/exercises/05-partitioning/hash.ts", own, body)).toBe(200);
     for (const [path, headers] of [
       ["/exercises/05-partitioning/hash.ts", {}],
       ["/exercises/05-partitioning/hash.ts", { origin: "https://example.com" }],
@@ -56,7 +57,7 @@ test("`npm start` prints the book's address and serves nothing but the book", as
       ["/exercises/05-partitioning/..%2fhash.ts", own],
       ["/exercises/99-nowhere/hash.ts", own],
     ] as const)
-      expect(await getStatus(path, headers, stub), path).toBeGreaterThanOrEqual(400);
+      expect(await getStatus(path, headers, body), path).toBeGreaterThanOrEqual(400);
     expect(await getStatus("/%")).toBeGreaterThanOrEqual(400);
     expect(await getStatus("/99-nowhere.html")).toBe(404);
   } finally {

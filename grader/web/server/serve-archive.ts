@@ -18,6 +18,11 @@ export function createArchiveServerConfig(root: string): InlineConfig {
     rmSync(books, { recursive: true, force: true });
     extractArchive(archive, folder);
   }
+  return createBuiltBookConfig(root, folder);
+}
+
+/** Returns the Vite configuration for serving the built book in `folder`, with the local API for the checkout at `root`. */
+export function createBuiltBookConfig(root: string, folder: string): InlineConfig {
   return {
     configFile: false,
     root: folder,

@@ -1,0 +1,11 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { TestProject } from "vitest/node";
+
+/** Creates the folder that all test files of one run share, and returns the function that deletes it. */
+export function setup(project: TestProject): () => void {
+  const folder = mkdtempSync(join(tmpdir(), "workbook-tests-"));
+  project.provide("sharedFolder", folder);
+  return () => rmSync(folder, { recursive: true, force: true });
+}
