@@ -18,10 +18,13 @@ export class ParseError extends Error {
   }
 }
 
-/** Parses a TypeScript module. Throws a `ParseError` if it has a syntax error. */
-export function parse(text: string): AstNode {
+/**
+ * Parses a TypeScript module. Throws a `ParseError` if it has a syntax error. With `showSemanticErrors`, that includes
+ * errors that take scope analysis to find, such as a variable that is declared twice.
+ */
+export function parse(text: string, { showSemanticErrors = false } = {}): AstNode {
   try {
-    return parseAst(text, { lang: "ts" }) as unknown as AstNode;
+    return parseAst(text, { lang: "ts", showSemanticErrors }) as unknown as AstNode;
   } catch (error) {
     const { message, pos } = error as { message: string; pos?: number };
     const reason = message.replace(/^Parse failed with .*:\s*/, "").split("\n")[0] ?? "syntax error";
@@ -84,7 +87,17 @@ export function walk(
   }
 }
 
+/** Returns whether a node is an identifier that names a variable, as opposed to a property, a label or an import. */
+export function isVariableReference(node: AstNode, parent: AstNode | undefined): boolean {
+  if (node.type !== "Identifier" || !parent) return false;
+  if (parent.computed !== true && (parent.property === node || parent.key === node))
+    return parent.shorthand === true;
+  if (parent.declaration === node || parent.expression === node || parent.initializer === node) return true;
+  return !/^(Import|Export).*(Specifier|Declaration)|^TS|Label|Break|Continue|MetaProperty/.test(parent.type);
+}
+
 const transparentWrappers = new Set([
+  "TSTypeAssertion",
   "TSAsExpression",
   "TSSatisfiesExpression",
   "TSNonNullExpression",
@@ -119,4 +132,35 @@ export function getBoundNames(pattern: AstNode | undefined): string[] {
     default:
       return [];
   }
+}
+
+/** Returns the variables that an AST node declares, including a function's parameters. */
+export function getDeclaredNames(node: AstNode): string[] {
+  switch (node.type) {
+    case "VariableDeclarator":
+      return getBoundNames(getChild(node, "id"));
+    case "FunctionDeclaration":
+    case "FunctionExpression":
+    case "ArrowFunctionExpression":
+      return [...getBoundNames(getChild(node, "id")), ...getChildren(node, "params").flatMap(getBoundNames)];
+    case "ClassDeclaration":
+    case "TSEnumDeclaration":
+    case "TSModuleDeclaration":
+      return getBoundNames(getChild(node, "id"));
+    case "CatchClause":
+      return getBoundNames(getChild(node, "param"));
+    case "ImportSpecifier":
+    case "ImportDefaultSpecifier":
+    case "ImportNamespaceSpecifier":
+      return getBoundNames(getChild(node, "local"));
+    default:
+      return [];
+  }
+}
+
+/** Returns the name of the property in `a.b` or `a["b"]`. */
+export function getPropertyName(member: AstNode): string | undefined {
+  const property = getChild(member, "property");
+  if (!property) return undefined;
+  return String(member.computed ? property.value : property.name);
 }

@@ -1,7 +1,14 @@
-import { type AstNode, getChild, getChildren, getLineNumber, ParseError, parse } from "./ast.ts";
-import { instrument } from "./instrument.ts";
+import MagicString from "magic-string";
+import { type AstNode, getChild, getChildren, getLineNumber, ParseError, parse, walk } from "./ast.ts";
+import { instrument, instrumentationPrologue } from "./instrument.ts";
 import { findRestrictionViolations, type RestrictionOptions } from "./restrictions.ts";
-import { type Import, stripTypes } from "./strip-types.ts";
+import { type ModuleImport, rewriteModuleSyntax } from "./rewrite-modules.ts";
+import { stripTypes } from "./strip-types.ts";
+
+/** Thrown if a valid file can't be compiled. That is a bug in the grader, so it must never become a score. */
+export class CompilerError extends Error {
+  override readonly name = "CompilerError";
+}
 
 /** A source file of a submission, read from disk or from the editor. */
 export interface SourceFile {
@@ -20,7 +27,7 @@ export interface CompiledFile {
   readonly error?: string;
   /** The body of an async function that the module loader runs. */
   readonly code: string;
-  readonly imports: readonly Import[];
+  readonly imports: readonly ModuleImport[];
   /** The "file:line" of each loop and function. The instrumented code refers to them by index. */
   readonly locations: readonly string[];
 }
@@ -51,6 +58,8 @@ export interface SubmissionSource {
 /**
  * Parses, checks, strips and instruments each file of a submission. This does no I/O, so it also runs in the browser.
  * Files that are already in `cache` aren't compiled again.
+ *
+ * @throws CompilerError if the compiler produces invalid code for a valid file.
  */
 export function compileFiles(
   { slug, files, indexes, libraries }: SubmissionSource,
@@ -78,58 +87,83 @@ export function compileFiles(
 }
 
 function compileFile({ file, path, text }: SourceFile, options: RestrictionOptions): CompiledFile {
-  const reject = (line: number, reason: string): CompiledFile => {
-    return { file, path, error: `${path}:${line} ${reason}.`, code: "", imports: [], locations: [] };
-  };
+  const reject = (error: string): CompiledFile => ({
+    file,
+    path,
+    error,
+    code: "",
+    imports: [],
+    locations: [],
+  });
+  // Parsers disagree on whether a byte order mark has a position, and a function body can't start with `#!`.
+  const source = text.replace(/^\uFEFF/, "").replace(/^#!/, "//");
   try {
-    const tree = parse(text);
-    const [violation] = findRestrictionViolations(text, tree, options);
-    if (violation) return reject(violation.line, violation.message);
-    const { text: stripped, imports, exports, unerasable } = stripTypes(text, tree);
-    if (unerasable) return reject(getLineNumber(text, unerasable.at), `has ${unerasable.what}`);
-    const locations: string[] = [];
-    return {
-      file,
-      path,
-      code: generatePrologue(imports, exports) + instrument(stripped, tree, path, locations),
-      imports,
-      locations,
-    };
+    const [violation] = findRestrictionViolations(source, parse(source), options);
+    if (violation) return reject(`${path}:${violation.line} ${violation.message}.`);
+    return { file, path, ...generateCheckedCode(source, path) };
   } catch (error) {
     if (error instanceof ParseError)
-      return reject(error.line, `does not parse: ${lowercaseFirst(error.message)}`);
-    throw error;
+      return reject(`${path}:${error.line} does not parse: ${lowercaseFirst(error.message)}.`);
+    if (isStackOverflow(error)) return reject(formatTooDeeplyNested(path));
+    throw new CompilerError(
+      `The grader failed to compile ${path} (${error}). This is a bug in the grader, not in that file, so please report it.`,
+      { cause: error },
+    );
   }
+}
+
+/** Returns the error of a file that exceeds the parsers' limits. */
+export function formatTooDeeplyNested(path: string): string {
+  return `${path} could not be compiled: it is too long or too deeply nested.`;
+}
+
+/** WebAssembly has a second stack in its own memory, and overflowing that one shows up as an invalid access. */
+function isStackOverflow(error: unknown): boolean {
+  return /call stack|too much recursion|out of bounds/i.test(String(error));
+}
+
+/** The result of compiling a file that wasn't rejected. */
+export type GeneratedCode = Pick<CompiledFile, "code" | "imports" | "locations">;
+
+/** Turns a JavaScript module into the instrumented body of a function, without checking any restrictions. */
+export function generateCode(javaScript: string, path: string): GeneratedCode {
+  const tree = parse(javaScript);
+  const code = new MagicString(javaScript);
+  const locations: string[] = [];
+  const { imports, prologue } = rewriteModuleSyntax(code, tree);
+  instrument(code, tree, path, locations);
+  // The block lets the file declare names that the loader also provides, such as `console`.
+  return { code: `${instrumentationPrologue}{${prologue}${code}\n}`, imports, locations };
+}
+
+/** Compiles a file and has the engine parse the result. Throws a `ParseError` only if the source itself is at fault. */
+function generateCheckedCode(source: string, path: string): GeneratedCode {
+  const javaScript = stripTypes(source);
+  try {
+    const generated = generateCode(javaScript, path);
+    new Function(`"use strict"; async () => { ${generated.code} }`);
+    return generated;
+  } catch (cause) {
+    checkEarlyErrors(source);
+    throw cause instanceof ParseError ? new SyntaxError(cause.message, { cause }) : cause;
+  }
+}
+
+/** Throws a `ParseError` for the mistakes that an engine rejects, but that an ordinary parse doesn't look for. */
+function checkEarlyErrors(source: string): void {
+  walk(parse(source, { showSemanticErrors: true }), ({ regex, start }) => {
+    const { pattern, flags } = (regex ?? {}) as { pattern?: string; flags?: string };
+    try {
+      if (pattern !== undefined) new RegExp(pattern, flags);
+    } catch (error) {
+      throw new ParseError((error as Error).message, getLineNumber(source, start));
+    }
+  });
 }
 
 /** Returns the locations of all files, concatenated. Heartbeats report an index into this list. */
 export function listLocations({ files }: CompiledSubmission): string[] {
   return files.flatMap(({ locations }) => locations);
-}
-
-/**
- * Generates the code that replaces a file's import and export statements. It has no line breaks, which preserves line
- * numbers. Each import becomes a variable with a setter, so that the loader can fill it in late when imports are
- * circular.
- */
-function generatePrologue(
-  imports: readonly Import[],
-  exports: readonly (readonly [string, string])[],
-): string {
-  const bindings = imports.filter(({ isPassedOn }) => !isPassedOn).flatMap(({ names }) => names);
-  const variables = bindings.length === 0 ? "" : `let ${bindings.map(([, local]) => local).join(", ")};`;
-  const exportCalls = exports
-    .map(([name, local]) => `__export(${JSON.stringify(name)},()=>${local});`)
-    .join("");
-  const importCalls = imports.map(({ from, names, isPassedOn }) => {
-    const setters = names.map(([name, local]) =>
-      isPassedOn
-        ? `[${JSON.stringify(name)},${JSON.stringify(local)}]`
-        : `[${JSON.stringify(name)},(value)=>{${local}=value}]`,
-    );
-    return `await __import(${JSON.stringify(from)},[${setters.join()}]);`;
-  });
-  return variables + exportCalls + importCalls.join("");
 }
 
 function lowercaseFirst(message: string): string {

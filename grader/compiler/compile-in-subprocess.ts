@@ -1,6 +1,11 @@
 import { spawn } from "node:child_process";
 import { bundleProgram } from "../build/bundle-cache.mjs";
-import { compileFiles, type SubmissionSource } from "./compile-files.ts";
+import {
+  CompilerError,
+  compileFiles,
+  formatTooDeeplyNested,
+  type SubmissionSource,
+} from "./compile-files.ts";
 import { type CompiledFile, type CompiledSubmission, readSubmissionSource } from "./compile-folder.ts";
 import type { Overlay } from "./overlay.ts";
 
@@ -42,11 +47,11 @@ function keepOnly(source: SubmissionSource, isWanted: (file: string) => boolean)
 function rejectFile(file: CompiledFile): CompiledFile {
   return {
     ...file,
-    error: `${file.path} could not be compiled: it is too long or too deeply nested.`,
+    error: formatTooDeeplyNested(file.path),
   };
 }
 
-/** Compiles in a child process, and returns undefined if that process dies. */
+/** Compiles in a child process, and returns undefined if that process dies. Passes on a `CompilerError`. */
 async function tryCompile(source: SubmissionSource): Promise<CompiledSubmission | undefined> {
   const command = [process.execPath, await bundleProgram("compiler")];
   const child = spawn("/bin/bash", ["--norc", "-c", `${ulimits}; exec "$@"`, "compiler", ...command], {
@@ -59,5 +64,8 @@ async function tryCompile(source: SubmissionSource): Promise<CompiledSubmission 
   // Ignore EPIPE, since the child may die before it has read all of its input.
   child.stdin.on("error", () => {}).end(JSON.stringify(source));
   const status = await new Promise((resolve) => child.on("close", resolve).on("error", resolve));
-  return status === 0 ? JSON.parse(output) : undefined;
+  if (status !== 0) return undefined;
+  const result: CompiledSubmission | { readonly compilerError: string } = JSON.parse(output);
+  if ("compilerError" in result) throw new CompilerError(result.compilerError);
+  return result;
 }

@@ -1,6 +1,9 @@
+import MagicString from "magic-string";
 import { expect, test } from "vitest";
 import { parse } from "./ast.ts";
-import { instrument } from "./instrument.ts";
+import { generateCode } from "./compile-files.ts";
+import { instrument, instrumentationPrologue } from "./instrument.ts";
+import { stripTypes } from "./strip-types.ts";
 
 /** Instruments and runs `text`, and returns its value and the number of steps at each location. */
 function runInstrumented(text: string): { value: unknown; counts: { [location: string]: number } } {
@@ -10,7 +13,9 @@ function runInstrumented(text: string): { value: unknown; counts: { [location: s
     const location = locations[index] as string;
     counts[location] = (counts[location] ?? 0) + 1;
   };
-  const code = instrument(text, parse(text), "a.ts", locations);
+  const result = new MagicString(text);
+  instrument(result, parse(text), "a.ts", locations);
+  const code = instrumentationPrologue + result;
   expect(code.split("\n").length).toBe(text.split("\n").length);
   const value = new Function("__iterate", "__enter", code)(count, count);
   return { value, counts };
@@ -74,12 +79,11 @@ test.each([
 });
 
 test("records the original line numbers in code with type annotations", () => {
-  const locations: string[] = [];
   const text =
     "interface A {\n  f(): void;\n}\n\nexport function f<T>(a: T[]): void {\n  for (const b of a as T[])\n    g(b);\n}\n";
-  const code = instrument(text, parse(text), "ring.ts", locations);
+  const { code, locations } = generateCode(stripTypes(text), "ring.ts");
   expect(locations).toEqual(["ring.ts:5", "ring.ts:6"]);
-  expect(code).toContain("): void {__enter(0);\n");
+  expect(code).toContain(")       {;__enter(0);\n");
   expect(code).toContain("{__iterate(1,++__count1);g(b);}");
 });
 

@@ -1,4 +1,4 @@
-import MagicString from "magic-string";
+import type MagicString from "magic-string";
 import { type AstNode, getChild, getChildren, getLineNumber, walk } from "./ast.ts";
 
 const loops = new Set([
@@ -10,26 +10,33 @@ const loops = new Set([
 ]);
 const functions = new Set(["FunctionDeclaration", "FunctionExpression", "ArrowFunctionExpression"]);
 
+/** The declaration that instrumented code needs in an enclosing scope, where the submission can't shadow `Symbol`. */
+export const instrumentationPrologue = 'const __privateFields=Symbol.for("workbook.privateFields");';
+
 /**
- * Inserts a step counter into every loop and function, so that code that never terminates can be stopped at a known
+ * Inserts a step counter into every loop and function of a JavaScript module, so that code that never terminates can be stopped at a known
  * line. Each counter passes an index into `locations`, to which this function appends. Classes also get a method that
  * exposes their private fields. Line numbers are preserved.
  */
-export function instrument(text: string, tree: AstNode, file: string, locations: string[]): string {
-  const result = new MagicString(text);
-  const addLocation = (node: AstNode) => locations.push(`${file}:${getLineNumber(text, node.start)}`) - 1;
+export function instrument(result: MagicString, tree: AstNode, file: string, locations: string[]): void {
+  const addLocation = ({ start }: AstNode) =>
+    locations.push(`${file}:${getLineNumber(result.original, start)}`) - 1;
+  /** Maps a labeled statement's body to its outermost label. */
+  const labels = new Map<AstNode, AstNode>();
 
   // Opening text uses appendRight and closing text uses prependLeft, so the braces nest correctly even when one loop
   // ends exactly where the next begins.
-  walk(tree, (node, parent) => {
+  walk(tree, (node) => {
     const body = getChild(node, "body");
     if (!body) return;
-    if (body.type === "ClassBody") result.appendRight(body.start + 1, generatePrivateFieldsAccessor(body));
+    if (node.type === "LabeledStatement") labels.set(body, labels.get(node) ?? node);
+    else if (body.type === "ClassBody")
+      result.appendRight(body.start + 1, generatePrivateFieldsAccessor(body));
     else if (loops.has(node.type)) {
       const index = addLocation(node);
       // The counter restarts each time the loop is entered. It is declared outside any label, which must directly
       // precede its loop.
-      const statement = parent?.type === "LabeledStatement" ? parent : node;
+      const statement = labels.get(node) ?? node;
       result.appendRight(statement.start, `{let __count${index}=0;`);
       result.prependLeft(statement.end, "}");
       const call = `__iterate(${index},++__count${index});`;
@@ -41,16 +48,13 @@ export function instrument(text: string, tree: AstNode, file: string, locations:
       }
     } else if (functions.has(node.type)) {
       if (body.type === "BlockStatement")
-        result.appendRight(findEndOfDirectives(body), `__enter(${addLocation(node)});`);
-      else if (node.type === "ArrowFunctionExpression") {
-        // Insert right after the arrow, because the body may be wrapped in parentheses that aren't in the AST.
-        const arrow = text.lastIndexOf("=>", body.start) + 2;
-        result.appendRight(arrow, `(__enter(${addLocation(node)}),`);
-        result.prependLeft(node.end, ")");
+        result.appendRight(findEndOfDirectives(body), `;__enter(${addLocation(node)});`);
+      else {
+        result.appendRight(body.start, `(__enter(${addLocation(node)}),`);
+        result.prependLeft(body.end, ")");
       }
     }
   });
-  return result.toString();
 }
 
 /**
@@ -65,7 +69,7 @@ function generatePrivateFieldsAccessor(body: AstNode): string {
   });
   if (names.length === 0) return "";
   const fields = names.map((name) => `"${name}":this.${name}`).join();
-  return `[Symbol.for("workbook.privateFields")](){return{${fields}}}`;
+  return `[__privateFields](){return{${fields}}}`;
 }
 
 /** Returns the position after directives such as "use strict", which only work at the start of a body. */

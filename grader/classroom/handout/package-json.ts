@@ -25,8 +25,8 @@ interface StringMap {
   readonly [name: string]: string;
 }
 
-/** These packages are never imported: one serves `--ui`, and the other is run as a program. */
-const alwaysNeeded = ["@vitest/ui", "typescript"];
+/** These packages are never imported: one is loaded on first use, one serves `--ui`, and one is run as a program. */
+const alwaysNeeded = ["@swc/wasm-typescript", "@vitest/ui", "typescript"];
 
 /** Returns package.json with only the given commands and packages, and with `#work/*` pointing only to exercises/. */
 export function prunePackageJson(

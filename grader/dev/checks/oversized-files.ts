@@ -4,7 +4,6 @@
  */
 export const oversizedFiles: { readonly [path: string]: number } = {
   "grader/classroom/handout/build.test.ts": 328,
-  "grader/compiler/restrictions.ts": 307,
   "grader/real/cluster/stores/scenarios.ts": 314,
   "grader/report/report.test.ts": 311,
   "grader/runner/grader.test.ts": 307,

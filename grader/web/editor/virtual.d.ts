@@ -1,3 +1,8 @@
 declare module "virtual:viewer-assets" {
   export const assets: { readonly script: string; readonly style: string };
 }
+
+declare module "virtual:swc" {
+  /** Runs the CommonJS source of `@swc/wasm-typescript`. */
+  export function instantiate(module: { exports: object }, require: (name: string) => object): void;
+}

@@ -5,8 +5,12 @@
 import { parseSync } from "@oxc-parser/binding-wasm32-wasip1";
 
 /** Parses TypeScript source into an AST, and throws on the first syntax error. */
-export function parseAst(source: string, { lang }: { lang: "ts" }): unknown {
-  const { program, errors } = parseSync("file.ts", source, { lang, preserveParens: false, astType: "ts" });
+export function parseAst(source: string, options: { lang: "ts"; showSemanticErrors: boolean }): unknown {
+  const { program, errors } = parseSync("file.ts", source, {
+    ...options,
+    preserveParens: false,
+    astType: "ts",
+  });
   const [first] = errors;
   if (first) throw Object.assign(new Error(first.message), { pos: first.labels[0]?.start });
   // Despite its declared type, `program` is a JSON string.

@@ -8,6 +8,7 @@ import { exercisePath, folders } from "../../course/paths.ts";
 const shims: { readonly [id: string]: string } = {
   vitest: "vitest-shim.ts",
   "rolldown/parseAst": "parser-shim.ts",
+  "compiler/swc.ts": "swc-shim.ts",
   "node:util": "format-shim.ts",
   "runner/worker/evaluate.ts": "evaluate.ts",
   "runner/worker/chapter-modules.ts": "chapter-modules.ts",
@@ -26,6 +27,7 @@ export function browserRuntimePlugin(root: string): Plugin {
     enforce: "pre",
     resolveId(id, importer = "") {
       if (id === "virtual:viewer-assets") return "\0viewer-assets";
+      if (id === "virtual:swc") return "\0swc";
       if (!importer.startsWith(grader) || importer.startsWith(runtimeFolder)) return undefined;
       const name = id.startsWith(".") ? relative(grader, join(dirname(importer), id)) : id;
       const shim = shims[name.replaceAll("\\", "/")];
@@ -33,6 +35,11 @@ export function browserRuntimePlugin(root: string): Plugin {
       return id.startsWith("#work/") ? `\0submission:${id.slice("#work/".length)}` : undefined;
     },
     async load(id) {
+      if (id === "\0swc") {
+        const source = readFileSync(join(root, "node_modules/@swc/wasm-typescript/wasm.js"), "utf8");
+        // An empty map spares the development server from generating one for 4 MB of base64.
+        return { code: `export function instantiate(module, require) {${source}\n}`, map: { mappings: "" } };
+      }
       if (id === "\0viewer-assets") {
         const { loadViewerAssets } = await import("../../replay/viewer/assets.ts");
         return `export const assets = ${JSON.stringify(await loadViewerAssets())};`;

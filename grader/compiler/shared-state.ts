@@ -1,0 +1,146 @@
+import {
+  type AstNode,
+  getBoundNames,
+  getChild,
+  getChildren,
+  getDeclaredNames,
+  getPropertyName,
+  unwrapExpression,
+  walk,
+} from "./ast.ts";
+
+/** Records that a node of the syntax tree violates a restriction. */
+export type ReportViolation = (node: AstNode, message: string) => void;
+
+/** Returns advice on where to move module-level state. A field is only suggested if the file seems to define a node. */
+function getSharedStateAdvice(tree: AstNode): string {
+  let hasNode = false;
+  walk(tree, (node) => {
+    hasNode ||= /^Class/.test(node.type) || (node.type === "Identifier" && node.name === "ctx");
+  });
+  return hasNode
+    ? "it would survive crashes and be shared by all nodes, so make it a field of the class, or keep it on ctx.disk if it must outlive a crash"
+    : "the next call, or another node's call, would see the value that this call left behind, so declare it inside the function that uses it";
+}
+
+/** Reports mutable module-level state, which would survive crashes and be visible to every node. */
+export function checkSharedState(tree: AstNode, report: ReportViolation): void {
+  const advice = getSharedStateAdvice(tree);
+  const constants = new Set<string>();
+  const functions = findFunctions(tree);
+  const isAtLoad = (node: AstNode) =>
+    !functions.some(({ start, end }) => start < node.start && node.end <= end);
+  const filledAtLoad = new Set<string>();
+  walk(tree, (node) => {
+    const mutated = getMutatedVariable(node);
+    if (mutated && isAtLoad(node)) filledAtLoad.add(mutated);
+  });
+  for (const declaration of listModuleStatements(tree)) {
+    if (declaration.type === "VariableDeclaration" && declaration.declare !== true) {
+      for (const variable of getChildren(declaration, "declarations")) {
+        const names = getBoundNames(getChild(variable, "id"));
+        if (declaration.kind !== "const") {
+          report(variable, `keeps ${names.join(", ")} in a module variable; ${advice}`);
+          continue;
+        }
+        const mutableValue = describeMutableValue(getChild(variable, "init"));
+        // Allow lookup tables that are filled at load time. Later mutations are reported below.
+        const isTable = names.some((name) => filledAtLoad.has(name));
+        if (mutableValue && !isTable)
+          report(variable, `keeps ${mutableValue} in the module constant ${names.join(", ")}; ${advice}`);
+        else for (const name of names) constants.add(name);
+      }
+    }
+    if (/^(Function|Class|TSEnum|TSModule)Declaration$/.test(declaration.type)) {
+      for (const name of getBoundNames(getChild(declaration, "id"))) constants.add(name);
+    }
+  }
+  walk(tree, (node) => {
+    if (node.type === "PropertyDefinition" && node.static === true) {
+      const mutableValue = describeMutableValue(getChild(node, "value"));
+      if (node.readonly !== true || mutableValue) report(node, `keeps state in a static field; ${advice}`);
+    }
+    const mutated = getMutatedVariable(node);
+    if (mutated && constants.has(mutated) && !isAtLoad(node) && !isShadowed(tree, mutated)) {
+      report(node, `mutates ${mutated}, which is module-level state; ${advice}`);
+    }
+  });
+}
+
+/** Returns the top-level statements, including those of namespaces, without their `export` keywords. */
+function listModuleStatements(block: AstNode): AstNode[] {
+  return getChildren(block, "body").flatMap((statement) => {
+    const declaration = getChild(statement, "declaration") ?? statement;
+    const isNamespace = declaration.type === "TSModuleDeclaration" && declaration.declare !== true;
+    const body = isNamespace ? getChild(declaration, "body") : undefined;
+    return [declaration, ...(body ? listModuleStatements(body) : [])];
+  });
+}
+
+function findFunctions(tree: AstNode): AstNode[] {
+  const found: AstNode[] = [];
+  walk(tree, (node) => {
+    if (/^(ArrowFunctionExpression|Function(Declaration|Expression))$/.test(node.type)) found.push(node);
+  });
+  return found;
+}
+
+/**
+ * Describes an initializer that is evidently meant to be mutated, such as "a Map" or "an empty array". Returns
+ * undefined for anything else, including non-empty literals.
+ */
+function describeMutableValue(init: AstNode | undefined): string | undefined {
+  const value = unwrapExpression(init);
+  if (value?.type === "NewExpression") {
+    const callee = getChild(value, "callee");
+    const name = callee?.type === "Identifier" ? String(callee.name) : "class";
+    return name === "RegExp" || name.endsWith("Error")
+      ? undefined
+      : `${/^[AEIOU]/.test(name) ? "an" : "a"} ${name}`;
+  }
+  if (value?.type === "ArrayExpression" && getChildren(value, "elements").length === 0)
+    return "an empty array";
+  if (value?.type === "ObjectExpression" && getChildren(value, "properties").length === 0)
+    return "an empty object";
+  return undefined;
+}
+
+const mutatingMethods = new Set(
+  "push pop shift unshift splice sort reverse fill copyWithin set add delete clear".split(" "),
+);
+
+/** Returns the variable whose contents an AST node mutates: `table` for `table.a[1] = 2`. */
+function getMutatedVariable(node: AstNode): string | undefined {
+  if (node.type === "AssignmentExpression") return getRootVariable(getChild(node, "left"));
+  if (node.type === "UpdateExpression") return getRootVariable(getChild(node, "argument"));
+  if (node.type === "UnaryExpression" && node.operator === "delete")
+    return getRootVariable(getChild(node, "argument"));
+  if (node.type !== "CallExpression") return undefined;
+  const callee = unwrapExpression(getChild(node, "callee"));
+  if (callee?.type !== "MemberExpression") return undefined;
+  if (mutatingMethods.has(getPropertyName(callee) ?? "")) return getRootVariable(callee);
+  const target = unwrapExpression(getChildren(node, "arguments")[0]);
+  const isAssign =
+    getChild(callee, "object")?.name === "Object" && /^(assign|define)/.test(getPropertyName(callee) ?? "");
+  return isAssign && target?.type === "Identifier" ? String(target.name) : undefined;
+}
+
+/**
+ * Returns the variable at the start of a member chain. A bare identifier yields undefined, since a const can't be
+ * reassigned.
+ */
+function getRootVariable(target: AstNode | undefined): string | undefined {
+  let node = unwrapExpression(target);
+  if (node?.type !== "MemberExpression") return undefined;
+  while (node?.type === "MemberExpression") node = unwrapExpression(getChild(node, "object"));
+  return node?.type === "Identifier" ? String(node.name) : undefined;
+}
+
+/** Returns whether a name is declared more than once. Without scope analysis, its uses are then ambiguous. */
+function isShadowed(tree: AstNode, name: string): boolean {
+  let count = 0;
+  walk(tree, (node) => {
+    if (getDeclaredNames(node).includes(name)) count++;
+  });
+  return count > 1;
+}
