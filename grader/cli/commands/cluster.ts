@@ -4,7 +4,7 @@ import { chaptersRoot } from "../../course/paths.ts";
 import { formatComparison } from "../../real/cluster/compare/table.ts";
 import { ClusterConsole } from "../../real/cluster/console.ts";
 import { Dashboard } from "../../real/cluster/dashboard.ts";
-import { exitWithParent } from "../../real/cluster/kill-with-parent.ts";
+import { exitWithParent, raiseSignal } from "../../real/cluster/kill-with-parent.ts";
 import { loadStoreChapters } from "../../real/cluster/load-chapters.ts";
 import { runMaelstromNode } from "../../real/cluster/maelstrom-process.ts";
 import { migrationStore } from "../../real/cluster/stores/migration-store.ts";
@@ -72,8 +72,8 @@ export async function command(args: string[]): Promise<number> {
     closeDashboard();
     await session.supervisor.close();
   });
-  // readline intercepts Ctrl+C, so forward it as a real signal.
-  input.on("SIGINT", () => process.kill(process.pid, "SIGINT"));
+  // readline intercepts Ctrl+C, so forward it.
+  input.on("SIGINT", () => raiseSignal("SIGINT"));
   try {
     await session.open();
     if (session.fatalError === undefined) {
@@ -127,8 +127,10 @@ function parseNodeCount(store: StoreDefinition, argument: string | undefined): n
 
 function formatWelcome(store: StoreDefinition, { supervisor }: ClusterConsole): string[] {
   const port = supervisor.clientPorts[supervisor.leader ?? "n1"];
+  // In Windows PowerShell 5.1, plain `curl` is an alias of a different command.
+  const curl = process.platform === "win32" ? "curl.exe" : "curl";
   const tools = {
-    keys: [`redis-cli -c -p ${port} set x 7`, `curl -L localhost:${port}/x`],
+    keys: [`redis-cli -c -p ${port} set x 7`, `${curl} -L localhost:${port}/x`],
     SQL: [`psql -h localhost -p ${port}`],
     none: ["kill n1"],
   };

@@ -67,6 +67,20 @@ test("stays available and linearizable when the leader is killed", async () => {
   );
 });
 
+test("a paused leader is replaced, and steps down when it resumes", async () => {
+  const terminal = new ClusterProcess("12");
+  terminal.type("pause leader");
+  await terminal.waitForOutput(/leads.* after the loss of n\d/);
+  const [, paused] = /after the loss of (n\d)/.exec(terminal.output) ?? [];
+  terminal.type(`resume ${paused}`);
+  const polling = setInterval(() => terminal.type("status"), 200);
+  await terminal
+    .waitForOutput(new RegExp(`${paused} +port \\d+ +follows`))
+    .finally(() => clearInterval(polling));
+  terminal.type("quit");
+  expect(await terminal.exitCode(), terminal.output).toBe(0);
+});
+
 test("a leaderless store keeps serving while one replica is paused", async () => {
   const terminal = new ClusterProcess("04");
   terminal.type(
@@ -154,7 +168,7 @@ test.skipIf(detectEtcdVersion() === undefined)(
   },
 );
 
-// The test pauses n1 first, because a stopped process can't notice that its supervisor has exited.
+// The test pauses n1 first, because a paused process doesn't see its IPC channel close.
 test.each(["SIGKILL", "SIGINT", "SIGTERM", "SIGHUP"] as const)(
   "%s leaves no process behind",
   async (signal) => {

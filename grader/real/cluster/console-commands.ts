@@ -14,7 +14,7 @@ export type ConsoleCommand =
 const commandHelp = [
   ["kill n3", "kill n3 with SIGKILL (also: kill leader, kill all)"],
   ["start n3", "restart n3 from its disk"],
-  ["pause n3", "suspend n3 with SIGSTOP (undo with resume n3)"],
+  ["pause n3", "freeze n3's process (undo with resume n3)"],
   ["cut n1 n2", "drop all messages between n1 and n2"],
   ["partition n1 | n2 n3", "drop all messages between the two groups"],
   ["slow n1 200", "delay all messages to and from n1 by 200 ms"],

@@ -5,11 +5,11 @@ import { isAlive } from "../../runner/is-alive.ts";
 /**
  * Ensures that `child` is killed when this process exits, even by SIGKILL.
  *
- * The child can't watch for that itself, because it may be suspended, or be a third-party program such as etcd.
+ * The child can't watch for that itself, because it may be stuck in a loop, or be a third-party program such as etcd.
  * Instead, a helper shell blocks on a pipe from this process and kills the child when the pipe closes.
  */
 export function killWithParent(child: ChildProcess): void {
-  // Windows has no `sh`, and no SIGSTOP either.
+  // On Windows, Node puts its children in a job object, which already has this effect.
   if (process.platform === "win32" || child.pid === undefined) return;
   const shell = spawn("sh", ["-c", 'read -r line; kill -9 "$0"', String(child.pid)], {
     // Detach the shell so that closing the terminal doesn't kill it before it has done its job.
@@ -19,6 +19,11 @@ export function killWithParent(child: ChildProcess): void {
   shell.on("error", () => {});
   shell.unref();
   child.once("exit", () => shell.kill("SIGKILL"));
+}
+
+/** Delivers a signal to this process. On Windows, `process.kill` alone would end it without running its handlers. */
+export function raiseSignal(signal: NodeJS.Signals): void {
+  if (!process.emit(signal, signal)) process.kill(process.pid, signal);
 }
 
 const pollMs = 500;
@@ -35,7 +40,7 @@ export function exitWithParent(): void {
   setInterval(() => {
     // Windows doesn't reparent orphans, so also check that the parent is still alive.
     const isOrphaned = process.ppid !== parent || !isAlive(parent) || findShellParent(parent) !== launcher;
-    if (isOrphaned) process.kill(process.pid, "SIGTERM");
+    if (isOrphaned) raiseSignal("SIGTERM");
   }, pollMs).unref();
 }
 

@@ -1,3 +1,4 @@
+import { readSync } from "node:fs";
 import { join } from "node:path";
 import { app } from "#lib/sim";
 import { setOutputListener } from "../../runner/worker/console.ts";
@@ -38,6 +39,15 @@ function exitWithError(reason: string, isNotStarted = false): void {
   process.send?.({ type: "fault", reason, isNotStarted } satisfies NodeProcessMessage, () => process.exit(1));
 }
 
+/**
+ * Blocks the event loop until the supervisor writes a byte or exits. As with SIGSTOP, which Windows lacks, no timer
+ * fires in the meantime, connections stay open, and incoming messages queue up in the kernel.
+ */
+function blockUntilResumed(): void {
+  const standardInput = 0;
+  if (readSync(standardInput, Buffer.alloc(1)) === 0) process.exit();
+}
+
 async function run(config: ClusterNodeConfig): Promise<void> {
   const { self, peerPorts, clientPorts, folder } = config;
   setOutputListener((line) => sendToSupervisor({ type: "printed", line }));
@@ -66,6 +76,7 @@ async function run(config: ClusterNodeConfig): Promise<void> {
   if (language !== "none") await listen(clientPorts[self]!, language, createClient);
   process.on("message", (message: SupervisorMessage) => {
     if ("linkFaults" in message) links.setFaults(message.linkFaults);
+    else if ("pause" in message) blockUntilResumed();
     else runtime.receive(app, message);
   });
   sendToSupervisor({ type: "ready" });

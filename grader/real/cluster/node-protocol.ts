@@ -34,9 +34,13 @@ export interface MaelstromNodeConfig extends StoreProcessConfig {
 /** The first IPC message that a node process receives. */
 export type NodeProcessConfig = ClusterNodeConfig | MaelstromNodeConfig;
 
-/** A later IPC message to a node process: the faults on its outgoing links, or an instruction for its gateway. */
+/**
+ * A later IPC message to a node process: the faults on its outgoing links, a request to freeze until a byte arrives on
+ * its standard input, or an instruction for its gateway.
+ */
 export type SupervisorMessage =
   | { readonly linkFaults: { readonly [to: NodeId]: LinkFault } }
+  | { readonly pause: true }
   | OperatorInstruction;
 
 /** A node's resource usage since its process started. */

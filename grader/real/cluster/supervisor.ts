@@ -84,7 +84,7 @@ export class Supervisor {
     const node = this.nodes.get(id)!;
     if (node.state !== "down") return;
     const { count: _, onEvent, ...config } = this.#options;
-    const child = fork(this.#program, [], { execArgv: [], stdio: ["ignore", "ignore", "pipe", "ipc"] });
+    const child = fork(this.#program, [], { execArgv: [], stdio: ["pipe", "ignore", "pipe", "ipc"] });
     killWithParent(child);
     this.#processes.set(id, child);
     Object.assign(node, { state: "starting", status: undefined, metrics: undefined });
@@ -93,7 +93,8 @@ export class Supervisor {
       stderrTail = `${stderrTail}${text}`.slice(-500);
     });
     child.on("message", (message: NodeProcessMessage) => this.#onMessage(id, message));
-    child.on("error", () => {});
+    // Writing to a process that has just died fails, and the "close" event reports its death.
+    for (const emitter of [child, child.stdin]) emitter?.on("error", () => {});
     child.on("close", () => {
       if (this.#processes.get(id) !== child) return;
       this.#processes.delete(id);
@@ -125,13 +126,19 @@ export class Supervisor {
     await once(child, "exit");
   }
 
-  /** Suspends a node with SIGSTOP, which resembles a long garbage collection pause. */
+  /** Freezes a node's process, which resembles a long garbage collection pause. */
   pause(id: NodeId): void {
-    this.#signal(id, "SIGSTOP", "up", "paused");
+    const node = this.nodes.get(id)!;
+    if (node.state !== "up") return;
+    node.state = "paused";
+    this.#send(id, { pause: true });
   }
 
   resume(id: NodeId): void {
-    this.#signal(id, "SIGCONT", "paused", "up");
+    const node = this.nodes.get(id)!;
+    if (node.state !== "paused") return;
+    node.state = "up";
+    this.#processes.get(id)?.stdin?.write("\n");
   }
 
   /** Adds a fault to every link from a node in `from` to a node in `to`, until `heal` is called. */
@@ -157,16 +164,6 @@ export class Supervisor {
   async close(): Promise<void> {
     await Promise.all(this.ids.map((id) => this.kill(id)));
     await removeFolder(this.#folder);
-  }
-
-  #signal(
-    id: NodeId,
-    signal: NodeJS.Signals,
-    from: ProcessStatus["state"],
-    to: ProcessStatus["state"],
-  ): void {
-    const node = this.nodes.get(id)!;
-    if (node.state === from && this.#processes.get(id)?.kill(signal)) node.state = to;
   }
 
   #sendLinkFaults(id: NodeId): void {

@@ -1,0 +1,17 @@
+import { renameSync } from "node:fs";
+
+const maxAttempts = 40;
+const retryMs = 50;
+
+/** Renames a file, replacing any file at the destination. See move-file.d.mts. */
+export function moveFile(from, to) {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return renameSync(from, to);
+    } catch (error) {
+      const isInUse = process.platform === "win32" && ["EPERM", "EACCES", "EBUSY"].includes(error.code);
+      if (!isInUse || attempt === maxAttempts) throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, retryMs);
+    }
+  }
+}
