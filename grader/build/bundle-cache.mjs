@@ -2,20 +2,13 @@
  * Bundles the grader's TypeScript into JavaScript, and caches the bundles in .workbook/built under a hash of their
  * sources. This file is plain JavaScript so that commands can start without loading a TypeScript loader.
  */
+
 import { createHash } from "node:crypto";
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { basename, dirname, isAbsolute, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { Script } from "node:vm";
+import { moveFile } from "./move-file.mjs";
 
 const thisFile = fileURLToPath(import.meta.url);
 const projectRoot = join(dirname(thisFile), "..", "..");
@@ -71,10 +64,13 @@ export async function bundleCli(commandFiles) {
   return await getCachedBundle("cli.mjs", text, programOptions);
 }
 
+/** On Windows, a path can start with a lowercase letter too: VS Code's terminal calls the drive `c:`. */
+const isPackageName = (id) => /^[a-z@]/.test(id) && !isAbsolute(id);
+
 const programOptions = {
   format: "es",
   platform: "node",
-  resolveId: (id) => (/^[a-z@]/.test(id) ? { id, external: true } : undefined),
+  resolveId: (id) => (isPackageName(id) ? { id, external: true } : undefined),
 };
 
 /** Bundles the browser script of the trace viewer. */
@@ -143,7 +139,7 @@ const workerScriptOptions = {
   platform: "node",
   minify: "dce-only",
   resolveId(id, importer) {
-    if (/^[a-z#]/.test(id)) return { id, external: true };
+    if (isPackageName(id) || id.startsWith("#")) return { id, external: true };
     if (!id.startsWith(".")) return undefined;
     const path = join(dirname(importer), id);
     // Only the end of the path is compared, because the handout branches are built from a copy of the project.
@@ -219,7 +215,7 @@ function hashFile(path) {
 /** Writes through a temporary file, because another grader process may be reading the cache. */
 function writeFileAtomic(path, text) {
   writeFileSync(`${path}.${process.pid}`, text);
-  renameSync(`${path}.${process.pid}`, path);
+  moveFile(`${path}.${process.pid}`, path);
 }
 
 const hourMs = 60 * 60 * 1000;

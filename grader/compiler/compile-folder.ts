@@ -1,6 +1,7 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { folders, projectRoot } from "../course/paths.ts";
+import { readTextFile } from "../course/text-file.ts";
 import {
   type CompiledFile,
   type CompiledSubmission,
@@ -27,14 +28,14 @@ export function readSubmissionSource(slug: string, overlay: Overlay): Submission
     .filter((name) => name !== "index.ts")
     .map((file) => {
       const path = findFile(overlay, file) as string;
-      return { file, path: displayPath(path), text: readFileSync(path, "utf8") };
+      return { file, path: displayPath(path), text: readTextFile(path) };
     });
   const indexes = [...overlay].reverse().map((folder) => join(folder, "index.ts"));
   const libFolder = join(projectRoot, folders.lib);
   return {
     slug,
     files,
-    indexes: indexes.filter((path) => existsSync(path)).map((path) => readFileSync(path, "utf8")),
+    indexes: indexes.filter((path) => existsSync(path)).map((path) => readTextFile(path)),
     libraries: readdirSync(libFolder).filter((name) => existsSync(join(libFolder, name, "index.ts"))),
   };
 }

@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
-import { isAbsolute, join, relative } from "node:path";
+import { isAbsolute, join, relative, sep } from "node:path";
 
 /** A stack of folders that acts as one. Each file comes from the first folder that has it. */
 export type Overlay = readonly string[];
@@ -24,10 +24,14 @@ export function listOverlayFiles(overlay: Overlay): string[] {
   return [...names].sort();
 }
 
-/** Formats a path for a message: relative if it is inside the working directory, and absolute otherwise. */
+/**
+ * Formats a path for a message: relative if it is inside the working directory, and absolute otherwise. It has forward
+ * slashes on Windows too, where every shell and editor accepts them.
+ */
 export function displayPath(path: string): string {
   const relativePath = relative(process.cwd(), path);
-  return relativePath.startsWith("..") || isAbsolute(relativePath) ? path : relativePath;
+  const isOutside = relativePath.startsWith("..") || isAbsolute(relativePath);
+  return (isOutside ? path : relativePath).replaceAll(sep, "/");
 }
 
 /** Returns whether `path` exists and is a directory. */

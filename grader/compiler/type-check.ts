@@ -47,7 +47,7 @@ function parseDiagnostics(output: string, folder: string, files: readonly string
     const message = `tsconfig.json:${lineNumber} ${text} Type checking was skipped; restore the original file.`;
     return [{ file: "tsconfig.json", message }];
   }
-  for (const line of output.split("\n")) {
+  for (const line of output.split(/\r?\n/)) {
     const [, path, lineNumber, text] = /^(.+?)\((\d+),\d+\): error TS\d+: (.*)$/.exec(line) ?? [];
     if (path === undefined || text === undefined) continue;
     const file = resolve(folder, path);

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { UsageError } from "../course/chapters.ts";
 import { folders, projectRoot } from "../course/paths.ts";
 import { loadInProcess, resolveWorkAttribute } from "../runner/load-in-process.ts";
@@ -46,7 +47,7 @@ export class ChapterMeasurements {
   async #measure(): Promise<Tables> {
     const path = join(projectRoot, this.#modulePath);
     if (!existsSync(path)) return {};
-    const { figures } = await import(path);
+    const { figures } = await import(pathToFileURL(path).href);
     const load = (target: string) => loadInProcess(resolveWorkAttribute(this.#slug, target));
     const loadWrongAnswer = (name: string) => load(`${folders.suites}/${this.#slug}/wrong/${name}`);
     return figures(await load(folders.solutions), loadWrongAnswer);

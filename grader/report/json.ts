@@ -1,5 +1,6 @@
-import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { moveFile } from "../build/move-file.mjs";
 import { statePath } from "../course/paths.ts";
 import {
   type ChapterVerdict,
@@ -103,7 +104,7 @@ export function writeFileAtomic(path: string, text: string | Buffer): void {
   writeFileSync(file, text);
   fsyncSync(file);
   closeSync(file);
-  renameSync(tempPath, path);
+  moveFile(tempPath, path);
 }
 
 /** Returns the report of the last grading run, or undefined if it is missing or unreadable. */

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { Writable } from "node:stream";
-import type { Plugin } from "vite";
+import { normalizePath, type Plugin } from "vite";
 import type { Reporter, TestModule, TestSpecification, Vitest } from "vitest/node";
 import type { CompiledSubmission } from "../compiler/compile-files.ts";
 import { findTestFile } from "../course/chapters.ts";
@@ -65,7 +65,7 @@ export class VitestPool implements Pool {
     const project = this.#vitest.getRootProject();
     for (const { moduleGraph } of Object.values(project.vite.environments)) moduleGraph.invalidateAll();
     const files = Object.fromEntries(
-      suites.map((suite) => [findTestFile(this.#root, submission.slug, suite), suite]),
+      suites.map((suite) => [normalizePath(findTestFile(this.#root, submission.slug, suite) ?? ""), suite]),
     );
     project.provide("workbook", settings);
     project.provide("suites", files);
@@ -155,7 +155,7 @@ class SubmissionPlugin implements Plugin {
       kind === "lib"
         ? join(projectRoot, "lib", name, "index.ts")
         : exercisePath(this.#root, name, "protocol.ts");
-    return kind !== undefined && existsSync(path) ? path : undefined;
+    return kind !== undefined && existsSync(path) ? normalizePath(path) : undefined;
   };
 
   load = (id: string): string | undefined =>

@@ -1,5 +1,6 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { moveFile } from "../build/move-file.mjs";
 import { getChildren, parse } from "../compiler/ast.ts";
 import { displayPath, findFile, isFolder, listOverlayFiles, type Overlay } from "../compiler/overlay.ts";
 import { UsageError } from "../course/chapters.ts";
@@ -181,5 +182,5 @@ function buildPatchOverlay(root: string, slug: string, patch: VariantPatch): Ove
 function writeAtomically(path: string, text: string): void {
   const tempPath = `${path}.${process.pid}`;
   writeFileSync(tempPath, text);
-  renameSync(tempPath, path);
+  moveFile(tempPath, path);
 }

@@ -1,11 +1,12 @@
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import type { Plugin } from "vite";
+import { normalizePath, type Plugin } from "vite";
 import { listChapters } from "../course/chapters.ts";
 import { chapterPath, folders } from "../course/paths.ts";
 import { createPropertiesEndpoint } from "../practice/properties/endpoint.ts";
 import { generateWebQuestions } from "../practice/quiz/for-web.ts";
+import { toProjectPath } from "./module-paths.ts";
 import { BookPages } from "./pages/pages.ts";
 import { isSourceFile } from "./server/local-api.ts";
 import { servePages } from "./server/pages.ts";
@@ -15,7 +16,7 @@ export function bookPlugin(root: string): Plugin {
   const chapters = chapterPath(root);
   const webRoot = join(root, folders.web);
   const pages = new BookPages(root);
-  const isPage = (id: string) => id.startsWith(webRoot) && id.endsWith(".html");
+  const findPageName = (id: string) => /^([^/]+)\.html$/.exec(toProjectPath(webRoot, id) ?? "")?.[1];
 
   return {
     name: "workbook:book",
@@ -27,10 +28,10 @@ export function bookPlugin(root: string): Plugin {
       );
       return command === "build" ? { build: { rollupOptions: { input } } } : {};
     },
-    resolveId: (id) => (isPage(id) ? id : undefined),
+    resolveId: (id) => (findPageName(id) === undefined ? undefined : normalizePath(id)),
     async load(id) {
-      if (isPage(id)) return await pages.renderHtml(id.slice(webRoot.length + 1, -".html".length));
-      return undefined;
+      const name = findPageName(id);
+      return name === undefined ? undefined : await pages.renderHtml(name);
     },
     async generateBundle() {
       const emit = (fileName: string, source: string | Uint8Array) =>
@@ -102,7 +103,7 @@ export function solutionGuardPlugin(root: string): Plugin {
     apply: "build",
     enforce: "pre",
     load(id) {
-      const path = id.startsWith(root) ? id.slice(root.length + 1) : "";
+      const path = toProjectPath(root, id) ?? "";
       if (/^solutions\/|^grader\/suites\/\d\d-[^/]+\/(wrong|right)\//.test(path))
         this.error(`The book must not include ${path}. Find the import that pulls it in and remove it.`);
       return undefined;

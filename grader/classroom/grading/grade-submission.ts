@@ -72,7 +72,7 @@ export async function gradeSubmission(
 /** Returns true if each of the chapter's exercise files is either missing or identical to its stub. */
 function isUnmodified(root: string, chapter: string, files: ClassSubmission["files"]): boolean {
   return Object.entries(readPristineStubs(root, chapter)).every(
-    ([file, stub]) => (files.get(`${chapter}/${file}`) ?? stub) === stub,
+    ([file, stub]) => (files.get(`${chapter}/${file}`) ?? stub).replaceAll("\r\n", "\n") === stub,
   );
 }
 

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Ajv } from "ajv";
 import { listChapters, UsageError } from "../../course/chapters.ts";
+import { readTextFile } from "../../course/text-file.ts";
 import type { ChapterReport, GradeReport } from "../../report/json.ts";
 import type { SubmissionRecord } from "./result-store.ts";
 
@@ -29,7 +30,7 @@ export interface AdjustedRecord extends SubmissionRecord {
 export function readPolicy(path: string, root: string): ClassPolicy {
   let policy: ClassPolicy;
   try {
-    policy = JSON.parse(readFileSync(path, "utf8")) as ClassPolicy;
+    policy = JSON.parse(readTextFile(path)) as ClassPolicy;
   } catch (error) {
     throw new UsageError(`Can't read ${path}: ${(error as Error).message}.`);
   }

@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pluralize } from "#lib/trace";
+import { moveFile } from "../../build/move-file.mjs";
 import { displayPath, isFolder } from "../../compiler/overlay.ts";
 import { handoutManifestFile, UsageError } from "../../course/chapters.ts";
 import { folders, statePath } from "../../course/paths.ts";
@@ -86,7 +87,7 @@ export function updateHandout(folder: string, old: HandoutManifest, tree: Tree, 
     if (action === "back-up-and-write") {
       const destination = join(backupFolder, path);
       mkdirSync(dirname(destination), { recursive: true });
-      renameSync(file, destination);
+      moveFile(file, destination);
       summary.backups.push(destination);
     }
     if (action === "write" || action === "back-up-and-write") writeFileAtomic(file, next as Buffer);

@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import {
   counter,
@@ -18,6 +17,7 @@ import { pluralize } from "#lib/trace";
 import { displayPath } from "../../compiler/overlay.ts";
 import { UsageError } from "../../course/chapters.ts";
 import { chaptersRoot, statePath } from "../../course/paths.ts";
+import { readTextFile } from "../../course/text-file.ts";
 import { renderHistoryHtml } from "../../replay/viewer/history-html.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { parseArguments } from "../args.ts";
@@ -41,7 +41,7 @@ export async function command(args: string[]): Promise<number> {
   } as const;
   const { positionals, values } = parseArguments("check:history", args, options, 1);
   const [path] = positionals;
-  if (path === undefined) throw new UsageError("Specify a file: npm run check:history -- history.jsonl.");
+  if (path === undefined) throw new UsageError("Specify a file: npm run check:history history.jsonl.");
   return checkHistoryFile(path, values.level);
 }
 
@@ -87,7 +87,7 @@ export function checkHistoryFile(path: string, requestedLevel?: string): number 
 
 function readText(path: string): string {
   try {
-    return readFileSync(path, "utf8");
+    return readTextFile(path);
   } catch (error) {
     const problem =
       (error as NodeJS.ErrnoException).code === "ENOENT" ? "There is no file" : "Could not read";

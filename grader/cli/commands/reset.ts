@@ -1,9 +1,11 @@
-import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pluralize } from "#lib/trace";
+import { moveFile } from "../../build/move-file.mjs";
 import { displayPath } from "../../compiler/overlay.ts";
 import { findTarget, readPristineStubs, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot, exercisePath, statePath } from "../../course/paths.ts";
+import { readTextFile } from "../../course/text-file.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { parseArguments } from "../args.ts";
 
@@ -32,9 +34,9 @@ export function resetChapter(root: string, slug: string, now: Date): string[] {
   for (const [file, text] of Object.entries(stubs)) {
     const path = join(folder, file);
     if (existsSync(path)) {
-      if (readFileSync(path, "utf8") === text) continue;
+      if (readTextFile(path) === text) continue;
       mkdirSync(backupFolder, { recursive: true });
-      renameSync(path, join(backupFolder, file));
+      moveFile(path, join(backupFolder, file));
       backups.push(`  ${displayPath(join(backupFolder, file))}`);
     }
     writeFileAtomic(path, text);

@@ -1,4 +1,5 @@
-import { existsSync, readFileSync, renameSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { moveFile } from "../../build/move-file.mjs";
 import { displayPath } from "../../compiler/overlay.ts";
 import { statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
@@ -17,7 +18,7 @@ export class QuizProgress {
     this.#reviews = stored ?? {};
     if (stored) return;
     const backup = this.#path.replace(".json", `-${Date.now()}.json`);
-    renameSync(this.#path, backup);
+    moveFile(this.#path, backup);
     this.warning =
       `${displayPath(this.#path)} is unreadable, so your quiz progress was reset. ` +
       `The old file was moved to ${displayPath(backup)}.`;

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { RunawayLoop } from "#lib/exercise";
-import { explainError } from "./explain-error.ts";
+import { compileFiles } from "../../compiler/compile-files.ts";
+import { explainError, findErrorLocation } from "./explain-error.ts";
+import { loadSubmission } from "./module-loader.ts";
 
 const objectAdvice =
   "Messages and values read from disk are frozen. Modify a copy instead: { ...message, … }.";
@@ -83,3 +85,13 @@ test("an undecided check is a grader error, not a failure", () => {
     message: "The search ran out of steps.",
   });
 });
+
+test.each(["    at hash (PATH:3:9)", "    at PATH:3:9", "    at async PATH:3:9", "hash@PATH:3:9"])(
+  "finds a path with a drive, spaces and parentheses in the frame %j",
+  async (frame) => {
+    const path = "D:/Workbook (1)/hash.ts";
+    const files = [{ file: "hash.ts", path, text: "" }];
+    await loadSubmission(compileFiles({ slug: "99-paths", files, indexes: [], libraries: [] }), {});
+    expect(findErrorLocation({ stack: `Error\n${frame.replace("PATH", path)}` })).toBe(`${path}:3`);
+  },
+);

@@ -126,11 +126,10 @@ export function findErrorLocation(error: unknown, skipFrames = 0): string | unde
 /** Returns the stack frames that are in the submission. V8 writes "at f (path:1:2)", and Firefox "f@path:1:2". */
 export function listSubmissionFrames(stack: string | undefined): string[] {
   return (stack ?? "").split("\n").flatMap((line) => {
-    // A replay names scripts by their file URLs, which may contain parentheses but no spaces.
+    // A path may contain spaces and parentheses, as in "Workbook (1)", so go by how the line starts and ends.
     const frame =
-      /(file:\/\/\S+):(\d+):\d+\)?$/.exec(line) ?? /(?:\(|at |async |@)([^()]+):(\d+):\d+\)?$/.exec(line);
+      /^\s*at [^(]*\((.+):(\d+):\d+\)$/.exec(line) ?? /(?:^\s*at (?:async )?|@)(.+):(\d+):\d+$/.exec(line);
     if (!frame) return [];
-    const path = (frame[1] as string).replace(/^async /, "");
-    return toSubmissionLocation(path, Number(frame[2])) ?? [];
+    return toSubmissionLocation(frame[1] as string, Number(frame[2])) ?? [];
   });
 }

@@ -69,6 +69,7 @@ function sampleHotLocation() {
 }
 
 function writeHeartbeat() {
+  // Windows never reparents a process, but there Node itself kills the children of a process that dies.
   if (process.ppid !== parentPid) process.kill(process.pid, "SIGKILL");
   sampleSandbox(slots[sandboxSlot]);
   const { user, system } = process.cpuUsage();

@@ -3,15 +3,17 @@
  * complete when the call returns, so it survives a later hang. Outputs stay out of the journal because they can be
  * megabytes long, and the watchdog rereads the journal ten times a second.
  */
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { moveFile } from "../../build/move-file.mjs";
 
 /** Saves the output for the input at `index`. The write is atomic, since the worker may be killed at any moment. */
 export function writeTaskOutput(folder: string, index: number, output: unknown): void {
   if (output === undefined) return;
   const path = join(folder, `${index}.json`);
   writeFileSync(`${path}.tmp`, JSON.stringify(output));
-  renameSync(`${path}.tmp`, path);
+  moveFile(`${path}.tmp`, path);
 }
 
 /** Returns the last output saved for the input at `index`, or undefined if there is none. */

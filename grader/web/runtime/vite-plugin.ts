@@ -1,8 +1,9 @@
 import { readFileSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { join, posix } from "node:path";
 import type { Plugin } from "vite";
 import { loadRubric } from "../../course/chapters.ts";
 import { exercisePath, folders } from "../../course/paths.ts";
+import { toProjectPath } from "../module-paths.ts";
 
 /** The browser replacement for each Node-only module, keyed by package name or by path relative to grader/. */
 const shims: { readonly [id: string]: string } = {
@@ -16,22 +17,27 @@ const shims: { readonly [id: string]: string } = {
 };
 
 /**
+ * This folder, relative to Vite's root. Vite resolves it in its own spelling, whereas a path from Node could differ in
+ * case on Windows and load a second instance of a module.
+ */
+const runtimeUrl = "/runtime";
+
+/**
  * Creates the plugin that makes the suites and the test runner work in a Web Worker. It substitutes shims for Node-only
  * modules, resolves `#work/NN-slug` to the loaded submission, and provides the rubrics and the trace viewer's assets.
  */
 export function browserRuntimePlugin(root: string): Plugin {
   const grader = join(root, folders.grader);
-  const runtimeFolder = join(root, folders.web, "runtime");
   return {
     name: "workbook:browser-runtime",
     enforce: "pre",
     resolveId(id, importer = "") {
       if (id === "virtual:viewer-assets") return "\0viewer-assets";
       if (id === "virtual:swc") return "\0swc";
-      if (!importer.startsWith(grader) || importer.startsWith(runtimeFolder)) return undefined;
-      const name = id.startsWith(".") ? relative(grader, join(dirname(importer), id)) : id;
-      const shim = shims[name.replaceAll("\\", "/")];
-      if (shim !== undefined) return join(runtimeFolder, shim);
+      const from = toProjectPath(grader, importer);
+      if (from === undefined || from.startsWith("web/runtime/")) return undefined;
+      const shim = shims[id.startsWith(".") ? posix.join(posix.dirname(from), id) : id];
+      if (shim !== undefined) return this.resolve(`${runtimeUrl}/${shim}`);
       return id.startsWith("#work/") ? `\0submission:${id.slice("#work/".length)}` : undefined;
     },
     async load(id) {
@@ -45,7 +51,7 @@ export function browserRuntimePlugin(root: string): Plugin {
         return `export const assets = ${JSON.stringify(await loadViewerAssets())};`;
       }
       // The editor needs the rubric with its test titles, which are read from files that a browser can't see.
-      const [, slug] = /\/suites\/(\d\d-[\w-]+)\/rubric\.ts$/.exec(id) ?? [];
+      const [, slug] = /^suites\/(\d\d-[\w-]+)\/rubric\.ts$/.exec(toProjectPath(grader, id) ?? "") ?? [];
       if (slug !== undefined) return `export default ${JSON.stringify(await loadRubric(root, slug))};`;
       if (!id.startsWith("\0submission:")) return undefined;
       // ES module exports must be static, so take their names from the chapter's index.ts.
@@ -56,7 +62,7 @@ export function browserRuntimePlugin(root: string): Plugin {
         .filter((name) => name !== "" && !name.startsWith("type "));
       const lines = [...new Set(names)].map((name) => `export const ${name} = submission.${name};`);
       return [
-        `import { getSubmission } from ${JSON.stringify(join(runtimeFolder, "submission.ts"))};`,
+        `import { getSubmission } from ${JSON.stringify(`${runtimeUrl}/submission.ts`)};`,
         "const submission = getSubmission();",
         ...lines,
       ].join("\n");

@@ -7,11 +7,13 @@ import { isFolder, type Overlay } from "../../compiler/overlay.ts";
 import { listChapters } from "../../course/chapters.ts";
 import { exercisePath, folders, statePath } from "../../course/paths.ts";
 import type { QuizQuestion } from "../../course/question.ts";
+import { readTextFile } from "../../course/text-file.ts";
 import { regenerateOnSubmission } from "../../practice/quiz/on-submission.ts";
 import { QuizProgress } from "../../practice/quiz/progress-store.ts";
 import { formatDay } from "../../practice/quiz/spaced-repetition.ts";
 import { readReport, writeFileAtomic } from "../../report/json.ts";
 import { buildVariantOverlay } from "../../variants/variants.ts";
+import { toProjectPath } from "../module-paths.ts";
 import { markSectionRead, type ReadingProgress, type ReadSection } from "./reading-progress.ts";
 
 /** The events forwarded to the page: a source file was saved, or `npm run grade` wrote a new report. */
@@ -42,7 +44,8 @@ export function localApiPlugin(root: string): Plugin {
     configureServer(server) {
       const report = statePath(root, "report.json");
       server.watcher.add([exercisePath(root), report]);
-      const onReport = (file: string) => file === report && server.ws.send("workbook:report", {});
+      const onReport = (file: string) =>
+        toProjectPath(root, file) === toProjectPath(root, report) && server.ws.send("workbook:report", {});
       server.watcher.on("add", onReport).on("change", onReport);
       server.middlewares.use(rejectCrossOrigin);
       server.middlewares.use(serveFiles(root));
@@ -53,7 +56,7 @@ export function localApiPlugin(root: string): Plugin {
       order: "post",
       handler({ file, server }) {
         if (this.environment.name === "client" && isSourceFile(root, file))
-          server.ws.send("workbook:saved", { file: file.slice(root.length + 1) });
+          server.ws.send("workbook:saved", { file: toProjectPath(root, file) });
       },
     },
   };
@@ -62,7 +65,8 @@ export function localApiPlugin(root: string): Plugin {
 /** Returns whether a change to this file can affect the result of running a submission. */
 export function isSourceFile(root: string, file: string): boolean {
   const { exercises, lib, solutions, grader } = folders;
-  return [exercises, lib, solutions, grader].some((folder) => file.startsWith(join(root, folder)));
+  const path = toProjectPath(root, file);
+  return [exercises, lib, solutions, grader].some((folder) => path?.startsWith(`${folder}/`));
 }
 
 /** Returns the host name under which GitHub Codespaces forwards a port, or undefined outside a codespace. */
@@ -133,7 +137,7 @@ function serveFiles(root: string): Connect.NextHandleFunction {
       if (slug === "" || !existsSync(folder)) return next();
       if (file === undefined) {
         const names = readdirSync(folder).filter((name) => /^[\w-]+\.ts$/.test(name));
-        const texts = names.map((name) => [name, readFileSync(join(folder, name), "utf8")]);
+        const texts = names.map((name) => [name, readTextFile(join(folder, name))]);
         return sendJson(Object.fromEntries(texts));
       }
       if (method !== "PUT" || request.headers.origin === undefined) return next();
@@ -151,7 +155,7 @@ function serveFiles(root: string): Connect.NextHandleFunction {
 function compareAndWrite(path: string, { text, expected }: { text: unknown; expected: unknown }): string {
   if (typeof text !== "string" || typeof expected !== "string")
     throw new Error(`A request to write ${path} must have the strings "text" and "expected".`);
-  const current = existsSync(path) ? readFileSync(path, "utf8") : expected;
+  const current = existsSync(path) ? readTextFile(path) : expected;
   if (current !== expected) return current;
   writeFileAtomic(path, text);
   return text;
