@@ -14,6 +14,9 @@ declare module "vitest" {
 /** `npm run test:full` passes `--mode full`. Tests read the result with `inject("thorough")`. */
 const isThorough = (mode: string) => mode === "full";
 
+/** These tests install Wine's environment first, so they run only with `--mode windows`. */
+const windowsTests = "grader/dev/windows/*.test.ts";
+
 /** The slowest test files, slowest first. Starting them early keeps one worker from idling at the end of the run. */
 const slowestFiles = [
   "grader/web/book.slow",
@@ -53,11 +56,12 @@ class SlowestFirstSequencer extends BaseSequencer {
 export default defineConfig(({ mode }) => ({
   test: {
     root: join(import.meta.dirname, ".."),
-    include: ["lib/**/*.test.ts", "grader/**/*.test.ts"],
+    include: mode === "windows" ? [windowsTests] : ["lib/**/*.test.ts", "grader/**/*.test.ts"],
     exclude: [
       "**/node_modules/**",
       "grader/suites/**",
       "grader/runner/fixture/**",
+      ...(mode === "windows" ? [] : [windowsTests]),
       ...(isThorough(mode) ? [] : ["**/*.slow.test.ts"]),
     ],
     provide: { thorough: isThorough(mode) },
