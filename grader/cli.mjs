@@ -1,8 +1,10 @@
 /*
- * The entry point of every command. It is plain JavaScript so that it can report an outdated Node or a missing `npm
- * ci` with a readable message. Commands marked `bundled` run from a cached bundle, and the rest run from source
- * through tsx.
+ * The entry point of every command. It is plain JavaScript so that it can report an outdated Node with a readable
+ * message, and install the packages on first use. Commands marked `bundled` run from a cached bundle, and the rest run
+ * from source through tsx.
  */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { commands, getCommandFile, listCommands } from "./course/commands.mjs";
 
@@ -21,6 +23,24 @@ if (major < 20 || (major === 20 && minor < 19)) {
   exitWithError(
     `The workbook needs Node 20.19 or later, but this is ${process.versions.node}. See https://nodejs.org.`,
   );
+}
+
+/**
+ * Runs `npm ci` if npm started this command in a fresh checkout. That makes getting started a single command, which
+ * matters because the shells have no common way to chain two.
+ */
+async function installOnFirstUse(name) {
+  const root = join(import.meta.dirname, "..");
+  const { npm_execpath: npm = "", npm_lifecycle_event: script } = process.env;
+  if (script !== name || !npm.endsWith("npm-cli.js") || existsSync(join(root, "node_modules"))) return;
+  console.error("Installing the workbook's packages with `npm ci`. This happens only once.");
+  const { spawnSync } = await import("node:child_process");
+  // Run npm's script directly, because on Windows `npm` is a batch file, which needs a shell.
+  const { status } = spawnSync(process.execPath, [npm, "ci", "--no-audit", "--no-fund"], {
+    cwd: root,
+    stdio: ["ignore", process.stderr, process.stderr],
+  });
+  if (status !== 0) exitWithError("The installation failed. Fix the problem above, and run `npm ci`.");
 }
 
 /** Returns `main`, and a function that imports the module of a command. */
@@ -46,5 +66,6 @@ async function loadCli({ bundled, preload } = {}) {
 }
 
 const args = process.argv.slice(2);
+await installOnFirstUse(args[0]);
 const { main, load } = await loadCli(commands[args[0]]);
 process.exitCode = await main(args, load);

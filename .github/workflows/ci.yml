@@ -29,7 +29,7 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: npm ci
-      - run: npm run grade 01 -- --against solutions
+      - run: npm run grade 01 -- --against=solutions
         shell: bash
       - run: npm test
 

@@ -1,5 +1,6 @@
 import { parseArgs } from "node:util";
 import { UsageError } from "../course/chapters.ts";
+import { formatCommand } from "../course/format-command.ts";
 import { formatCommandHelp, formatUsage, HelpRequested, type OptionSpecs } from "./help.ts";
 
 /** The parsed command line of a command with the given flags. */
@@ -14,7 +15,7 @@ export interface ParsedArguments<Options extends OptionSpecs> {
  * Parses a command's arguments, including any flags that npm consumed because they didn't follow `--`.
  *
  * @throws UsageError for an unknown flag, a flag without its value, or too many positional arguments.
- * @throws HelpRequested for `--help` or `-h`.
+ * @throws HelpRequested for `help`, `--help` or `-h`.
  */
 export function parseArguments<Options extends OptionSpecs>(
   command: string,
@@ -22,7 +23,9 @@ export function parseArguments<Options extends OptionSpecs>(
   options: Options,
   maxPositionals: number,
 ): ParsedArguments<Options> {
-  if (hasHelpFlag(args)) throw new HelpRequested(formatCommandHelp(command, options, args));
+  // In PowerShell, `--help` can end up with npm, which prints its own help. The plain word always arrives.
+  if (args[0] === "help" || hasHelpFlag(args))
+    throw new HelpRequested(formatCommandHelp(command, options, args));
   const recovered = recoverNpmFlags(command, args, options);
   const types = Object.entries(options).map(
     ([name, { placeholder }]) => [name, { type: placeholder ? "string" : "boolean" }] as const,
@@ -49,40 +52,50 @@ function hasHelpFlag([first, ...rest]: readonly string[]): boolean {
 }
 
 /**
- * Recovers the flags that npm moved into `npm_config_*` variables. This works for `--watch` and `--seed=3`. Given
- * `--seed 3`, npm stores "true" and passes 3 as a positional argument, so we can only suggest the correct command.
+ * Recovers the flags that npm moved into `npm_config_*` variables because no `--` came before them. That happens even
+ * to a correct command in PowerShell, which removes the `--` when it calls the launcher of npm 10.8.
+ *
+ * This works for `--watch` and `--seed=3`. Given `--seed 3`, npm stores "true" and passes 3 as a positional argument
+ * without saying which one, so we can only suggest a spelling that works in every shell.
  */
 function recoverNpmFlags(command: string, args: readonly string[], options: OptionSpecs): string[] {
   const flags: string[] = [];
   if (process.env.npm_lifecycle_event !== command) return flags;
+  const separated: string[] = [];
   for (const [name, { placeholder }] of Object.entries(options)) {
     const value = readNpmConfig(name);
     if (!value || args.some((arg) => arg.split("=")[0] === `--${name}`)) continue;
     if (placeholder === undefined) {
       if (value === "true") flags.push(`--${name}`);
-    } else if (value === "true") {
-      const [positionals, flagValue = placeholder] = splitOffFlagValue(args);
-      const line = [command, ...positionals, "--", `--${name}`, flagValue].join(" ");
-      throw new UsageError(`npm consumed --${name}. Put flags after "--": \`npm run ${line}\`.`);
-    } else {
-      flags.push(`--${name}=${value}`);
-    }
+    } else if (value === "true") separated.push(name);
+    else flags.push(`--${name}=${value}`);
   }
-  return flags;
+  if (separated.length === 0) return flags;
+  const [positionals, values] = splitOffFlagValues(args, separated.length);
+  // npm doesn't record the order of the flags, so a value can be matched to its flag only if there is just one.
+  const joined = separated.map((name) => {
+    const value = separated.length === 1 ? values[0] : undefined;
+    return `--${name}=${value ?? options[name]?.placeholder?.split("|").at(-1)?.trim()}`;
+  });
+  const names = separated.map((name) => `--${name}`).join(" and ");
+  const line = formatCommand(command, [...positionals, ...flags, ...joined]);
+  throw new UsageError(`npm took ${names} for itself. This spelling works in every shell:\n\n  ${line}`);
 }
 
 function readNpmConfig(name: string): string | undefined {
   // npm expands --verbose to --loglevel verbose.
   if (name === "verbose") return String(process.env.npm_config_loglevel === "verbose");
-  return process.env[`npm_config_${name}`];
+  return process.env[`npm_config_${name.replaceAll("-", "_")}`];
 }
 
-/** Assumes that the last argument was a flag's value, unless it is the only one and looks like a chapter. */
-function splitOffFlagValue(
+/** Assumes that the last `count` arguments were the values of flags, except for a first one that looks like a chapter. */
+function splitOffFlagValues(
   args: readonly string[],
-): [positionals: readonly string[], value: string | undefined] {
-  const isChapter = args.length === 1 && /^\d\d(\.\d+|-[a-z-]+)?$/.test(args[0] ?? "");
-  return isChapter ? [args, undefined] : [args.slice(0, -1), args.at(-1)];
+  count: number,
+): [positionals: string[], values: string[]] {
+  const isChapter = /^\d\d(\.\d+|-[a-z-]+)?$/.test(args[0] ?? "");
+  const end = Math.max(isChapter ? 1 : 0, args.length - count);
+  return [args.slice(0, end), args.slice(end)];
 }
 
 /**

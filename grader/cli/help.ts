@@ -31,7 +31,7 @@ export function formatUsage(command: string, options: OptionSpecs, args: readonl
   return ["Usage: npm run", command, positionals, separator, ...flags].filter(Boolean).join(" ");
 }
 
-/** Formats the output of `npm run COMMAND -- --help`. */
+/** Formats the output of `npm run COMMAND help`. */
 export function formatCommandHelp(command: string, options: OptionSpecs, args: readonly string[]): string {
   const { summary, exitStatus } = commands[command] ?? {};
   const width = Math.max(0, ...Object.keys(options).map((name) => formatFlag(name, options).length));
@@ -59,11 +59,12 @@ export function formatCommandList(): string {
       .map((name) => `  ${name.padEnd(width)}  ${commands[name]?.summary}`);
     return lines.length === 0 ? [] : [[`For ${audience}s:`, ...lines].join("\n")];
   });
-  return ["Usage: npm run COMMAND -- --help", ...groups].join("\n\n");
+  return ["Usage: npm run COMMAND help", ...groups].join("\n\n");
 }
 
 function formatFlag(name: string, options: OptionSpecs): string {
-  return `--${name} ${options[name]?.placeholder ?? ""}`.trim();
+  const placeholder = options[name]?.placeholder;
+  return placeholder === undefined ? `--${name}` : `--${name}=${placeholder.replaceAll(" | ", "|")}`;
 }
 
 /** Returns the first chapter and part that `args` mentions, defaulting to "01" and "01.2". */

@@ -108,11 +108,11 @@ async function findFailingPart(
     [
       `No test in ${targetPart ?? chapter} catches this bug. Nothing was written, and solutions/${slug} still has it.`,
       ...(targetPart
-        ? [`To try the other parts too:  npm run test:variants ${chapter} -- --save ${name}`]
+        ? [`To try the other parts too:  npm run test:variants ${chapter} "--" --save=${name}`]
         : []),
       "If the bug violates an invariant, a test is missing. Write it and run this again.",
       `To save the bug anyway:      npm run test:variants ${targetPart ?? `${chapter}.P`} ` +
-        `-- --save ${name} --expect "expected message"`,
+        `"--" --save=${name} --expect="expected message"`,
     ].join("\n"),
   );
 }

@@ -47,38 +47,36 @@ test("reads flags from the command line and from npm's environment variables", (
 });
 
 test.each([
-  [
-    { seed: "true" },
-    ["05", "3"],
-    'npm consumed --seed. Put flags after "--": `npm run grade 05 -- --seed 3`.',
-  ],
-  [{ against: "true" }, ["05", "solutions"], "`npm run grade 05 -- --against solutions`."],
-  [{ against: "true" }, ["solutions"], "`npm run grade -- --against solutions`."],
-  [{ against: "true" }, ["05"], "`npm run grade 05 -- --against solutions | DIR`."],
+  [{ seed: "true" }, ["05", "3"], "npm took --seed for itself. This spelling works in every shell:"],
+  [{ seed: "true", watch: "true" }, ["05", "3"], "npm run grade 05 -- --watch --seed=3"],
+  [{ against: "true" }, ["05", "my code"], 'npm run grade 05 -- --against="my code"'],
+  [{ against: "true" }, ["solutions"], "npm run grade -- --against=solutions"],
+  [{ against: "true" }, ["05"], "npm run grade 05 -- --against=DIR"],
+  [{ against: "true", seed: "true" }, ["05", "a", "3"], "npm run grade 05 -- --seed=S --against=DIR"],
   [{}, ["05", "06"], 'Unexpected argument "06". Usage: npm run grade [05 | 05.2]'],
   [{}, ["05", "--speed"], "Unknown option '--speed'. Usage:"],
   [{}, ["05", "--seed"], "argument missing. Usage:"],
-  [{}, ["--seed"], "Usage: npm run grade [01 | 01.2] -- [--watch] [--seed S] [--against solutions | DIR]"],
+  [{}, ["--seed"], "Usage: npm run grade [01 | 01.2] -- [--watch] [--seed=S] [--against=solutions|DIR]"],
 ])("%j %j suggests the correct command", (options, args, message) => {
   expect(() => parseUnderNpm(options as { [name: string]: string }, ...args)).toThrow(message);
 });
 
-test.each([["--help"], ["-h"], ["05.3", "--help"]])("%s prints the usage", (...args) => {
+test.each([["help"], ["--help"], ["-h"], ["05.3", "--help"]])("%s prints the usage", (...args) => {
   expect(() => parseUnderNpm({}, ...args)).toThrow(HelpRequested);
   const [chapter, part] = args.length > 1 ? ["05", "05.3"] : ["01", "01.2"];
   expect(() => parseUnderNpm({}, ...args)).toThrow(
-    `Usage: npm run grade [${chapter} | ${part}] -- [--watch] [--seed S] [--against solutions | DIR]`,
+    `Usage: npm run grade [${chapter} | ${part}] -- [--watch] [--seed=S] [--against=solutions|DIR]`,
   );
 });
 
 test("the help for replay explains its exit status", () => {
   const { against } = flags;
   expect(formatCommandHelp("replay", { against }, ["05/move:41"])).toBe(
-    `Usage: npm run replay [05.2/test1 | 05/SCENARIO:SEED] -- [--against solutions | DIR]
+    `Usage: npm run replay [05.2/test1 | 05/SCENARIO:SEED] -- [--against=solutions|DIR]
 
 Reruns one failure and prints its trace, with your console output.
 
-  --against solutions | DIR   the code to run
+  --against=solutions|DIR   the code to run
 
 Exit status: 0 the run passes, 1 it fails, 2 it could not be replayed.`,
   );

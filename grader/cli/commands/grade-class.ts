@@ -59,9 +59,9 @@ export async function command(args: string[]): Promise<number> {
   if (queue !== undefined) await loadBullMq();
   if (submissionsFolder === undefined && queue !== undefined) return await runAsWorker(queue, root, jobs);
   if (submissionsFolder === undefined || !isFolder(submissionsFolder))
-    throw new UsageError("Specify the folder of submissions: npm run grade:class -- DIR --out OUT.");
+    throw new UsageError("Specify the folder of submissions: npm run grade:class DIR -- --out=OUT.");
   if (out === undefined)
-    throw new UsageError("Specify a folder for the results: npm run grade:class -- DIR --out OUT.");
+    throw new UsageError("Specify a folder for the results: npm run grade:class DIR -- --out=OUT.");
   const policy = values.config === undefined ? undefined : readPolicy(values.config, root);
   const numbers = policy && Object.keys(policy.chapters).join(",");
   const secretSeed = policy && readSeedFile(policy, String(values.config));

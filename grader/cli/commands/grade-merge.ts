@@ -18,7 +18,7 @@ export async function command(args: string[]): Promise<number> {
   const { out, config: path } = values;
   if (out === undefined || positionals.length === 0)
     throw new UsageError(
-      "Specify the folders to merge and an output folder: npm run grade:merge -- OUT1 OUT2 --out OUT.",
+      "Specify the folders to merge and an output folder: npm run grade:merge OUT1 OUT2 -- --out=OUT.",
     );
   const invalid = positionals.find((folder) => !isFolder(`${folder}/results`));
   if (invalid !== undefined)

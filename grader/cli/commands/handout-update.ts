@@ -16,9 +16,7 @@ export async function command(args: string[]): Promise<number> {
       `This isn't a handout (it has no ${handoutManifestFile}). To update a clone, run \`git pull\`.`,
     );
   if (from === undefined)
-    throw new UsageError(
-      "Specify the folder of the newer handout: npm run handout:update -- ../new-handout.",
-    );
+    throw new UsageError("Specify the folder of the newer handout: npm run handout:update ../new-handout.");
   const folder = resolve(from);
   if (!isFolder(folder))
     throw new UsageError(`There is no folder ${displayPath(folder)}. Unpack the newer handout first.`);

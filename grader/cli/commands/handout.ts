@@ -30,7 +30,7 @@ export async function command(args: string[]): Promise<number> {
   } as const;
   const { values } = parseArguments("handout", args, flags, 0);
   const { out, chapters, suites = "sealed" } = values;
-  if (out === undefined) throw new UsageError("Specify an output folder: npm run handout -- --out DIR.");
+  if (out === undefined) throw new UsageError("Specify an output folder: npm run handout -- --out=DIR.");
   if (!isSuiteMode(suites)) throw new UsageError(`--suites must be open, sealed or none, got "${suites}".`);
   const folder = resolve(out);
   if (folder === projectRoot)

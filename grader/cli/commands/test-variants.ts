@@ -52,7 +52,7 @@ export async function command(args: string[]): Promise<number> {
   if (values.save !== undefined) {
     if (target === undefined || names.length > 0)
       throw new UsageError(
-        "--save needs one chapter or part, and one name: npm run test:variants 12.1 -- --save NAME",
+        '--save needs one chapter or part, and one name: npm run test:variants 12.1 "--" --save=NAME',
       );
     const saveOptions = {
       name: values.save,

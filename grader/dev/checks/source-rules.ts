@@ -5,6 +5,7 @@ import { type AstNode, getChild, getLineNumber } from "../../compiler/ast.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { checkImport } from "./import-rules.ts";
 import { oversizedFiles } from "./oversized-files.ts";
+import { checkStringCommands } from "./portable-commands.ts";
 import { isTestFile, type ParsedSource, visitNodes } from "./source-files.ts";
 
 const maxFileLines = 300;
@@ -25,7 +26,7 @@ export function lintSource({ path, text, tree, imports }: ParsedSource): string[
     const message =
       checkSyntax(path, node) ??
       (mustBeDeterministic ? checkDeterminism(node, parent) : undefined) ??
-      (isTest ? undefined : checkFunctionLength(text, node));
+      (isTest ? undefined : (checkFunctionLength(text, node) ?? checkStringCommands(node)));
     if (message) violations.push(`${path}:${getLineNumber(text, node.start)} ${message}`);
   });
   return violations;
