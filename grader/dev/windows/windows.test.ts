@@ -8,6 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test,
 import { readPristineStubs } from "../../course/chapters.ts";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
+import type { ChapterVerdict } from "../../runner/score.ts";
 import { missingWineReason, type WindowsProcess, WineMachine } from "./wine.ts";
 
 const skipReason = missingWineReason ?? missingBrowserReason;
@@ -140,9 +141,9 @@ describe.skipIf(skipReason !== undefined)("on Windows", () => {
     save(solution);
     await page.waitForFunction(`window.saved === "${exercise}"`);
     await page.getByRole("button", { name: "npm run grade 05.1" }).first().click();
-    const part = await page.waitForFunction("window.verdict?.parts[0]");
-    const { points, rubric } = (await part.jsonValue()) as { points: number; rubric: { points: number } };
-    expect(points).toBe(rubric.points);
+    const verdict = await page.waitForFunction("window.verdict");
+    const { tests = [] } = ((await verdict.jsonValue()) as ChapterVerdict).parts[0] ?? {};
+    expect(new Set(tests.map(({ status }) => status))).toEqual(new Set(["passed"]));
     const spoiler = encodeURI(`${address}/@fs/C:/My Workbook (1)/solutions/${slug}/hash.ts?raw`);
     expect((await fetch(spoiler)).status).toBe(403);
   });
