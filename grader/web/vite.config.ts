@@ -27,7 +27,7 @@ export const bookConfig = defineConfig({
     format: "es",
     plugins: () => [browserRuntimePlugin(root), solutionGuardPlugin(root)],
     // The worker loads submissions with `eval` and imports modules of lib on demand, so both warnings are expected.
-    rolldownOptions: { checks: { eval: false, ineffectiveDynamicImport: false } },
+    rolldownOptions: { checks: { eval: false, ineffectiveDynamicImport: false, bundlerTimings: false } },
   },
   // Skip dependency pre-bundling: the packages are ES modules already, and it would delay the first page.
   optimizeDeps: { noDiscovery: true },
