@@ -4,6 +4,7 @@ import { createRequire } from "node:module";
 import { basename, join, resolve } from "node:path";
 import { projectRoot } from "../course/paths.ts";
 import { displayPath, findFile, listOverlayFiles, type Overlay } from "./overlay.ts";
+import { removeInstallAdvice } from "./type-error-text.ts";
 
 /** A type error in a submission. Type errors are reported, but cost no points. */
 export interface TypeDiagnostic {
@@ -58,11 +59,6 @@ function parseDiagnostics(output: string, folder: string, files: readonly string
       });
   }
   return diagnostics;
-}
-
-/** Removes tsc's suggestion to install @types/node, since exercises are meant to have no access to Node. */
-function removeInstallAdvice(text: string): string {
-  return text.replace(/ Do you need to .*$/, "");
 }
 
 /** Returns the command that runs tsc, preferring the native binary to its slower Node wrapper. */

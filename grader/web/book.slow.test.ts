@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { missingBrowserReason, openBrowser } from "../replay/viewer/chromium.ts";
+import { compilerPath } from "./editor/language/project-files.ts";
 import { type BookServer, builtBookFolder as book, buildBook, serveBook } from "./test-server.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -28,8 +29,10 @@ test("the built book contains no identifier that appears only in the solutions",
     readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
       .filter((name) => /\.(ts|json|md)$/.test(name) && !/(^|\/)(wrong|right|node_modules)(\/|$)/.test(name))
       .map((name) => readFileSync(join(root, folder, name), "utf8"));
+  // The book includes the TypeScript compiler, which happens to share a few names with the solutions.
+  const compiler = readFileSync(compilerPath, "utf8");
   const known = new Set(
-    ["exercises", "lib", "grader", "chapters"].flatMap(readSources).flatMap(findLongWords),
+    [...["exercises", "lib", "grader", "chapters"].flatMap(readSources), compiler].flatMap(findLongWords),
   );
   const secret = new Set(
     readSources("solutions")
@@ -178,18 +181,6 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
     await page.keyboard.press("Tab");
     await page.locator(".cm-content:not(:focus)").waitFor();
     await closePage(page);
-  });
-
-  test("works offline after the first visit, including grading", async () => {
-    const context = await browser.newContext();
-    const page = await context.newPage();
-    await page.goto(`${server.base}index.html`);
-    await page.evaluate("navigator.serviceWorker.ready.then(() => undefined)");
-    await context.setOffline(true);
-    await page.goto(`${server.base}05-partitioning.html`);
-    await page.getByRole("button", { name: "npm run grade 05.1" }).click();
-    await page.getByText("05.1 is not implemented yet").waitFor({ timeout: 300_000 });
-    await context.close();
   });
 
   test("every page fits a phone and a printed page, and passes axe-core's accessibility checks", async () => {

@@ -11,6 +11,9 @@ import { writeFileAtomic } from "../report/json.ts";
 /** The folder that `buildBook` writes. */
 export const builtBookFolder = statePath(projectRoot, "book");
 
+/** Matches the URL of the language worker. Tests that don't need it stall the request, which saves seconds per page. */
+export const languageWorkerUrl = /\/assets\/language-worker-/;
+
 const contentTypes: { readonly [extension: string]: string } = {
   ".html": "text/html",
   ".js": "text/javascript",
@@ -22,23 +25,31 @@ const contentTypes: { readonly [extension: string]: string } = {
 
 /** A running HTTP server for a built book. */
 export interface BookServer {
-  /** The base URL, such as "http://127.0.0.1:45678/". */
+  /** The base URL, such as "http://127.0.0.1:45678/course/". */
   readonly base: string;
   close(): void;
 }
 
+/** GitHub Pages serves a repository's site under a path like this one. */
+const basePath = "/course/";
+
 /** Serves a built book from a plain static file server, which verifies that the book needs nothing more. */
 export async function serveBook(folder: string): Promise<BookServer> {
   const server = createServer(({ url = "/" }, response) => {
-    const path = join(folder, decodeURIComponent(url.split("?")[0] ?? "").replace(/\/$/, "/index.html"));
-    const exists = existsSync(path);
+    const path = join(
+      folder,
+      decodeURIComponent(url.split("?")[0] ?? "")
+        .replace(/\/$/, "/index.html")
+        .slice(basePath.length),
+    );
+    const exists = url.startsWith(basePath) && existsSync(path);
     const type = contentTypes[extname(path)] ?? "application/octet-stream";
     response.writeHead(exists ? 200 : 404, { "content-type": type });
     response.end(exists ? readFileSync(path) : undefined);
   }).listen(0, "127.0.0.1");
   await new Promise((resolve) => server.once("listening", resolve));
   return {
-    base: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    base: `http://127.0.0.1:${(server.address() as AddressInfo).port}${basePath}`,
     close: () => {
       server.close();
       server.closeAllConnections();

@@ -83,7 +83,9 @@ export function serviceWorkerPlugin(): Plugin {
       for (const name of files) hash.update(name).update(readFileSync(join(dir, name)));
       const version = hash.digest("hex").slice(0, 12);
       const worker = readFileSync(join(dir, fileName), "utf8");
-      const manifest = JSON.stringify({ version, files: ["./", ...files] });
+      const languageService = files.filter((name) => name.startsWith("assets/language-worker-"));
+      const precached = ["./", ...files.filter((name) => !languageService.includes(name))];
+      const manifest = JSON.stringify({ version, files: precached, languageService });
       writeFileSync(join(dir, fileName), worker.replaceAll("__BOOK__", manifest));
     },
   };

@@ -2,6 +2,7 @@ import { realpathSync } from "node:fs";
 import { resolve } from "node:path";
 import { defineConfig } from "vite";
 import { folders, projectRoot as root, statePath } from "../course/paths.ts";
+import { languageServicePlugin } from "./editor/language/vite-plugin.ts";
 import { figuresPlugin } from "./figures/vite-plugin.ts";
 import { browserRuntimePlugin } from "./runtime/vite-plugin.ts";
 import { localApiPlugin } from "./server/local-api.ts";
@@ -19,13 +20,14 @@ export const bookConfig = defineConfig({
     bookPlugin(root),
     browserRuntimePlugin(root),
     figuresPlugin(root),
+    languageServicePlugin(root),
     solutionGuardPlugin(root),
     serviceWorkerPlugin(),
   ],
   oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
   worker: {
     format: "es",
-    plugins: () => [browserRuntimePlugin(root), solutionGuardPlugin(root)],
+    plugins: () => [browserRuntimePlugin(root), languageServicePlugin(root), solutionGuardPlugin(root)],
     // The worker loads submissions with `eval` and imports modules of lib on demand, so both warnings are expected.
     rolldownOptions: { checks: { eval: false, ineffectiveDynamicImport: false, bundlerTimings: false } },
   },

@@ -61,6 +61,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the book of a handout, in a
     await expect
       .poll(() => readFileSync(hash, "utf8"), { timeout: 120_000 })
       .toBe(`// Written in the page.\n${solution}`);
+    await page.getByText("No type errors").waitFor({ timeout: 120_000 });
     await page.keyboard.press("Control+Enter");
     await page.getByText("14 of 14 points").first().waitFor({ timeout: 300_000 });
     await expectQuizOnOwnCode(page, hash);

@@ -12,11 +12,15 @@ interface FetchEvent extends Event {
   respondWith(response: Promise<Response>): void;
 }
 declare const registration: { readonly scope: string };
-declare const __BOOK__: { readonly version: string; readonly files: readonly string[] };
+declare const __BOOK__: {
+  readonly version: string;
+  readonly files: readonly string[];
+  readonly languageService: readonly string[];
+};
 
 /** Caches are shared by the whole origin, which may host other sites, so cache names include the scope. */
 const prefix = `workbook ${registration.scope} `;
-const { version, files } = __BOOK__;
+const { version, files, languageService } = __BOOK__;
 const cacheName = prefix + version;
 
 addEventListener("install", (event) => {
@@ -30,6 +34,16 @@ addEventListener("activate", (event) => {
   (event as ExtendableEvent).waitUntil(
     listStaleCaches().then((names) => Promise.all(names.map((key) => caches.delete(key)))),
   );
+});
+
+// The language service is large and only the editor needs it, so it is cached once the editor has used it.
+addEventListener("message", (event) => {
+  if (event.data !== "cache-language-service") return;
+  const addMissingFiles = async () => {
+    const cache = await caches.open(cacheName);
+    for (const file of languageService) if (!(await cache.match(file))) await cache.add(file);
+  };
+  (event as Event as ExtendableEvent).waitUntil(addMissingFiles());
 });
 
 addEventListener("fetch", (event) => {

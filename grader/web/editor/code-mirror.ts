@@ -1,4 +1,4 @@
-import { autocompletion, closeBrackets } from "@codemirror/autocomplete";
+import { acceptCompletion, closeBrackets } from "@codemirror/autocomplete";
 import { defaultKeymap, history, historyKeymap, indentWithTab } from "@codemirror/commands";
 import { javascript } from "@codemirror/lang-javascript";
 import {
@@ -8,10 +8,20 @@ import {
   indentUnit,
   syntaxHighlighting,
 } from "@codemirror/language";
-import { type Diagnostic, lintGutter, setDiagnostics } from "@codemirror/lint";
-import { EditorState, Prec } from "@codemirror/state";
+import {
+  type Diagnostic,
+  forEachDiagnostic,
+  lintGutter,
+  nextDiagnostic,
+  setDiagnostics,
+} from "@codemirror/lint";
+import { highlightSelectionMatches, openSearchPanel, search, searchKeymap } from "@codemirror/search";
+import { EditorState, type Extension, Prec } from "@codemirror/state";
 import { drawSelection, EditorView, highlightActiveLine, keymap, lineNumbers } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
+import { hangingIndent } from "./hanging-indent.ts";
+import type { LanguageClient } from "./language/client.ts";
+import { createLanguageExtensions, type LanguageContext } from "./language/extensions.ts";
 
 const highlightStyle = HighlightStyle.define([
   { tag: [tags.keyword, tags.modifier, tags.operatorKeyword], color: "var(--code-token-keyword)" },
@@ -22,7 +32,8 @@ const highlightStyle = HighlightStyle.define([
     tag: [tags.function(tags.variableName), tags.function(tags.propertyName)],
     color: "var(--code-token-function)",
   },
-  { tag: tags.comment, color: "var(--quiet)", fontStyle: "italic" },
+  // A stub's comment is its specification, so comments are upright and nearly as dark as code.
+  { tag: tags.comment, color: "color-mix(in srgb, var(--ink) 60%, var(--quiet))" },
 ]);
 
 /** The label of the keyboard shortcut for grading on this platform. */
@@ -34,22 +45,67 @@ export interface LineDiagnostic {
   readonly message: string;
 }
 
+/** A place for the cursor: the start of a line, which is numbered from 1, or an offset in the file. */
+export type CursorTarget = { readonly line: number } | { readonly offset: number };
+
+/** The editor's connections to the rest of the workspace. */
+export interface CodeEditorOptions extends Pick<LanguageContext, "onDefinition"> {
+  readonly language: LanguageClient;
+  onChange(file: string, text: string): void;
+  onGrade(wholeChapter: boolean): void;
+  /** Called when the reader wants to undo a jump to a definition. */
+  onBack(): void;
+  /** Called with the number of errors in the open file after each type check, or with undefined if it isn't known. */
+  onTypeErrors(count: number | undefined): void;
+}
+
+/** The pause in typing after which the file is type-checked. */
+const checkDelayMs = 300;
+
+const sharedExtensions: Extension = [
+  lineNumbers(),
+  history(),
+  drawSelection(),
+  indentOnInput(),
+  indentUnit.of("  "),
+  bracketMatching(),
+  closeBrackets(),
+  highlightActiveLine(),
+  EditorView.lineWrapping,
+  hangingIndent,
+  lintGutter(),
+  search({ top: true }),
+  highlightSelectionMatches(),
+  EditorState.allowMultipleSelections.of(true),
+  EditorView.clickAddsSelectionRange.of((event) => event.altKey),
+  javascript({ typescript: true }),
+  syntaxHighlighting(highlightStyle),
+  // Tab indents. Keyboard users can leave the editor by pressing Escape and then Tab.
+  keymap.of([
+    { key: "Tab", run: acceptCompletion },
+    indentWithTab,
+    ...searchKeymap,
+    ...defaultKeymap,
+    ...historyKeymap,
+    { key: "F8", run: nextDiagnostic },
+  ]),
+];
+
 /** A CodeMirror editor that shows one file at a time and keeps a separate undo history for each. */
 export class CodeEditor {
   readonly #view: EditorView;
   readonly #states = new Map<string, EditorState>();
+  readonly #options: CodeEditorOptions;
   #file = "";
-  readonly #onChange: (file: string, text: string) => void;
-  readonly #onGrade: (wholeChapter: boolean) => void;
+  #checkTimer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(
-    parent: HTMLElement,
-    onChange: (file: string, text: string) => void,
-    onGrade: (wholeChapter: boolean) => void,
-  ) {
-    this.#onChange = onChange;
-    this.#onGrade = onGrade;
+  constructor(parent: HTMLElement, options: CodeEditorOptions) {
+    this.#options = options;
     this.#view = new EditorView({ parent });
+    // Keep the cursor in view when the results pane opens.
+    new ResizeObserver(() => this.#view.hasFocus && this.#view.dispatch({ scrollIntoView: true })).observe(
+      parent,
+    );
   }
 
   /** Switches to a file. Its undo history is kept unless the text has changed since the file was last shown. */
@@ -57,41 +113,79 @@ export class CodeEditor {
     if (this.#file !== "") this.#states.set(this.#file, this.#view.state);
     this.#file = file;
     const saved = this.#states.get(file);
-    this.#view.setState(
-      saved && saved.doc.toString() === text ? saved : this.#createState(file, text, isReadOnly),
-    );
+    const state = saved?.doc.eq(saved.toText(text)) ? saved : this.#createState(file, text, isReadOnly);
+    if (state === this.#view.state) return;
+    this.#view.setState(state);
+    this.#view.dispatch({ effects: EditorView.scrollIntoView(state.selection.main.head, { y: "center" }) });
+    this.#options.onTypeErrors(undefined);
+    this.checkTypes();
   }
 
-  /** Replaces the error markers in the current file. */
+  /** Replaces the grader's error markers in the current file. */
   setDiagnostics(diagnostics: readonly LineDiagnostic[]): void {
     const { doc } = this.#view.state;
     const markers = diagnostics
       .filter(({ line }) => line >= 1 && line <= doc.lines)
-      .map(({ line, message }): Diagnostic => {
+      .map(({ line, message }) => {
         const { from, to, text } = doc.line(line);
-        return { from: from + text.search(/\S|$/), to, severity: "error", message: message };
+        return { from: from + text.search(/\S|$/), to, message };
       });
-    this.#view.dispatch(setDiagnostics(this.#view.state, markers));
+    this.#replaceMarkers("Grader", markers);
   }
 
-  /** Moves the cursor to the start of a line and scrolls it into view. */
-  goTo(line: number): void {
+  /** Type-checks the current file, and replaces the markers of its type errors. */
+  async checkTypes(): Promise<void> {
+    clearTimeout(this.#checkTimer);
+    const { doc, readOnly } = this.#view.state;
+    const errors = await this.#options.language.request("listErrors", readOnly ? [] : [this.#file]);
+    // If the text has changed in the meantime, another check follows.
+    if (doc !== this.#view.state.doc) return;
+    this.#replaceMarkers("TypeScript", errors ?? []);
+    this.#options.onTypeErrors(readOnly ? undefined : errors?.length);
+  }
+
+  /** Moves the cursor and scrolls it into view. */
+  goTo(target: CursorTarget): void {
     const { doc } = this.#view.state;
-    const { from } = doc.line(Math.min(line, doc.lines));
+    const anchor =
+      "line" in target
+        ? doc.line(Math.min(target.line, doc.lines)).from
+        : Math.min(target.offset, doc.length);
     this.#view.dispatch({
-      selection: { anchor: from },
-      effects: EditorView.scrollIntoView(from, { y: "center" }),
+      selection: { anchor },
+      effects: EditorView.scrollIntoView(anchor, { y: "center" }),
     });
-    this.#view.focus();
+  }
+
+  goToNextError(): void {
+    this.focus();
+    nextDiagnostic(this.#view);
+  }
+
+  openSearch(): void {
+    openSearchPanel(this.#view);
   }
 
   focus(): void {
     this.#view.focus();
   }
 
+  /** Replaces the markers from one source, and keeps the others where editing has moved them. */
+  #replaceMarkers(source: string, markers: readonly Pick<Diagnostic, "from" | "to" | "message">[]): void {
+    const { state } = this.#view;
+    const all = markers.map(
+      ({ from, to, message }): Diagnostic => ({ from, to, message, source, severity: "error" }),
+    );
+    forEachDiagnostic(state, (marker, from, to) => {
+      if (marker.source !== source) all.push({ ...marker, from, to });
+    });
+    this.#view.dispatch(setDiagnostics(state, all));
+  }
+
   #createState(file: string, text: string, isReadOnly: boolean): EditorState {
-    const grade = (wholeChapter: boolean) => () => {
-      this.#onGrade(wholeChapter);
+    const { language, onChange, onGrade, onBack, onDefinition } = this.#options;
+    const toCommand = (action: () => void) => () => {
+      action();
       return true;
     };
     return EditorState.create({
@@ -99,31 +193,25 @@ export class CodeEditor {
       extensions: [
         Prec.highest(
           keymap.of([
-            { key: "Mod-Enter", run: grade(false) },
-            { key: "Mod-Shift-Enter", run: grade(true) },
-            { key: "Mod-s", run: grade(false), preventDefault: true },
+            { key: "Mod-Enter", run: toCommand(() => onGrade(false)) },
+            { key: "Mod-Shift-Enter", run: toCommand(() => onGrade(true)) },
+            { key: "Mod-s", run: toCommand(() => onGrade(false)), preventDefault: true },
+            { key: "Alt-ArrowLeft", mac: "Ctrl--", run: toCommand(onBack) },
           ]),
         ),
-        lineNumbers(),
-        history(),
-        drawSelection(),
-        indentOnInput(),
-        indentUnit.of("  "),
-        bracketMatching(),
-        closeBrackets(),
-        autocompletion(),
-        highlightActiveLine(),
-        EditorView.lineWrapping,
-        lintGutter(),
-        javascript({ typescript: true }),
-        syntaxHighlighting(highlightStyle),
-        // Tab indents. Keyboard users can leave the editor by pressing Escape and then Tab.
-        keymap.of([indentWithTab, ...defaultKeymap, ...historyKeymap]),
+        sharedExtensions,
+        createLanguageExtensions({ client: language, file, onDefinition }),
         EditorState.readOnly.of(isReadOnly),
         EditorView.contentAttributes.of({ "aria-label": file, tabindex: "0" }),
-        EditorView.updateListener.of((update) => {
-          if (update.docChanged) this.#onChange(file, update.state.doc.toString());
-        }),
+        // This listener runs first, so that the language extensions' listeners send the new text to their worker.
+        Prec.highest(
+          EditorView.updateListener.of((update) => {
+            if (!update.docChanged) return;
+            onChange(file, update.state.doc.toString());
+            clearTimeout(this.#checkTimer);
+            this.#checkTimer = setTimeout(() => this.checkTypes(), checkDelayMs);
+          }),
+        ),
       ],
     });
   }

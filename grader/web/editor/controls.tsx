@@ -1,6 +1,6 @@
+import { useEffect, useRef } from "preact/hooks";
 import type { PartRubric } from "../../course/rubric.ts";
 import { gradeShortcut } from "./code-mirror.ts";
-import { protocolFile } from "./hooks.ts";
 import type { GradingState } from "./results-pane.tsx";
 import type { WorkspaceFiles } from "./workspace-files.ts";
 
@@ -18,8 +18,16 @@ interface FileTabsProps {
 
 /** Renders one tab per file, with a dot on each file that differs from its stub. */
 export function FileTabs({ workspace, files, selected, findParts, onSelect }: FileTabsProps) {
+  const list = useRef<HTMLDivElement>(null);
+  // Scroll only the tabs. `scrollIntoView` would also move the chapter's text.
+  useEffect(() => {
+    const tab = list.current?.querySelector<HTMLElement>("[aria-selected=true]");
+    if (!list.current || !tab) return;
+    const min = tab.offsetLeft + tab.offsetWidth - list.current.clientWidth;
+    list.current.scrollLeft = Math.min(tab.offsetLeft, Math.max(min, list.current.scrollLeft));
+  }, [selected]);
   return (
-    <div class="tabs" role="tablist" aria-label="Files">
+    <div class="tabs" role="tablist" aria-label="Files" ref={list}>
       {files.map((name) => (
         <button
           type="button"
@@ -27,7 +35,7 @@ export function FileTabs({ workspace, files, selected, findParts, onSelect }: Fi
           key={name}
           aria-selected={name === selected}
           title={findParts(name).map(formatPartTitle).join(", ") || "Not graded"}
-          class={name === protocolFile ? "read-only" : ""}
+          class={workspace.files.includes(name) ? "" : "read-only"}
           onClick={() => onSelect(name)}
         >
           {name.replace(/\.ts$/, "")}
@@ -39,7 +47,7 @@ export function FileTabs({ workspace, files, selected, findParts, onSelect }: Fi
 }
 
 interface GradeBarProps {
-  readonly file: string;
+  readonly isReadOnly: boolean;
   /** The parts that are implemented in the open file. */
   readonly parts: readonly PartRubric[];
   readonly state: GradingState;
@@ -47,7 +55,7 @@ interface GradeBarProps {
 }
 
 /** Renders the grading buttons and the elapsed time. */
-export function GradeBar({ file, parts, state, onGrade }: GradeBarProps) {
+export function GradeBar({ isReadOnly, parts, state, onGrade }: GradeBarProps) {
   const [first] = parts;
   const label =
     parts.length > 1
@@ -57,12 +65,7 @@ export function GradeBar({ file, parts, state, onGrade }: GradeBarProps) {
         : "all";
   return (
     <div class="actions">
-      <button
-        type="button"
-        class="main"
-        onClick={() => onGrade(false)}
-        disabled={!first && file !== protocolFile}
-      >
+      <button type="button" class="main" onClick={() => onGrade(false)} disabled={!first && !isReadOnly}>
         Grade {label} <kbd>{gradeShortcut}</kbd>
       </button>
       <button type="button" onClick={() => onGrade(true)}>

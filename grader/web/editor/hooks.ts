@@ -2,6 +2,8 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { PartRubric, Rubric } from "../../course/rubric.ts";
 import { writeStored } from "../client/storage.ts";
 import { CodeEditor } from "./code-mirror.ts";
+import { LanguageClient, type LanguageStatus } from "./language/client.ts";
+import type { EditorNavigation } from "./navigation.ts";
 import type { GradingState } from "./results-pane.tsx";
 import { grade } from "./runner.ts";
 import type { WorkspaceFiles } from "./workspace-files.ts";
@@ -9,15 +11,25 @@ import type { WorkspaceFiles } from "./workspace-files.ts";
 /** The file that defines a chapter's types. The editor shows it read-only. */
 export const protocolFile = "protocol.ts";
 
-/** Returns the state of grading, and a function that grades the given parts. */
+/** A grading that a worker couldn't finish, which is no fault of the submission. */
+export interface GradingFailure {
+  readonly message: string;
+  retry(): void;
+}
+
+/** Returns the state of grading, a function that grades the given parts, and the last grading's failure, if any. */
 export function useGrading(
   workspace: WorkspaceFiles,
   rubric: Rubric,
-): [GradingState, (parts: readonly PartRubric[]) => void] {
+  onStart: (parts: readonly PartRubric[]) => void,
+): [GradingState, (parts: readonly PartRubric[]) => void, GradingFailure | undefined] {
+  const [failure, setFailure] = useState<GradingFailure>();
   const [state, setState] = useState<GradingState>({ kind: "idle" });
   const gradeParts = async (parts: readonly PartRubric[]) => {
     const start = performance.now();
     setState({ kind: "running", parts: [] });
+    setFailure(undefined);
+    onStart(parts);
     const result = await grade({
       notStarted: workspace.notStarted,
       source: workspace.toSource(),
@@ -27,6 +39,10 @@ export function useGrading(
       onVerdict: (verdict) => {
         const ms = performance.now() - start;
         setState({ kind: "done", result: { verdict, reports: new Map() }, ms, isFinal: false });
+      },
+      onFailure: (message) => {
+        setFailure({ message, retry: () => gradeParts(parts) });
+        setState((current) => (current.kind === "done" ? current : { kind: "idle" }));
       },
     });
     if (!result) return;
@@ -39,35 +55,61 @@ export function useGrading(
       isFinal: true,
     }));
   };
-  return [state, gradeParts];
+  return [state, gradeParts, failure];
+}
+
+/** Returns the client of the chapter's language service, and rerenders the component when its status changes. */
+export function useLanguageClient(workspace: WorkspaceFiles): LanguageClient {
+  const [, setStatus] = useState<LanguageStatus>();
+  const readFiles = () =>
+    Object.fromEntries(
+      [...workspace.files, protocolFile, "index.ts"].map((file) => [file, workspace.text(file)]),
+    );
+  return useState(() => new LanguageClient(workspace.slug, readFiles, setStatus))[0];
 }
 
 /** Mounts a code editor in the element that `container` is attached to, and keeps it in sync with the workspace. */
 export function useCodeEditor(
   workspace: WorkspaceFiles,
-  file: string,
+  navigation: EditorNavigation,
+  language: LanguageClient,
   onSubmit: (wholeChapter: boolean) => void,
 ) {
   const container = useRef<HTMLDivElement>(null);
   const editor = useRef<CodeEditor>(undefined);
+  const [typeErrorCount, onTypeErrors] = useState<number>();
   const [, setVersion] = useState(0);
   const rerender = () => setVersion((version) => version + 1);
   // The listeners below are registered once, so they read the current arguments through a ref.
-  const latest = useRef({ file, onSubmit });
-  latest.current = { file, onSubmit };
+  const latest = useRef({ navigation, onSubmit });
+  latest.current = { navigation, onSubmit };
 
-  const reload = (name: string) => {
+  const showOpenFile = () => {
+    const { place, references } = latest.current.navigation;
+    const text = references[place.file] ?? workspace.text(place.file);
+    editor.current?.show(place.file, text, !workspace.files.includes(place.file));
+  };
+  const reload = () => {
     rerender();
-    if (name === latest.current.file) editor.current?.show(name, workspace.text(name), false);
+    showOpenFile();
+    // The change may be in a file that the open one imports.
+    editor.current?.checkTypes();
   };
   useEffect(() => {
     const onChange = (name: string, text: string) => {
       const wasChanged = workspace.isChanged(name);
-      if (name !== protocolFile) workspace.write(name, text);
+      if (workspace.files.includes(name)) workspace.write(name, text);
       if (wasChanged !== workspace.isChanged(name)) rerender();
     };
     const submit = (wholeChapter: boolean) => latest.current.onSubmit(wholeChapter);
-    editor.current = new CodeEditor(container.current as HTMLElement, onChange, submit);
+    editor.current = new CodeEditor(container.current as HTMLElement, {
+      language,
+      onChange,
+      onTypeErrors,
+      onGrade: submit,
+      onBack: () => latest.current.navigation.back(),
+      onDefinition: (definition, origin) => latest.current.navigation.jump(definition, origin),
+    });
     workspace.onExternalChange(reload);
     // The shortcut also works when the focus is outside the editor.
     addEventListener("keydown", (event) => {
@@ -76,13 +118,11 @@ export function useCodeEditor(
     });
   }, []);
   useEffect(() => {
-    const isReadOnly = file === protocolFile;
-    editor.current?.show(file, isReadOnly ? workspace.protocol : workspace.text(file), isReadOnly);
+    const { file, cursor } = navigation.place;
+    showOpenFile();
+    if (cursor) editor.current?.goTo(cursor);
     editor.current?.focus();
-    document
-      .querySelector("#workspace [aria-selected=true]")
-      ?.scrollIntoView({ block: "nearest", inline: "nearest" });
-    writeStored(`file/${workspace.slug}`, file);
-  }, [file]);
-  return { container, editor };
+    if (!(file in navigation.references)) writeStored(`file/${workspace.slug}`, file);
+  }, [navigation.place]);
+  return { container, editor, typeErrorCount };
 }

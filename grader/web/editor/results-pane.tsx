@@ -36,9 +36,10 @@ interface ResultsPaneProps {
 export function ResultsPane({ state, onGoTo, workspace }: ResultsPaneProps) {
   const container = useRef<HTMLElement>(null);
   const [crashedTests] = useState(takeCrashedTests);
-  // Scroll to the first failure, since that is what the reader wants to see.
+  // Scroll to the first failure, without `scrollIntoView`, which would also move the chapter's text.
   useEffect(() => {
-    container.current?.querySelector(".part.failed, .part.error")?.scrollIntoView({ block: "start" });
+    const failure = container.current?.querySelector<HTMLElement>(".part.failed, .part.error");
+    if (failure) container.current?.scrollTo({ top: failure.offsetTop - 12 });
   }, [state.kind]);
   if (state.kind === "idle")
     return (

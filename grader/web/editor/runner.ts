@@ -11,7 +11,7 @@ import {
 } from "../../runner/score.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
 import { recordRunningTests } from "./crash-marker.ts";
-import { testTimeoutsMs, WorkerClient } from "./worker-client.ts";
+import { testTimeoutsMs, WorkerClient, WorkerFailure } from "./worker-client.ts";
 
 /** A part's results so far, while grading is in progress. */
 export interface PartProgress {
@@ -41,20 +41,23 @@ export interface GradingRequest {
   onProgress?(parts: readonly PartProgress[]): void;
   /** Called with the verdict as soon as it is known, before failing runs are shrunk. */
   onVerdict?(verdict: ChapterVerdict): void;
+  /** Called if a worker fails. If that happens while failing runs are being shrunk, the verdict still stands. */
+  onFailure(message: string): void;
 }
 
 const loadTimeoutMs = 2000;
 
-/** Replays and shrinks a failing run of the given code. Resolves to undefined if the run doesn't fail or times out. */
+/**
+ * Replays and shrinks a failing run of the given code. Resolves to undefined if the run doesn't fail or times out, and
+ * rejects if the worker fails.
+ */
 export async function explainRun(
   source: SubmissionSource,
   replay: string,
 ): Promise<FailureReport | undefined> {
   const worker = new WorkerClient();
   worker.send({ type: "load", source, settings: { seed: 0, runs: 0, unloadableFiles: {} } });
-  const report = await worker.explain(replay);
-  worker.terminate();
-  return report;
+  return await worker.explain(replay).finally(() => worker.terminate());
 }
 
 /** A worker started in advance, so that grading doesn't have to wait for one to load. */
@@ -62,21 +65,20 @@ let spareWorker: WorkerClient | undefined;
 
 /** Starts a spare worker if there isn't one. */
 export function warmUp(): void {
-  spareWorker ??= new WorkerClient();
+  if (!spareWorker || spareWorker.hasFailed) spareWorker = new WorkerClient();
 }
 
 let currentSession: GradingSession | undefined;
 
 /**
  * Grades a submission in Web Workers, canceling any grading in progress. Resolves to undefined if it is canceled in
- * turn.
+ * turn, or if a worker fails before there is a verdict.
  */
 export async function grade(request: GradingRequest): Promise<GradingResult | undefined> {
   currentSession?.terminate();
   const session = new GradingSession(request);
   currentSession = session;
-  const result = await session.run();
-  session.terminate();
+  const result = await session.run().finally(() => session.terminate());
   warmUp();
   return result;
 }
@@ -118,12 +120,22 @@ class GradingSession {
   async run(): Promise<GradingResult | undefined> {
     const queue = [...this.#parts];
     const workerCount = Math.min(2, navigator.hardwareConcurrency || 1, queue.length);
-    await Promise.all(Array.from({ length: workerCount }, () => this.#drainQueue(queue)));
-    if (this.#isTerminated) return undefined;
-    const { rubric, onVerdict } = this.#request;
-    const verdict = scoreChapter(rubric, this.#parts.map(this.#score), []);
-    onVerdict?.(verdict);
-    return await this.#explainFailures(verdict);
+    const { rubric, onVerdict, onFailure } = this.#request;
+    let verdict: ChapterVerdict | undefined;
+    try {
+      await Promise.all(Array.from({ length: workerCount }, () => this.#drainQueue(queue)));
+      if (this.#isTerminated) return undefined;
+      verdict = scoreChapter(rubric, this.#parts.map(this.#score), []);
+      onVerdict?.(verdict);
+      return await this.#explainFailures(verdict);
+    } catch (error) {
+      if (!(error instanceof WorkerFailure)) throw error;
+      const outcome = verdict
+        ? "couldn't shrink the failing runs"
+        : "didn't finish, so your points are unchanged";
+      onFailure(`The grader ${outcome}. ${error.message}`);
+      return verdict && { verdict, reports: new Map() };
+    }
   }
 
   readonly #score = (part: PartState): PartVerdict => {
@@ -132,7 +144,7 @@ class GradingSession {
   };
 
   #startWorker(name = ""): WorkerClient {
-    const worker = name === "" && spareWorker ? spareWorker : new WorkerClient(name);
+    const worker = name === "" && spareWorker?.hasFailed === false ? spareWorker : new WorkerClient(name);
     if (worker === spareWorker) spareWorker = undefined;
     this.#workers.add(worker);
     const { source, seed = 0, runs = 200 } = this.#request;
@@ -166,12 +178,8 @@ class GradingSession {
 
   /** Runs the part's remaining tests. Resolves to false if the worker hangs. */
   #runPart(worker: WorkerClient, part: PartState, timeoutMs: number): Promise<boolean> {
-    return new Promise((resolve) => {
+    return worker.waitFor((resolve) => {
       let loading: string | undefined;
-      worker.onCrash = (message) => {
-        part.missing = { message: `The suite could not be started: ${message}`, isGraderError: true };
-        resolve(true);
-      };
       worker.onTimeout = () => {
         if (loading !== undefined)
           this.#unloadableFiles[loading] = formatTimeout(`Loading ${loading}`, loadTimeoutMs);
@@ -208,7 +216,7 @@ class GradingSession {
     let last = { index: -1, count: 0 };
     for (const name of ["trace", "trace:"]) {
       const worker = this.#startWorker(name === "trace" ? name : name + last.count);
-      const outcome = await new Promise<TestOutcome | undefined>((resolve) => {
+      const outcome = await worker.waitFor<TestOutcome | undefined>((resolve) => {
         let isRunning = false;
         worker.onTimeout = () => isRunning && resolve(undefined);
         worker.onEvent = (event) => {

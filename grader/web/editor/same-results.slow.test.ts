@@ -11,7 +11,7 @@ import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.
 import { Grader } from "../../runner/grader.ts";
 import type { ChapterVerdict } from "../../runner/score.ts";
 import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
-import { type BookServer, buildAndServeBook } from "../test-server.ts";
+import { type BookServer, buildAndServeBook, languageWorkerUrl } from "../test-server.ts";
 
 type FileContents = { readonly [file: string]: string };
 
@@ -63,6 +63,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
   async function gradeInPage(slug: string, part: string, texts: FileContents): Promise<unknown[]> {
     // Block the service worker, which would download the whole book for each page.
     const page = await browser.newPage({ serviceWorkers: "block" });
+    await page.route(languageWorkerUrl, () => {});
     const storage = { [`work/${slug}`]: JSON.stringify(texts) };
     await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(storage)});
       addEventListener("graded", ({ detail }) => { window.verdict = detail; });`);
@@ -139,6 +140,8 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
     await other.goto(link);
     await other.getByRole("button", { name: "View the trace" }).click();
     await other.frameLocator("iframe").getByText("Lost write").first().waitFor();
+    const { y, height } = (await other.getByRole("dialog").boundingBox()) ?? expect.fail("no dialog");
+    expect(y + height).toBeLessThanOrEqual(other.viewportSize()?.height ?? 0);
     expect(await other.evaluate(`localStorage.getItem("work/${slug}/server.ts")`)).toBe('{"text":"// mine"}');
     await other.close();
   });

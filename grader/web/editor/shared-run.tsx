@@ -11,13 +11,17 @@ export function SharedRunPrompt({ run, workspace }: { run: SharedRun; workspace:
   const [status, setStatus] = useState("");
   const replay = async () => {
     setStatus("Replaying…");
-    const result = await explainRun(workspace.toSource(), run.replay);
-    setReport(result);
-    setStatus(
-      result
-        ? ""
-        : "This run no longer violates an invariant. The course may have changed since it was shared.",
-    );
+    try {
+      const result = await explainRun(workspace.toSource(), run.replay);
+      setReport(result);
+      setStatus(
+        result
+          ? ""
+          : "This run no longer violates an invariant. The course may have changed since it was shared.",
+      );
+    } catch (error) {
+      setStatus(`The grader didn't finish. ${(error as Error).message} Choose “View the trace” to retry.`);
+    }
   };
   const goBack = () => {
     location.href = location.href.split("#")[0] ?? "";

@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { exercisePath, projectRoot } from "../../course/paths.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
 import { createBuiltBookConfig } from "../server/serve-archive.ts";
-import { type BookServer, buildAndServeBook, builtBookFolder } from "../test-server.ts";
+import { type BookServer, buildAndServeBook, builtBookFolder, languageWorkerUrl } from "../test-server.ts";
 import { unpackTar } from "./tar.ts";
 
 const slug = "01-first-node";
@@ -66,6 +66,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor never loses work
   beforeEach(async () => {
     pageErrors = [];
     context = await browser.newContext({ serviceWorkers: "block", viewport: { width: 1280, height: 800 } });
+    await context.route(languageWorkerUrl, () => {});
   });
   afterEach(async () => {
     await context.close();

@@ -6,3 +6,7 @@ declare module "virtual:swc" {
   /** Runs the CommonJS source of `@swc/wasm-typescript`. */
   export function instantiate(module: { exports: object }, require: (name: string) => object): void;
 }
+
+declare module "virtual:project-files" {
+  export const projectFiles: { readonly [path: string]: string };
+}

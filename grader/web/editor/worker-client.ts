@@ -1,4 +1,5 @@
 import type { FailureReport } from "../../replay/failure-report.ts";
+import { describeWorkerError, maxSilenceMs, silenceMessage } from "../client/worker-failure.ts";
 import type { BrowserWorkerEvent, BrowserWorkerRequest } from "../runtime/worker.ts";
 
 /**
@@ -7,6 +8,9 @@ import type { BrowserWorkerEvent, BrowserWorkerRequest } from "../runtime/worker
  */
 export const testTimeoutsMs = [4000, 2000];
 const explainTimeoutMs = 60_000;
+
+/** Reports that a worker couldn't be loaded or has crashed. The submission's own errors are test outcomes instead. */
+export class WorkerFailure extends Error {}
 
 /** The page's handle on a grading worker, with a watchdog timer that restarts on every message. */
 export class WorkerClient {
@@ -18,7 +22,9 @@ export class WorkerClient {
   onEvent: (event: BrowserWorkerEvent) => void = () => {};
   /** Called when the worker has been silent for longer than the timeout. */
   onTimeout: () => void = () => {};
-  onCrash: (message: string) => void = () => {};
+  #silenceTimer: ReturnType<typeof setTimeout> | undefined;
+  #failure: WorkerFailure | undefined;
+  #reject: (failure: WorkerFailure) => void = () => {};
 
   constructor(name = "") {
     this.#worker = new Worker(new URL("../runtime/worker.ts", import.meta.url), {
@@ -29,10 +35,36 @@ export class WorkerClient {
       for (const request of this.#queued ?? []) this.#worker.postMessage(request);
       this.#queued = undefined;
       if (data.event === "ready") return;
+      this.#restartSilenceTimer();
       this.#restartTimer();
       this.onEvent(data);
     };
-    this.#worker.onerror = (event) => this.onCrash(event.message);
+    this.#worker.onerror = (event) => this.#fail(describeWorkerError(event));
+  }
+
+  get hasFailed(): boolean {
+    return this.#failure !== undefined;
+  }
+
+  /** Creates a promise that `start` resolves. It rejects with a `WorkerFailure` if the worker fails, or already has. */
+  waitFor<Value>(start: (resolve: (value: Value) => void) => void): Promise<Value> {
+    if (this.#failure) return Promise.reject(this.#failure);
+    this.#restartSilenceTimer();
+    return new Promise<Value>((resolve, reject) => {
+      this.#reject = reject;
+      start(resolve);
+    }).finally(() => clearTimeout(this.#silenceTimer));
+  }
+
+  #restartSilenceTimer(): void {
+    clearTimeout(this.#silenceTimer);
+    this.#silenceTimer = setTimeout(() => this.#fail(silenceMessage), maxSilenceMs);
+  }
+
+  #fail(reason: string): void {
+    this.terminate();
+    this.#failure = new WorkerFailure(reason);
+    this.#reject(this.#failure);
   }
 
   send(request: BrowserWorkerRequest): void {
@@ -57,7 +89,7 @@ export class WorkerClient {
 
   /** Shrinks and explains a failing run. The timeout is generous, because this run is already known to terminate. */
   explain(replay: string): Promise<FailureReport | undefined> {
-    return new Promise((resolve) => {
+    return this.waitFor((resolve) => {
       this.#timeoutMs = explainTimeoutMs;
       this.onTimeout = () => resolve(undefined);
       this.onEvent = (event) => event.event === "explained" && resolve(event.report);
@@ -71,6 +103,7 @@ export class WorkerClient {
 
   terminate(): void {
     this.stopTimer();
+    clearTimeout(this.#silenceTimer);
     this.#worker.terminate();
   }
 }

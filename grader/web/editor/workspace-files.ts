@@ -101,11 +101,6 @@ export class WorkspaceFiles {
     );
   }
 
-  /** The text of protocol.ts, which is read-only. */
-  get protocol(): string {
-    return this.#stubs["protocol.ts"] ?? "";
-  }
-
   text(file: string): string {
     return this.#saver.texts[file] ?? this.#stubs[file] ?? "";
   }

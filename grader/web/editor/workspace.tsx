@@ -1,10 +1,12 @@
 import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { listPartFiles, type PartRubric, type Rubric } from "../../course/rubric.ts";
+import { RetryNotice } from "../client/retry-notice.tsx";
 import { readStored, removeStored, writeStored } from "../client/storage.ts";
 import { FileTabs, GradeBar } from "./controls.tsx";
-import { protocolFile, useCodeEditor, useGrading } from "./hooks.ts";
+import { protocolFile, useCodeEditor, useGrading, useLanguageClient } from "./hooks.ts";
 import { FileMenu } from "./menu.tsx";
+import { useNavigation } from "./navigation.ts";
 import {
   listPropertyDiagnostics,
   PropertiesPane,
@@ -15,9 +17,13 @@ import { listTestDiagnostics, ResultsPane } from "./results-pane.tsx";
 import { warmUp } from "./runner.ts";
 import { readSharedRun, type SharedRun } from "./share-link.ts";
 import { SharedRunPrompt } from "./shared-run.tsx";
+import { Splitter } from "./splitter.tsx";
+import { StatusBar } from "./status-bar.tsx";
 import { StorageNotices } from "./storage-notices.tsx";
+import { TypeErrorList, useTypeErrors } from "./type-errors.tsx";
 import { WorkspaceFiles } from "./workspace-files.ts";
 import "./workspace.css";
+import "./code-mirror.css";
 
 const rubrics = import.meta.glob<Rubric>("../../suites/[0-9][0-9]-*/rubric.ts", { import: "default" });
 
@@ -90,10 +96,16 @@ interface WorkspaceProps {
 
 /** Holds the workspace's state, and connects the editor to grading and to property checks. */
 function useWorkspace({ workspace, rubric, initialTarget }: WorkspaceProps) {
-  const files = [...new Set([...rubric.parts.flatMap(listPartFiles), ...workspace.files])];
+  const files = [...new Set([...rubric.parts.flatMap(listPartFiles), ...workspace.files, protocolFile])];
   const initial = parseTarget(rubric, initialTarget);
-  const [file, setFile] = useState(initial.file ?? readStored(`file/${workspace.slug}`) ?? files[0] ?? "");
-  const [grading, gradeParts] = useGrading(workspace, rubric);
+  const navigation = useNavigation(
+    initial.file ?? readStored(`file/${workspace.slug}`) ?? files[0] ?? "",
+    files,
+  );
+  const { file } = navigation.place;
+  const language = useLanguageClient(workspace);
+  const [typeErrors, checkTypes] = useTypeErrors(workspace, rubric, language);
+  const [grading, gradeParts, failure] = useGrading(workspace, rubric, checkTypes);
   const [properties, checkProperties] = usePropertyCheck(workspace.slug);
   // An empty string selects all parts.
   const [propertiesPart, setPropertiesPart] = useState(initial.propertiesPart ?? rubric.parts[0]?.part ?? "");
@@ -109,18 +121,16 @@ function useWorkspace({ workspace, rubric, initialTarget }: WorkspaceProps) {
     const parts = findParts(file);
     gradeParts(wholeChapter || parts.length === 0 ? rubric.parts : parts);
   };
-  const { container, editor } = useCodeEditor(workspace, file, submit);
+  const codeEditor = useCodeEditor(workspace, navigation, language, submit);
 
   const goTo = (location: string) => {
     const [, name = file, line = "1"] = /([\w-]+\.ts):(\d+)$/.exec(location) ?? [];
-    setFile(name);
-    // Wait for the editor to switch files.
-    setTimeout(() => editor.current?.goTo(Number(line)));
+    navigation.open(name, { line: Number(line) }, workspace.text(name));
   };
   useEffect(() => {
     showTarget = (target) => {
       const parsed = parseTarget(rubric, target);
-      setFile(parsed.file ?? file);
+      if (parsed.file) navigation.open(parsed.file);
       if (parsed.partToGrade) gradeParts([parsed.partToGrade]);
       if (!parsed.propertiesPart) return;
       setPropertiesPart(parsed.propertiesPart);
@@ -130,30 +140,41 @@ function useWorkspace({ workspace, rubric, initialTarget }: WorkspaceProps) {
     if (initial.partToGrade || initial.propertiesPart) showTarget(initialTarget as string);
   }, []);
   useEffect(() => {
-    editor.current?.setDiagnostics(
+    codeEditor.editor.current?.setDiagnostics(
       file === propertiesFile ? listPropertyDiagnostics(properties) : listTestDiagnostics(grading, file),
     );
   }, [grading, properties, file]);
 
   const selectFile = (name: string) => {
-    setFile(name);
-    editor.current?.focus();
+    navigation.open(name);
     scrollToPart(findParts(name)[0]);
   };
-  const state = { files, file, grading, properties, propertiesPart, container };
-  return { ...state, findParts, selectFile, setPropertiesPart, submit, goTo };
+  const state = {
+    files,
+    file,
+    navigation,
+    language,
+    grading,
+    failure,
+    typeErrors,
+    properties,
+    propertiesPart,
+  };
+  return { ...state, ...codeEditor, findParts, selectFile, setPropertiesPart, submit, goTo };
 }
 
 function Workspace(props: WorkspaceProps) {
   const { workspace, rubric, shared } = props;
   const model = useWorkspace(props);
-  const { file, grading, findParts, submit, goTo } = model;
+  const { file, navigation, grading, failure, findParts, submit, goTo } = model;
+  const isReadOnly = !workspace.files.includes(file);
   return (
     <>
+      <Splitter label="Width of the editor" pane="workspace" orientation="vertical" around={preserveScroll} />
       <div class="bar">
         <FileTabs
           workspace={workspace}
-          files={[...model.files, protocolFile]}
+          files={[...model.files, ...Object.keys(navigation.references)]}
           selected={file}
           findParts={findParts}
           onSelect={model.selectFile}
@@ -165,27 +186,33 @@ function Workspace(props: WorkspaceProps) {
       </div>
       <StorageNotices workspace={workspace} />
       <div class="editor" ref={model.container} />
-      {file === propertiesFile ? (
-        <PropertiesPane
-          state={model.properties}
-          parts={rubric.parts}
-          part={model.propertiesPart}
-          onSelectPart={model.setPropertiesPart}
-          onCheck={() => submit(false)}
-          onGoTo={goTo}
-        />
-      ) : (
-        <>
-          <GradeBar file={file} parts={findParts(file)} state={grading} onGrade={submit} />
-          {shared && grading.kind === "idle" ? (
-            <section class="verdict">
-              <SharedRunPrompt run={shared} workspace={workspace} />
-            </section>
-          ) : (
-            <ResultsPane state={grading} onGoTo={goTo} workspace={workspace} />
-          )}
-        </>
-      )}
+      <StatusBar {...model} isReadOnly={isReadOnly} />
+      <Splitter label="Height of the results" pane="results" orientation="horizontal" />
+      <div id="results">
+        {file === propertiesFile ? (
+          <PropertiesPane
+            state={model.properties}
+            parts={rubric.parts}
+            part={model.propertiesPart}
+            onSelectPart={model.setPropertiesPart}
+            onCheck={() => submit(false)}
+            onGoTo={goTo}
+          />
+        ) : (
+          <>
+            <GradeBar isReadOnly={isReadOnly} parts={findParts(file)} state={grading} onGrade={submit} />
+            {failure && <RetryNotice message={failure.message} onRetry={failure.retry} />}
+            <TypeErrorList errors={model.typeErrors} onGoTo={goTo} />
+            {shared && grading.kind === "idle" ? (
+              <section class="verdict">
+                <SharedRunPrompt run={shared} workspace={workspace} />
+              </section>
+            ) : (
+              <ResultsPane state={grading} onGoTo={goTo} workspace={workspace} />
+            )}
+          </>
+        )}
+      </div>
     </>
   );
 }
@@ -193,5 +220,6 @@ function Workspace(props: WorkspaceProps) {
 /** Scrolls the chapter to a part's section. The heading "05.2 Consistent hashing" has the ID 052-consistent-hashing. */
 function scrollToPart(part: PartRubric | undefined): void {
   if (!part) return;
-  document.querySelector(`h2[id^="${part.part.replace(".", "")}-"]`)?.scrollIntoView({ behavior: "smooth" });
+  // Smooth scrolling would miss the heading, because the figures on the way load and change their heights.
+  document.querySelector(`h2[id^="${part.part.replace(".", "")}-"]`)?.scrollIntoView({ behavior: "instant" });
 }

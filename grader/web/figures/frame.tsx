@@ -1,4 +1,6 @@
 import type { ComponentChildren, JSX } from "preact";
+import { RetryNotice } from "../client/retry-notice.tsx";
+import { retryFigures } from "./worker-client.ts";
 import type { FigureQuery, FigureRequest, FigureResult } from "./worker-protocol.ts";
 
 /** The props that identify a figure: its chapter and its name. */
@@ -31,12 +33,8 @@ export function FigureFrame({ result, error, isWrongAnswer, footer, children }: 
   };
   return (
     <div class="live" data-source={result?.source}>
-      {result ? children : <p class="waiting">{error || "…"}</p>}
-      {error && result && (
-        <p class="violated" role="alert">
-          {error}
-        </p>
-      )}
+      {result ? children : !error && <p class="waiting">…</p>}
+      {error && <RetryNotice message={error} onRetry={retryFigures} />}
       {result && (
         <footer>
           <span title={result.fallbackReason}>

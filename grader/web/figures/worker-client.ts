@@ -2,6 +2,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { SubmissionSource } from "../../compiler/compile-files.ts";
 import { isLocalServer, onFileSaved } from "../client/local-api.ts";
 import { listStoredKeys } from "../client/storage.ts";
+import { describeWorkerError, maxSilenceMs, silenceMessage } from "../client/worker-failure.ts";
 import type { FigureWorkerRequest, FigureWorkerResponse } from "./worker.ts";
 import type { FigureRequest, FigureResult } from "./worker-protocol.ts";
 
@@ -40,6 +41,7 @@ class FigureWorkerClient {
       isLocalServer,
       editorSource,
     } satisfies FigureWorkerRequest);
+    if (this.#pending.size === 0) this.#expectMessage();
     return new Promise((resolve) => this.#pending.set(id, resolve));
   }
 
@@ -55,6 +57,10 @@ class FigureWorkerClient {
     for (const resolve of pending) resolve({ error });
   }
 
+  #expectMessage(): void {
+    this.#timer = setTimeout(() => this.close(`${failureMessage} ${silenceMessage}`), maxSilenceMs);
+  }
+
   #startWorker(): Worker {
     this.#stopListening ??= onCodeChange(() => this.close(codeChangedMessage));
     const worker = new Worker(new URL("./worker.ts", import.meta.url), { type: "module" });
@@ -66,25 +72,37 @@ class FigureWorkerClient {
       }
       this.#pending.get(data.id)?.(data);
       this.#pending.delete(data.id);
+      if (this.#pending.size > 0) this.#expectMessage();
     };
-    worker.onerror = (event) => this.close(event.message || "The figure's code failed to load.");
+    worker.onerror = (event) => this.close(`${failureMessage} ${describeWorkerError(event)}`);
     return worker;
   }
 }
 
 const timeoutMessage = `The code timed out after ${timeoutMs / 1000} s. Is a regular expression or a built-in function running forever?`;
+const failureMessage = "The figure didn't run.";
 const codeChangedMessage = "The code has changed.";
 const client = new FigureWorkerClient();
 /** Sends one request to the shared worker. */
 export const requestFigure = (request: FigureRequest): Promise<Reply> => client.send(request);
 
-/** Calls the listener when a file is saved or the editor's code is graded. Returns a function that unsubscribes. */
+/** Reruns the page's figures in a new worker. The old one would remember the downloads that have failed. */
+export function retryFigures(): void {
+  dispatchEvent(new Event("retry-figures"));
+}
+
+/**
+ * Calls the listener when a file is saved, the editor's code is graded, or the reader asks for a retry. Returns a
+ * function that unsubscribes.
+ */
 function onCodeChange(listener: () => void): () => void {
   const stop = onFileSaved(listener);
   addEventListener("graded", listener);
+  addEventListener("retry-figures", listener);
   return () => {
     stop();
     removeEventListener("graded", listener);
+    removeEventListener("retry-figures", listener);
   };
 }
 

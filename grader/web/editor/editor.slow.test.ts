@@ -1,0 +1,227 @@
+import { createRequire } from "node:module";
+import type { Browser, BrowserContextOptions, Page } from "playwright-core";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
+import { type BookServer, buildAndServeBook, languageWorkerUrl } from "../test-server.ts";
+
+let browser: Browser;
+let book: BookServer;
+
+const otherWorkersUrl = /\/assets\/worker-[\w-]{8}\.js/;
+
+const poll = <Value>(read: () => Promise<Value>) => expect.poll(read, { timeout: 120_000 });
+const getButton = (page: Page, name: string | RegExp) => page.getByRole("button", { name });
+const readActiveLine = (page: Page) => page.locator(".cm-activeLine").innerText();
+
+/** Opens a blank page. By default, it blocks the service worker, which would download the whole book. */
+async function openPage(options: BrowserContextOptions = { serviceWorkers: "block" }): Promise<Page> {
+  const page = await browser.newPage({ viewport: { width: 1280, height: 900 }, ...options });
+  const errors: string[] = [];
+  // CodeMirror catches the exceptions of its extensions, and logs them.
+  page.on(
+    "console",
+    (message) => /CodeMirror|update listener/.test(message.text()) && errors.push(message.text()),
+  );
+  page.setDefaultTimeout(120_000);
+  onTestFinished(async () => {
+    await page.close();
+    expect(errors).toEqual([]);
+  });
+  return page;
+}
+
+async function openFile(page: Page, file: string): Promise<void> {
+  await page.goto(`${book.base}01-first-node.html`);
+  await getButton(page, `exercises/01-first-node/${file}`).first().click();
+  await page.locator(".cm-content:focus").waitFor();
+}
+
+/** Selects the first occurrence of a text in the open file. */
+async function select(page: Page, text: string): Promise<void> {
+  await page.keyboard.press("Control+Home");
+  await page.keyboard.press("Control+f");
+  await page.getByRole("textbox", { name: "Find" }).fill(text);
+  await page.keyboard.press("End");
+  await page.keyboard.press("Enter");
+  await page.keyboard.press("Escape");
+}
+
+async function checkTypeErrors(page: Page): Promise<void> {
+  await select(page, 'return todo("01.1");');
+  await page.keyboard.insertText('if (message.type === "Add") message.ammount;');
+  await poll(() => page.locator(".cm-lintRange-error").allInnerTexts()).toEqual(["ammount"]);
+  await page.keyboard.press("Control+Home");
+  await page.keyboard.press("Control+Enter");
+  await page.getByText("0 of 9 points").waitFor();
+  await poll(() => page.locator("#results").innerText()).toMatch(/Did you mean 'amount'\?.*0 of 9 points/s);
+  await page.addScriptTag({ path: createRequire(import.meta.url).resolve("axe-core/axe.min.js") });
+  const audit = `axe.run("#workspace").then(({ violations }) => violations
+    .filter(({ impact }) => impact === "serious" || impact === "critical")
+    .flatMap(({ id, nodes }) => nodes.map(({ target }) => id + ": " + target)))`;
+  expect(await page.evaluate(audit)).toEqual([]);
+  await page.getByRole("region", { name: "Type errors" }).getByRole("button").click();
+  await poll(() => readActiveLine(page)).toContain("ammount");
+
+  await getButton(page, "Find and replace").click();
+  await page.getByRole("textbox", { name: "Find" }).fill("ammount");
+  await page.getByRole("textbox", { name: "Replace" }).pressSequentially("amount");
+  await getButton(page, "replace all").click();
+  await page.getByText("No type errors").waitFor();
+  await page.keyboard.press("Escape");
+}
+
+async function checkCompletion(page: Page): Promise<void> {
+  await select(page, "message.amount;");
+  await page.keyboard.type("ctx.");
+  await page.getByRole("option", { name: "disk" }).waitFor();
+  await page.keyboard.type("sen");
+  await page.locator(".cm-completionInfo", { hasText: /\.send\(.*Sends/s }).waitFor();
+  await page.keyboard.type("d(from, ");
+  await page.locator("[data-kind=active]", { hasText: "message: ServerMessage" }).waitFor();
+}
+
+async function checkDefinitions(page: Page): Promise<void> {
+  const openTab = () => page.getByRole("tab", { selected: true }).innerText();
+  const heading = page.locator(".cm-line", { hasText: "export class Server" });
+  await heading.getByText("Node", { exact: true }).hover();
+  await page.locator(".cm-tooltip-hover", { hasText: "Its fields are volatile" }).waitFor();
+  await getButton(page, "Go to definition").click();
+  await poll(() => readActiveLine(page)).toContain("export interface Node<");
+  expect(await openTab()).toBe("lib/sim/node");
+  await page.keyboard.type("typed");
+  expect(await readActiveLine(page)).not.toContain("typed");
+  await getButton(page, "Close this file").click();
+  await poll(openTab).toBe("server");
+  expect(await page.getByRole("tab", { name: "lib/" }).count()).toBe(0);
+
+  await heading.getByText("ServerMessage").click({ modifiers: ["Control"] });
+  await poll(() => readActiveLine(page)).toContain("export type ServerMessage");
+  expect(await openTab()).toBe("protocol");
+  await page.keyboard.press("Alt+ArrowLeft");
+  await poll(() => readActiveLine(page)).toContain("export class Server");
+  await page.keyboard.press("F12");
+  await getButton(page, "Back to server.ts").waitFor();
+}
+
+// Skipping is safe: in CI, ../book.slow.test.ts fails if there is no browser.
+if (missingBrowserReason !== undefined) console.log(`skipped: ${missingBrowserReason}`);
+
+describe.skipIf(missingBrowserReason !== undefined)("the editor in a browser", () => {
+  beforeAll(async () => {
+    [browser, book] = await Promise.all([openBrowser(), buildAndServeBook()]);
+  });
+  afterAll(async () => {
+    await browser.close();
+    book.close();
+  });
+
+  test("the editor finds type errors, completes names and jumps to definitions", async () => {
+    const page = await openPage();
+    await page.route(languageWorkerUrl, (route) => route.abort(), { times: 1 });
+    await openFile(page, "server.ts");
+    const notice = page.getByRole("alert").filter({ hasText: "Type checking is unavailable" });
+    await notice.getByText("couldn't be downloaded").waitFor();
+    await page.keyboard.press("Control+Enter");
+    await page.getByText("01.1 is not implemented yet").first().waitFor();
+    await notice.getByRole("button", { name: "Retry" }).click();
+    await page.getByText("No type errors").waitFor();
+    await checkTypeErrors(page);
+    await checkCompletion(page);
+    await checkDefinitions(page);
+
+    const worker = page.workers().find((candidate) => languageWorkerUrl.test(candidate.url()));
+    await worker?.evaluate("void setTimeout(() => { throw new Error('out of luck'); })");
+    await notice.getByText("It crashed: Error: out of luck.").waitFor();
+  });
+
+  test("a grader that fails to load says so, and can be retried", async () => {
+    const page = await openPage();
+    // The download of the language service never ends, which must not hold up grading.
+    await page.route(languageWorkerUrl, () => {});
+    await page.route(otherWorkersUrl, (route) => route.abort());
+    await openFile(page, "server.ts");
+    const notice = page.locator("#results").getByRole("alert");
+    await page.keyboard.press("Control+Enter");
+    await notice.getByText(/The grader didn't finish.*couldn't be downloaded/).waitFor();
+    expect(await page.locator("#results").innerText()).not.toContain("running…");
+
+    // A worker can also fail after its script has arrived, while it loads WebAssembly.
+    await page.unroute(otherWorkersUrl);
+    await page.route(/\.wasm$/, (route) => route.fulfill({ body: "corrupt" }));
+    await notice.getByRole("button", { name: "Retry" }).click();
+    await notice.getByText("It crashed").waitFor();
+    await page.unroute(/\.wasm$/);
+    await notice.getByRole("button", { name: "Retry" }).click();
+    await page.getByText("01.1 is not implemented yet").first().waitFor();
+    expect(await notice.count()).toBe(0);
+  });
+
+  test("a figure that fails to load says so, and can be retried", async () => {
+    const page = await openPage();
+    await page.route(otherWorkersUrl, (route) => route.abort());
+    await page.goto(`${book.base}01-first-node.html`);
+    const figure = page.locator("[data-live]").first();
+    await figure.scrollIntoViewIfNeeded();
+    await figure.getByText("The figure didn't run. It couldn't be downloaded.").waitFor();
+    await page.unroute(otherWorkersUrl);
+    await figure.getByRole("button", { name: "Retry" }).click();
+    await figure.getByText("Runs a recorded run").waitFor();
+  });
+
+  test("the panes can be resized, and a file's tab scrolls the text to its part", async () => {
+    const page = await openPage();
+    await page.route(languageWorkerUrl, () => {});
+    await openFile(page, "server.ts");
+    const measure = async (selector: string) =>
+      (await page.locator(selector).boundingBox()) ?? expect.fail(selector);
+    const vertical = page.getByRole("separator", { name: "Width of the editor" });
+    const horizontal = page.getByRole("separator", { name: "Height of the results" });
+    const initial = await measure("#workspace");
+    await vertical.hover();
+    await page.mouse.down();
+    await page.mouse.move(448, 400);
+    await page.mouse.up();
+    await horizontal.press("End");
+    await horizontal.press("ArrowDown");
+    await page.reload();
+    await poll(() => horizontal.getAttribute("aria-valuenow")).toBe("75");
+    expect((await measure("#workspace")).x).toBeCloseTo(448, 0);
+    expect((await measure("#results")).height).toBeCloseTo(0.75 * initial.height, 0);
+    await vertical.press("Enter");
+    expect(await measure("#workspace")).toEqual(initial);
+
+    for (const [tab, part] of [
+      ["proxy", "015"],
+      ["server", "011"],
+      ["histories", "013"],
+    ] as const) {
+      await page.getByRole("tab", { name: tab, exact: true }).click();
+      await poll(async () => Math.abs((await measure(`h2[id^="${part}-"]`)).y - 72)).toBeLessThan(10);
+    }
+  });
+
+  test("reading never downloads the language service, and the editor works offline once it has been used", async () => {
+    const page = await openPage({});
+    const isCached = async () => {
+      const script = `caches.keys().then(([name]) => caches.open(name)).then((cache) => cache.keys())
+      .then((requests) => requests.map(({ url }) => url).join())`;
+      return languageWorkerUrl.test((await page.evaluate(script)) as string);
+    };
+    const requests: string[] = [];
+    page.context().on("request", (request) => requests.push(request.url()));
+    await page.goto(`${book.base}01-first-node.html`);
+    await page.locator("[data-live]").first().scrollIntoViewIfNeeded();
+    await page.getByText("Runs a recorded run").first().waitFor();
+    await page.evaluate("navigator.serviceWorker.ready.then(() => undefined)");
+    expect(requests.filter((request) => languageWorkerUrl.test(request))).toEqual([]);
+    expect(await isCached()).toBe(false);
+    await page.keyboard.press("e");
+    await poll(isCached).toBe(true);
+    await page.context().setOffline(true);
+    await page.reload();
+    await page.getByText("No type errors").waitFor();
+    await page.goto(`${book.base}05-partitioning.html`);
+    await getButton(page, "npm run grade 05.1").click();
+    await page.getByText("05.1 is not implemented yet").waitFor();
+  });
+});

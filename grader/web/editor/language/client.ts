@@ -1,0 +1,81 @@
+import { describeWorkerError, maxSilenceMs, silenceMessage } from "../../client/worker-failure.ts";
+import type { FileContents } from "../file-storage.ts";
+import type { LanguageMethod, LanguageRequest } from "./language-worker.ts";
+import type { ChapterLanguageService } from "./service.ts";
+
+/** The state of the language worker. */
+export type LanguageStatus =
+  | { readonly kind: "loading" | "ready" }
+  | { readonly kind: "failed"; readonly reason: string };
+
+/** The page's handle on the language worker, which it starts on the first request. */
+export class LanguageClient {
+  readonly #slug: string;
+  readonly #readFiles: () => FileContents;
+  readonly #onStatus: (status: LanguageStatus) => void;
+  readonly #pending: ((result: unknown) => void)[] = [];
+  #worker: Worker | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #status: LanguageStatus = { kind: "loading" };
+
+  constructor(slug: string, readFiles: () => FileContents, onStatus: (status: LanguageStatus) => void) {
+    this.#slug = slug;
+    this.#readFiles = readFiles;
+    this.#onStatus = onStatus;
+  }
+
+  get status(): LanguageStatus {
+    return this.#status;
+  }
+
+  /** Calls a method of the service on the current files. Resolves to undefined if the worker has failed. */
+  request<Method extends LanguageMethod>(
+    method: Method,
+    argument: Parameters<ChapterLanguageService[Method]>[0],
+  ): Promise<ReturnType<ChapterLanguageService[Method]> | undefined> {
+    if (this.#status.kind === "failed") return Promise.resolve(undefined);
+    this.#worker ??= this.#startWorker();
+    const request: LanguageRequest = { slug: this.#slug, files: this.#readFiles(), method, argument };
+    this.#worker.postMessage(request);
+    return new Promise((resolve) => {
+      if (this.#pending.push(resolve as (result: unknown) => void) === 1) this.#restartTimer();
+    });
+  }
+
+  /** Forgets a failure, so that the next request starts a new worker. */
+  reset(): void {
+    this.#setStatus({ kind: "loading" });
+  }
+
+  #startWorker(): Worker {
+    const worker = new Worker(new URL("./language-worker.ts", import.meta.url), { type: "module" });
+    worker.onerror = (event) => this.#fail(describeWorkerError(event));
+    worker.onmessage = ({ data }: MessageEvent<{ result: unknown }>) => {
+      this.#pending.shift()?.(data.result);
+      this.#restartTimer();
+      if (this.#status.kind !== "loading") return;
+      this.#setStatus({ kind: "ready" });
+      // On the first visit, the service worker doesn't see this page's requests, so it has to be told.
+      navigator.serviceWorker?.ready.then(({ active }) => active?.postMessage("cache-language-service"));
+    };
+    return worker;
+  }
+
+  #restartTimer(): void {
+    clearTimeout(this.#timer);
+    if (this.#pending.length > 0) this.#timer = setTimeout(() => this.#fail(silenceMessage), maxSilenceMs);
+  }
+
+  #fail(reason: string): void {
+    clearTimeout(this.#timer);
+    this.#worker?.terminate();
+    this.#worker = undefined;
+    this.#setStatus({ kind: "failed", reason });
+    for (const resolve of this.#pending.splice(0)) resolve(undefined);
+  }
+
+  #setStatus(status: LanguageStatus): void {
+    this.#status = status;
+    this.#onStatus(status);
+  }
+}

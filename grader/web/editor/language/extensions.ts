@@ -1,0 +1,156 @@
+import { autocompletion, type CompletionContext, type CompletionResult } from "@codemirror/autocomplete";
+import { localCompletionSource } from "@codemirror/lang-javascript";
+import { type Extension, Prec, StateEffect, StateField } from "@codemirror/state";
+import { activateHover, EditorView, hoverTooltip, keymap, showTooltip, type Tooltip } from "@codemirror/view";
+import type { LanguageClient } from "./client.ts";
+import type { FileOffset, SymbolDefinition, SymbolDescription } from "./service.ts";
+
+/** What the extensions need to know about the file that they serve. */
+export interface LanguageContext {
+  readonly client: LanguageClient;
+  readonly file: string;
+  onDefinition(definition: SymbolDefinition, origin: FileOffset): void;
+}
+
+/** Returns the CodeMirror extensions for completion, hover, signature help and go to definition. */
+export function createLanguageExtensions(context: LanguageContext): Extension {
+  return [
+    autocompletion({ override: [(completion) => complete(context, completion)] }),
+    createHover(context),
+    createSignatureHelp(context),
+    keymap.of([{ key: "F12", run: (view) => goToDefinition(context, view.state.selection.main.head) }]),
+    EditorView.domEventHandlers({
+      mousedown(event, view) {
+        const offset =
+          event.button === 0 && (event.ctrlKey || event.metaKey) ? view.posAtCoords(event) : null;
+        return offset !== null && goToDefinition(context, offset);
+      },
+    }),
+  ];
+}
+
+function goToDefinition({ client, file, onDefinition }: LanguageContext, offset: number): true {
+  // A jump that had waited for the download would come long after the reader has moved on.
+  if (client.status.kind !== "ready") return true;
+  const origin = { file, offset };
+  client
+    .request("findDefinition", origin)
+    .then((definition) => definition && onDefinition(definition, origin));
+  return true;
+}
+
+/** CodeMirror's icon for each of TypeScript's kinds of symbol whose name differs. */
+const iconNames: { readonly [kind: string]: string } = {
+  alias: "variable",
+  const: "constant",
+  getter: "property",
+  let: "variable",
+  "local function": "function",
+  module: "namespace",
+  parameter: "variable",
+  string: "text",
+  var: "variable",
+};
+
+async function complete(
+  { client, file }: LanguageContext,
+  context: CompletionContext,
+): Promise<CompletionResult | null> {
+  if (client.status.kind !== "ready") return localCompletionSource(context);
+  // A list opens by itself after a dot, an opening quote or the start of a name, but not within a number.
+  if (!context.explicit && !context.matchBefore(/(?:[a-z_$#][\w$]*\.?|[)\]?!]\.|[\s(]["'])$/i)) return null;
+  const position = { file, offset: context.pos };
+  const list = await client.request("listCompletions", position);
+  if (!list) return null;
+  const options = list.entries.map(({ name, kind, rank }) => ({
+    label: name,
+    type: iconNames[kind] ?? kind,
+    boost: -rank,
+    info: async () => {
+      const description = await client.request("describeCompletion", { ...position, name });
+      return description ? renderDescription(description) : null;
+    },
+  }));
+  const from = list.from ?? context.matchBefore(/[\w$#]*/)?.from ?? context.pos;
+  return { from, options, validFor: /^[\w$#]*$/ };
+}
+
+function createHover(context: LanguageContext): Extension {
+  const { client, file } = context;
+  const hover = hoverTooltip(
+    async (_, offset) => {
+      const description = await client.request("describeSymbol", { file, offset });
+      if (!description) return null;
+      const dom = renderDescription(description);
+      const button = dom.appendChild(document.createElement("button"));
+      button.className = "location";
+      button.textContent = "Go to definition (F12)";
+      button.onclick = () => goToDefinition(context, offset);
+      return { pos: description.from, end: description.to, create: () => ({ dom }) };
+    },
+    { hideOn: ({ docChanged, selection }) => docChanged || selection !== undefined },
+  );
+  const showAtCursor = (view: EditorView) => {
+    activateHover(view, view.state.selection.main.head, 1, {
+      until: ({ selection }) => selection !== undefined,
+    });
+    return true;
+  };
+  return [hover, keymap.of([{ key: "Mod-k Mod-i", run: showAtCursor }])];
+}
+
+const setSignature = StateEffect.define<Tooltip | null>();
+const signatureField = StateField.define<Tooltip | null>({
+  create: () => null,
+  update: (tooltip, { effects, changes }) => {
+    for (const effect of effects) if (effect.is(setSignature)) return effect.value;
+    return tooltip && !changes.empty ? { ...tooltip, pos: changes.mapPos(tooltip.pos) } : tooltip;
+  },
+  provide: (field) => showTooltip.from(field),
+});
+
+/** Shows a function's parameters from an opening parenthesis or a comma until the cursor leaves the line or the call. */
+function createSignatureHelp({ client, file }: LanguageContext): Extension {
+  let isOpen = false;
+  const close = (view: EditorView) => {
+    isOpen = false;
+    if (view.state.field(signatureField, false)) view.dispatch({ effects: setSignature.of(null) });
+    return false;
+  };
+  const listener = EditorView.updateListener.of(
+    async ({ view, state, startState, docChanged, selectionSet }) => {
+      if (!(docChanged || selectionSet) || client.status.kind !== "ready") return;
+      const pos = state.selection.main.head;
+      const line = state.doc.lineAt(pos);
+      if (docChanged && /[(,] ?$/.test(line.text.slice(0, pos - line.from))) isOpen = true;
+      else if (line.from !== startState.doc.lineAt(startState.selection.main.head).from) close(view);
+      if (!isOpen) return;
+      const description = await client.request("describeCall", { file, offset: pos });
+      // If the reader has typed on, the reply to a newer request follows.
+      if (!isOpen || view.state.doc !== state.doc || view.state.selection.main.head !== pos) return;
+      if (!description) return void close(view);
+      const create = () => ({ dom: renderDescription(description) });
+      view.dispatch({ effects: setSignature.of({ pos, above: true, create }) });
+    },
+  );
+  return [
+    signatureField,
+    listener,
+    Prec.high(keymap.of([{ key: "Escape", run: close }])),
+    // The editor can lose the focus in the middle of an update, when it may not start another.
+    EditorView.domEventHandlers({ blur: (_, view) => void setTimeout(() => close(view)) }),
+  ];
+}
+
+function renderDescription({ tokens, html }: SymbolDescription): HTMLElement {
+  const dom = document.createElement("div");
+  dom.className = "symbol";
+  const declaration = dom.appendChild(document.createElement("pre"));
+  for (const { text, kind } of tokens) {
+    const span = declaration.appendChild(document.createElement("span"));
+    span.dataset.kind = kind;
+    span.textContent = text;
+  }
+  dom.insertAdjacentHTML("beforeend", html);
+  return dom;
+}

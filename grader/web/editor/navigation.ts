@@ -1,0 +1,44 @@
+import { useState } from "preact/hooks";
+import type { CursorTarget } from "./code-mirror.ts";
+import type { FileContents } from "./file-storage.ts";
+import type { FileOffset, SymbolDefinition } from "./language/service.ts";
+
+/** The open file and, if the cursor should move, its target. Each navigation creates a new object. */
+export interface EditorPlace {
+  readonly file: string;
+  readonly cursor?: CursorTarget | undefined;
+}
+
+/** Tracks the open file, the read-only tabs that jumps have opened, and the way back. */
+export function useNavigation(initialFile: string, permanentTabs: readonly string[]) {
+  const [place, setPlace] = useState<EditorPlace>({ file: initialFile });
+  const [references, setReferences] = useState<FileContents>({});
+  const [origins, setOrigins] = useState<readonly FileOffset[]>([]);
+
+  /** Opens a file. If it has no permanent tab, it gets a read-only one that shows `text`. */
+  const open = (file: string, cursor?: CursorTarget, text?: string) => {
+    if (text !== undefined && !permanentTabs.includes(file))
+      setReferences((old) => ({ ...old, [file]: text }));
+    setPlace({ file, cursor });
+  };
+  const jump = ({ file, offset, text }: SymbolDefinition, origin: FileOffset) => {
+    setOrigins((old) => [...old, origin]);
+    open(file, { offset }, text);
+  };
+  const returnToLast = (stack: readonly FileOffset[]) => {
+    const origin = stack.at(-1);
+    setOrigins(stack.slice(0, -1));
+    if (origin) open(origin.file, origin);
+  };
+  /** Closes the open read-only tab. */
+  const close = () => {
+    const { [place.file]: _, ...others } = references;
+    setReferences(others);
+    open(permanentTabs[0] ?? "");
+    returnToLast(origins.filter(({ file }) => file !== place.file));
+  };
+  return { place, references, origin: origins.at(-1), open, jump, close, back: () => returnToLast(origins) };
+}
+
+/** The value of `useNavigation`. */
+export type EditorNavigation = ReturnType<typeof useNavigation>;

@@ -1,0 +1,74 @@
+import { useLayoutEffect, useState } from "preact/hooks";
+import { readStored, writeStored } from "../client/storage.ts";
+
+const [minPercent, maxPercent, stepPercent] = [15, 80, 5];
+
+interface SplitterProps {
+  readonly label: string;
+  /** The ID of the pane to resize. It lies to the right of a vertical splitter, or below a horizontal one. */
+  readonly pane: string;
+  readonly orientation: "vertical" | "horizontal";
+  /** Wraps each change to the layout. */
+  around?(change: () => void): void;
+}
+
+/**
+ * Renders a handle that resizes a pane by dragging or with the arrow keys. Enter or a double click restores the default.
+ * The size is a percentage of the pane's parent, which is remembered and published as the CSS variable `--PANE-size`.
+ */
+export function Splitter({ label, pane, orientation, around = (change) => change() }: SplitterProps) {
+  const isVertical = orientation === "vertical";
+  const storageKey = `size/${pane}`;
+  const [percent, setPercent] = useState(50);
+  const getPane = () => document.getElementById(pane) as HTMLElement;
+
+  /** Returns the size that the pane has if it starts at these coordinates. */
+  const toPercent = ({ x, y }: { x: number; y: number }) => {
+    const { right, bottom, width, height } = (getPane().parentElement as HTMLElement).getBoundingClientRect();
+    return 100 * (isVertical ? (right - x) / width : (bottom - y) / height) || 0;
+  };
+  const measure = () => toPercent(getPane().getBoundingClientRect());
+  const resize = (size: number | undefined) => {
+    const value = size === undefined ? "" : `${Math.min(maxPercent, Math.max(minPercent, size)).toFixed(1)}%`;
+    around(() => document.body.style.setProperty(`--${pane}-size`, value));
+    return value;
+  };
+  const resizeAndSave = (size: number | undefined) => writeStored(storageKey, resize(size));
+
+  useLayoutEffect(() => {
+    resize(Number.parseFloat(readStored(storageKey) ?? "") || undefined);
+    const observer = new ResizeObserver(() => setPercent(Math.round(measure())));
+    observer.observe(getPane());
+    return () => observer.disconnect();
+  }, []);
+
+  const onKeyDown = (event: KeyboardEvent) => {
+    const sizes: { readonly [key: string]: number | undefined } = {
+      [isVertical ? "ArrowLeft" : "ArrowUp"]: measure() + stepPercent,
+      [isVertical ? "ArrowRight" : "ArrowDown"]: measure() - stepPercent,
+      Home: minPercent,
+      End: maxPercent,
+      Enter: undefined,
+    };
+    if (!(event.key in sizes) || event.ctrlKey || event.metaKey || event.altKey) return;
+    event.preventDefault();
+    resizeAndSave(sizes[event.key]);
+  };
+  return (
+    <hr
+      class="splitter"
+      tabindex={0}
+      aria-label={label}
+      aria-controls={pane}
+      aria-orientation={orientation}
+      aria-valuenow={percent}
+      aria-valuetext={`${percent}%`}
+      onKeyDown={onKeyDown}
+      onDblClick={() => resizeAndSave(undefined)}
+      onPointerDown={(event) => event.button === 0 && event.currentTarget.setPointerCapture(event.pointerId)}
+      onPointerMove={(event) => {
+        if (event.currentTarget.hasPointerCapture(event.pointerId)) resizeAndSave(toPercent(event));
+      }}
+    />
+  );
+}

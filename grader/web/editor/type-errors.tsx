@@ -1,0 +1,59 @@
+import { useRef, useState } from "preact/hooks";
+import { pluralize } from "#lib/trace";
+import { listPartFiles, type PartRubric, type Rubric } from "../../course/rubric.ts";
+import type { LanguageClient } from "./language/client.ts";
+import type { EditorTypeError } from "./language/service.ts";
+import type { WorkspaceFiles } from "./workspace-files.ts";
+
+/**
+ * Returns the type errors of the code that was graded last, and a function that checks the given parts. Like the CLI,
+ * it also checks the files that belong to no part. The errors may arrive after the verdict, or never.
+ */
+export function useTypeErrors(
+  workspace: WorkspaceFiles,
+  rubric: Rubric,
+  language: LanguageClient,
+): [readonly EditorTypeError[], (parts: readonly PartRubric[]) => void] {
+  const [errors, setErrors] = useState<readonly EditorTypeError[]>([]);
+  const lastCheck = useRef(0);
+  const check = async (parts: readonly PartRubric[]) => {
+    const id = ++lastCheck.current;
+    setErrors([]);
+    const [graded, all] = [parts.flatMap(listPartFiles), rubric.parts.flatMap(listPartFiles)];
+    const files = [...workspace.toSource().files.map(({ file }) => file), "index.ts"];
+    const result = await language.request(
+      "listErrors",
+      files.filter((file) => graded.includes(file) || !all.includes(file)),
+    );
+    if (id === lastCheck.current) setErrors(result ?? []);
+  };
+  return [errors, check];
+}
+
+interface TypeErrorListProps {
+  readonly errors: readonly EditorTypeError[];
+  onGoTo(location: string): void;
+}
+
+/** Renders type errors above the test results, since they often cause the failures. */
+export function TypeErrorList({ errors, onGoTo }: TypeErrorListProps) {
+  if (errors.length === 0) return null;
+  return (
+    <section class="type-errors" aria-label="Type errors" aria-live="polite">
+      <h3>
+        {pluralize(errors.length, "type error")}
+        <span>Type errors cost no points, but they often explain a failure.</span>
+      </h3>
+      <ul>
+        {errors.map(({ file, line, from, message }) => (
+          <li key={`${file} ${from} ${message}`}>
+            <button type="button" class="location" onClick={() => onGoTo(`${file}:${line}`)}>
+              {file}:{line}
+            </button>{" "}
+            {message.split("\n")[0]}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
