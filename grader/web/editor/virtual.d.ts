@@ -3,6 +3,7 @@ declare module "virtual:viewer-assets" {
 }
 
 declare module "virtual:swc" {
+  export const wasmUrl: string;
   /** Runs the CommonJS source of `@swc/wasm-typescript`. */
   export function instantiate(module: { exports: object }, require: (name: string) => object): void;
 }

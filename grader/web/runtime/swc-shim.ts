@@ -1,9 +1,13 @@
 /* The browser's replacement for compiler/swc.ts. It runs the same package, so that both compile a file identically. */
-import { instantiate } from "virtual:swc";
+import { instantiate, wasmUrl } from "virtual:swc";
 import type { transformSync } from "@swc/wasm-typescript";
 
-/** The parts of `node:util` and `node:buffer` that the package requires. */
-const nodeApis = { TextDecoder, TextEncoder, Buffer: { from: decodeBase64 } };
+const response = await fetch(wasmUrl);
+if (!response.ok) throw new Error(`Could not download the compiler (HTTP ${response.status}).`);
+const wasm = await response.arrayBuffer();
+
+/** The parts of `node:util` and `node:buffer` that the package requires. It uses `Buffer` only for its binary. */
+const nodeApis = { TextDecoder, TextEncoder, Buffer: { from: () => wasm } };
 
 let instance: typeof transformSync | undefined;
 
@@ -17,11 +21,4 @@ export function loadSwc(): typeof transformSync {
 
 export function discardSwc(): void {
   instance = undefined;
-}
-
-function decodeBase64(text: string): Uint8Array {
-  const binary = atob(text);
-  const bytes = new Uint8Array(binary.length);
-  for (let i = 0; i < bytes.length; i++) bytes[i] = binary.charCodeAt(i);
-  return bytes;
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
-import type { Plugin } from "vite";
+import type { Plugin, Rolldown } from "vite";
 import { loadRubric } from "../../course/chapters.ts";
 import { exercisePath, folders } from "../../course/paths.ts";
 import { toProjectPath } from "../module-paths.ts";
@@ -41,11 +41,7 @@ export function browserRuntimePlugin(root: string): Plugin {
       return id.startsWith("#work/") ? `\0submission:${id.slice("#work/".length)}` : undefined;
     },
     async load(id) {
-      if (id === "\0swc") {
-        const source = readFileSync(join(root, "node_modules/@swc/wasm-typescript/wasm.js"), "utf8");
-        // An empty map spares the development server from generating one for 4 MB of base64.
-        return { code: `export function instantiate(module, require) {${source}\n}`, map: { mappings: "" } };
-      }
+      if (id === "\0swc") return generateSwcModule(this, root);
       if (id === "\0viewer-assets") {
         const { loadViewerAssets } = await import("../../replay/viewer/assets.ts");
         return `export const assets = ${JSON.stringify(await loadViewerAssets())};`;
@@ -68,4 +64,27 @@ export function browserRuntimePlugin(root: string): Plugin {
       ].join("\n");
     },
   };
+}
+
+/**
+ * Generates `virtual:swc` from SWC's CommonJS package. The package embeds its WebAssembly as base64, which a build moves
+ * to a file that all workers share.
+ */
+function generateSwcModule(context: Rolldown.PluginContext, root: string): Rolldown.SourceDescription {
+  const source = readFileSync(join(root, "node_modules/@swc/wasm-typescript/wasm.js"), "utf8");
+  const start = source.indexOf("AGFzbQ");
+  if (start < 0)
+    context.error("@swc/wasm-typescript no longer embeds its WebAssembly. Update generateSwcModule.");
+  const base64 = source.slice(start, source.indexOf("'", start));
+  const emit = () =>
+    context.emitFile({ type: "asset", name: "swc.wasm", source: Buffer.from(base64, "base64") });
+  const url =
+    context.environment.mode === "build"
+      ? `import.meta.ROLLUP_FILE_URL_${emit()}`
+      : `"data:application/wasm;base64,${base64}"`;
+  const code = `export function instantiate(module, require) {${source.replace(base64, "")}
+}
+export const wasmUrl = ${url};`;
+  // An empty map spares the development server from generating one.
+  return { code, map: { mappings: "" } };
 }
