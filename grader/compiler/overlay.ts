@@ -12,13 +12,14 @@ export function findFile(overlay: Overlay, file: string): string | undefined {
 /** These files are in the exercise folder but aren't graded: the course's protocol and the learner's properties. */
 const nonSubmissionFiles = new Set(["protocol.ts", "properties.ts"]);
 
-/** Returns the sorted names of the submission's TypeScript files across all folders. */
+/** Returns the sorted names of the submission's TypeScript files across all folders. The learner's own tests don't count. */
 export function listOverlayFiles(overlay: Overlay): string[] {
   const names = new Set<string>();
   for (const folder of overlay) {
     if (!existsSync(folder)) continue;
     for (const name of readdirSync(folder)) {
-      if (name.endsWith(".ts") && !nonSubmissionFiles.has(name) && !name.endsWith(".d.ts")) names.add(name);
+      if (name.endsWith(".ts") && !nonSubmissionFiles.has(name) && !/\.(d|test)\.ts$/.test(name))
+        names.add(name);
     }
   }
   return [...names].sort();

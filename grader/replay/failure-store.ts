@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
 import { statePath } from "../course/paths.ts";
 import { writeFileAtomic } from "../report/json.ts";
 import type { ChapterVerdict, TestVerdict } from "../runner/score.ts";
@@ -9,7 +10,7 @@ import { seedsPerBase } from "../runner/worker/settings.ts";
 export interface GradingOptions {
   readonly seed: number;
   readonly runs: number;
-  /** "solutions" or the absolute path of a folder, unless the learner's exercises were graded. */
+  /** The value of `--against`, if any. */
   readonly against?: string | undefined;
 }
 
@@ -47,14 +48,32 @@ export function saveFailures(
   options: GradingOptions,
 ): void {
   const byName = { ...readFailures(root)?.byName };
+  const against = resolveAgainst(options.against);
   const tests = verdicts.flatMap(({ parts }) => parts.flatMap((part) => part.tests));
   for (const test of tests) {
     const previous = byName[test.id];
-    if (test.status === "failed") byName[test.id] = { ...options, ...describeRun(test, options.seed) };
-    else if (previous) byName[test.id] = { ...previous, against: options.against };
+    if (test.status === "failed")
+      byName[test.id] = { ...options, against, ...describeRun(test, options.seed) };
+    else if (previous) byName[test.id] = { ...previous, against };
   }
   const first = tests.find(({ status }) => status === "failed")?.id;
   writeFileAtomic(getPath(root), JSON.stringify({ first, byName } satisfies SavedFailures));
+}
+
+/** Saves the name of the first example that failed, in a handout without suites. */
+export function saveFailedExample(root: string, name: string | undefined, options: GradingOptions): void {
+  const byName = {
+    ...readFailures(root)?.byName,
+    ...(name && { [name]: { ...options, against: resolveAgainst(options.against) } }),
+  };
+  writeFileAtomic(getPath(root), JSON.stringify({ first: name, byName } satisfies SavedFailures));
+}
+
+/** Makes the value of `--against` independent of the working directory. */
+function resolveAgainst(against: string | undefined): string | undefined {
+  return against === undefined || against === "solutions" || against === "exercises"
+    ? against
+    : resolve(against);
 }
 
 function describeRun({ id, outcome }: TestVerdict, seed: number): Pick<SavedFailure, "replay" | "recording"> {

@@ -6,7 +6,7 @@ import { bundleProtocol } from "../build/bundle-cache.mjs";
 import { parse, walk } from "../compiler/ast.ts";
 import { type CompiledSubmission, compileFiles, type SubmissionSource } from "../compiler/compile-files.ts";
 import { getSuitesScript } from "../course/chapters.ts";
-import { loadChapter } from "../runner/worker/load-chapter.ts";
+import { type LoadedChapter, loadChapter } from "../runner/worker/load-chapter.ts";
 import { loadSubmission } from "../runner/worker/module-loader.ts";
 
 /**
@@ -26,7 +26,7 @@ export async function loadForSearch(root: string, source: SubmissionSource): Pro
  * Loads a submission so that breakpoints in its files bind. Each script is named by its file's URL, and has a source map,
  * without which VS Code would notice that the script differs from the file and show the compiled code instead.
  */
-export async function loadForDebugging(root: string, source: SubmissionSource): Promise<void> {
+export async function loadForDebugging(root: string, source: SubmissionSource): Promise<LoadedChapter> {
   const compiled = compileFiles(source);
   const files = compiled.files.map((file) => {
     const text = source.files.find((original) => original.file === file.file)?.text ?? "";
@@ -42,7 +42,7 @@ export async function loadForDebugging(root: string, source: SubmissionSource): 
     });
     return { ...file, path: url, code: `${file.code}\n//# sourceMappingURL=${map.toUrl()}` };
   });
-  await load(root, { ...compiled, files });
+  return await load(root, { ...compiled, files });
 }
 
 /** Returns the name that a file has in stack traces and debuggers during a replay. */
@@ -50,11 +50,11 @@ export function toScriptUrl(path: string): string {
   return pathToFileURL(resolve(path)).href;
 }
 
-async function load(root: string, submission: CompiledSubmission): Promise<void> {
+async function load(root: string, submission: CompiledSubmission): Promise<LoadedChapter> {
   const { slug, libraries } = submission;
   const bundles = { suites: await getSuitesScript(root, slug), protocol: await bundleProtocol(root, slug) };
   installTraps();
-  await loadChapter(slug, bundles, (modules) =>
+  return await loadChapter(slug, bundles, (modules) =>
     loadSubmission(submission, Object.fromEntries(libraries.map((id) => [id, modules[id]]))),
   );
 }

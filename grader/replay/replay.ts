@@ -14,6 +14,7 @@ import { formatTestReplay, parseTestReplay, type TestName, type TestReplay } fro
 import { importSubmission } from "../runner/worker/chapter-modules.ts";
 import { explainError, type SerializedError } from "../runner/worker/explain-error.ts";
 import type { RunRecording, TestOutcome } from "../runner/worker/journal.ts";
+import type { LoadedChapter } from "../runner/worker/load-chapter.ts";
 import { getSettings, seedsPerBase, setSettings } from "../runner/worker/settings.ts";
 import { beginTest, endTest } from "../runner/worker/test-outcome.ts";
 import type { FailureReport } from "./failure-report.ts";
@@ -22,6 +23,7 @@ import { loadForDebugging, loadForSearch, toScriptUrl } from "./load-for-replay.
 import { minimizeFailure } from "./minimize.ts";
 import { observeRun } from "./observe-run.ts";
 import { PrintedOutput } from "./printed-output.ts";
+import { loadExample, parseExampleName } from "./replay-example.ts";
 import { findExploration, findScenario, rerunExploration } from "./rerun.ts";
 
 /** Identifies what to replay, and the submission to replay it on. */
@@ -65,11 +67,11 @@ export async function replay(request: ReplayRequest): Promise<ReplayOutput> {
     async () => {
       const { replay, execute } = await planReplay(request, source);
       const loading = new PrintedOutput();
-      await loading.capture(
+      const chapter = await loading.capture(
         () => "",
         () => loadForDebugging(root, source),
       );
-      const { lines, failure } = await execute();
+      const { lines, failure } = await execute(chapter);
       const loadLines = loading.list().flatMap(([, printed]) => ["     while your files load", ...printed]);
       const restorePaths = (text: string) =>
         source.files.reduce(
@@ -90,12 +92,17 @@ export async function replay(request: ReplayRequest): Promise<ReplayOutput> {
 async function planReplay(
   { root, slug, target, recording }: ReplayRequest,
   source: SubmissionSource,
-): Promise<{ replay: string; execute(): Promise<ReplayedRun> }> {
+): Promise<{ replay: string; execute(chapter: LoadedChapter): Promise<ReplayedRun> }> {
   const prepareSearch = () => loadForSearch(root, source);
   let [replay, shrunk] = [typeof target === "string" ? target.trim() : "", recording];
   if (typeof target !== "string") {
     await prepareSearch();
     ({ replay, recording: shrunk } = await findFailingRun(target, slug));
+  }
+  const example = parseExampleName(replay);
+  if (example !== undefined) {
+    const runExample = await loadExample(root, slug, example);
+    return { replay, execute: (chapter) => observeTest(() => runExample(chapter)) };
   }
   const test = parseTestReplay(replay);
   if (test && test.seed % seedsPerBase === 0) return { replay, execute: () => replayTest(test, slug) };
@@ -137,11 +144,11 @@ async function runTest(test: () => unknown): Promise<TestOutcome> {
 
 async function replayTest(name: TestReplay, slug: string): Promise<ReplayedRun> {
   setSettings({ ...getSettings(), seed: name.seed / seedsPerBase });
-  // Loading the test file is part of the run, because its top-level code may call the submission.
-  const { result, lines } = await observeRun(
-    async () => runTest((await findTest(name, slug)).run),
-    formatTrace,
-  );
+  return await observeTest((await findTest(name, slug)).run);
+}
+
+async function observeTest(test: () => unknown): Promise<ReplayedRun> {
+  const { result, lines } = await observeRun(() => runTest(test), formatTrace);
   return { lines, failure: result.status === "passed" ? undefined : result };
 }
 

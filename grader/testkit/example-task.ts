@@ -23,11 +23,14 @@ export const exampleTask = defineTask<ExampleCheck, void>(
 );
 
 /** Returns the lines that `run` logs. The submission has its own console, so its output isn't included. */
-function captureOutput(run: () => void): string[] {
+export function captureOutput(run: () => void, onLine?: (line: string) => void): string[] {
   const lines: string[] = [];
   const { log } = console;
   console.log = (...values) => {
-    lines.push(...format(...values).split("\n"));
+    for (const line of format(...values).split("\n")) {
+      lines.push(line);
+      onLine?.(line);
+    }
   };
   try {
     run();

@@ -61,13 +61,23 @@ export async function buildHandout(root: string, options: HandoutOptions, book?:
   return tree.set(handoutManifestFile, Buffer.from(formatManifest(options, tree)));
 }
 
+/** The license, and the settings of the learner's tools. */
+const rootFiles = [
+  "LICENSE",
+  ".devcontainer/devcontainer.json",
+  ".gitattributes",
+  ".gitignore",
+  ".npmrc",
+  ".vscode/launch.json",
+  "vitest.config.ts",
+];
+
 /** Collects the files that every handout contains, whichever chapters it has. */
 function collectSharedFiles(root: string): Map<string, string | Buffer> {
   const { paths, packages } = collectGraderFiles(root);
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   const files = new Map<string, string | Buffer>();
-  for (const path of ["LICENSE", ".devcontainer/devcontainer.json", ".gitattributes", ".gitignore", ".npmrc"])
-    files.set(path, read(path));
+  for (const path of rootFiles) files.set(path, read(path));
   // Unnumbered pages, such as the glossary, are linked from every chapter.
   for (const path of listFiles(root, folders.chapters))
     if (/^[a-z-]+\.md$/.test(posix.relative(folders.chapters, path))) files.set(path, read(path));

@@ -6,6 +6,7 @@ import { findPart, findTarget, loadRubric, UsageError } from "../../course/chapt
 import { chaptersRoot } from "../../course/paths.ts";
 import { readFailures, type SavedFailures } from "../../replay/failure-store.ts";
 import { replay } from "../../replay/replay.ts";
+import { parseExampleName } from "../../replay/replay-example.ts";
 import { wrap } from "../../report/wrap.ts";
 import { parseTestName, parseTestReplay } from "../../runner/test-replay.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
@@ -25,11 +26,14 @@ export async function command(args: string[]): Promise<number> {
   const name = resolveName(positionals[0], failures);
   const saved = failures && Object.hasOwn(failures.byName, name) ? failures.byName[name] : undefined;
   const test = parseTestName(name) ?? parseTestReplay(name);
-  const chapter = (test?.part ?? parseExplorationReplay(name) ?? parseReplay(name).scenario).slice(0, 2);
+  const isExample = parseExampleName(name) !== undefined;
+  // Reject a malformed replay string before doing anything else.
+  if (!test && !isExample && parseExplorationReplay(name) === undefined) parseReplay(name);
+  const chapter = name.slice(0, 2);
   const { slug } = findTarget(chaptersRoot, chapter);
-  // This also explains that a handout without suites has nothing to replay.
-  const rubric = await loadRubric(chaptersRoot, slug);
-  const title = test && findPart(rubric, test.part).tests[test.index];
+  // Loading the rubric also explains that a handout without suites has no tests to replay.
+  const rubric = isExample ? undefined : await loadRubric(chaptersRoot, slug);
+  const title = test && rubric && findPart(rubric, test.part).tests[test.index];
   const against = values.against ?? saved?.against;
   const overlay = resolveOverlay(chaptersRoot, slug, against);
   if (title) console.log(`${wrap(`${name}: ${title}`, 0).join("\n")}\n`);
@@ -60,6 +64,6 @@ function resolveName(argument: string | undefined, failures: SavedFailures | und
   throw new UsageError(
     failures
       ? "The last verdict had no failures. To replay a test anyway, name it: npm run replay 01.1/test2"
-      : "There is no failure to replay yet. Grade a part first, for example: npm run grade 01.1",
+      : "There is no failure to replay yet. Grade your code first, for example: npm run grade 01",
   );
 }

@@ -7,9 +7,12 @@ import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { type ChapterTarget, UsageError } from "../../course/chapters.ts";
 import { type DocExample, findDocExamples } from "../../course/doc-example.ts";
 import { folders } from "../../course/paths.ts";
+import { saveFailedExample } from "../../replay/failure-store.ts";
+import { formatExampleName } from "../../replay/replay-example.ts";
 import { wrap } from "../../report/wrap.ts";
 import { Grader } from "../../runner/grader.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
+import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { exampleTask } from "../../testkit/example-task.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
@@ -21,6 +24,7 @@ export async function runExamplesOnly(
 ): Promise<number> {
   const grader = await Grader.open({ root });
   const release = onTerminationSignal(() => grader.killWorkers());
+  let firstFailure: string | undefined;
   try {
     for (const { slug, part } of targets) {
       if (part !== undefined)
@@ -37,11 +41,13 @@ export async function runExamplesOnly(
       );
       console.log(`\n${/^# (.*)$/m.exec(text)?.[1] ?? slug}\n`);
       for (const line of formatChecks(checks)) console.log(line);
+      firstFailure ??= [...checks.outcomes.values()].find(({ replay }) => replay !== undefined)?.replay;
     }
   } finally {
     release();
     await grader.close();
   }
+  saveFailedExample(root, firstFailure, { seed: defaultSeed, runs: defaultRuns, against });
   console.log("\nNo points: this handout has no suites, because your instructor grades your code.");
   return 2;
 }
@@ -49,7 +55,7 @@ export async function runExamplesOnly(
 /** The results of the checks that don't need suites. */
 interface BasicChecks {
   /** The outcome of loading the submission (key "load") and of each example (keyed by its location). */
-  readonly outcomes: ReadonlyMap<string, Pick<TestOutcome, "status" | "message" | "where">>;
+  readonly outcomes: ReadonlyMap<string, Pick<TestOutcome, "status" | "message" | "where" | "replay">>;
   readonly typeErrors: readonly string[];
 }
 
@@ -66,19 +72,26 @@ async function runBasicChecks(
   const results = await grader.runTask(exampleTask, { chapter: slug, overlay, inputs });
   const names = ["load", ...examples.map(({ location }) => location)];
   const passed = { status: "passed", message: "" } as const;
+  const getOutcome = (i: number) => {
+    const outcome = results[i]?.failure ?? passed;
+    return i > 0 && outcome.status === "failed"
+      ? { ...outcome, replay: formatExampleName(slug, i - 1) }
+      : outcome;
+  };
   return {
-    outcomes: new Map(names.map((name, i) => [name, results[i]?.failure ?? passed])),
+    outcomes: new Map(names.map((name, i) => [name, getOutcome(i)])),
     typeErrors: (await grader.typeCheck(overlay)).map(({ message }) => message),
   };
 }
 
 function formatChecks({ outcomes, typeErrors }: BasicChecks): string[] {
-  const lines = [...outcomes].flatMap(([name, { status, message, where }]) => {
+  const lines = [...outcomes].flatMap(([name, { status, message, where, replay }]) => {
     const label = name === "load" ? "your files load" : `the example in ${name}`;
     if (status === "passed") return [`  ${colors.green("✓")} ${label}`];
     const sign = status === "not-started" ? colors.dim("·") : colors.red("✗");
     const locationLines = where === undefined ? [] : [`      where    ${where}`];
-    return [`  ${sign} ${label}`, ...wrap(message, 6), ...locationLines];
+    const replayLines = replay === undefined ? [] : [`      replay   npm run replay ${replay}`];
+    return [`  ${sign} ${label}`, ...wrap(message, 6), ...locationLines, ...replayLines];
   });
   if (typeErrors.length === 0) return [...lines, `  ${colors.green("✓")} your code type-checks`];
   return [

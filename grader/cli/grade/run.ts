@@ -94,8 +94,7 @@ export function finishGrading(request: GradeRequest, verdicts: readonly ChapterV
   const report = buildReport(seed, verdicts);
   const text = `${JSON.stringify(report, null, 2)}\n`;
   writeFileAtomic(statePath(root, "report.json"), text);
-  const isFolder = against !== undefined && against !== "solutions" && against !== "exercises";
-  saveFailures(root, verdicts, { seed, runs, against: isFolder ? resolve(against) : against });
+  saveFailures(root, verdicts, { seed, runs, against });
   if (json !== undefined) writeFileAtomic(resolve(json), text);
   const footer = ["", formatProgress(verdicts), `base seed ${seed}, ${pluralize(runs, "run")} per fuzz test`];
   print([
