@@ -53,8 +53,8 @@ export class NodeHarness<Message, Timer = never> {
   #node: Node<Message, Timer> | undefined;
   #ctx: RecordingContext | undefined;
   #incarnationCount = 0;
-  /** The number of effects that were applied, if a crash interrupted the most recent handler. */
-  #appliedCount: number | undefined;
+  /** Whether a crash kept some of the most recent handler's effects from being applied. */
+  #wasInterrupted = false;
 
   /** Creates a harness with an empty disk and calls the node's `onStart`, unless `startsDown` is set. */
   constructor(node: Node<Message, Timer>, options: NodeHarnessOptions) {
@@ -153,7 +153,7 @@ export class NodeHarness<Message, Timer = never> {
     const lostCount = this.#disk.crash(
       survivingWrites === "none" ? 0 : survivingWrites === "all" ? -1 : survivingWrites,
     );
-    handlerObserver?.onCrash(this.self, lostCount, this.#appliedCount);
+    handlerObserver?.onCrash(this.self, lostCount, this.#wasInterrupted ? this.effects.length : undefined);
     return lostCount;
   }
 
@@ -236,8 +236,9 @@ export class NodeHarness<Message, Timer = never> {
         `A handler of ${this.self} returned a promise: handlers can't be async. Continue in the handler for the response`,
       );
     }
-    this.#appliedCount = effectCount ?? this.#options.decideCrash?.(this.effects);
-    if (this.#appliedCount !== undefined) this.effects = this.effects.slice(0, this.#appliedCount);
+    const appliedCount = effectCount ?? this.#options.decideCrash?.(this.effects) ?? this.effects.length;
+    this.#wasInterrupted = appliedCount < this.effects.length;
+    if (this.#wasInterrupted) this.effects = this.effects.slice(0, appliedCount);
     const previousCount = this.sent.length;
     for (const effect of this.effects) this.#perform(effect);
     return this.sent.slice(previousCount);

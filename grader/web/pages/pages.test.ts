@@ -72,7 +72,7 @@ test("line numbers link to the trace, and only linked terms get a popup", async 
 test("the front matter comes before the chapters, and the cover starts the reader at chapter 01", () => {
   const names = pages.listNames();
   expect(names.slice(0, 4)).toEqual(["index", "preface", "how-a-node-works", "01-first-node"]);
-  expect(names.slice(-3)).toEqual(["summary", "bibliography", "glossary"]);
+  expect(names.slice(-4)).toEqual(["summary", "debugging", "bibliography", "glossary"]);
   expect(html.get("index")).toContain('href="./01-first-node.html">Start with chapter 01<');
 });
 

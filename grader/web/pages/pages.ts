@@ -9,7 +9,7 @@ import { renderChapterPage } from "./page.ts";
 const chapterFile = /^[a-z0-9-]+\.md$/;
 
 /** The reading order. "NN" stands for the numbered chapters, and for any page that isn't listed. */
-const pageOrder = ["preface", "how-a-node-works", "NN", "summary", "bibliography", "glossary"];
+const pageOrder = ["preface", "how-a-node-works", "NN", "summary", "debugging", "bibliography", "glossary"];
 const rank = (name: string) => pageOrder.indexOf(pageOrder.includes(name) ? name : "NN");
 
 /** The cover shows this chapter's first trace, which answers the README's opening question. */
