@@ -19,12 +19,14 @@ export interface ParsedArguments<Options extends OptionSpecs> {
  */
 export function parseArguments<Options extends OptionSpecs>(
   command: string,
-  args: readonly string[],
+  rawArgs: readonly string[],
   options: Options,
   maxPositionals: number,
 ): ParsedArguments<Options> {
+  // npm removes the "--" that precedes a script's flags, but pnpm passes it on.
+  const args = rawArgs.filter((arg) => arg !== "--");
   // In PowerShell, `--help` can end up with npm, which prints its own help. The plain word always arrives.
-  if (args[0] === "help" || hasHelpFlag(args))
+  if (args[0] === "help" || args.includes("--help") || args.includes("-h"))
     throw new HelpRequested(formatCommandHelp(command, options, args));
   const recovered = recoverNpmFlags(command, args, options);
   const types = Object.entries(options).map(
@@ -44,11 +46,6 @@ export function parseArguments<Options extends OptionSpecs>(
     const reason = (error as Error).message.replace(/\. To specify.*|\.$/s, "");
     throw new UsageError(`${reason}. ${formatUsage(command, options, args)}`);
   }
-}
-
-function hasHelpFlag([first, ...rest]: readonly string[]): boolean {
-  if (first === undefined || first === "--") return false;
-  return first === "--help" || first === "-h" || hasHelpFlag(rest);
 }
 
 /**
@@ -85,6 +82,8 @@ function recoverNpmFlags(command: string, args: readonly string[], options: Opti
 function readNpmConfig(name: string): string | undefined {
   // npm expands --verbose to --loglevel verbose.
   if (name === "verbose") return String(process.env.npm_config_loglevel === "verbose");
+  // npm stores --no-open as an empty or false value of `open`.
+  if (name.startsWith("no-")) return String(["", "false"].includes(readNpmConfig(name.slice(3)) ?? "true"));
   return process.env[`npm_config_${name.replaceAll("-", "_")}`];
 }
 

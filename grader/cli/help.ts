@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type CommandAudience, commands, getCommandFile, listCommands } from "../course/commands.mjs";
 import { projectRoot } from "../course/paths.ts";
+import { terminalWidth, wrap, wrapHanging } from "../report/wrap.ts";
 
 /** The flags of a command, keyed by name without the leading dashes. */
 export interface OptionSpecs {
@@ -35,17 +36,25 @@ export function formatUsage(command: string, options: OptionSpecs, args: readonl
 export function formatCommandHelp(command: string, options: OptionSpecs, args: readonly string[]): string {
   const { summary, exitStatus } = commands[command] ?? {};
   const width = Math.max(0, ...Object.keys(options).map((name) => formatFlag(name, options).length));
-  const flags = Object.entries(options).map(
-    ([name, { description }]) => `  ${formatFlag(name, options).padEnd(width)}   ${description}`,
+  const flags = Object.entries(options).flatMap(([name, { description }]) =>
+    formatEntry(formatFlag(name, options), width, description),
   );
+  // The flags are listed below, so a usage line that is too wide can do without them.
+  const usage = formatUsage(command, options, args);
   return [
-    formatUsage(command, options, args),
-    summary,
+    usage.length <= terminalWidth ? usage : usage.replace(/ \[--.*/, " [OPTIONS]"),
+    summary && wrap(summary, 0).join("\n"),
     flags.join("\n"),
-    exitStatus && `Exit status: ${exitStatus}`,
+    exitStatus && wrapHanging("Exit status: ", exitStatus).join("\n"),
   ]
     .filter(Boolean)
     .join("\n\n");
+}
+
+/** Formats a name and its description in two columns, or one below the other in a narrow terminal. */
+function formatEntry(name: string, width: number, description = ""): string[] {
+  if (terminalWidth - width < 36) return [`  ${name}`, ...wrap(description, 6)];
+  return wrapHanging(`  ${name.padEnd(width)}  `, description);
 }
 
 const audiences: readonly CommandAudience[] = ["learner", "instructor", "maintainer"];
@@ -56,7 +65,7 @@ export function formatCommandList(): string {
   const groups = audiences.flatMap((audience) => {
     const lines = listCommands((spec) => spec.audience === audience)
       .filter(isCommandAvailable)
-      .map((name) => `  ${name.padEnd(width)}  ${commands[name]?.summary}`);
+      .flatMap((name) => formatEntry(name, width, commands[name]?.summary));
     return lines.length === 0 ? [] : [[`For ${audience}s:`, ...lines].join("\n")];
   });
   return ["Usage: npm run COMMAND help", ...groups].join("\n\n");

@@ -2,8 +2,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
-import { findTarget, handoutManifestFile } from "../course/chapters.ts";
+import { afterAll, expect, test, vi } from "vitest";
+import { handoutManifestFile } from "../course/chapters.ts";
+import { findTarget } from "../course/targets.ts";
 import { isAlive } from "../runner/is-alive.ts";
 import { readJournals } from "../runner/worker/journal.ts";
 import { createContextLookup } from "./grade/run.ts";
@@ -67,14 +68,35 @@ test("the stubs are not started, exit with 1 and produce a report", async () => 
   expect(output).toMatch(/90\.1 Add +not started\n.*90\.2 Count +not started\n/);
   expect(output).toContain("base seed 7, 200 runs per fuzz test");
   expect(output).toContain("npm run hint 90.1");
-  expect(output.trimEnd().split("\n").at(-1)).toBe(
-    "Next: read chapters/90-counter.md, section 90.1, and write exercises/90-counter/add.ts.",
+  expect(output.slice(output.indexOf("Next:"))).toBe(
+    "Next: read chapters/90-counter.md, section 90.1, and write\n      exercises/90-counter/add.ts.\n",
   );
   expect(output).not.toContain("\u001b");
   expect(status).toBe(1);
   const report = readFileSync(join(root, ".workbook/report.json"), "utf8");
   expect(JSON.parse(report)).toMatchObject({ schema: 1, seed: 7, points: 0, maxPoints: 15 });
   expect(readFileSync(join(root, "mine.json"), "utf8")).toBe(report);
+});
+
+test("under npm, paths are relative to the user's folder, type errors come first, and the hint fits the failure", async () => {
+  const root = copyFixture("feedback");
+  const folder = join(root, "exercises/90-counter");
+  const code = "export function add(a: number, b: number): number {\n  return [a, b].lenght.valueOf();\n}\n";
+  writeFileSync(join(folder, "add.ts"), code);
+  const runInFolder = async (...args: string[]) => {
+    vi.stubEnv("INIT_CWD", folder).stubEnv("npm_lifecycle_event", args[0]);
+    const { output } = await run(root, ...args).finally(vi.unstubAllEnvs);
+    return output;
+  };
+  const output = await runInFolder("grade", "add.ts", "--", "--json", "mine.json");
+  expect(output).toMatch(
+    /2 type errors\n\n +add\.ts:2\n.*'lenght'.*✗ 90\.1 Add.*where +add\.ts:2.*Next: fix the type/s,
+  );
+  expect(output).not.toMatch(/90\.2|base seed/);
+  expect(existsSync(join(folder, "mine.json"))).toBe(true);
+  expect(await runInFolder("hint", ".")).toMatch(
+    /^90\.1 Add\n\n +About this failure\n +Which lookup.*3 left/s,
+  );
 });
 
 test("generate --check reports stale stubs without writing them", async () => {
@@ -132,7 +154,9 @@ test("a handout reports that a required chapter is missing", () => {
 
 test("--help prints the usage and exits with 0", async () => {
   const { status, output } = await run(fixture, "hint", "90.1", "--help");
-  expect(output).toBe("Usage: npm run hint 90.1\n\nPrints the next of a part's three hints.\n");
+  expect(output).toBe(
+    "Usage: npm run hint 90.1\n\nReveals a part's next hint, starting with one about your latest failure.\n",
+  );
   expect(status).toBe(0);
   const all = await run(fixture, "--help");
   expect(all.output).toMatch(/^For learners:.*^ {2}grade +Grades one.*^For maintainers:\n {2}generate/ms);

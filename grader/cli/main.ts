@@ -1,5 +1,6 @@
 import { UsageError } from "../course/chapters.ts";
 import { commands } from "../course/commands.mjs";
+import { wrapOutput } from "../report/wrap.ts";
 import { formatCommandList, HelpRequested, isCommandAvailable } from "./help.ts";
 
 /** The exports of a file in `commands/`. */
@@ -20,15 +21,28 @@ export async function main(
   try {
     if (name === "--help" || name === "-h") throw new HelpRequested(formatCommandList());
     assertAvailable(name);
+    returnToUserFolder(name);
     return await (await load(name)).command(args);
   } catch (error) {
     if (error instanceof HelpRequested) {
       console.log(error.message);
       return 0;
     }
-    console.error(formatError(error));
+    // Only a terminal breaks long lines in the middle of words. In a log, an error is easier to find on one line.
+    const message = formatError(error);
+    console.error(process.stderr.isTTY ? wrapOutput([message]).join("\n") : message);
     return 2;
   }
+}
+
+/**
+ * Package managers run scripts in the project's root, and record where the user was in `INIT_CWD`. Going back there makes
+ * every path that a command reads or prints relative to the user's folder. Child processes inherit the variable, so it
+ * counts only if the script that is running is this command.
+ */
+function returnToUserFolder(name: string): void {
+  const { INIT_CWD, npm_lifecycle_event } = process.env;
+  if (INIT_CWD && npm_lifecycle_event === name) process.chdir(INIT_CWD);
 }
 
 function assertAvailable(name: string): void {

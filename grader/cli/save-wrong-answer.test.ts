@@ -33,7 +33,11 @@ afterAll(async () => {
 beforeEach(() => git("checkout", "--quiet", "--", "."));
 
 const save = (name: string, expectedMessage?: string, part = "90.1") =>
-  saveWrongAnswer(grader, { slug: "90-counter", part }, { name, expectedMessage, seed: 0, runs: 1 });
+  saveWrongAnswer(
+    grader,
+    { slug: "90-counter", ...(part && { parts: [part] }) },
+    { name, expectedMessage, seed: 0, runs: 1 },
+  );
 
 test("saves a bug in the solution as a wrong answer and restores the solution", async () => {
   const original = read(solution);

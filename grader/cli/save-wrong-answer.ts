@@ -1,8 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { displayPath } from "../compiler/overlay.ts";
-import { type ChapterTarget, findPart, loadRubric, UsageError } from "../course/chapters.ts";
+import { findPart, loadRubric, UsageError } from "../course/chapters.ts";
 import { folders, solutionPath } from "../course/paths.ts";
+import { type ChapterTarget, getOnlyPart } from "../course/targets.ts";
 import { type FirstFailure, findFirstFailure } from "../dev/check-variant.ts";
 import { writeFileAtomic } from "../report/json.ts";
 import type { Grader } from "../runner/grader.ts";
@@ -83,9 +84,11 @@ function assertNameAvailable(root: string, slug: string, name: string): void {
 /** Finds the first part that the modified solution fails. If the target is a part, only that part is graded. */
 async function findFailingPart(
   grader: Grader,
-  { slug, part: targetPart }: ChapterTarget,
+  target: ChapterTarget,
   { name, expectedMessage, seed, runs }: SaveVariantOptions,
 ): Promise<{ part: string; title: string; failure?: FirstFailure }> {
+  const { slug } = target;
+  const targetPart = getOnlyPart(target);
   const rubric = await loadRubric(grader.root, slug);
   const parts = targetPart === undefined ? rubric.parts : [findPart(rubric, targetPart)];
   const overlay = [solutionPath(grader.root, slug)];

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { bundleRubric, bundleSuites } from "../build/bundle-cache.mjs";
+import { failureHintsFile, parseFailureHints } from "./hints.ts";
 import { exercisePath, folders, projectRoot, suitePath } from "./paths.ts";
 import {
   type PartRubric,
@@ -44,37 +45,11 @@ export async function getSuitesScript(root: string, slug: string): Promise<strin
   return await bundleSuites(root, slug);
 }
 
-/** A chapter, or one of its parts, as named on the command line. */
-export interface ChapterTarget {
-  readonly slug: string;
-  /** The ID of the part, such as "05.2". It is absent if the target is the whole chapter. */
-  readonly part?: string;
-}
-
-/** Resolves an argument such as "05", "5", "05.2" or "05-partitioning". Throws if there is no such chapter. */
-export function findTarget(root: string, argument: string): ChapterTarget {
-  const chapters = listChapters(root);
-  const [, digits, slugRest, part] = /^(\d{1,2})(-[a-z0-9-]+)?(?:\.(\d+))?$/.exec(argument) ?? [];
-  const available = `Available chapters: ${chapters.join(", ") || "none"}`;
-  if (digits === undefined)
-    throw new UsageError(`Expected a chapter or part such as 01 or 01.2, got "${argument}". ${available}.`);
-  const number = digits.padStart(2, "0");
-  const slug = chapters.find((name) => name.startsWith(`${number}-`));
-  if (!slug || (slugRest && slug !== number + slugRest)) {
-    if (!existsSync(join(root, handoutManifestFile)))
-      throw new UsageError(`There is no chapter ${argument}. ${available}.`);
-    throw new UsageError(
-      `This command needs chapter ${argument}, which isn't in this handout. ${available}.`,
-    );
-  }
-  return part === undefined ? { slug } : { slug, part: `${number}.${part}` };
-}
-
 /** Loads a chapter's rubric from open or sealed suites. Throws in a handout without suites. */
 export async function loadRubric(root: string, slug: string): Promise<Rubric> {
   switch (getSuiteMode(root, slug)) {
     case "open":
-      return addTestTitles(root, JSON.parse(readFileSync(await bundleRubric(root, slug), "utf8")));
+      return completeRubric(root, JSON.parse(readFileSync(await bundleRubric(root, slug), "utf8")));
     case "sealed":
       return JSON.parse(unseal(suitePath(root, slug, `rubric${sealedExtension}`))) as Rubric;
     case "none":
@@ -85,14 +60,21 @@ export async function loadRubric(root: string, slug: string): Promise<Rubric> {
   }
 }
 
-function addTestTitles(root: string, { safetyInvariants = [], ...definition }: RubricDefinition): Rubric {
+function completeRubric(root: string, { safetyInvariants = [], ...definition }: RubricDefinition): Rubric {
+  const hintsPath = suitePath(root, definition.chapter, failureHintsFile);
+  const hints = parseFailureHints(
+    existsSync(hintsPath) ? readFileSync(hintsPath, "utf8") : "",
+    hintsPath,
+    definition.parts.map(({ part }) => part),
+  );
   const parts = definition.parts.map((part) => {
     const path = findTestFile(root, definition.chapter, part.part);
     if (path === undefined) {
       const expected = `${folders.suites}/${definition.chapter}/${part.part.slice(3)}-NAME.test.ts`;
       throw new UsageError(`Part ${part.part} is in the rubric but has no test file. Create ${expected}.`);
     }
-    return { ...part, safetyInvariants, tests: readTestTitles(path, readTestSources(path)) };
+    const tests = readTestTitles(path, readTestSources(path));
+    return { ...part, safetyInvariants, tests, failureHints: hints.get(part.part) ?? [] };
   });
   return { ...definition, parts };
 }

@@ -15,14 +15,14 @@ export const commands = {
     audience: "learner",
     bundled: true,
     args: "[NN | NN.2]",
-    summary: "Grades one chapter, one part, or all chapters.",
+    summary: "Grades one chapter, one part, or all chapters. A name or a path also works.",
     exitStatus: "0 full marks, 1 points missing, 2 grading failed.",
   },
   hint: {
     audience: "learner",
     bundled: true,
     args: "NN.2",
-    summary: "Prints the next of a part's three hints.",
+    summary: "Reveals a part's next hint, starting with one about your latest failure.",
   },
   replay: {
     audience: "learner",
@@ -68,8 +68,8 @@ export const commands = {
   reset: {
     audience: "learner",
     bundled: true,
-    args: "NN",
-    summary: "Restores a chapter's stubs, after backing up your code.",
+    args: "NN | NN.2 | FILE",
+    summary: "Restores the stubs of a chapter, part or file, after backing up your code.",
   },
   "handout:update": {
     audience: "learner",

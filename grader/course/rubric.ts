@@ -21,6 +21,15 @@ export interface PartRubric {
   readonly safetyInvariants?: readonly number[];
   /** Three increasingly specific hints: a guiding question, the key idea, and the steps to take. */
   readonly hints: readonly [string, string, string];
+  /** Hints about particular failures, from the chapter's `hints.md`. The first one that matches is offered. */
+  readonly failureHints?: readonly FailureHint[];
+}
+
+/** A hint for the failures whose message contains one of the phrases. In a phrase, `*` stands for any text. */
+export interface FailureHint {
+  readonly phrases: readonly string[];
+  /** The hint, as one paragraph of Markdown. */
+  readonly text: string;
 }
 
 /** The parts of a chapter and their points. The rubric is the only source of points. */
@@ -31,11 +40,11 @@ export interface Rubric {
   readonly parts: readonly PartRubric[];
 }
 
-/** A rubric as its author writes it in `rubric.ts`. `loadRubric` adds each part's test titles. */
+/** A rubric as its author writes it in `rubric.ts`. `loadRubric` adds each part's test titles and failure hints. */
 export interface RubricDefinition extends Omit<Rubric, "parts"> {
   /** The numbers of the invariants that protect data. A part that violates one earns at most half of its points. */
   readonly safetyInvariants?: readonly number[];
-  readonly parts: readonly Omit<PartRubric, "tests" | "safetyInvariants">[];
+  readonly parts: readonly Omit<PartRubric, "tests" | "safetyInvariants" | "failureHints">[];
 }
 
 /** Validates a rubric when its module loads, so that the author sees any mistake before a learner can. */

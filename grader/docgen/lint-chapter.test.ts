@@ -45,7 +45,11 @@ test.each(listChapters(projectRoot))(
   "the test titles, hints and stubs of %s pass the prose checks",
   async (slug) => {
     const { parts } = await loadRubric(projectRoot, slug);
-    const phrases = parts.flatMap(({ tests, hints }) => [...tests, ...hints]);
+    const phrases = parts.flatMap(({ tests, hints, failureHints = [] }) => [
+      ...tests,
+      ...hints,
+      ...failureHints.map(({ text }) => text),
+    ]);
     const lines = Object.values(readPristineStubs(projectRoot, slug)).flatMap((text) => text.split("\n"));
     expect([...phrases, ...lines].flatMap(lintPhrase)).toEqual([]);
   },

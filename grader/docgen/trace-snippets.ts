@@ -1,9 +1,11 @@
 import { parseReplay, run } from "#lib/nemesis";
 import { type FormatTraceOptions, formatTraceLines, Trace, type TraceLine } from "#lib/trace";
 import { UsageError } from "../course/chapters.ts";
+import { listHints } from "../course/hints.ts";
 import { explainFailures } from "../replay/explain-failures.ts";
 import { formatTraceText } from "../replay/trace-text.ts";
-import { formatChapter, formatNextStep } from "../report/terminal.ts";
+import { formatNextStep } from "../report/next-step.ts";
+import { formatChapter } from "../report/terminal.ts";
 import type { Grader } from "../runner/grader.ts";
 import {
   findChapterSlug,
@@ -11,6 +13,7 @@ import {
   loadScenarios,
   resolveWorkAttribute,
 } from "../runner/load-in-process.ts";
+import { formatFirstFailure, type PartVerdict } from "../runner/score.ts";
 import type { MarkdownFence } from "./parse-markdown.ts";
 
 /**
@@ -90,7 +93,8 @@ export async function renderVerdictSnippet(
     await grader.grade({ chapter: slug, overlay, ...parts }),
     overlay,
   );
-  const context = { folder: `exercises/${slug}`, isOwnSubmission: true, hintsLeft: () => 3 };
+  const hintsLeft = (graded: PartVerdict) => listHints(graded.rubric, formatFirstFailure(graded), []).length;
+  const context = { folder: `exercises/${slug}`, isOwnSubmission: true, hintsLeft };
   const lines = [...formatChapter(verdict, context), "", formatNextStep([verdict], () => context)];
   // Rewrite paths to exercises/, where a learner who made the same mistake would see them.
   const variantFolder = new RegExp(

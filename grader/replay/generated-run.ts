@@ -13,7 +13,7 @@ import type { GeneratedCheck } from "../testkit/generated.ts";
 import { observeCalls, recordCalls } from "./call-log.ts";
 import type { FailureReport } from "./failure-report.ts";
 import { shrinkChoices } from "./shrink-choices.ts";
-import { formatTraceText, wrapLine } from "./trace-text.ts";
+import { formatTraceText } from "./trace-text.ts";
 import { buildViewerData } from "./viewer/from-run.ts";
 
 /** Shrinking one run stops at either limit, which takes about a second. Neither depends on the machine. */
@@ -152,9 +152,7 @@ export function formatGeneratedTrace(trace: Trace, maxLines = Number.POSITIVE_IN
 
 function formatCalls(calls: readonly string[], maxLines: number): string[] {
   const omittedCount = Math.max(0, calls.length - maxLines);
-  const lines = calls.flatMap((call, i) =>
-    i < omittedCount ? [] : wrapLine(`${String(i + 1).padStart(3)}  `, call),
-  );
+  const lines = calls.flatMap((call, i) => (i < omittedCount ? [] : `${String(i + 1).padStart(3)}  ${call}`));
   return omittedCount > 0 ? [`     … ${omittedCount} of ${calls.length} calls omitted`, ...lines] : lines;
 }
 
@@ -167,5 +165,6 @@ function formatEvents(lines: readonly TraceLine[], maxLines: number): string[] {
     lines.length <= maxLines ? lines : lines.filter((line, i) => !isRepetition(line, i)).slice(-maxLines);
   const omittedCount = lines.length - kept.length;
   const header = omittedCount > 0 ? [`     … ${omittedCount} of ${lines.length} lines omitted`] : [];
-  return [...header, ...formatTraceText(kept)];
+  // The terminal and the book each wrap the lines to their own width.
+  return [...header, ...formatTraceText(kept, Number.POSITIVE_INFINITY)];
 }

@@ -3,7 +3,6 @@ import { type Effect, type HandlerObserver, type ObservedEvent, setHandlerObserv
 import { formatEffect, formatMessage, listLineRows, pluralize, Trace } from "#lib/trace";
 import { CallLog } from "./call-log.ts";
 import { PrintedOutput } from "./printed-output.ts";
-import { wrapLine } from "./trace-text.ts";
 
 /** A test may make millions of calls. Beyond this number, only the last ones and those that printed are listed. */
 const maxListedCalls = 500;
@@ -67,7 +66,7 @@ function insertOutput(
     for (let group = groups[next]; group && group.rowCount <= row; group = groups[++next]) {
       const event = group.rowCount > 0 ? trace.row(group.rowCount - 1) : undefined;
       // Neither a direct call nor a node's first start has a line in the trace.
-      if (group.isInCall) lines.push(...wrapLine("     ", calls[group.line] ?? ""));
+      if (group.isInCall) lines.push(`     ${calls[group.line] ?? ""}`);
       else if (event?.kind === "start")
         lines.push(`     ${String(event.ms).padStart(5)} ms  ${event.actor} starts`);
       lines.push(...group.lines);
@@ -99,8 +98,8 @@ function formatCalls(
     if (omittedCount > 0) lines.push(`     … ${pluralize(omittedCount, "line")} omitted`);
     omittedCount = 0;
     const note = notes.get(i);
-    lines.push(...wrapLine(`${String(i + 1).padStart(3)}  `, call), ...(printed.get(i) ?? []));
-    if (note) lines.push(...wrapLine("     ", `└ ${note}`));
+    lines.push(`${String(i + 1).padStart(3)}  ${call}`, ...(printed.get(i) ?? []));
+    if (note) lines.push(`     └ ${note}`);
   }
   return lines;
 }

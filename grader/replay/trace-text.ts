@@ -9,12 +9,12 @@ const noteMark = "└ ";
  * Lays out trace lines for a chapter. A note goes next to its event if it fits and below it otherwise, and long lines
  * wrap with an indent. `parseTraceText` is the inverse.
  */
-export function formatTraceText(lines: readonly TraceLine[]): string[] {
+export function formatTraceText(lines: readonly TraceLine[], maxWidth = maxTraceWidth): string[] {
   const whoWidth = Math.max(0, ...lines.map(({ who }) => who.length));
   const numberWidth = Math.max(3, ...lines.map(({ number }) => String(number).length));
   const start = numberWidth + 12 + whoWidth + 2;
   const fitsBeside = ({ what, note }: TraceLine, width = 0) =>
-    note !== "" && start + Math.max(width, what.length) + 2 + note.length <= maxTraceWidth;
+    note !== "" && start + Math.max(width, what.length) + 2 + note.length <= maxWidth;
   const column = Math.max(0, ...lines.filter((line) => fitsBeside(line)).map(({ what }) => what.length));
   return lines.flatMap((line, i) => {
     const { number, ms, who, what, note } = line;
@@ -22,23 +22,23 @@ export function formatTraceText(lines: readonly TraceLine[]): string[] {
     const gap = before && number !== before.number + 1 ? ["     …"] : [];
     const head = `${String(number).padStart(numberWidth)}  ${String(ms).padStart(5)} ms  `;
     // A line about the whole run has no participants, so it can use their column.
-    if (who === "") return [...gap, ...wrapLine(head, what)];
+    if (who === "") return [...gap, ...wrapLine(head, what, maxWidth)];
     const first = `${head}${who.padEnd(whoWidth)}  `;
     // Align the notes in one column when they fit.
     if (fitsBeside(line, column)) return [...gap, `${first}${what.padEnd(column)}  ${note}`];
     if (fitsBeside(line)) return [...gap, `${first}${what}  ${note}`];
-    const below = note ? wrapLine(" ".repeat(start), noteMark + note) : [];
-    return [...gap, ...wrapLine(first, what), ...below];
+    const below = note ? wrapLine(" ".repeat(start), noteMark + note, maxWidth) : [];
+    return [...gap, ...wrapLine(first, what, maxWidth), ...below];
   });
 }
 
 /** Wraps text after a prefix, with a hanging indent. */
-export function wrapLine(head: string, text: string): string[] {
+function wrapLine(head: string, text: string, maxWidth: number): string[] {
   const lines: string[] = [];
   let line = head;
   // Never break inside "term = 3", or next to a bracket.
   for (const [i, word] of text.split(/(?<![=:{[]) (?![=}\]])/).entries()) {
-    if (i > 0 && line.length + 1 + word.length > maxTraceWidth) {
+    if (i > 0 && line.length + 1 + word.length > maxWidth) {
       lines.push(line);
       line = `${" ".repeat(head.length + 2)}${word}`;
     } else line += i === 0 ? word : ` ${word}`;

@@ -1,40 +1,84 @@
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
+import { listHints, type OfferedHint } from "../course/hints.ts";
 import { statePath } from "../course/paths.ts";
+import type { PartRubric } from "../course/rubric.ts";
+import { formatFirstFailure, type PartVerdict } from "../runner/score.ts";
 import { writeFileAtomic } from "./json.ts";
 
-/** Tracks how many of each part's three hints the learner has seen, in `.workbook/hints.json`. */
+interface PartHintState {
+  readonly status?: PartVerdict["status"];
+  /** The message of the part's first failure when it was last graded. */
+  readonly failure?: string | undefined;
+  /** The texts of the hints that the learner has seen. */
+  readonly revealed?: readonly string[];
+}
+
+type HintedPart = Pick<PartRubric, "part" | "hints" | "failureHints">;
+
+/** Tracks each part's latest failure and the hints that the learner has seen, in `.workbook/hints.json`. */
 export class HintStore {
   readonly #path: string;
-  readonly #seen: { [part: string]: number };
+  readonly #parts: { [part: string]: PartHintState | undefined };
 
   constructor(root: string) {
     this.#path = statePath(root, "hints.json");
-    this.#seen = existsSync(this.#path) ? readSeen(this.#path) : {};
+    this.#parts = readState(this.#path);
   }
 
-  /** Returns the number of hints seen for a part, from 0 to 3. */
-  seenCount(part: string): number {
-    return Math.min(3, Math.max(0, this.#seen[part] ?? 0));
+  /** Returns the status that a part had when it was last graded. */
+  getStatus(part: string): PartVerdict["status"] | undefined {
+    return this.#parts[part]?.status;
   }
 
-  /** Returns the number of hints that the learner hasn't seen yet. */
-  remaining(part: string): number {
-    return 3 - this.seenCount(part);
+  /** Lists a part's hints, given its latest failure. */
+  list(part: HintedPart): OfferedHint[] {
+    return listHints(part, this.#parts[part.part]?.failure, this.#getRevealed(part.part));
   }
 
-  /** Marks the next hint as seen, saves the file, and returns the new count. */
-  advance(part: string): number {
-    this.#seen[part] = Math.min(3, this.seenCount(part) + 1);
-    writeFileAtomic(this.#path, `${JSON.stringify(this.#seen, null, 2)}\n`);
-    return this.seenCount(part);
+  /** Returns the number of hints that the learner hasn't seen for a verdict, which need not have been recorded yet. */
+  countUnseen(verdict: PartVerdict): number {
+    const { rubric } = verdict;
+    const hints = listHints(rubric, formatFirstFailure(verdict), this.#getRevealed(rubric.part));
+    return hints.filter(({ isRevealed }) => !isRevealed).length;
+  }
+
+  /** Remembers how each of the parts failed, so that a later `npm run hint` can address that failure. */
+  recordFailures(verdicts: readonly PartVerdict[]): void {
+    for (const verdict of verdicts) {
+      const { part } = verdict.rubric;
+      this.#parts[part] = {
+        status: verdict.status,
+        failure: formatFirstFailure(verdict),
+        revealed: this.#getRevealed(part),
+      };
+    }
+    this.#save();
+  }
+
+  /** Marks the next hint as seen and returns it, or returns undefined if none is left. */
+  revealNext(part: HintedPart): OfferedHint | undefined {
+    const next = this.list(part).find(({ isRevealed }) => !isRevealed);
+    if (!next) return undefined;
+    const revealed = [...this.#getRevealed(part.part), next.text];
+    this.#parts[part.part] = { ...this.#parts[part.part], revealed };
+    this.#save();
+    return next;
+  }
+
+  #getRevealed(part: string): readonly string[] {
+    const revealed = this.#parts[part]?.revealed;
+    return Array.isArray(revealed) ? revealed : [];
+  }
+
+  #save(): void {
+    writeFileAtomic(this.#path, `${JSON.stringify(this.#parts, null, 2)}\n`);
   }
 }
 
-/** Treats an unreadable file as empty. At worst, the learner sees a hint twice. */
-function readSeen(path: string): { [part: string]: number } {
+/** Treats a missing or unreadable file as empty. At worst, the learner has to ask for a hint again. */
+function readState(path: string): { [part: string]: PartHintState } {
   try {
-    const parsed: unknown = JSON.parse(readFileSync(path, "utf8"));
-    return typeof parsed === "object" && parsed !== null ? (parsed as { [part: string]: number }) : {};
+    return { ...JSON.parse(readFileSync(path, "utf8")) };
   } catch {
     return {};
   }

@@ -3,16 +3,11 @@ import { join } from "node:path";
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
 import { type Rubric, splitPoints } from "../course/rubric.ts";
-import {
-  type ChapterVerdict,
-  formatPoints,
-  formatTestHeading,
-  scoreChapter,
-  scorePart,
-} from "../runner/score.ts";
+import { type ChapterVerdict, formatTestHeading, scoreChapter, scorePart } from "../runner/score.ts";
 import type { TestOutcome } from "../runner/worker/journal.ts";
 import { buildReport } from "./json.ts";
-import { formatChapter, formatNextStep, formatProgress } from "./terminal.ts";
+import { formatNextStep } from "./next-step.ts";
+import { formatChapter, formatProgress } from "./terminal.ts";
 
 const schema = JSON.parse(readFileSync(join(import.meta.dirname, "report.schema.json"), "utf8"));
 const isValid = new Ajv({ strict: true, multipleOfPrecision: 6 }).compile(schema);
@@ -111,21 +106,21 @@ test("a failure shows the invariant, message, faults, trace and footer, in that 
       1 injected fault:
         1. the 1st message from n1 to c1 is lost
 
-        1   c1 → n1   Add 2 2
-        2   n1 → c1   5
+    1   c1 → n1   Add 2 2
+    2   n1 → c1   5
 
-        n1 final state: sum = 5
+      n1 final state: sum = 5
 
       where    exercises/90-counter/add.ts:7
       viewer   .workbook/traces/90.1-0001.html
       replay   npm run replay 90.1/test2
-      hint     npm run hint 90.1        (2 left)
+      hint     npm run hint 90.1  (2 left)
 
   ✓ 90.2 Add                                                             3 of 3
   ✓ 90.3 Add (stretch)                                                   4 of 4
 `);
   expect(formatNextStep([verdict], () => context)).toBe(
-    "Next: fix 90.1 in exercises/90-counter/add.ts, or get a hint: npm run hint 90.1.",
+    "Next: fix 90.1 in exercises/90-counter/add.ts, or get a hint:\n      npm run hint 90.1",
   );
   expect(formatProgress([verdict])).toBe("[#############################...........] 9.6 of 13 points");
 });
@@ -255,9 +250,9 @@ test("full marks lead to the next part, and after the last one to the next chapt
     const verdict = scoreChapter(chapter, whole.parts.slice(0, count), []);
     return formatNextStep([verdict], () => ({ ...context, ...(nextChapter ? { nextChapter } : {}) }));
   };
-  expect(next(1)).toBe("Full marks. Next: 90.2 Add, exercises/90-counter/add.ts.");
-  expect(next(3, "91-more")).toBe("Full marks. Next: chapter 91, chapters/91-more.md.");
-  expect(next(3)).toBe("Full marks. Next: “Break it” at the end of the chapter, or another chapter.");
+  expect(next(1)).toBe("Full marks.\nNext: 90.2 Add, in exercises/90-counter/add.ts.");
+  expect(next(3, "91-more")).toBe("Full marks.\nNext: chapter 91, chapters/91-more.md.");
+  expect(next(3)).toBe("Full marks.\nNext: “Break it” at the end of the chapter, or another chapter.");
 });
 
 test("a stretch part graded alone gets its own progress bar", () => {
@@ -285,18 +280,6 @@ test("the next step doesn't blame one file if a part spans several", () => {
   expect(step(unitFailure)).toBe("Next: fix 90.1 in exercises/90-counter/add.ts or a related file.");
   expect(step(violated)).toBe("Next: fix the bug that 90.1 found; the trace shows where to look.");
   expect(step(todo)).toContain("fix 90.1 in");
-});
-
-test("points are rounded down to one decimal place", () => {
-  expect([800, 801, 999, 1266, 1000, 4, 750].map(formatPoints)).toEqual([
-    "8",
-    "8",
-    "9.9",
-    "12.6",
-    "10",
-    "0",
-    "7.5",
-  ]);
 });
 
 test("a part with unchanged stubs is not started, even if some of its tests pass", () => {

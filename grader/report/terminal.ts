@@ -1,7 +1,5 @@
-import colors from "picocolors";
+import { stripVTControlCharacters } from "node:util";
 import { formatViolation, pluralize } from "#lib/trace";
-import { displayPath } from "../compiler/overlay.ts";
-import { folders } from "../course/paths.ts";
 import {
   type ChapterVerdict,
   formatCap,
@@ -11,7 +9,8 @@ import {
   sum,
   type TestVerdict,
 } from "../runner/score.ts";
-import { terminalWidth, wrap, wrapHanging, wrapTail } from "./wrap.ts";
+import { bold, cyan, dim, green, red, yellow } from "./style.ts";
+import { terminalWidth, wrap, wrapHanging, wrapOutput, wrapTail } from "./wrap.ts";
 
 /** The information besides the verdict that the terminal report needs. */
 export interface TerminalContext {
@@ -20,27 +19,24 @@ export interface TerminalContext {
   /** Whether that folder holds the learner's own code. Hints are offered only if it does. */
   readonly isOwnSubmission: boolean;
   /** Returns the number of hints for a part that the learner hasn't seen. */
-  hintsLeft(part: string): number;
+  hintsLeft(part: PartVerdict): number;
   /** Whether to print the notes of passing tests, such as the statistics of a fuzz run. */
   readonly showTestNotes?: boolean;
   /** The slug of the next chapter, such as "05-partitioning". */
   readonly nextChapter?: string;
 }
 
-const barWidth = Math.min(40, terminalWidth - 28);
-// Use color only on a terminal. Pipes and NO_COLOR get the same text without escape codes.
-const useColor = Boolean(process.env.FORCE_COLOR) || (process.stdout.isTTY === true && !process.env.NO_COLOR);
-const { bold, cyan, dim, green, red, yellow } = colors.createColors(useColor);
+const barWidth = Math.min(40, terminalWidth - 30);
 
 /**
- * Formats a chapter's verdict. A part that passed gets one line, and one that failed gets the violated invariant, the
- * failure trace and the commands for investigating it.
+ * Formats a chapter's verdict. Type errors come first, since they often cause the failures. A part that passed gets one
+ * line, and one that failed gets the violated invariant, the failure trace and the commands for investigating it.
  */
 export function formatChapter(verdict: ChapterVerdict, context: TerminalContext): string[] {
   const { chapter, title } = verdict.rubric;
-  const lines = ["", bold(justify(`${chapter.slice(0, 2)} ${title}`, formatTotals(verdict))), ""];
+  const lines = ["", ...justify("", `${chapter.slice(0, 2)} ${title}`, formatTotals(verdict)).map(bold), ""];
+  lines.push(...formatTypeErrors(listTypeErrors(verdict)));
   for (const part of verdict.parts) lines.push(...formatPart(part, context));
-  if (verdict.typeErrors.length > 0) lines.push("", ...formatTypeErrors(verdict.typeErrors));
   return lines.filter((line, index) => line !== "" || (lines[index + 1] ?? "") !== "");
 }
 
@@ -59,18 +55,20 @@ function formatPart(part: PartVerdict, context: TerminalContext): string[] {
   const { rubric, status, points, maxPoints } = part;
   const name = `${rubric.part} ${rubric.title}${rubric.stretch ? " (stretch)" : ""}`;
   const score = `${formatPoints(points)} of ${formatPoints(maxPoints)}`;
-  const extras = [...formatTypeErrors(part.typeErrors), ...formatOutput(part)];
+  const extras = formatOutput(part);
   if (status === "passed") {
     const notes = context.showTestNotes ? part.tests.map((test) => test.outcome.message) : [];
     const blocks = notes.filter((text) => text !== "").flatMap((text) => wrap(text, 6));
-    return [`  ${green("✓")} ${justify(name, score, 4)}`, ...blocks, ...extras];
+    return [...justify(`  ${green("✓")} `, name, score), ...blocks, ...extras];
   }
   if (status === "not-started") {
-    return [`  ${dim("·")} ${justify(name, "not started", 4)}`, ...formatBlockedNote(part), ...extras];
+    return [...justify(`  ${dim("·")} `, name, "not started"), ...formatBlockedNote(part), ...extras];
   }
   const lines = [
     "",
-    `  ${red("✗")} ${bold(justify(name, status === "error" ? "could not be graded" : `${score} points`, 4))}`,
+    ...justify(`  ${red("✗")} `, name, status === "error" ? "could not be graded" : `${score} points`).map(
+      bold,
+    ),
     "",
   ];
   const cap = formatCap(part);
@@ -106,8 +104,8 @@ function formatFailure(test: TestVerdict): string[] {
   const lines = [...formatFailedTitle(formatTestHeading(test)), ""];
   if (invariant) lines.push(...wrap(formatViolation(invariant), 6), "");
   lines.push(...wrap(message, 6), ...formatFaults(test), "");
-  if (trace.length > 0) lines.push(...trace.map((line) => `        ${line}`), "");
-  if (finalStates.length > 0) lines.push(...finalStates.map((line) => `        ${line}`), "");
+  if (trace.length > 0) lines.push(...wrapOutput(trace, 4), "");
+  if (finalStates.length > 0) lines.push(...wrapOutput(finalStates, 6), "");
   if (where) lines.push(`      where    ${cyan(where)}`);
   if (viewer) lines.push(`      viewer   ${cyan(viewer)}`);
   return [...lines, ...formatReplayCommand(test, 6)];
@@ -125,7 +123,11 @@ function formatFaults({ outcome: { faults, viewer } }: TestVerdict): string[] {
   // Keep the last faults, which are closest to the violation, and reserve one line to say that others are omitted.
   const from = blocks.findIndex((_, i) => blocks.slice(i).flat().length < maxFaultLines);
   const where = viewer === undefined ? "the replay" : "the trace viewer";
-  return [...head, `        … ${from} earlier faults omitted; see ${where}`, ...blocks.slice(from).flat()];
+  return [
+    ...head,
+    ...wrap(`… ${from} earlier faults omitted; see ${where}`, 8),
+    ...blocks.slice(from).flat(),
+  ];
 }
 
 /** Formats the command that replays a failure. The short name also stands for the seed and the folder that was graded. */
@@ -134,10 +136,10 @@ function formatReplayCommand({ id, status, outcome }: TestVerdict, indent: numbe
   return [`${" ".repeat(indent)}replay   npm run replay ${id}`];
 }
 
-function formatHintCommand({ rubric }: PartVerdict, context: TerminalContext): string[] {
-  const left = context.hintsLeft(rubric.part);
+function formatHintCommand(part: PartVerdict, context: TerminalContext): string[] {
+  const left = context.hintsLeft(part);
   if (left === 0 || !context.isOwnSubmission) return [];
-  return [`      hint     npm run hint ${rubric.part}        (${left} left)`];
+  return [`      hint     npm run hint ${part.rubric.part}  (${left} left)`];
 }
 
 const maxReasonLines = 4;
@@ -191,14 +193,30 @@ function formatListedTitle(title: string): string[] {
 function formatBlockedNote({ rubric, tests }: PartVerdict): string[] {
   const other = tests.find((test) => !test.outcome.message.includes(`"${rubric.part}"`));
   const [todo, part] = /todo\("(\d\d\.\d+)"\)/.exec(other?.outcome.message ?? "") ?? [];
-  if (part !== undefined) return [`      write ${part} first: this part reached its ${todo}`];
-  return other ? [`      ${other.outcome.message}`] : [];
+  if (part !== undefined) return wrap(`write ${part} first: this part reached its ${todo}`, 6);
+  return other ? wrap(other.outcome.message, 6) : [];
 }
 
+/** Returns the type errors of all parts and other files. Parts that share a file also share its errors. */
+export function listTypeErrors({ parts, typeErrors }: ChapterVerdict): string[] {
+  return [...new Set([...parts.flatMap((part) => part.typeErrors), ...typeErrors])];
+}
+
+const maxTypeErrors = 3;
+
 function formatTypeErrors(errors: readonly string[]): string[] {
-  const lines = errors.slice(0, 3).map((error) => `    ${yellow("type")}  ${error}`);
-  if (errors.length > 3) lines.push(`    ${yellow("type")}  … ${errors.length - 3} more: npx tsc -p .`);
-  return lines;
+  if (errors.length === 0) return [];
+  const omittedCount = errors.length - maxTypeErrors;
+  return [
+    `  ${yellow("!")} ${bold(pluralize(errors.length, "type error"))}`,
+    "",
+    ...errors.slice(0, maxTypeErrors).flatMap((error) => {
+      const [, where, text = error] = /^(.+?:\d+) (.*)$/s.exec(error) ?? [];
+      return [...(where ? [`    ${cyan(where)}`] : []), ...wrap(text, 6)];
+    }),
+    ...(omittedCount > 0 ? [`    … ${omittedCount} more: npx tsc`] : []),
+    "",
+  ];
 }
 
 function formatOutput({ output, omittedLines, tests }: PartVerdict): string[] {
@@ -206,59 +224,8 @@ function formatOutput({ output, omittedLines, tests }: PartVerdict): string[] {
   const more = omittedLines > 0 ? [`      … ${pluralize(omittedLines, "more line")}`] : [];
   const test = tests.find(({ status }) => status === "failed") ?? tests[0];
   if (test && (omittedLines > 0 || output.some((line) => line.endsWith("…"))))
-    more.push(`      To see all that one test prints: npm run replay ${test.id}`);
-  return ["", `    ${dim("printed by your code")}`, ...output.map((line) => `      ${line}`), ...more];
-}
-
-/** Returns one sentence that tells the learner what to do next. */
-export function formatNextStep(
-  verdicts: readonly ChapterVerdict[],
-  context: (slug: string) => TerminalContext,
-): string {
-  for (const verdict of verdicts) {
-    const { chapter } = verdict.rubric;
-    const { folder, hintsLeft } = context(chapter);
-    const unfinished = verdict.parts.filter((part) => part.status !== "passed");
-    const part =
-      unfinished.find((candidate) => !candidate.rubric.stretch) ??
-      (verdicts.length === 1 ? unfinished[0] : undefined);
-    if (!part) continue;
-    const { rubric, status } = part;
-    const file = [displayPath(`${folder}/${rubric.file}`), ...(rubric.also ?? [])].join(" or ");
-    if (status === "error")
-      return `Next: report to the course's authors that ${rubric.part} could not be graded.`;
-    if (status === "not-started")
-      return `Next: read ${folders.chapters}/${chapter}.md, section ${rubric.part}, and write ${file}.`;
-    const hint = hintsLeft(rubric.part) > 0 ? `, or get a hint: npm run hint ${rubric.part}` : "";
-    return `Next: fix ${describeFixTarget(part, file)}${hint}.`;
-  }
-  const [only, ...others] = verdicts;
-  if (!only || others.length > 0) return "Full marks in every chapter.";
-  return formatFullMarks(only, context(only.rubric.chapter));
-}
-
-/**
- * Says where to look for the bug. If a part spans several files, an invariant violation may originate in any of them.
- */
-function describeFixTarget({ rubric, tests }: PartVerdict, file: string): string {
-  if (!rubric.spreads) return `${rubric.part} in ${file}`;
-  const first = tests.find((test) => test.status === "failed");
-  return first?.outcome.invariant === undefined
-    ? `${rubric.part} in ${file} or a related file`
-    : `the bug that ${rubric.part} found; the trace shows where to look`;
-}
-
-/** Points to the chapter's next part or, after the last one, to the next chapter. */
-function formatFullMarks(
-  { rubric, parts }: ChapterVerdict,
-  { folder, nextChapter }: TerminalContext,
-): string {
-  const last = parts.at(-1)?.rubric.part;
-  const next = rubric.parts[rubric.parts.findIndex(({ part }) => part === last) + 1];
-  if (next) return `Full marks. Next: ${next.part} ${next.title}, ${displayPath(`${folder}/${next.file}`)}.`;
-  if (nextChapter === undefined)
-    return "Full marks. Next: “Break it” at the end of the chapter, or another chapter.";
-  return `Full marks. Next: chapter ${nextChapter.slice(0, 2)}, ${folders.chapters}/${nextChapter}.md.`;
+    more.push(...wrap(`To see all that one test prints: npm run replay ${test.id}`, 6));
+  return ["", `    ${dim("printed by your code")}`, ...wrapOutput(output, 6), ...more];
 }
 
 /** Formats a progress bar for the points earned, or for the stretch points if only stretch parts were graded. */
@@ -279,8 +246,14 @@ function formatProgressBar(points: number, maxPoints: number, unit = "points"): 
   return `[${"#".repeat(filled)}${".".repeat(barWidth - filled)}] ${formatPoints(points)} of ${formatPoints(maxPoints)} ${unit}`;
 }
 
-function justify(left: string, right: string, indent = 0): string {
-  return `${left} ${" ".repeat(Math.max(1, terminalWidth - indent - left.length - right.length))}${right}`;
+/** Puts a title after `prefix` and a score at the right margin, on a line of its own if the title leaves no room. */
+function justify(prefix: string, title: string, score: string): string[] {
+  const indent = stripVTControlCharacters(prefix).length;
+  const lines = wrap(title, indent);
+  const gap = terminalWidth + 1 - (lines.at(-1) as string).length - score.length;
+  if (gap >= 2) lines.push(lines.pop() + " ".repeat(gap) + score);
+  else lines.push(score.padStart(terminalWidth + 1));
+  return lines.map((line, i) => (i === 0 ? prefix + line.slice(indent) : line));
 }
 
 function getFirstLine(text: string): string {

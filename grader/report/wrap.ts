@@ -1,24 +1,86 @@
-/** The width that output is wrapped to, in columns. A pipe is treated as an 80-column terminal. */
-export const terminalWidth = Math.max(40, Math.min(78, (process.stdout.columns ?? 80) - 2));
+/** The usable width of the terminal, in columns. A pipe is as wide as `COLUMNS` says, or else 80 columns. */
+const screenWidth = Math.max(38, (process.stdout.columns || Number(process.env.COLUMNS) || 80) - 2);
 
-/** Wraps text to the terminal width, indenting each line. A word that is longer than a line isn't split. */
+/** The width that prose is wrapped to. Long lines are hard to read, so only traces use all of a wide terminal. */
+export const terminalWidth = Math.min(78, screenWidth);
+
+/** Matches a command up to the end of its clause, a short code span, a field with its value, or else a word. */
+const unbreakable = new RegExp(
+  [
+    /\S*`np[mx] [^`]*`\S*/,
+    /\bnp[mx] (?:run|start|ci|tsc)\b.*?(?:[.,;:](?= )|(?= {2})|$)/,
+    /\S*`[^`\s][^`]{0,30}`\S*/,
+    /(?:[{[] )*\S{1,20} = (?:[{[] )?\S{1,20}(?!\S)/,
+    /\S+/,
+  ]
+    .map(({ source }) => ` *${source}(?: [}\\]][^\\s\\w]*)*`)
+    .join("|"),
+  "g",
+);
+
+/** Fills lines of at most `width` columns. The first starts with `prefix`, and the others with `indent` spaces. */
+function fill(prefix: string, text: string, indent: number, width: number): string[] {
+  const lines: string[] = [];
+  let line = prefix;
+  for (const [i, word] of (text.match(unbreakable) ?? []).entries()) {
+    if (i > 0 && line.length + word.length > width) {
+      lines.push(line);
+      line = " ".repeat(indent) + word.trimStart();
+    } else line += word;
+  }
+  return [...lines, line];
+}
+
+/**
+ * Wraps text to the terminal width, indenting each line. Words and commands are never split, even if they are longer
+ * than a line, so that paths can be clicked and commands can be pasted.
+ */
 export function wrap(text: string, indent: number): string[] {
   const margin = " ".repeat(indent);
   return text.split("\n").flatMap((paragraph) => {
-    const [listMarker] = /^\d+\. /.exec(paragraph) ?? [];
-    if (listMarker) return wrapHanging(margin + listMarker, paragraph.slice(listMarker.length));
-    const lines: string[] = [];
-    let line = "";
-    for (const word of paragraph.split(" ")) {
-      if (line !== "" && line.length + word.length + 1 > terminalWidth - indent) {
-        lines.push(margin + line);
-        line = word;
-      } else {
-        line = line === "" ? word : `${line} ${word}`;
-      }
-    }
-    return [...lines, margin + line];
+    const [marker = ""] = /^ *(?:\d+\. )?/.exec(paragraph) ?? [];
+    return fill(margin + marker, paragraph.slice(marker.length), indent + marker.length, terminalWidth);
   });
+}
+
+/** Matches the columns before a row's event: its number and, in a trace of nodes, the time and the participants. */
+const rowHead = /^ *\d+ {2,}(?:\d+ ms +(?:[^\s✗]+(?:'s app)?(?: [→⇢] \S+(?:'s app)?)? {2,})?)?/;
+/** The least room for an event's text. If the columns before it leave less, continuation lines start further left. */
+const minEventWidth = 36;
+
+/**
+ * Indents lines that already have a layout, such as the rows of a trace, and wraps those that are too wide with a
+ * hanging indent. Nothing is dropped. A row's later columns, such as its effects, move to lines of their own.
+ */
+export function wrapOutput(lines: readonly string[], indent = 0): string[] {
+  return lines
+    .flatMap((line) => line.split("\n"))
+    .flatMap((text) => {
+      const line = " ".repeat(indent) + text;
+      if (line.length <= screenWidth) return [text === "" ? "" : line];
+      const [head] = rowHead.exec(line) ?? [];
+      if (head !== undefined) return wrapRow(head, line.slice(head.length));
+      const margin = line.search(/\S|$/);
+      return fill("", line, margin === 0 ? 0 : margin + 2, screenWidth);
+    });
+}
+
+function wrapRow(head: string, text: string): string[] {
+  const columns = text.split(/ {2,}/);
+  const compact = head + columns.join("  ");
+  if (compact.length <= screenWidth) return [compact];
+  const indent = Math.min(head.length, Math.max(8, screenWidth - minEventWidth));
+  const [event = "", ...notes] = columns;
+  // If not even the first word fits after the participants, the event starts on the next line.
+  const isCrowded = head.length + event.search(/ |$/) > screenWidth;
+  const margin = " ".repeat(indent);
+  return [
+    ...(isCrowded ? [head.trimEnd()] : []),
+    ...fill(isCrowded ? margin : head, event, indent + 2, screenWidth),
+    ...notes.flatMap((note) =>
+      fill(margin + (note.startsWith("←") ? "" : "└ "), note, indent + 2, screenWidth),
+    ),
+  ];
 }
 
 /** Wraps text with a hanging indent: the first line starts with `prefix`, and the others are aligned after it. */
@@ -44,5 +106,5 @@ export function wrapTail(prefix: string, text: string, maxLines: number): string
   if (found.length <= 2 * maxLines) return found;
   const lines = found.slice(0, 2 * maxLines);
   const last = lines.pop() as string;
-  return [...lines, `${last.slice(0, terminalWidth - 2).trimEnd()} …`];
+  return [...lines, `${last.length > terminalWidth - 2 ? last.replace(/ +\S+$/, "") : last} …`];
 }

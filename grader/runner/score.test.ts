@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { PartRubric } from "../course/rubric.ts";
-import { formatCap, scorePart } from "./score.ts";
+import { formatCap, formatPoints, scorePart } from "./score.ts";
 import { parseTestReplay } from "./test-replay.ts";
 import type { TestOutcome } from "./worker/journal.ts";
 
@@ -58,4 +58,8 @@ test("the failure of a generated run gets a replay string that names its test", 
   expect(replay).toBe("90.1/test4:41");
   expect(parseTestReplay(replay)).toEqual({ part: "90.1", index: 3, seed: 41 });
   expect(parseTestReplay("05/move:41")).toBeUndefined();
+});
+
+test("points are rounded down to one decimal place", () => {
+  expect([800, 801, 999, 1266, 1000, 4, 750].map(formatPoints).join(" ")).toBe("8 8 9.9 12.6 10 0 7.5");
 });

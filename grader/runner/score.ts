@@ -204,3 +204,19 @@ export function formatTestMessage({ status, outcome }: TestVerdict): string {
   const located = where === undefined ? message : `${message} (${where})`;
   return [...(invariant === undefined || message.includes(invariant) ? [] : [invariant]), located].join("\n");
 }
+
+/** Formats the failure that a part's verdict shows first, or returns undefined if none of its tests failed. */
+export function formatFirstFailure({ tests }: PartVerdict): string | undefined {
+  const first = tests.find(({ status }) => status === "failed");
+  return first && formatTestMessage(first);
+}
+
+/**
+ * Returns the part to work on after full marks: the next one in the chapter that wasn't just graded. Returns undefined
+ * at the end of the chapter.
+ */
+export function findNextPart({ rubric, parts }: ChapterVerdict): PartRubric | undefined {
+  const graded = parts.map((verdict) => verdict.rubric.part);
+  const first = rubric.parts.findIndex(({ part }) => graded.includes(part));
+  return rubric.parts.slice(first).find(({ part }) => !graded.includes(part));
+}

@@ -89,16 +89,16 @@ test("reports the faults, the events that led to the violation, and the final st
       "n1 crashes at 10 ms, after 2 of the 3 effects of its Put handler, having sent PutReply key = x to c1, and restarts at 210 ms",
     ],
     lines: [
-      "  1     10 ms  c1 → n1  Put key = x, value = 7, …    n1 writes row/x, last writer of this store",
+      '  1     10 ms  c1 → n1  Put key = x, value = 7, note = "a long note that nobody need…  n1 writes row/x = { key: x, value: 7 }, last writer of this store = c1',
       "  2     10 ms  n1       ✗ crashes after 2 of the 3 effects of its handler",
-      "  3     10 ms  c2 → n2  Put key = x, value = 7, …    n2 writes row/x, last writer of this store, syncs",
+      '  3     10 ms  c2 → n2  Put key = x, value = 7, note = "a long note that nobody need…  n2 writes row/x = { key: x, value: 7 }, last writer of this store = c2, syncs',
       "  4     20 ms  n1 → c1  PutReply key = x",
       "  5     20 ms  n2 → c2  PutReply key = x",
       "  6    210 ms  n1       restarts",
       "  7   1000 ms  c1 → n1  Get key = x",
       "  8   1000 ms  c2 → n2  Get key = x",
-      "  9   1000 ms  n2 ⇢ c2  GetReply key = x, value = 7  still in flight",
-      " 10   1010 ms  n1 → c1  GetReply key = x, value = null  ← invariant violated",
+      "  9   1000 ms  n2 ⇢ c2  GetReply key = x, value = 7                                    still in flight",
+      " 10   1010 ms  n1 → c1  GetReply key = x, value = null                                 ← invariant violated",
     ],
     finalStates: [
       "n1 final state: count = 0",
@@ -297,8 +297,8 @@ test("stops at the last time that the message mentions when the check ran at the
   ]);
 });
 
-test("no line is wider than 110 columns", () => {
+test("no event or note is wider than 100 columns", () => {
   const { trace, faults } = recordRun([fault("crash", "n1", 1, 2)]);
   for (const line of buildFailureTrace(trace, { faults, isLiveness: true }).lines)
-    expect(line.length).toBeLessThanOrEqual(110);
+    expect(line.split(/ {2,}/).filter(({ length }) => length > 100)).toEqual([]);
 });

@@ -4,13 +4,15 @@ import { duplicateMark, type EventLine, formatEffect, formatNote } from "./lines
 import type { TraceRow } from "./trace.ts";
 import { type TraceSubjects, truncateMessage, truncateWrite, writeMentions } from "./truncate.ts";
 
-/** The target width of a line in columns. A line exceeds it only when nothing more can be dropped. */
-const maxWidth = 110;
+/**
+ * The target widths of an event and of its effects. Each has its own, so that a long write never costs a message its
+ * fields. Whoever displays a line wraps it.
+ */
+const maxEventWidth = 100;
+const maxNoteWidth = 90;
+/** The notes are aligned in one column as long as that keeps a line's event and note within this width. */
+const alignedWidth = 86;
 const violationMark = "← invariant violated";
-/** The width reserved for a note. It can be small because the message usually shows the values that were written. */
-const minNoteWidth = 30;
-/** The width of the line number and time columns. */
-const prefixWidth = 15;
 
 /**
  * Lays out a failure trace in columns: line number, time, participants, event and effects. Lines that are too long lose
@@ -24,34 +26,20 @@ export function layOut(
 ): string[] {
   const whoWidth = Math.max(0, ...lines.map(({ who }) => who.length));
   const constants = findConstantFields(lines);
-  const room = maxWidth - prefixWidth - whoWidth - 2;
   const texts = lines.map((line) => {
     const mark = line.row.number === violatingRow ? violationMark : "";
-    return { line, mark, ...fitLine(line, room - (mark ? mark.length + 2 : 0), about, mentioned, constants) };
+    const fullNote = formatNote(line);
+    const note = fullNote.length <= maxNoteWidth ? fullNote : fitNote(line, maxNoteWidth, about);
+    return { line, mark, what: fitWhat(line, maxEventWidth, mentioned, constants), note };
   });
   const column = Math.max(0, ...texts.flatMap(({ what, note }) => (note ? [what.length] : [])));
   return texts.map(({ line, mark, what, note }, i) => {
     // Align the notes in one column when they fit.
     const end = [note, mark].filter(Boolean).join("  ");
-    const gap = Math.max(2, Math.min(column + 2 - what.length, room - what.length - end.length));
+    const gap = Math.max(2, Math.min(column + 2 - what.length, alignedWidth - what.length - end.length));
     const start = `${String(i + 1).padStart(3)}  ${String(line.row.ms).padStart(5)} ms  ${line.who.padEnd(whoWidth)}`;
     return `${start}  ${what}${end ? " ".repeat(gap) + end : ""}`.trimEnd();
   });
-}
-
-function fitLine(
-  line: EventLine,
-  room: number,
-  about: TraceSubjects,
-  mentioned: TraceSubjects,
-  constants: ReadonlyMap<string, TraceSubjects>,
-): { what: string; note: string } {
-  const { what } = line;
-  const note = formatNote(line);
-  if (what.length + (note ? note.length + 2 : 0) <= room) return { what, note };
-  const whatWidth = note ? room - Math.min(note.length, minNoteWidth) - 2 : room;
-  const short = fitWhat(line, whatWidth, mentioned, constants);
-  return { what: short, note: fitNote(line, room - short.length - 2, about) };
 }
 
 function fitWhat(
@@ -61,8 +49,9 @@ function fitWhat(
   constants: ReadonlyMap<string, TraceSubjects>,
 ): string {
   const { payload, actor, peer = "" } = row;
-  if (what.length <= room) return what;
-  if (!isMessage(row)) return `${what.slice(0, room - 1)}…`;
+  if (!isMessage(row)) return what.length <= room ? what : `${what.slice(0, room - 1)}…`;
+  // A line that fits may have had a long value cut off, and with it the part that the failure is about.
+  if (what.length <= room && !what.includes("…")) return what;
   const mark = what.endsWith(duplicateMark) ? ` ${duplicateMark}` : "";
   const redundant = new Set([actor, peer, ...(constants.get(getMessageType(payload)) ?? [])]);
   return truncateMessage(payload, room - mark.length, mentioned, redundant) + mark;

@@ -14,7 +14,7 @@ interface FieldValue {
 type NodeFields = Map<string, FieldValue>;
 
 const maxValueLength = 60;
-const maxWidth = 110;
+const maxWidth = 200;
 const maxLines = 6;
 /** The number of recently changed fields to show when no field stands out. */
 const fallbackFieldCount = 3;

@@ -193,7 +193,7 @@ test("a handout of selected chapters doesn't mention the others", async () => {
   expect(new Set(slugs)).toEqual(new Set(["05-partitioning"]));
   expect(String(tree.get("README.md"))).toContain("npm run grade 05");
   expect(String(tree.get("README.md"))).not.toContain("01-first-node");
-  expect(() => selectChapters(projectRoot, "01,77")).toThrow('unknown chapter "77"');
+  expect(() => selectChapters(projectRoot, "01,77")).toThrow("There is no chapter 77.");
 });
 
 test("finds a secret line on its own, inside another line and in UTF-16, unless it is also public", () => {

@@ -11,6 +11,7 @@ import {
 } from "../../course/chapters.ts";
 import { listCommands } from "../../course/commands.mjs";
 import { folders, solutionPath } from "../../course/paths.ts";
+import { findTarget } from "../../course/targets.ts";
 import { collectGraderFiles } from "./grader-files.ts";
 import { assertNoLeaks, classifySuiteFile, collectSecretLines, listFiles } from "./leak-scan.ts";
 import { formatManifest } from "./manifest.ts";
@@ -131,18 +132,17 @@ async function collectChapterFiles(
   return files;
 }
 
-/** Converts a `--chapters` value such as "01,05" to chapter slugs. Returns all chapters if it is undefined. */
+/** Converts a `--chapters` value such as "01,05" or "paxos,raft" to chapter slugs. Returns all chapters if it is undefined. */
 export function selectChapters(root: string, numberList: string | undefined): string[] {
   const available = listChapters(root);
   if (numberList === undefined) return available;
-  const numbers = numberList.split(",").map((number) => number.trim().padStart(2, "0"));
-  for (const number of numbers) {
-    if (!available.some((slug) => slug.slice(0, 2) === number))
-      throw new UsageError(
-        `--chapters ${numberList}: unknown chapter "${number}". Available chapters: ${available.join(", ")}.`,
-      );
-  }
-  return available.filter((slug) => numbers.includes(slug.slice(0, 2)));
+  const slugs = numberList.split(",").map((name) => {
+    const { slug, parts } = findTarget(root, name.trim());
+    if (parts)
+      throw new UsageError(`--chapters ${numberList}: expected whole chapters, but "${name}" is a part.`);
+    return slug;
+  });
+  return available.filter((slug) => slugs.includes(slug));
 }
 
 function formatJson(value: unknown): string {

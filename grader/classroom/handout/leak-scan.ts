@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { isFolder } from "../../compiler/overlay.ts";
 import { listChapters, readPristineStubs, type SuiteMode, UsageError } from "../../course/chapters.ts";
+import { failureHintsFile } from "../../course/hints.ts";
 import { folders } from "../../course/paths.ts";
 
 /** Lines shorter than this are too generic to give a solution away. */
@@ -72,7 +73,7 @@ export type SuiteFileKind = "suite" | "support" | "solution";
 export function classifySuiteFile(path: string): SuiteFileKind {
   if (/^(wrong|right)\//.test(path)) return "solution";
   if (["stubs.json", "properties.ts"].includes(path)) return "support";
-  return path.endsWith(".ts") || path === "questions.json" ? "suite" : "solution";
+  return path.endsWith(".ts") || ["questions.json", failureHintsFile].includes(path) ? "suite" : "solution";
 }
 
 /** Collects the lines that a handout must not contain: those of solutions, of variants and, unless open, of suites. */
@@ -80,8 +81,9 @@ export function collectSecretLines(root: string, suites: SuiteMode): SecretLines
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   const addLines = (path: string, origins: Map<string, string>) => {
     const lines = read(path).split("\n");
-    // Markdown files hold diffs. Only the added lines are new, and the rest is solution code or prose.
-    const own = path.endsWith(".md") ? lines.flatMap((line) => /^\+(.*)$/.exec(line)?.[1] ?? []) : lines;
+    // Markdown files other than the hints hold diffs. Only the added lines are new, and the rest is solution code or prose.
+    const isDiff = path.endsWith(".md") && !path.endsWith(`/${failureHintsFile}`);
+    const own = isDiff ? lines.flatMap((line) => /^\+(.*)$/.exec(line)?.[1] ?? []) : lines;
     for (const line of own.map((text) => text.trim()))
       if (line.length >= minLineLength) origins.set(line, path);
   };

@@ -1,6 +1,7 @@
 import { createInterface } from "node:readline";
-import { findTarget, UsageError } from "../../course/chapters.ts";
+import { UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
+import { findTarget } from "../../course/targets.ts";
 import { formatComparison } from "../../real/cluster/compare/table.ts";
 import { ClusterConsole } from "../../real/cluster/console.ts";
 import { Dashboard } from "../../real/cluster/dashboard.ts";

@@ -1,13 +1,4 @@
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, expect, test } from "vitest";
@@ -15,7 +6,7 @@ import { steps } from "../../course/rubric.ts";
 import { parseArguments, parseInteger } from "../args.ts";
 import { formatCommandHelp, HelpRequested } from "../help.ts";
 import { revealNextHint } from "./hint.ts";
-import { resetChapter } from "./reset.ts";
+import { canOpenBrowser } from "./start.ts";
 
 const tempFolder = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(tempFolder, { recursive: true }));
@@ -65,18 +56,18 @@ test.each([["help"], ["--help"], ["-h"], ["05.3", "--help"]])("%s prints the usa
   expect(() => parseUnderNpm({}, ...args)).toThrow(HelpRequested);
   const [chapter, part] = args.length > 1 ? ["05", "05.3"] : ["01", "01.2"];
   expect(() => parseUnderNpm({}, ...args)).toThrow(
-    `Usage: npm run grade [${chapter} | ${part}] -- [--watch] [--seed=S] [--against=solutions|DIR]`,
+    `Usage: npm run grade [${chapter} | ${part}] -- [OPTIONS]\n`,
   );
 });
 
 test("the help for replay explains its exit status", () => {
   const { against } = flags;
   expect(formatCommandHelp("replay", { against }, ["05/move:41"])).toBe(
-    `Usage: npm run replay [05.2/test1 | 05/SCENARIO:SEED] -- [--against=solutions|DIR]
+    `Usage: npm run replay [05.2/test1 | 05/SCENARIO:SEED] -- [OPTIONS]
 
 Reruns one failure and prints its trace, with your console output.
 
-  --against=solutions|DIR   the code to run
+  --against=solutions|DIR  the code to run
 
 Exit status: 0 the run passes, 1 it fails, 2 it could not be replayed.`,
   );
@@ -90,59 +81,46 @@ test("parseInteger accepts only integers within range", () => {
   }
 });
 
-test("hints come one at a time and are remembered", () => {
-  const part = { part: "90.1", title: "Add", hints: ["First?", "Second.", "Third."] };
+test("pnpm's extra -- is accepted", () => {
+  expect(parseUnderNpm({}, "05.1", "--", "--seed", "3")).toEqual(["05.1", { seed: "3" }]);
+  expect(() => parseUnderNpm({}, "--", "--help")).toThrow(HelpRequested);
+});
+
+test("the browser opens only for someone at this machine who hasn't opted out", () => {
+  expect(canOpenBrowser({}, true)).toBe(true);
+  expect(canOpenBrowser({}, false)).toBe(false);
+  for (const env of [{ CI: "true" }, { BROWSER: "none" }, { SSH_CONNECTION: "10.0.0.1 22" }])
+    expect(canOpenBrowser(env, true)).toBe(false);
+  // This is how npm passes on `npm start --no-open`.
+  process.env = { ...originalEnv, npm_lifecycle_event: "start", npm_config_open: "" };
+  expect(parseArguments("start", [], { "no-open": { description: "" } }, 0).values["no-open"]).toBe(true);
+});
+
+test("hints come one at a time and stay revealed", () => {
+  const part = { part: "90.1", title: "Add", hints: ["First?", "Second.", "Third."] } as const;
   const root = join(tempFolder, "hints");
-  expect(revealNextHint(root, part)).toEqual([
-    "90.1 Add: hint 1 of 3",
-    "",
-    "  First?",
-    "",
-    "2 left: npm run hint 90.1",
-  ]);
-  expect(revealNextHint(root, part).join()).toContain("Second.");
+  expect(revealNextHint(root, part).join("\n")).toBe(
+    "90.1 Add\n\n  Hint 1 of 3\n    First?\n\n2 left: npm run hint 90.1",
+  );
+  expect(revealNextHint(root, part).join()).toMatch(/First\?.*Second\./);
   expect(revealNextHint(root, part).at(-1)).toBe("That was the last hint.");
   expect(revealNextHint(root, part).join()).toMatch(
     /First\?.*Second\..*Third\..*There are no more hints for this part\./,
   );
-  writeFileSync(join(root, ".workbook/hints.json"), "{ not json");
-  expect(revealNextHint(root, part).join()).toContain("First?");
+  for (const damaged of ["{ not json", "null", '{ "90.1": 2 }']) {
+    writeFileSync(join(root, ".workbook/hints.json"), damaged);
+    expect(revealNextHint(root, part).at(-1)).toBe("2 left: npm run hint 90.1");
+  }
 });
 
 test("each step of a hint starts on its own line", () => {
   const long = "Count the answers of different replicas, and wait until there are as many as you need.";
-  const hints = [steps(long, "Answer the client.")];
+  const hints = [steps(long, "Answer the client."), "b", "c"] as const;
   expect(
-    revealNextHint(join(tempFolder, "steps"), { part: "90.1", title: "Add", hints }).slice(2, 5),
+    revealNextHint(join(tempFolder, "steps"), { part: "90.1", title: "Add", hints }).slice(3, 6),
   ).toEqual([
-    "  1. Count the answers of different replicas, and wait until there are as many",
-    "     as you need.",
-    "  2. Answer the client.",
+    "    1. Count the answers of different replicas, and wait until there are as",
+    "       many as you need.",
+    "    2. Answer the client.",
   ]);
-});
-
-test("reset restores the stubs and backs up the learner's code", () => {
-  const root = join(tempFolder, "reset");
-  cpSync(join(import.meta.dirname, "../../runner/fixture"), root, { recursive: true });
-  const folder = join(root, "exercises/90-counter");
-  const [add, counter] = ["add.ts", "counter.ts"].map((file) => readFileSync(join(folder, file), "utf8"));
-  mkdirSync(join(root, "grader/suites/90-counter"), { recursive: true });
-  writeFileSync(
-    join(root, "grader/suites/90-counter/stubs.json"),
-    JSON.stringify({ "add.ts": add, "counter.ts": counter }),
-  );
-  const now = new Date(Date.UTC(2026, 0, 2, 3, 4, 5));
-
-  expect(resetChapter(root, "90-counter", now).join()).toContain("nothing to reset");
-  writeFileSync(join(folder, "add.ts"), "my work");
-  writeFileSync(join(folder, "mine.ts"), "a file of my own");
-  rmSync(join(folder, "counter.ts"));
-  const lines = resetChapter(root, "90-counter", now);
-  expect(lines[0]).toMatch(/^2 files of .* restored\. Your code was backed up to:$/);
-  expect(readFileSync(join(folder, "add.ts"), "utf8")).toBe(add);
-  expect(readFileSync(join(folder, "counter.ts"), "utf8")).toBe(counter);
-  expect(existsSync(join(folder, "mine.ts"))).toBe(true);
-  const backupFolder = join(root, ".workbook/backups/2026-01-02T03-04-05-000Z/90-counter");
-  expect(readdirSync(backupFolder)).toEqual(["add.ts"]);
-  expect(readFileSync(join(backupFolder, "add.ts"), "utf8")).toBe("my work");
 });

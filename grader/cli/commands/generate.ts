@@ -1,9 +1,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pluralize } from "#lib/trace";
+import { suggestNames } from "../../compiler/did-you-mean.ts";
 import { displayPath } from "../../compiler/overlay.ts";
-import { findTarget, listChapters, loadRubric, readStubs, UsageError } from "../../course/chapters.ts";
+import { listChapters, loadRubric, readStubs, UsageError } from "../../course/chapters.ts";
 import { chapterPath, chaptersRoot, exercisePath, projectRoot, suitePath } from "../../course/paths.ts";
+import { findTarget } from "../../course/targets.ts";
 import { buildBibliography } from "../../docgen/bibliography.ts";
 import { listDocuments, regenerateSnippets } from "../../docgen/snippets.ts";
 import { hasTemplates } from "../../practice/quiz/chapter-variants.ts";
@@ -36,13 +38,15 @@ export async function command(args: string[]): Promise<number> {
   const { positionals, values } = parseArguments("generate", args, options, 2);
   const named = generators.get(positionals[0] ?? "");
   const [chapter, extra] = positionals.slice(named ? 1 : 0);
-  if (extra !== undefined || (chapter !== undefined && !/^\d/.test(chapter)))
+  const isMisspelled =
+    !named && chapter !== undefined && suggestNames(chapter, [...generators.keys()]).length > 0;
+  if (extra !== undefined || isMisspelled)
     throw new UsageError(
       `Expected stubs, questions, snippets or bibliography and then a chapter (both optional), got "${positionals.join(" ")}".`,
     );
   const target = chapter === undefined ? undefined : findTarget(chaptersRoot, chapter);
-  if (target?.part !== undefined)
-    throw new UsageError(`Expected a whole chapter, such as ${target.slug.slice(0, 2)}, got ${target.part}.`);
+  if (target?.parts !== undefined)
+    throw new UsageError(`Expected a whole chapter, such as ${target.slug.slice(0, 2)}, got ${chapter}.`);
   const request = {
     slug: target?.slug,
     check: values.check === true,

@@ -1,16 +1,9 @@
 import { accessSync, constants } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import {
-  type ChapterTarget,
-  findPart,
-  findTarget,
-  getSuiteMode,
-  listChapters,
-  loadRubric,
-  UsageError,
-} from "../../course/chapters.ts";
+import { findPart, getSuiteMode, listChapters, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
+import { type ChapterTarget, findTarget } from "../../course/targets.ts";
 import { Grader } from "../../runner/grader.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { type ParsedArguments, parseArguments, parseInteger } from "../args.ts";
@@ -81,9 +74,9 @@ async function buildRequest(
       ? listChapters(root).map((slug): ChapterTarget => ({ slug }))
       : [findTarget(root, argument)];
   if (targets.length === 0) throw new UsageError("There are no chapters yet.");
-  for (const { slug, part } of targets) {
-    if (part !== undefined && getSuiteMode(root, slug) !== "none")
-      findPart(await loadRubric(root, slug), part);
+  for (const { slug, parts = [] } of targets) {
+    if (getSuiteMode(root, slug) !== "none")
+      for (const part of parts) findPart(await loadRubric(root, slug), part);
     if (argument !== undefined) resolveOverlay(root, slug, values.against);
   }
   const request = {

@@ -1,38 +1,50 @@
-import { findPart, findTarget, loadRubric, UsageError } from "../../course/chapters.ts";
+import { findPart, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
+import type { PartRubric } from "../../course/rubric.ts";
+import { type ChapterTarget, findTarget } from "../../course/targets.ts";
 import { HintStore } from "../../report/hint-store.ts";
+import { bold, styleCode } from "../../report/style.ts";
 import { wrap } from "../../report/wrap.ts";
 import { parseArguments } from "../args.ts";
 
-/** Prints the next hint for a part. */
+/** Reveals the next hint for a part. */
 export async function command(args: string[]): Promise<number> {
   const { positionals } = parseArguments("hint", args, {}, 1);
   const [argument] = positionals;
   if (argument === undefined) throw new UsageError("Specify a part: npm run hint 01.1.");
-  const { slug, part } = findTarget(chaptersRoot, argument);
-  const rubric = await loadRubric(chaptersRoot, slug);
-  if (part === undefined) {
-    const first = rubric.parts[0]?.part;
-    throw new UsageError(`Each part has its own hints. Specify one: npm run hint ${first}.`);
-  }
-  for (const line of revealNextHint(chaptersRoot, findPart(rubric, part))) console.log(line);
+  const part = await choosePart(chaptersRoot, findTarget(chaptersRoot, argument));
+  for (const line of revealNextHint(chaptersRoot, part)) console.log(line);
   return 0;
 }
 
-/** Marks the next hint as seen and returns its lines. Once all hints have been seen, returns all of them. */
+/** Picks the part of a target that needs a hint: the first that failed when it was last graded, or else the first that hasn't passed. */
+export async function choosePart(root: string, { slug, parts }: ChapterTarget): Promise<PartRubric> {
+  const rubric = await loadRubric(root, slug);
+  const candidates = parts?.map((part) => findPart(rubric, part)) ?? rubric.parts;
+  const store = new HintStore(root);
+  return (
+    candidates.find(({ part }) => store.getStatus(part) === "failed") ??
+    candidates.find(({ part }) => store.getStatus(part) !== "passed") ??
+    (candidates[0] as PartRubric)
+  );
+}
+
+/** Marks the next hint as seen, and returns the lines of all the hints that have been seen, with the new one last. */
 export function revealNextHint(
   root: string,
-  { part, title, hints }: { part: string; title: string; hints: readonly string[] },
+  rubric: Pick<PartRubric, "part" | "title" | "hints" | "failureHints">,
 ): string[] {
   const store = new HintStore(root);
-  const wereAllSeen = store.remaining(part) === 0;
-  const tier = wereAllSeen ? hints.length : store.advance(part);
-  const shownHints = wereAllSeen ? hints : [hints[tier - 1] as string];
-  const lines = shownHints.flatMap((hint, index) => {
-    const number = wereAllSeen ? index + 1 : tier;
-    return [`${part} ${title}: hint ${number} of ${hints.length}`, "", ...wrap(hint, 2), ""];
-  });
-  const remaining = store.remaining(part);
-  const footer = remaining === 0 ? "That was the last hint." : `${remaining} left: npm run hint ${part}`;
-  return [...lines, wereAllSeen ? "There are no more hints for this part." : footer];
+  const earlier = store.list(rubric).filter(({ isRevealed }) => isRevealed);
+  const next = store.revealNext(rubric);
+  const hints = [...earlier, ...(next ? [next] : [])];
+  const remaining = store.list(rubric).length - hints.length;
+  const footer =
+    remaining === 0 ? "That was the last hint." : `${remaining} left: npm run hint ${rubric.part}`;
+  return [
+    ...wrap(`${rubric.part} ${rubric.title}`, 0).map(bold),
+    "",
+    ...hints.flatMap(({ label, text }) => [`  ${bold(label)}`, ...wrap(text, 4).map(styleCode), ""]),
+    next ? footer : "There are no more hints for this part.",
+  ];
 }

@@ -1,8 +1,9 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { displayPath } from "../../compiler/overlay.ts";
-import { findPart, findTarget, loadRubric, UsageError } from "../../course/chapters.ts";
+import { findPart, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
+import { findTarget } from "../../course/targets.ts";
 import {
   checkLearnerFile,
   createStarterFile,
@@ -25,9 +26,9 @@ export async function command(args: string[]): Promise<number> {
   const { positionals, values } = parseArguments("properties", args, options, 1);
   const [argument] = positionals;
   if (argument === undefined) throw new UsageError("Specify a part: npm run properties 12.1.");
-  const { slug, part } = findTarget(chaptersRoot, argument);
+  const { slug, parts: named } = findTarget(chaptersRoot, argument);
   const rubric = await loadRubric(chaptersRoot, slug);
-  const parts = part === undefined ? rubric.parts.map((entry) => entry.part) : [findPart(rubric, part).part];
+  const parts = (named?.map((part) => findPart(rubric, part)) ?? rubric.parts).map(({ part }) => part);
   const path =
     typeof values.file === "string" ? resolve(values.file) : learnerPropertiesPath(chaptersRoot, slug);
   if (values.file !== undefined && !existsSync(path))

@@ -2,12 +2,13 @@ import { parseExplorationReplay } from "#lib/explore";
 import { parseReplay } from "#lib/nemesis";
 import { displayPath } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import { findPart, findTarget, loadRubric, UsageError } from "../../course/chapters.ts";
+import { findPart, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
+import { findTarget } from "../../course/targets.ts";
 import { readFailures, type SavedFailures } from "../../replay/failure-store.ts";
 import { replay } from "../../replay/replay.ts";
 import { parseExampleName } from "../../replay/replay-example.ts";
-import { wrap } from "../../report/wrap.ts";
+import { wrap, wrapOutput } from "../../report/wrap.ts";
 import { parseTestName, parseTestReplay } from "../../runner/test-replay.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { parseArguments } from "../args.ts";
@@ -49,7 +50,7 @@ export async function command(args: string[]): Promise<number> {
   });
   const passes = `✓ This run ${saved ? "now passes" : "passes"}. To try the others: npm run grade ${test?.part ?? chapter}`;
   const sharing = output.replay === name ? [] : ["", `On another machine: npm run replay ${output.replay}`];
-  console.log([...output.lines, ...(output.hasFailed ? sharing : ["", passes])].join("\n"));
+  console.log(wrapOutput([...output.lines, ...(output.hasFailed ? sharing : ["", passes])]).join("\n"));
   return output.hasFailed ? 1 : 0;
 }
 

@@ -1,49 +1,94 @@
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pluralize } from "#lib/trace";
-import { moveFile } from "../../build/move-file.mjs";
 import { displayPath } from "../../compiler/overlay.ts";
-import { findTarget, readPristineStubs, UsageError } from "../../course/chapters.ts";
+import { restorePart } from "../../compiler/restore-part.ts";
+import { getSuiteMode, loadRubric, readPristineStubs, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot, exercisePath, statePath } from "../../course/paths.ts";
 import { readTextFile } from "../../course/text-file.ts";
+import { listPartFiles } from "../../course/rubric.ts";
+import { type ChapterTarget, findTarget, listTodoParts } from "../../course/targets.ts";
 import { writeFileAtomic } from "../../report/json.ts";
+import { wrapOutput } from "../../report/wrap.ts";
 import { parseArguments } from "../args.ts";
 
-/** Restores a chapter's stubs. */
+/** Restores the stubs of a chapter, a part or a file. */
 export async function command(args: string[]): Promise<number> {
   const { positionals } = parseArguments("reset", args, {}, 1);
   const [argument] = positionals;
-  if (argument === undefined) throw new UsageError("Specify a chapter: npm run reset 01.");
-  const { slug, part } = findTarget(chaptersRoot, argument);
-  if (part !== undefined)
-    throw new UsageError(`Only a whole chapter can be reset: npm run reset ${slug.slice(0, 2)}.`);
-  for (const line of resetChapter(chaptersRoot, slug, new Date())) console.log(line);
+  if (argument === undefined) throw new UsageError("Specify a chapter, a part or a file: npm run reset 01.2");
+  const lines = await resetTarget(chaptersRoot, findTarget(chaptersRoot, argument), new Date());
+  for (const line of wrapOutput(lines)) console.log(line);
   return 0;
 }
 
+/** The new contents of a file. If `isPartial`, it keeps the code of other parts. */
+interface RestoredFile {
+  readonly file: string;
+  readonly text: string;
+  readonly isPartial: boolean;
+}
+
 /**
- * Moves the learner's modified files to a backup folder, restores the stubs, and returns the lines to print. Files
- * that the learner added are left alone.
+ * Copies the files that will change to a backup folder, restores the target's stubs, and returns the lines to print.
+ * Files that the learner added are left alone. If any file can't be restored, none is changed.
  */
-export function resetChapter(root: string, slug: string, now: Date): string[] {
-  const stubs = readPristineStubs(root, slug);
+export async function resetTarget(root: string, target: ChapterTarget, now: Date): Promise<string[]> {
+  const { slug } = target;
   const folder = exercisePath(root, slug);
+  const read = (file: string) =>
+    existsSync(join(folder, file)) ? readTextFile(join(folder, file)) : undefined;
+  const changes = (await planReset(root, target, read)).filter(({ file, text }) => text !== read(file));
+  const name = target.file ?? target.parts?.[0] ?? `Chapter ${slug}`;
+  if (changes.length === 0) return [`${name} is unchanged, so there is nothing to reset.`];
   const backupFolder = statePath(root, "backups", now.toISOString().replace(/[:.]/g, "-"), slug);
-  const backups: string[] = [];
-  let restored = 0;
-  for (const [file, text] of Object.entries(stubs)) {
-    const path = join(folder, file);
-    if (existsSync(path)) {
-      if (readTextFile(path) === text) continue;
-      mkdirSync(backupFolder, { recursive: true });
-      moveFile(path, join(backupFolder, file));
-      backups.push(`  ${displayPath(join(backupFolder, file))}`);
-    }
-    writeFileAtomic(path, text);
-    restored++;
+  const existing = changes.filter(({ file }) => read(file) !== undefined);
+  for (const { file } of existing)
+    writeFileAtomic(join(backupFolder, file), readFileSync(join(folder, file)));
+  for (const { file, text } of changes) writeFileAtomic(join(folder, file), text);
+  return [
+    `Restored ${pluralize(changes.length, "file")}:`,
+    ...changes.map(
+      ({ file, isPartial }) =>
+        `  ${displayPath(join(folder, file))}${isPartial ? ` (only the functions of ${name})` : ""}`,
+    ),
+    ...(existing.length > 0 ? ["Your code was backed up to:", `  ${displayPath(backupFolder)}`] : []),
+  ];
+}
+
+async function planReset(
+  root: string,
+  { slug, parts: [part] = [], file: namedFile }: ChapterTarget,
+  read: (file: string) => string | undefined,
+): Promise<RestoredFile[]> {
+  const stubs = Object.entries(readPristineStubs(root, slug));
+  if (namedFile !== undefined || part === undefined) {
+    const selected = stubs.filter(([file]) => namedFile === undefined || file === namedFile);
+    if (selected.length === 0)
+      throw new UsageError(`${namedFile} is your own file, so it has no stub to restore.`);
+    return selected.map(([file, text]) => ({ file, text, isPartial: false }));
   }
-  if (restored === 0) return [`${displayPath(folder)} is unchanged, so there is nothing to reset.`];
-  const count = pluralize(restored, "file");
-  if (backups.length === 0) return [`${count} of ${displayPath(folder)} restored.`];
-  return [`${count} of ${displayPath(folder)} restored. Your code was backed up to:`, ...backups];
+  const selected = stubs.filter(([, stub]) => listTodoParts(stub).includes(part));
+  if (selected.length === 0) {
+    const all = listTodoParts(stubs.map(([, stub]) => stub).join("\n"));
+    throw new UsageError(`Chapter ${slug} has no part ${part}. Its parts are ${all.join(", ")}.`);
+  }
+  // The rubric knows about parts that extend a file without having a stub in it. Without one, any file may be shared.
+  const rubric = getSuiteMode(root, slug) === "none" ? undefined : await loadRubric(root, slug);
+  const isListedByOthers = (file: string) =>
+    rubric?.parts.some((other) => other.part !== part && listPartFiles(other).includes(file)) ?? true;
+  return selected.map(([file, stub]) => {
+    const text = read(file);
+    const isShared = listTodoParts(stub).length > 1 || isListedByOthers(file);
+    if (text === undefined || !isShared) return { file, text: stub, isPartial: false };
+    try {
+      return { file, text: restorePart(text, stub, part), isPartial: true };
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      throw new UsageError(
+        `Nothing was reset. ${file} may hold work on other parts, and ${part} can't be separated from it because ${error.message}. ` +
+          `To reset the whole file: npm run reset ${slug}/${file}`,
+      );
+    }
+  });
 }

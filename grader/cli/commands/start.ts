@@ -16,7 +16,8 @@ const maxPortAttempts = 20;
 
 /** Serves the book on localhost until the process is interrupted. */
 export async function command(args: string[]): Promise<number> {
-  parseArguments("start", args, {}, 0);
+  const options = { "no-open": { description: "don't open the browser (or set BROWSER=none)" } } as const;
+  const { values } = parseArguments("start", args, options, 0);
   const isHandout = !existsSync(join(projectRoot, folders.grader, "web", "vite.config.ts"));
   if (isHandout && !existsSync(join(projectRoot, bookArchiveFile)))
     throw new UsageError("This handout doesn't include the book. Ask your instructor whether it is online.");
@@ -25,12 +26,32 @@ export async function command(args: string[]): Promise<number> {
   const address = `http://127.0.0.1:${server.config.server.port}`;
   const forwarded = getForwardedHost(server.config.server.port);
   console.log(`The book is at ${forwarded ? `https://${forwarded}` : address} until you press Ctrl+C.`);
-  // The first page is the slowest to render, so warm it up while the reader opens a browser.
+  // The first page is the slowest to render, so warm it up while the browser starts.
   fetch(address).catch(() => {});
+  // With a forwarded port, the reader's browser is on another machine.
+  if (!values["no-open"] && !forwarded && canOpenBrowser(process.env, process.stdout.isTTY === true))
+    void openBrowser(address);
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.once(signal, () => server.close().then(() => process.exit(0)));
   }
   return 0;
+}
+
+/** Returns whether someone is sitting at this machine and hasn't opted out with the conventional `BROWSER=none`. */
+export function canOpenBrowser(
+  { CI, BROWSER, SSH_CONNECTION }: NodeJS.ProcessEnv,
+  isTerminal: boolean,
+): boolean {
+  return isTerminal && !CI && !SSH_CONNECTION && BROWSER !== "none";
+}
+
+async function openBrowser(address: string): Promise<void> {
+  try {
+    const { default: open } = await import("open");
+    await open(address);
+  } catch {
+    console.log("The browser could not be opened. Open that address yourself.");
+  }
 }
 
 /**

@@ -3,9 +3,10 @@ import { join } from "node:path";
 import { pluralize } from "#lib/trace";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { typeCheck } from "../../compiler/type-check.ts";
-import { type ChapterTarget, findTarget, listChapters, loadRubric } from "../../course/chapters.ts";
+import { listChapters, loadRubric } from "../../course/chapters.ts";
 import { chaptersRoot, folders, solutionPath, statePath } from "../../course/paths.ts";
 import { listPartFiles, type PartRubric } from "../../course/rubric.ts";
+import { type ChapterTarget, findTarget, getOnlyPart } from "../../course/targets.ts";
 import { findFirstFailure } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
@@ -50,7 +51,9 @@ export async function command(args: string[]): Promise<number> {
 }
 
 /** Tests the mutants of a chapter, or of one part's files, and returns the number of survivors. */
-async function testMutants(grader: Grader, { slug, part }: ChapterTarget, stride: number): Promise<number> {
+async function testMutants(grader: Grader, target: ChapterTarget, stride: number): Promise<number> {
+  const { slug } = target;
+  const part = getOnlyPart(target);
   const { root } = grader;
   const all = await generateMutants(root, slug);
   const equivalents = readEquivalentMutants(root, slug, all);

@@ -1,15 +1,9 @@
 import colors from "picocolors";
 import { pluralize } from "#lib/trace";
 import { suggestNames } from "../../compiler/did-you-mean.ts";
-import {
-  type ChapterTarget,
-  findPart,
-  findTarget,
-  listChapters,
-  loadRubric,
-  UsageError,
-} from "../../course/chapters.ts";
+import { findPart, listChapters, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot, folders } from "../../course/paths.ts";
+import { type ChapterTarget, findTarget } from "../../course/targets.ts";
 import { checkVariant, type VariantResult } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
@@ -46,7 +40,8 @@ export async function command(args: string[]): Promise<number> {
   const { positionals, values } = parseArguments("test:variants", args, options, Number.POSITIVE_INFINITY);
   const [argument, ...names] = positionals;
   const target = argument === undefined ? undefined : findTarget(chaptersRoot, argument);
-  if (target?.part !== undefined) findPart(await loadRubric(chaptersRoot, target.slug), target.part);
+  if (target)
+    for (const part of target.parts ?? []) findPart(await loadRubric(chaptersRoot, target.slug), part);
   const seed = parseInteger("seed", values.seed, 0, defaultSeed);
   const runs = parseInteger("runs", values.runs, 1, defaultRuns);
   if (values.save !== undefined) {
@@ -108,7 +103,7 @@ function selectVariants(target: ChapterTarget | undefined, names: readonly strin
   const slugs = target ? [target.slug] : listChapters(chaptersRoot);
   const variants = mapCollectingErrors(slugs, (slug) => listVariants(chaptersRoot, slug)).flat();
   if (names.length === 0)
-    return variants.filter(({ expect }) => target?.part === undefined || expect?.part === target.part);
+    return variants.filter(({ expect }) => target?.parts?.includes(expect?.part ?? "") ?? true);
   return names.flatMap((name) => {
     const found = variants.filter((variant) =>
       [variant.name, `${variant.kind}/${variant.name}`].includes(name),

@@ -4,9 +4,10 @@ import colors from "picocolors";
 import { bundleText } from "../../build/bundle-cache.mjs";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import { type ChapterTarget, UsageError } from "../../course/chapters.ts";
+import { UsageError } from "../../course/chapters.ts";
 import { type DocExample, findDocExamples } from "../../course/doc-example.ts";
 import { folders } from "../../course/paths.ts";
+import type { ChapterTarget } from "../../course/targets.ts";
 import { saveFailedExample } from "../../replay/failure-store.ts";
 import { formatExampleName } from "../../replay/replay-example.ts";
 import { wrap } from "../../report/wrap.ts";
@@ -26,8 +27,8 @@ export async function runExamplesOnly(
   const release = onTerminationSignal(() => grader.killWorkers());
   let firstFailure: string | undefined;
   try {
-    for (const { slug, part } of targets) {
-      if (part !== undefined)
+    for (const { slug, parts, file } of targets) {
+      if (parts !== undefined && file === undefined)
         throw new UsageError(
           `This handout has no suites, so it can only check a whole chapter: npm run grade ${slug.slice(0, 2)}.`,
         );

@@ -2,22 +2,20 @@ import { resolve } from "node:path";
 import { pluralize } from "#lib/trace";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import { type ChapterTarget, listChapters } from "../../course/chapters.ts";
+import { listChapters } from "../../course/chapters.ts";
 import { statePath } from "../../course/paths.ts";
+import type { ChapterTarget } from "../../course/targets.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
 import { saveFailures } from "../../replay/failure-store.ts";
 import { annotateGitHub } from "../../report/github.ts";
 import { HintStore } from "../../report/hint-store.ts";
 import { buildReport, writeFileAtomic } from "../../report/json.ts";
-import {
-  formatChapter,
-  formatNextStep,
-  formatProgress,
-  type TerminalContext,
-} from "../../report/terminal.ts";
+import { formatNextStep } from "../../report/next-step.ts";
+import { formatChapter, formatProgress, type TerminalContext } from "../../report/terminal.ts";
+import { wrap, wrapHanging } from "../../report/wrap.ts";
 import type { GradeOptions, Grader } from "../../runner/grader.ts";
 import type { ChapterVerdict } from "../../runner/score.ts";
-import { defaultRuns } from "../../runner/worker/settings.ts";
+import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 
 /** The validated arguments of `npm run grade`. */
 export interface GradeRequest {
@@ -62,12 +60,13 @@ function formatNotStarted({ rubric }: ChapterVerdict): string {
 function formatNewcomerTips({ against }: GradeRequest, verdicts: readonly ChapterVerdict[]): string[] {
   const part = verdicts[0]?.parts[0]?.rubric.part;
   if (against !== undefined || part === undefined || !verdicts.every(isNotStarted)) return [];
+  const formatTip = (command: string, effect: string) => wrapHanging(`  ${command.padEnd(30)}`, effect);
   return [
     "",
-    "Each part is a stub for you to fill in. These commands will help:",
-    `  ${"npm start".padEnd(30)}read the book and edit in your browser`,
-    `  ${`npm run grade ${part.slice(0, 2)} -- --watch`.padEnd(30)}regrade whenever you save`,
-    `  ${`npm run hint ${part}`.padEnd(30)}get a hint`,
+    ...wrap("Each part is a stub for you to fill in. These commands will help:", 0),
+    ...formatTip("npm start", "read the book and edit in your browser"),
+    ...formatTip(`npm run grade ${part.slice(0, 2)} -- --watch`, "regrade whenever you save"),
+    ...formatTip(`npm run hint ${part}`, "get a hint"),
     "",
   ];
 }
@@ -75,12 +74,12 @@ function formatNewcomerTips({ against }: GradeRequest, verdicts: readonly Chapte
 /** Builds the grader's options for one target of a request. */
 export function buildGradeOptions(
   { root, against, seed, runs }: GradeRequest,
-  { slug, part }: ChapterTarget,
+  { slug, parts }: ChapterTarget,
 ): GradeOptions & { readonly overlay: Overlay } {
   return {
     chapter: slug,
     overlay: resolveOverlay(root, slug, against),
-    ...(part === undefined ? {} : { parts: [part] }),
+    ...(parts === undefined ? {} : { parts }),
     seed,
     runs,
     types: true,
@@ -96,9 +95,12 @@ export function finishGrading(request: GradeRequest, verdicts: readonly ChapterV
   writeFileAtomic(statePath(root, "report.json"), text);
   saveFailures(root, verdicts, { seed, runs, against });
   if (json !== undefined) writeFileAtomic(resolve(json), text);
-  const footer = ["", formatProgress(verdicts), `base seed ${seed}, ${pluralize(runs, "run")} per fuzz test`];
+  if (against === undefined) new HintStore(root).recordFailures(verdicts.flatMap(({ parts }) => parts));
+  const isDefault = seed === defaultSeed && runs === defaultRuns;
   print([
-    ...footer,
+    "",
+    formatProgress(verdicts),
+    ...(isDefault ? [] : [`base seed ${seed}, ${pluralize(runs, "run")} per fuzz test`]),
     ...formatNewcomerTips(request, verdicts),
     formatNextStep(verdicts, getContext),
     ...annotateGitHub(report, process.env),
@@ -128,7 +130,7 @@ export function createContextLookup({
   return (slug) => ({
     folder: resolveOverlay(root, slug, against)[0] as string,
     isOwnSubmission: against === undefined,
-    hintsLeft: (part) => hints.remaining(part),
+    hintsLeft: (part) => hints.countUnseen(part),
     showTestNotes: runs !== defaultRuns,
     ...findNextChapter(listChapters(root), slug),
   });

@@ -1,11 +1,11 @@
 import { emitKeypressEvents } from "node:readline";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import { type ChapterTarget, findPart, loadRubric } from "../../course/chapters.ts";
+import type { ChapterTarget } from "../../course/targets.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
-import { readReport } from "../../report/json.ts";
 import { formatChapter } from "../../report/terminal.ts";
+import { wrap } from "../../report/wrap.ts";
 import { Grader } from "../../runner/grader.ts";
-import { revealNextHint } from "../commands/hint.ts";
+import { choosePart, revealNextHint } from "../commands/hint.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 import {
   buildGradeOptions,
@@ -72,7 +72,7 @@ class WatchSession {
     }
     this.#isRunning = true;
     clearScreen();
-    if (isTerminal()) print(["", `grading ${this.#target.part ?? this.#target.slug} …`]);
+    if (isTerminal()) print(["", `grading ${this.#target.parts?.join(", ") ?? this.#target.slug} …`]);
     const startMs = performance.now();
     try {
       this.#status = await this.#gradeAndPrint(change);
@@ -80,8 +80,8 @@ class WatchSession {
       console.error((error as Error).message);
     }
     const duration = `${((performance.now() - startMs) / 1000).toFixed(1)} s`;
-    const keys = process.stdin.isTTY ? "; press r to rerun, h for a hint, q to quit" : "";
-    print(["", `graded in ${duration}; waiting for a save${keys}`]);
+    const keys = process.stdin.isTTY ? "\npress r to rerun, h for a hint, q to quit" : "";
+    print(["", ...wrap(`graded in ${duration}; waiting for a save${keys}`, 0)]);
     this.#isRunning = false;
     const next = this.#pendingChange;
     this.#pendingChange = undefined;
@@ -143,20 +143,8 @@ class WatchSession {
 
   async #printHint(): Promise<void> {
     const { root } = this.#request;
-    const rubric = await loadRubric(root, this.#target.slug);
-    const candidate = this.#target.part ?? findPartNeedingHint(root) ?? rubric.parts[0]?.part;
-    if (candidate !== undefined) print(["", ...revealNextHint(root, findPart(rubric, candidate))]);
+    print(["", ...revealNextHint(root, await choosePart(root, this.#target))]);
   }
-}
-
-/**
- * Picks the part to give a hint for: the first that failed in the last report, or else the first that hasn't passed.
- */
-function findPartNeedingHint(root: string): string | undefined {
-  const parts = readReport(root)?.chapters.flatMap((chapter) => chapter.parts) ?? [];
-  const candidate =
-    parts.find((part) => part.status === "failed") ?? parts.find((part) => part.status !== "passed");
-  return candidate?.part;
 }
 
 function isTerminal(): boolean {

@@ -5,11 +5,9 @@
 export const oversizedFiles: { readonly [path: string]: number } = {
   "grader/classroom/handout/build.test.ts": 328,
   "grader/real/cluster/stores/scenarios.ts": 314,
-  "grader/report/report.test.ts": 311,
   "grader/runner/grader.test.ts": 307,
   "grader/runner/worker/module-loader.ts": 328,
   "grader/runner/worker/sandbox-proxy.ts": 334,
-  "grader/web/editor/results-pane.tsx": 332,
   "grader/web/figures/figures.slow.test.ts": 305,
   "lib/nemesis/nemesis.ts": 313,
   "lib/sim/simulation.ts": 360,

@@ -67,8 +67,9 @@ test.each(listChapters(projectRoot))("the hints of %s refer only to sections tha
   const { headings } = parseMarkdown(readFileSync(join(projectRoot, "chapters", `${slug}.md`), "utf8"));
   // A hint may refer to the section "04.1 Sizes" as just "Sizes".
   const sections = headings.flatMap(({ text }) => [text, text.replace(/^\d\d\.\d /, "")]);
-  for (const { part, hints } of (await loadRubric(projectRoot, slug)).parts) {
-    const named = hints.flatMap((hint) => [...hint.matchAll(/“([^”]+)”/g)].map(([, name]) => name));
+  for (const { part, hints, failureHints = [] } of (await loadRubric(projectRoot, slug)).parts) {
+    const texts = [...hints, ...failureHints.map(({ text }) => text)];
+    const named = texts.flatMap((hint) => [...hint.matchAll(/“([^”]+)”/g)].map(([, name]) => name));
     for (const name of named) expect(sections, `a hint of ${part}`).toContain(name);
   }
 });

@@ -1,5 +1,5 @@
 import colors from "picocolors";
-import { wrap, wrapHanging } from "../../report/wrap.ts";
+import { wrap, wrapHanging, wrapOutput } from "../../report/wrap.ts";
 import type { CheckSummary, PropertySummary } from "./summary.ts";
 
 const { bold, dim, green, red } = colors;
@@ -11,17 +11,18 @@ export function formatCheckSummary(title: string, { properties, caught, progress
     "",
     ...properties.flatMap((property) => [...formatProperty(property), ""]),
     ...caught.flatMap(({ number, name, evidence: deeds }) => [
-      `  ${String(number).padStart(3)}  ${name}`,
+      ...wrapHanging(`  ${String(number).padStart(3)}  `, name),
       ...deeds.flatMap((line) => wrap(line, 7).map(dim)),
     ]),
     ...(caught.length > 0 ? [""] : []),
-    progress,
+    ...wrap(progress, 0),
   ];
 }
 
 function formatProperty({ name, catches, isUseful, rejection }: PropertySummary): string[] {
-  if (!rejection) return [...wrapHanging(`  ${isUseful ? green("✓") : dim("·")} `, name), `    ${catches}`];
-  const trace = rejection.trace.map((line) => `        ${line}`);
+  if (!rejection)
+    return [...wrapHanging(`  ${isUseful ? green("✓") : dim("·")} `, name), ...wrap(catches, 4)];
+  const trace = wrapOutput(rejection.trace, 8);
   return [
     ...wrapHanging(`  ${red("✗")} `, name),
     ...rejection.messages.flatMap((text) => ["", ...wrap(text, 6)]),

@@ -1,12 +1,12 @@
 import { folders } from "../../course/paths.ts";
 import type { QuizQuestion } from "../../course/question.ts";
-import { wrap, wrapHanging } from "../../report/wrap.ts";
+import { wrap, wrapHanging, wrapOutput } from "../../report/wrap.ts";
 
 /** Formats a question for the terminal, with its choices numbered from 1. */
 export function formatQuestion({ setting, run, question, choices }: QuizQuestion): string[] {
   return [
     ...wrap(setting, 2),
-    ...(run.length > 0 ? ["", ...run.map((line) => `  ${line}`)] : []),
+    ...(run.length > 0 ? ["", ...wrapOutput(run, 2)] : []),
     "",
     ...wrap(question, 2),
     "",
@@ -17,7 +17,7 @@ export function formatQuestion({ setting, run, question, choices }: QuizQuestion
 /** Formats the rest of the trace, the explanation, and a pointer to the relevant section of the chapter. */
 export function formatAnswer(slug: string, { part, next, explanation }: QuizQuestion): string[] {
   return [
-    ...next.map((line) => `  ${line}`),
+    ...wrapOutput(next, 2),
     ...(next.length > 0 ? [""] : []),
     ...wrap(explanation, 2),
     ...wrap(`See section ${part} of ${folders.chapters}/${slug}.md`, 2),

@@ -1,0 +1,126 @@
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { restorePart } from "../../compiler/restore-part.ts";
+import { listChapters, readPristineStubs } from "../../course/chapters.ts";
+import { projectRoot, solutionPath } from "../../course/paths.ts";
+import { listTodoParts } from "../../course/targets.ts";
+import { resetTarget } from "./reset.ts";
+
+const tempFolder = mkdtempSync(join(tmpdir(), "workbook-"));
+afterAll(() => rmSync(tempFolder, { recursive: true }));
+
+const slug = "90-counter";
+const now = new Date(Date.UTC(2026, 0, 2, 3, 4, 5));
+const stubs = {
+  "add.ts": 'import { todo } from "#lib/exercise";\nexport const add = () => todo("90.1");\n',
+  "counter.ts": `import { todo } from "#lib/exercise";
+import type { Step } from "./protocol.ts";
+export class Counter {
+  up(step: Step) { todo("90.2"); }
+  down() { todo("90.3"); }
+}
+`,
+};
+const solved = `export class Counter {
+  value = 0;
+  up() { this.value++; }
+  down() { this.value--; }
+}
+`;
+
+/** Creates a course in which the learner has written every part, and added a file. */
+function createCourse(name: string, counter = solved) {
+  const root = join(tempFolder, name);
+  const folder = join(root, "exercises", slug);
+  mkdirSync(join(root, "grader/suites", slug), { recursive: true });
+  writeFileSync(join(root, "grader/suites", slug, "stubs.json"), JSON.stringify(stubs));
+  mkdirSync(folder, { recursive: true });
+  const files = { "add.ts": "export const add = () => 1;\n", "counter.ts": counter, "mine.ts": "// mine" };
+  for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text);
+  const backups = join(root, ".workbook/backups/2026-01-02T03-04-05-000Z", slug);
+  const read = (file: string, from = folder) => readFileSync(join(from, file), "utf8");
+  return { root, folder, files, backups, read };
+}
+
+test("resetting a chapter restores the stubs and backs up the learner's code", async () => {
+  const { root, folder, files, backups, read } = createCourse("chapter");
+  rmSync(join(folder, "counter.ts"));
+  expect((await resetTarget(root, { slug }, now))[0]).toBe("Restored 2 files:");
+  expect(["add.ts", "counter.ts", "mine.ts"].map((file) => read(file))).toEqual([
+    ...Object.values(stubs),
+    "// mine",
+  ]);
+  expect(readdirSync(backups)).toEqual(["add.ts"]);
+  expect(read("add.ts", backups)).toBe(files["add.ts"]);
+  expect((await resetTarget(root, { slug }, now)).join()).toContain("nothing to reset");
+});
+
+test("resetting a part keeps the other parts of a shared file, and restores the imports that it needs", async () => {
+  const { root, files, backups, read } = createCourse("part");
+  expect((await resetTarget(root, { slug, parts: ["90.2"] }, now)).join()).toContain(
+    "only the functions of 90.2",
+  );
+  expect(read("counter.ts")).toBe(`import { todo } from "#lib/exercise";
+import type { Step } from "./protocol.ts";
+${solved.replace("up() { this.value++; }", 'up(step: Step) { todo("90.2"); }')}`);
+  expect(read("add.ts")).toBe(files["add.ts"]);
+  expect(read("counter.ts", backups)).toBe(solved);
+});
+
+test.each([
+  ["renamed", solved.replace("up()", "increment()"), "Counter.up has been renamed or removed"],
+  ["broken", `${solved}}`, "it has a syntax error on line 6"],
+])("a part isn't reset in a shared file that is %s, but the file can be", async (name, text, reason) => {
+  const { root, backups, read } = createCourse(name, text);
+  await expect(resetTarget(root, { slug, parts: ["90.2"] }, now)).rejects.toThrow(reason);
+  expect([read("counter.ts"), existsSync(backups)]).toEqual([text, false]);
+  await resetTarget(root, { slug, parts: ["90.2", "90.3"], file: "counter.ts" }, now);
+  expect(read("counter.ts")).toBe(stubs["counter.ts"]);
+});
+
+test("an unknown part and the learner's own file are rejected", async () => {
+  const { root } = createCourse("unknown");
+  await expect(resetTarget(root, { slug, parts: ["90.9"] }, now)).rejects.toThrow(
+    "Its parts are 90.1, 90.2, 90.3.",
+  );
+  await expect(resetTarget(root, { slug, file: "mine.ts" }, now)).rejects.toThrow("has no stub to restore");
+});
+
+test("the parts of the course's shared files can be reset separately, unless they share a function", () => {
+  const countTodos = (text: string, part: string) => text.split(`todo("${part}")`).length - 1;
+  const refused: string[] = [];
+  for (const chapter of listChapters(projectRoot)) {
+    for (const [file, stub] of Object.entries(readPristineStubs(projectRoot, chapter))) {
+      const parts = listTodoParts(stub);
+      for (const part of parts.length > 1 ? parts : []) {
+        try {
+          const result = restorePart(
+            readFileSync(solutionPath(projectRoot, chapter, file), "utf8"),
+            stub,
+            part,
+          );
+          expect([listTodoParts(result), countTodos(result, part)]).toEqual([[part], countTodos(stub, part)]);
+        } catch (error) {
+          refused.push(`${part}: ${(error as Error).message}`);
+        }
+      }
+    }
+  }
+  expect(refused).toEqual([
+    "11.4: Leader.onMessage belongs to each of 11.4, 11.5",
+    "11.5: Leader.onMessage belongs to each of 11.4, 11.5",
+    // The solution is organized differently from the stub.
+    "13.2: Server.#onRefused has been renamed or removed",
+    "13.4: Server.#onLeaseEnd has been renamed or removed",
+  ]);
+});

@@ -1,0 +1,86 @@
+import { UsageError } from "../course/chapters.ts";
+import { listTodoParts } from "../course/targets.ts";
+import { type AstNode, getChild, getChildren, ParseError, parse } from "./ast.ts";
+
+/**
+ * Puts one part's stubs back into a file that also holds other work. It replaces only the functions and methods whose
+ * stub has a `todo` for the part, and adds any imports that those stubs need.
+ *
+ * @throws UsageError if that can't be done without touching other code. Its message is a clause that gives the reason.
+ */
+export function restorePart(text: string, stub: string, part: string): string {
+  const [program, stubProgram] = [parseLearnerFile(text), parse(stub)];
+  const current = listDeclarations(program);
+  const edits = [...listDeclarations(stubProgram)].flatMap(([name, { start, end }]) => {
+    const original = stub.slice(start, end);
+    const parts = listTodoParts(original);
+    if (!parts.includes(part)) return [];
+    if (parts.length > 1) throw new UsageError(`${name} belongs to each of ${parts.join(", ")}`);
+    const node = current.get(name);
+    if (!node) throw new UsageError(`${name} has been renamed or removed`);
+    return [{ node, original }];
+  });
+  let result = text;
+  for (const { node, original } of edits.toSorted((a, b) => b.node.start - a.node.start))
+    result = result.slice(0, node.start) + original + result.slice(node.end);
+  return formatMissingImports(parse(result), stubProgram) + result;
+}
+
+function parseLearnerFile(text: string): AstNode {
+  try {
+    return parse(text);
+  } catch (error) {
+    if (error instanceof ParseError) throw new UsageError(`it has a syntax error on line ${error.line}`);
+    throw error;
+  }
+}
+
+/** Returns the top-level declarations by name. A class is represented by its members, such as "Leader.onTimer". */
+function listDeclarations(program: AstNode): Map<string, AstNode> {
+  const declarations = new Map<string, AstNode>();
+  for (const statement of getChildren(program, "body")) {
+    const node = getChild(statement, "declaration") ?? statement;
+    const name = getChild(getChildren(node, "declarations")[0] ?? node, "id")?.name;
+    if (typeof name !== "string") continue;
+    const body = node.type === "ClassDeclaration" && getChild(node, "body");
+    if (!body) declarations.set(name, node);
+    for (const member of body ? getChildren(body, "body") : []) {
+      const key = getChild(member, "key");
+      const mark = key?.type === "PrivateIdentifier" ? "#" : member.kind === "set" ? "set " : "";
+      declarations.set(`${name}.${mark}${key?.name}`, member);
+    }
+  }
+  return declarations;
+}
+
+/** Editors remove imports that have become unused, such as that of `todo`, and the restored stubs need them again. */
+function formatMissingImports(program: AstNode, stubProgram: AstNode): string {
+  const declared = new Set([...listDeclarations(program).keys()].map((name) => name.split(".")[0]));
+  for (const { name } of listImports(program)) declared.add(name);
+  // Unlike `walk`, this also visits type annotations.
+  const used = new Set<unknown>();
+  JSON.stringify(program, (key, value) => {
+    if (key === "name") used.add(value);
+    return typeof value === "bigint" ? undefined : value;
+  });
+  return listImports(stubProgram)
+    .filter(({ name }) => used.has(name) && !declared.has(name))
+    .map(({ statement }) => `${statement}\n`)
+    .join("");
+}
+
+/** Lists the names that a module imports, each with a statement that imports only that name. */
+function listImports(program: AstNode): { name: string; statement: string }[] {
+  return getChildren(program, "body")
+    .filter(({ type }) => type === "ImportDeclaration")
+    .flatMap((node) =>
+      getChildren(node, "specifiers").map((specifier) => {
+        const name = String(getChild(specifier, "local")?.name);
+        const imported = getChild(specifier, "imported")?.name;
+        const binding =
+          imported === name ? `{ ${name} }` : imported ? `{ ${imported} as ${name} }` : `* as ${name}`;
+        const kind = node.importKind === "type" || specifier.importKind === "type" ? "type " : "";
+        return { name, statement: `import ${kind}${binding} from ${getChild(node, "source")?.raw};` };
+      }),
+    );
+}

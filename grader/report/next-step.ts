@@ -1,0 +1,61 @@
+import { join } from "node:path";
+import { displayPath } from "../compiler/overlay.ts";
+import { chapterPath, chaptersRoot } from "../course/paths.ts";
+import { type ChapterVerdict, findNextPart, type PartVerdict } from "../runner/score.ts";
+import { listTypeErrors, type TerminalContext } from "./terminal.ts";
+import { wrapHanging } from "./wrap.ts";
+
+type ContextLookup = (slug: string) => TerminalContext;
+
+/** Tells the learner what to do next, in one wrapped sentence. */
+export function formatNextStep(verdicts: readonly ChapterVerdict[], getContext: ContextLookup): string {
+  const format = (step: string) => wrapHanging("Next: ", step).join("\n");
+  for (const verdict of verdicts) {
+    const unfinished = verdict.parts.filter((part) => part.status !== "passed");
+    const part =
+      unfinished.find((candidate) => !candidate.rubric.stretch) ??
+      (verdicts.length === 1 ? unfinished[0] : undefined);
+    if (part) return format(describeWork(verdict, part, getContext(verdict.rubric.chapter)));
+  }
+  const [only, ...others] = verdicts;
+  if (!only || others.length > 0) return "Full marks in every chapter.";
+  return `Full marks.\n${format(describeSequel(only, getContext(only.rubric.chapter)))}`;
+}
+
+function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: TerminalContext): string {
+  const { rubric, status } = part;
+  const file = [displayPath(join(context.folder, rubric.file)), ...(rubric.also ?? [])].join(" or ");
+  if (status === "error") return `report to the course's authors that ${rubric.part} could not be graded.`;
+  if (status === "not-started")
+    return `read ${formatChapterPath(verdict.rubric.chapter)}, section ${rubric.part}, and write ${file}.`;
+  if (listTypeErrors(verdict).length > 0)
+    return "fix the type errors at the top. They cost no points, but they often explain the failures.";
+  const hasHint = context.isOwnSubmission && context.hintsLeft(part) > 0;
+  return `fix ${describeFixTarget(part, file)}${hasHint ? `, or get a hint: npm run hint ${rubric.part}` : "."}`;
+}
+
+/**
+ * Says where to look for the bug. If a part spans several files, an invariant violation may originate in any of them.
+ */
+function describeFixTarget({ rubric, tests }: PartVerdict, file: string): string {
+  if (!rubric.spreads) return `${rubric.part} in ${file}`;
+  const first = tests.find((test) => test.status === "failed");
+  return first?.outcome.invariant === undefined
+    ? `${rubric.part} in ${file} or a related file`
+    : `the bug that ${rubric.part} found; the trace shows where to look`;
+}
+
+/** Points to the chapter's next part or, after the last one, to the next chapter. */
+function describeSequel(verdict: ChapterVerdict, { folder, nextChapter }: TerminalContext): string {
+  const next = findNextPart(verdict);
+  if (next) {
+    const title = `${next.part} ${next.title}${next.stretch ? " (stretch)" : ""}`;
+    return `${title}, in ${displayPath(join(folder, next.file))}.`;
+  }
+  if (nextChapter === undefined) return "“Break it” at the end of the chapter, or another chapter.";
+  return `chapter ${nextChapter.slice(0, 2)}, ${formatChapterPath(nextChapter)}.`;
+}
+
+function formatChapterPath(slug: string): string {
+  return displayPath(chapterPath(chaptersRoot, `${slug}.md`));
+}
