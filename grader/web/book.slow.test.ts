@@ -145,9 +145,48 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
     await page.keyboard.insertText(readFileSync(join(root, "solutions/05-partitioning/hash.ts"), "utf8"));
     await page.keyboard.press("Control+Enter");
     await page.getByText("14 of 14 points").first().waitFor({ timeout: 300_000 });
+    expect(await page.locator(".passes").innerText()).toMatch(/^(\d+) of \1 tests passed\n\w/);
+    await page
+      .locator(".next-step")
+      .getByRole("link", { name: /^Next: 05\.2/ })
+      .click();
+    await page.getByRole("tab", { name: "ring", selected: true }).waitFor();
+    expect(page.url()).toContain("#052-");
     await page.goto(`${server.base}index.html`);
     await page.getByText("Continue with 05.2").waitFor();
     expect(await page.locator(".contents .score", { hasText: "14" }).count()).toBe(1);
+    await closePage(page);
+  });
+
+  test("offers a hint about the failure, and keeps it and the verdict across a reload", async () => {
+    const page = await open("01-first-node.html", { serviceWorkers: "block" });
+    await page.getByRole("button", { name: "exercises/01-first-node/client.ts" }).click();
+    await page.locator(".cm-content").click();
+    await page.keyboard.press("Control+a");
+    const solution = readFileSync(join(root, "solutions/01-first-node/client.ts"), "utf8");
+    await page.keyboard.insertText(solution.replace("ctx.disk.sync();", ""));
+    const grade = async () => {
+      await page.getByRole("button", { name: /^Grade 01\.2/ }).click();
+      await page.locator(".stale").waitFor({ state: "detached" });
+      await page
+        .getByText(/^[\d.]+ s$/)
+        .and(page.locator(".time"))
+        .waitFor({ timeout: 300_000 });
+    };
+    await grade();
+    await page.getByRole("button", { name: "Show a hint (4 left)" }).click();
+    const hint = page.locator(".hint");
+    expect(await hint.innerText()).toMatch(/^About this failure.*this ID is taken/s);
+    expect(await hint.locator("code").innerText()).toBe("onStart");
+    expect(await hint.getByRole("link").getAttribute("href")).toBe("#tracking-in-flight-requests");
+    await page.reload();
+    await hint.waitFor();
+    expect(await page.locator(".verdict").innerText()).toContain("Reused request ID");
+    expect(await page.locator(".stale").count()).toBe(0);
+    await page.locator(".cm-content").press("Enter");
+    await page.getByText("Your code has changed since these results").waitFor();
+    await grade();
+    expect(await hint.count()).toBe(1);
     await closePage(page);
   });
 

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { PartRubric, Rubric } from "../../course/rubric.ts";
 import { writeStored } from "../client/storage.ts";
 import { CodeEditor } from "./code-mirror.ts";
@@ -6,6 +6,7 @@ import { LanguageClient, type LanguageStatus } from "./language/client.ts";
 import type { EditorNavigation } from "./navigation.ts";
 import type { GradingState } from "./results-pane.tsx";
 import { grade } from "./runner.ts";
+import { loadVerdict, saveVerdict, snapshotCode } from "./saved-verdict.ts";
 import type { WorkspaceFiles } from "./workspace-files.ts";
 
 /** The file that defines a chapter's types. The editor shows it read-only. */
@@ -22,11 +23,17 @@ export function useGrading(
   workspace: WorkspaceFiles,
   rubric: Rubric,
   onStart: (parts: readonly PartRubric[]) => void,
+  /** Whether the code comes from a shared link, in which case the reader's own saved verdict is left alone. */
+  isShared: boolean,
 ): [GradingState, (parts: readonly PartRubric[]) => void, GradingFailure | undefined] {
   const [failure, setFailure] = useState<GradingFailure>();
-  const [state, setState] = useState<GradingState>({ kind: "idle" });
+  const [state, setState] = useState<GradingState>(() => (isShared ? { kind: "idle" } : loadVerdict(rubric)));
+  useLayoutEffect(() => {
+    if (!isShared) saveVerdict(state);
+  }, [state]);
   const gradeParts = async (parts: readonly PartRubric[]) => {
     const start = performance.now();
+    const code = snapshotCode(workspace);
     setState({ kind: "running", parts: [] });
     setFailure(undefined);
     onStart(parts);
@@ -38,7 +45,7 @@ export function useGrading(
       onProgress: (progress) => setState({ kind: "running", parts: progress.map((part) => ({ ...part })) }),
       onVerdict: (verdict) => {
         const ms = performance.now() - start;
-        setState({ kind: "done", result: { verdict, reports: new Map() }, ms, isFinal: false });
+        setState({ kind: "done", result: { verdict, reports: new Map() }, ms, code, isFinal: false });
       },
       onFailure: (message) => {
         setFailure({ message, retry: () => gradeParts(parts) });
@@ -52,6 +59,7 @@ export function useGrading(
       kind: "done",
       result,
       ms: current.kind === "done" ? current.ms : 0,
+      code,
       isFinal: true,
     }));
   };
@@ -97,9 +105,9 @@ export function useCodeEditor(
   };
   useEffect(() => {
     const onChange = (name: string, text: string) => {
-      const wasChanged = workspace.isChanged(name);
       if (workspace.files.includes(name)) workspace.write(name, text);
-      if (wasChanged !== workspace.isChanged(name)) rerender();
+      // Any edit can change the dot on the file's tab, and whether the results are stale.
+      rerender();
     };
     const submit = (wholeChapter: boolean) => latest.current.onSubmit(wholeChapter);
     editor.current = new CodeEditor(container.current as HTMLElement, {

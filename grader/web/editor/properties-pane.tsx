@@ -4,7 +4,7 @@ import type { PropertyRequest, PropertyResponse } from "../../practice/propertie
 import type { CheckSummary, PropertySummary } from "../../practice/properties/summary.ts";
 import { formatTraceText } from "../../replay/trace-text.ts";
 import { gradeShortcut, type LineDiagnostic } from "./code-mirror.ts";
-import { LinkedText } from "./results-pane.tsx";
+import { LinkedText } from "./test-lists.tsx";
 import { TraceFigure } from "./trace-figure.tsx";
 
 /** Whether properties can be checked here. That takes the variants, which only a full clone's server has. */

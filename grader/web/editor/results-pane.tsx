@@ -12,8 +12,12 @@ import type { TestOutcome } from "../../runner/worker/journal.ts";
 import { isLocalServer } from "../client/local-api.ts";
 import type { LineDiagnostic } from "./code-mirror.ts";
 import { takeCrashedTests } from "./crash-marker.ts";
+import { Hints } from "./hints.tsx";
+import { NextStep } from "./next-step.tsx";
 import type { GradingResult, PartProgress } from "./runner.ts";
+import { snapshotCode } from "./saved-verdict.ts";
 import { createShareLink, type SharedRun } from "./share-link.ts";
+import { LinkedText, OtherFailures, PassedTests } from "./test-lists.tsx";
 import { TraceFigure } from "./trace-figure.tsx";
 import { ViewerButton } from "./viewer-frame.tsx";
 import type { WorkspaceFiles } from "./workspace-files.ts";
@@ -22,7 +26,13 @@ import type { WorkspaceFiles } from "./workspace-files.ts";
 export type GradingState =
   | { readonly kind: "idle" }
   | { readonly kind: "running"; readonly parts: readonly PartProgress[] }
-  | { readonly kind: "done"; readonly result: GradingResult; readonly ms: number; readonly isFinal: boolean };
+  | {
+      readonly kind: "done";
+      readonly result: GradingResult;
+      readonly ms: number;
+      readonly isFinal: boolean /** The code that was graded, as `snapshotCode` returns it. */;
+      readonly code: string;
+    };
 
 type GoTo = (where: string) => void;
 
@@ -82,6 +92,11 @@ export function ResultsPane({ state, onGoTo, workspace }: ResultsPaneProps) {
   const { verdict, reports } = state.result;
   return (
     <section class="verdict" aria-live="polite" ref={container} tabindex={0}>
+      {state.code === snapshotCode(workspace) ? (
+        <NextStep verdict={verdict} onGoTo={onGoTo} />
+      ) : (
+        <p class="stale">Your code has changed since these results. Grade it again to update them.</p>
+      )}
       {verdict.parts.map((part) => (
         <PartResult
           key={part.rubric.part}
@@ -170,14 +185,15 @@ function PartResult({ part, reports, onGoTo, workspace, isOnlyPart }: PartProps)
             workspace={workspace}
           />
         ))}
+      {!isQuiet && <Hints part={part} />}
       {!isQuiet && <OtherFailures tests={others} onGoTo={onGoTo} />}
+      <PassedTests tests={tests} isOpen={isOnlyPart && isQuiet} />
       {part.output.length > 0 && (
         <pre class="output">
           {part.output.join("\n")}
           {part.omittedLines > 0 && `\n… and ${part.omittedLines} more lines`}
         </pre>
       )}
-      {!isQuiet && <Hints hints={rubric.hints} />}
     </div>
   );
 }
@@ -238,56 +254,6 @@ function FailureDetails({
         </p>
       )}
     </article>
-  );
-}
-
-/** Renders text in which each source location, such as "exercises/05-partitioning/ring.ts:12", links to the editor. */
-export function LinkedText({ text, onGoTo }: { text: string; onGoTo: GoTo }) {
-  const pieces = text.split(/(exercises\/[\w-]+\/[\w-]+\.ts:\d+)/);
-  return (
-    <>
-      {pieces.map((piece, i) =>
-        i % 2 === 0 ? (
-          piece
-        ) : (
-          <button type="button" class="location" key={piece} onClick={() => onGoTo(piece)}>
-            {piece.split("/").at(-1)}
-          </button>
-        ),
-      )}
-    </>
-  );
-}
-
-function OtherFailures({ tests, onGoTo }: { tests: readonly TestVerdict[]; onGoTo: GoTo }) {
-  if (tests.length === 0) return null;
-  return (
-    <details class="others">
-      <summary>{tests.length === 1 ? "1 other test" : `${tests.length} other tests`} didn't pass</summary>
-      <ul>
-        {tests.map(({ name, outcome }) => (
-          <li key={name}>
-            {name}: <LinkedText text={outcome.message} onGoTo={onGoTo} />
-          </li>
-        ))}
-      </ul>
-    </details>
-  );
-}
-
-function Hints({ hints }: { hints: readonly string[] }) {
-  const [count, setCount] = useState(0);
-  return (
-    <div class="hints">
-      {hints.slice(0, count).map((hint) => (
-        <p key={hint}>{hint}</p>
-      ))}
-      {count < hints.length && (
-        <button type="button" class="plain" onClick={() => setCount(count + 1)}>
-          {count === 0 ? "Show a hint" : "Show the next hint"} ({hints.length - count} left)
-        </button>
-      )}
-    </div>
   );
 }
 

@@ -95,7 +95,7 @@ interface WorkspaceProps {
 }
 
 /** Holds the workspace's state, and connects the editor to grading and to property checks. */
-function useWorkspace({ workspace, rubric, initialTarget }: WorkspaceProps) {
+function useWorkspace({ workspace, rubric, initialTarget, shared }: WorkspaceProps) {
   const files = [...new Set([...rubric.parts.flatMap(listPartFiles), ...workspace.files, protocolFile])];
   const initial = parseTarget(rubric, initialTarget);
   const navigation = useNavigation(
@@ -105,7 +105,7 @@ function useWorkspace({ workspace, rubric, initialTarget }: WorkspaceProps) {
   const { file } = navigation.place;
   const language = useLanguageClient(workspace);
   const [typeErrors, checkTypes] = useTypeErrors(workspace, rubric, language);
-  const [grading, gradeParts, failure] = useGrading(workspace, rubric, checkTypes);
+  const [grading, gradeParts, failure] = useGrading(workspace, rubric, checkTypes, shared !== undefined);
   const [properties, checkProperties] = usePropertyCheck(workspace.slug);
   // An empty string selects all parts.
   const [propertiesPart, setPropertiesPart] = useState(initial.propertiesPart ?? rubric.parts[0]?.part ?? "");

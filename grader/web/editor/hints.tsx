@@ -1,0 +1,49 @@
+import MarkdownIt from "markdown-it";
+import { useState } from "preact/hooks";
+import { listHints } from "../../course/hints.ts";
+import { formatFirstFailure, type PartVerdict } from "../../runner/score.ts";
+import { readStoredJson, writeStored } from "../client/storage.ts";
+
+const markdown = new MarkdownIt();
+
+/** Renders the hints that the reader has revealed for a part, and a button for the next one. */
+export function Hints({ part }: { part: PartVerdict }) {
+  const key = `hints/${part.rubric.part}`;
+  const readRevealed = () => Object.values(readStoredJson<string[]>(key) ?? []);
+  const [revealed, setRevealed] = useState(readRevealed);
+  const hints = listHints(part.rubric, formatFirstFailure(part), revealed);
+  const [next, ...later] = hints.filter(({ isRevealed }) => !isRevealed);
+  const reveal = (text: string) => {
+    // Another tab may have revealed hints in the meantime.
+    const texts = [...readRevealed(), text];
+    writeStored(key, texts);
+    setRevealed(texts);
+  };
+  return (
+    <div class="hints">
+      {hints
+        .filter(({ isRevealed }) => isRevealed)
+        .map(({ label, text }) => (
+          <div class="hint" key={text}>
+            <h4>{label}</h4>
+            <div dangerouslySetInnerHTML={{ __html: markdown.render(linkSections(text)) }} />
+          </div>
+        ))}
+      {next && (
+        <button type="button" class="plain" onClick={() => reveal(next.text)}>
+          {later.length + 1 === hints.length ? "Show a hint" : "Show the next hint"} ({later.length + 1} left)
+        </button>
+      )}
+    </div>
+  );
+}
+
+/** Turns each quoted section title into a link to that section of the chapter. A part's number may be left out. */
+function linkSections(text: string): string {
+  const headings = [...document.querySelectorAll("article :is(h2, h3)[id]")];
+  return text.replace(/“([^”]+)”/g, (quoted, title: string) => {
+    const slug = (name: string) => name.toLowerCase().replace(/[^a-z]/g, "");
+    const heading = headings.find(({ textContent }) => slug(textContent ?? "") === slug(title));
+    return heading ? `[${quoted}](#${heading.id})` : quoted;
+  });
+}
