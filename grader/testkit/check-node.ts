@@ -40,6 +40,27 @@ export function checkNode<Message>(
   }, options);
 }
 
+/**
+ * Runs a script once, with a model's rules in force but without generated events or the model's `finish`. Use it for
+ * a situation that is too expensive to repeat, such as an outage of `largeCount` timeouts.
+ */
+export function checkScriptedRun<Message, Model extends NodeModel<Message>>(
+  createModel: (random: Choices, node: NodeDriver<Message>) => Model,
+  script: (model: Model, node: NodeDriver<Message>) => void,
+): void {
+  checkProperty(
+    (random, trace) => {
+      const node = new NodeDriver<Message>();
+      const model = createModel(random, node);
+      node.start(model, { seed: random.int(1_000_000), clockMs: 0 }, trace);
+      script(model, node);
+      node.settle();
+      model.check?.();
+    },
+    { runs: 1 },
+  );
+}
+
 type FaultEvents = { readonly [name in keyof typeof defaultFaultWeights]: Omit<ModelEvent, "weight"> };
 
 function createFaults<Message>(

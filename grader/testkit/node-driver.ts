@@ -5,6 +5,7 @@ import { Deadlines } from "./deadlines.ts";
 import { type Envelope, ModelNetwork } from "./model-network.ts";
 import { maxBatchMs, type NodeModel } from "./node-model.ts";
 import { NodeRecorder } from "./node-recorder.ts";
+import { RunProgress } from "./run-progress.ts";
 
 /** A crash, which may wait for a suitable handler to interrupt. */
 export interface PlannedCrash {
@@ -17,7 +18,7 @@ export interface PlannedCrash {
   readonly downMs: number;
 }
 
-const maxTimersPerMs = 1000;
+const maxTimersPerMs = 10_000;
 const maxMessagesPerMs = 20_000;
 
 /**
@@ -45,6 +46,7 @@ export class NodeDriver<Message> {
   #isDrainingLoopback = false;
   #isOutage = false;
   #isInHook = false;
+  readonly #progress = new RunProgress();
 
   /** The true time in ms, which starts at 0. The node's own clock may differ. */
   get nowMs(): number {
@@ -74,6 +76,7 @@ export class NodeDriver<Message> {
 
   /** Delivers a message immediately. Unless it comes from `app`, it may be delivered again later. */
   deliver(from: NodeId, message: Message): void {
+    this.#progress.addDelivery();
     this.transmit(this.network.createEnvelope(from, this.#model.self, message));
   }
 
@@ -172,6 +175,7 @@ export class NodeDriver<Message> {
     if (missed) throw new AssertionFailure(missed.describe());
     const due = harness.takeTimer(untilMs);
     if (!due) return false;
+    this.#progress.addTimer();
     this.#recorder?.addEvent("timer", due.timer);
     this.#runHandler(() => harness.fire(due.timer));
     return true;

@@ -8,6 +8,7 @@ import {
 } from "#lib/sim";
 import { type CrashPoint, crashPoints } from "./crash-points.ts";
 import { maxBatchMs } from "./node-model.ts";
+import { RunProgress } from "./run-progress.ts";
 
 /**
  * Delivers a message and then advances the time by {@link maxBatchMs}, because a node may act from a timer instead of
@@ -40,6 +41,7 @@ export class RestartableHarness<Message, Timer = unknown> {
   /** The node under test. Calling its methods directly bypasses the hooks. */
   readonly node: NodeHarness<Message, Timer>;
   readonly #createNode: () => Node<Message, Timer>;
+  readonly #progress = new RunProgress();
 
   /** Creates a node on an empty disk and starts it, unless `options.startsDown` is set. */
   constructor(createNode: () => Node<Message, Timer>, options: NodeHarnessOptions) {
@@ -49,6 +51,7 @@ export class RestartableHarness<Message, Timer = unknown> {
 
   /** Delivers a message and lets the node finish any batch. Returns the messages that it sent in that time. */
   receiveAndSettle(from: NodeId, message: Message): SentMessage<Message>[] {
+    this.#progress.addDelivery();
     return receiveAndSettle(this.node, from, message);
   }
 

@@ -50,6 +50,8 @@ export class NodeHarness<Message, Timer = never> {
   readonly #options: NodeHarnessOptions;
   readonly #disk = new DurableDisk();
   readonly #timers = new Map<string, ScheduledTimer<Timer>>();
+  /** The timer that is due first, or undefined if it has to be found again. */
+  #earliest: { readonly key: string; readonly atMs: number } | undefined;
   #node: Node<Message, Timer> | undefined;
   #ctx: RecordingContext | undefined;
   #incarnationCount = 0;
@@ -84,9 +86,24 @@ export class NodeHarness<Message, Timer = never> {
 
   /** The time at which the next timer is due, or infinity if none is pending. */
   get nextTimerMs(): number {
-    let atMs = Number.POSITIVE_INFINITY;
-    for (const timer of this.#timers.values()) atMs = Math.min(atMs, timer.atMs);
-    return atMs;
+    return this.#findEarliest().atMs;
+  }
+
+  #findEarliest(): { readonly key: string; readonly atMs: number } {
+    if (this.#earliest) return this.#earliest;
+    const earliest = { key: "", atMs: Number.POSITIVE_INFINITY };
+    this.#timers.forEach(({ atMs }, key) => {
+      if (atMs >= earliest.atMs) return;
+      earliest.key = key;
+      earliest.atMs = atMs;
+    });
+    this.#earliest = earliest;
+    return earliest;
+  }
+
+  #cancelTimer(key: string): void {
+    this.#timers.delete(key);
+    if (this.#earliest?.key === key) this.#earliest = undefined;
   }
 
   /** The number of writes that a crash could lose. */
@@ -96,10 +113,10 @@ export class NodeHarness<Message, Timer = never> {
 
   /** Removes the next timer if it is due by `untilMs`, and advances the time to it. Pass it to {@link fire}. */
   takeTimer(untilMs: number): ScheduledTimer<Timer> | undefined {
-    const atMs = this.nextTimerMs;
+    const { key, atMs } = this.#findEarliest();
     if (atMs > untilMs) return undefined;
-    const [key, next] = [...this.#timers].find(([, timer]) => timer.atMs === atMs)!;
-    this.#timers.delete(key);
+    const next = this.#timers.get(key);
+    this.#cancelTimer(key);
     this.nowMs = Math.max(this.nowMs, atMs);
     return next;
   }
@@ -149,6 +166,7 @@ export class NodeHarness<Message, Timer = never> {
   /** Crashes the node. It loses its memory, its timers and, by default, all unsynced writes. Returns how many. */
   crash(survivingWrites: SurvivingWrites = "none"): number {
     this.#timers.clear();
+    this.#earliest = undefined;
     this.#node = undefined;
     const lostCount = this.#disk.crash(
       survivingWrites === "none" ? 0 : survivingWrites === "all" ? -1 : survivingWrites,
@@ -249,14 +267,15 @@ export class NodeHarness<Message, Timer = never> {
       case "send":
         this.sent.push({ to: effect.to, message: effect.message as Message });
         return;
-      case "setTimer":
-        this.#timers.set(effect.key, {
-          timer: effect.timer as Timer,
-          atMs: this.nowMs + Math.ceil(effect.delayMs),
-        });
+      case "setTimer": {
+        const atMs = this.nowMs + Math.ceil(effect.delayMs);
+        this.#timers.set(effect.key, { timer: effect.timer as Timer, atMs });
+        if (this.#earliest && (this.#earliest.key === effect.key || atMs <= this.#earliest.atMs))
+          this.#earliest = undefined;
         return;
+      }
       case "cancelTimer":
-        this.#timers.delete(effect.key);
+        this.#cancelTimer(effect.key);
         return;
       case "write":
         this.#disk.write(effect.change);

@@ -79,7 +79,7 @@ function parseRunFailure(text: string): Cause | undefined {
 function explainKnownCause(cause: Cause): string | undefined {
   if (selfExplanatoryErrors.has(cause.name)) return cause.message;
   if (isStackOverflow(cause))
-    return "Infinite recursion: the call stack overflowed. Does the recursive function have a base case, and is it ever reached?";
+    return "Infinite recursion: the call stack overflowed. Does the recursive function have a base case, and is it ever reached? A large input can also overflow it, if you recurse once per element or spread an array into a call, as in Math.max(...values).";
   if (cause.name === "TypeError" && frozenValueMessage.test(cause.message)) {
     const copy = /array|length|^\d|property '?\d+\b/i.test(cause.message)
       ? "[...items]"

@@ -1,7 +1,7 @@
 import { test } from "vitest";
 import type { Exercise, ServerMessage } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
-import { checkNode } from "../../testkit/index.ts";
+import { checkNode, createMany } from "../../testkit/index.ts";
 import { ServerModel } from "./model/server.ts";
 import { assertReply, crashEverywhere, ServerHarness } from "./unit/server-harness.ts";
 
@@ -62,7 +62,10 @@ test("an acknowledged write survives a crash (invariant 2)", () => {
     s1.crashAndRestart();
     check(counter);
   }
-  counters.forEach(check);
+  const more = createMany((i) => `${s1.seats}/${i}`);
+  for (const [i, counter] of more.entries()) s1.add("c1", 151 + i, 5, 151 + i, counter);
+  s1.crashAndRestart();
+  [...counters, ...more].forEach(check);
 });
 
 test("a write is durable before it is acknowledged (invariant 2)", () => {

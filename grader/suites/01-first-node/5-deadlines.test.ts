@@ -3,10 +3,13 @@ import { NodeHarness } from "#lib/sim";
 import type { Exercise, ProxyMessage, Request } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
 import {
+  AssertionFailure,
   assertEqual,
   assertThat,
   checkNode,
+  createMany,
   fuzz,
+  largeCount,
   maxBatchMs,
   receiveAndSettle,
   vary,
@@ -73,6 +76,27 @@ test("the proxy follows its contract despite retries, clock jumps and crashes", 
 
 test("the proxy follows its contract with hundreds of requests pending", () => {
   checkProxy({ hasFaults: false, maxBurst: 400 }, 2);
+});
+
+test("any number of requests may be pending (invariant 5)", () => {
+  const { f1, request } = startRequest();
+  const [timeoutMs, ids] = [2000, createMany((i) => 100 + i)];
+  for (const requestId of ids) f1.receive("c1", { ...request, requestId, timeoutMs });
+  f1.advance(1000);
+  const forwarded = new Set(f1.sent.flatMap(({ to, message }) => (to === "b1" ? [message.requestId] : [])));
+  for (const requestId of ids.filter((id) => id % 2 === 0 && forwarded.has(id)))
+    f1.receive("b1", { type: "Response", client: "c1", requestId, outcome: "ok", value: requestId });
+  f1.advance(1000);
+  const outcomes = new Map(ids.map((id): [number, string[]] => [id, []]));
+  for (const { message } of f1.sent)
+    if (message.type === "Response") outcomes.get(message.requestId)?.push(message.outcome);
+  for (const [id, actual] of outcomes) {
+    const expected = id % 2 === 0 ? "ok" : "unknown";
+    if (actual.join() === expected) continue;
+    throw new AssertionFailure(
+      `f1 received ${largeCount} requests at once, and b1 responded in time to those with even IDs that reached it. For request ${id}, expected one Response with ${expected}, got ${actual.join(" and ") || "none"} (invariant 5)`,
+    );
+  }
 });
 
 test("every Request gets a correct response on time, under random faults", async () => {

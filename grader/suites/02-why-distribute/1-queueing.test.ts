@@ -1,7 +1,14 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { AssertionFailure, assertThat, checkProperty, varyNumber } from "../../testkit/index.ts";
+import {
+  AssertionFailure,
+  assertThat,
+  checkProperty,
+  createMany,
+  largeCount,
+  varyNumber,
+} from "../../testkit/index.ts";
 import { nearestRank } from "./cluster/report.ts";
 import { formatList, isClose } from "./unit/numbers.ts";
 
@@ -23,13 +30,17 @@ test("a percentile is the value at the nearest rank", () => {
     assertPercentile([first, first + 1, first + 2, first + 3], percent);
 });
 
-test("percentile accepts any number of values, in any order", () =>
+test("percentile accepts any number of values, in any order", () => {
   checkProperty((random) => {
     assertPercentile(
       random.list(1, 1000, () => random.size(0, 60_000) / 2, "logarithmic"),
       random.between(1, 100),
     );
-  }));
+  });
+  const first = varyNumber(0, 1, 900);
+  const values = createMany((i) => first + ((i * i) % 10_007) * 1_000_003, 2 * largeCount + 1);
+  for (const percent of [50, 99]) assertPercentile(values, percent);
+});
 
 // Rounding errors matter when the rank is a whole number.
 test("the rank is exact for every percentage", () =>

@@ -3,7 +3,14 @@ import { app, NodeHarness } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { Exercise, LoadMessage } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { assertThat, checkNode, fuzz, runScenario, varyNumber } from "../../testkit/index.ts";
+import {
+  assertThat,
+  checkNode,
+  checkScriptedRun,
+  fuzz,
+  runScenario,
+  varyNumber,
+} from "../../testkit/index.ts";
 import { type LoadFeatures, LoadGeneratorModel } from "./model/load-generator.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -46,6 +53,12 @@ test("a duplicate response counts once", () =>
 
 test("each load test has its own IDs, schedule and report", () =>
   checkGenerator({ fewConnections: true, pauses: true, duplicates: true, severalTests: true }, 100));
+
+test("a load test may have any number of requests, overdue or in flight", () =>
+  checkScriptedRun<LoadMessage, LoadGeneratorModel>(
+    (random, node) => new LoadGeneratorModel(work, random, node, { isLarge: true }),
+    (model) => model.runLargeTests(),
+  ));
 
 test("a one-second server stall shows up in the report", () => {
   runScenario(scenarios.stall, work);

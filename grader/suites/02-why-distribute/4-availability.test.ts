@@ -2,7 +2,7 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import type { Exercise, ZoneLayout } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { assertThat, type Choices, checkProperty } from "../../testkit/index.ts";
+import { assertThat, type Choices, checkProperty, largeCount } from "../../testkit/index.ts";
 import { computeUnavailability } from "./unit/failure-states.ts";
 import { formatList, isClose } from "./unit/numbers.ts";
 
@@ -83,7 +83,9 @@ test("availability is 1 if no machine is needed, and 0 if there are too few", ()
 test("availabilities in series multiply", () =>
   checkProperty(
     (random) => {
-      const parts = random.list(0, 200, () => 1 - drawDown(random), "logarithmic");
+      const parts = random.chance(0.1)
+        ? new Array<number>(largeCount).fill(1 - random.between(1, 9) / 10_000)
+        : random.list(0, 200, () => 1 - drawDown(random), "logarithmic");
       const [actual, expected] = [
         seriesAvailability(parts),
         parts.reduce((all, fraction) => all * fraction, 1),

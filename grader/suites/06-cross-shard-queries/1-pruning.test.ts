@@ -4,7 +4,7 @@ import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import { type Exercise, shardOf } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { type Choices, checkProperty } from "../../testkit/index.ts";
+import { type Choices, checkProperty, createMany, largeCount, vary } from "../../testkit/index.ts";
 import { drawCondition, drawSchema, listAllowedShards, type Schema } from "./model/queries.ts";
 import { fail } from "./model/results.ts";
 
@@ -23,10 +23,14 @@ function listRequiredShards({ from, where = [] }: Query, { table, shards }: Sche
     : matching.map((row) => shardOf(row[shardKey] as Cell, shards));
 }
 
-function checkPruning(drawWhere: (random: Choices, schema: Schema) => Condition[], runs = 40): void {
+function checkPruning(
+  drawWhere: (random: Choices, schema: Schema) => Condition[],
+  runs = 40,
+  shardCount?: number,
+): void {
   checkProperty(
     (random) => {
-      const schema = drawSchema(random);
+      const schema = drawSchema(random, shardCount);
       const { table, shards } = schema;
       const where = drawWhere(random, schema);
       const query = {
@@ -37,7 +41,7 @@ function checkPruning(drawWhere: (random: Choices, schema: Schema) => Condition[
       const actual = exercise.pruneShards(query, table, shards);
       const reject = (anomaly: string, reason: string) =>
         fail(
-          `${anomaly}: for ${toSql(query)}, with the shard key ${table.shardKey} and the shards ${formatValue(shards)}, pruneShards returned ${formatValue(actual)}. ${reason}`,
+          `${anomaly}: for ${toSql(query).replace(/(?<=^.{200}).{50,}(?=.{60}$)/, " … ")}, with the shard key ${table.shardKey} and the shards ${formatValue(shards)}, pruneShards returned ${formatValue(actual)}. ${reason}`,
         );
       if (!Array.isArray(actual)) reject("Wrong type", "Expected an array");
       const lost = listRequiredShards(query, schema).find((shard) => !actual.includes(shard));
@@ -70,8 +74,19 @@ test("range conditions on the shard key are pruned correctly (invariant 1)", () 
     ),
   ));
 
-test("an IN list leaves the shards that own its keys (invariants 1 and 13)", () =>
-  checkPruning((random, schema) => [drawCondition(random, schema, schema.table.shardKey, "in")], 100));
+/** Builds a long IN list whose last key is the only one on its shard. */
+function createLongList({ table, shards }: Schema): Condition {
+  const keys = createMany((i) => (table.shardKey === "customer" ? vary(`c${i}`) : i), 4 * largeCount);
+  const isOn = (index: number) => (key: Cell) => shardOf(key, shards) === shards.at(index);
+  const common = keys.filter(isOn(0));
+  const to = [...createMany((i) => common[i % common.length] as Cell), keys.find(isOn(-1)) as Cell];
+  return { column: table.shardKey, is: "in", to };
+}
+
+test("an IN list leaves the shards that own its keys (invariants 1 and 13)", () => {
+  checkPruning((random, schema) => [drawCondition(random, schema, schema.table.shardKey, "in")], 100);
+  checkPruning((_random, schema) => [createLongList(schema)], 1, 3);
+});
 
 test("every condition of a conjunction is used for pruning (invariants 1 and 13)", () =>
   checkPruning(

@@ -1,7 +1,19 @@
 import { test } from "vitest";
-import type { Exercise, RouterMessage } from "#protocol/06-cross-shard-queries";
+import { select } from "#lib/query";
+import { app } from "#lib/sim";
+import { pluralize } from "#lib/trace";
+import type { Exercise, RouterMessage, Select } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { checkNode, checkProperty, fuzz } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  checkNode,
+  checkProperty,
+  createMany,
+  fuzz,
+  LargeRun,
+  largeCount,
+  vary,
+} from "../../testkit/index.ts";
 import { drawQuery, drawTable, type QueryFeatures } from "./model/queries.ts";
 import { assertCorrectResult, assertPushedDown } from "./model/results.ts";
 import { RouterModel } from "./model/router.ts";
@@ -57,6 +69,44 @@ test("the router retries silent shards, and fails a query at its deadline (invar
     (random, node) => new RouterModel(exercise, random, node, { maxPage: 4, faults: true }),
     { runs: 70 },
   ));
+
+test("the router handles any number of queries, shards and retries (invariants 2 and 4)", () => {
+  const [retryMs, table] = [50, { name: vary("orders"), shardKey: "id" }];
+  const shards = createMany((i) => `s${i + 1}`, 300);
+  const r1 = new LargeRun<RouterMessage>({
+    self: "r1",
+    peers: shards,
+    createNode: () => new exercise.Router({ table, retryMs, deadlineMs: 2 * largeCount * retryMs }),
+    respond: (shard, message) => ({
+      type: "Rows",
+      seq: message.seq,
+      rows: select([{ id: `${shard}/${message.seq}` }], (message as Select).query),
+    }),
+  });
+  const check = (seqs: number[], shardCount: number, roundCount: number) => {
+    const [query, listed] = [{ from: table.name, columns: ["id"] }, shards.slice(0, shardCount)];
+    for (const seq of seqs) r1.deliver(app, { type: "QueryRequest", seq, query, shards: listed });
+    r1.runOutage(roundCount * retryMs + 20);
+    r1.network.inFlight.length = 0;
+    r1.runHealthy(3 * retryMs);
+    const situation = `r1 received ${pluralize(seqs.length, "request")} for ${pluralize(shardCount, "shard")}. Its Selects were lost for ${roundCount * retryMs + 20} ms, with retryMs = ${retryMs}, and then each got a reply before the deadline.`;
+    for (const { seq, rows } of r1.takeResults(seqs, "QueryResult", situation, 4)) {
+      const expected = listed.map((shard) => `${shard}/${seq}`).sort();
+      assertEqual(
+        rows.map(({ id }) => id).sort(),
+        expected,
+        `${situation} The rows of query ${seq} (invariant 2)`,
+      );
+    }
+  };
+  check(
+    createMany((i) => i),
+    1,
+    0,
+  );
+  check([largeCount], shards.length, 0);
+  check([largeCount + 1], 1, largeCount);
+});
 
 test("results are never partial under random faults (invariants 2 and 4)", async () => {
   await fuzz(scenarios.scatter, work, { minCompleted: 15 });

@@ -1,7 +1,8 @@
 import { test } from "vitest";
-import type { Exercise, RouterMessage } from "#protocol/06-cross-shard-queries";
+import type { Aggregate } from "#lib/query";
+import { type Exercise, type RouterMessage, shardOf } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { checkNode, checkProperty, vary } from "../../testkit/index.ts";
+import { checkNode, checkProperty, createMany, largeCount, vary } from "../../testkit/index.ts";
 import { bestSellers, saleRows } from "./cluster/figure-scenarios.ts";
 import { orders, shards } from "./cluster/orders.ts";
 import { allTakes, drawQuery, drawTable, placeRows, type QueryFeatures } from "./model/queries.ts";
@@ -66,6 +67,29 @@ test("LIMIT and OFFSET select finished groups, with or without ORDER BY (invaria
   checkResults({ takes: allTakes, maxPage: 4 }, 120);
   checkResults({ takes: allTakes, maxPage: 2, isUnordered: true, groupsByShardKey: false }, 100, [30]);
 });
+
+test("a shard may have any number of groups and distinct values (invariant 2)", () =>
+  checkProperty(
+    (random) => {
+      const [table, owners] = [{ name: vary("orders"), shardKey: "id" }, ["s1", "s2"]];
+      const first = random.int(1000);
+      // Nine in ten rows are on s1.
+      const rows = createMany(
+        (i) => ({ id: i, day: i, amount: first + ((i * i) % 10_007) }),
+        2 * largeCount,
+      ).filter(({ id }) => id % 10 === 0 || shardOf(id, owners) === "s1");
+      const data = placeRows({ table, shards: owners, domains: {} }, rows);
+      const check = (columns: string[], takes: readonly Aggregate["take"][]) => {
+        const aggregates = takes.map((take, i) => ({ take, of: "amount", as: `result${i + 1}` }));
+        const orderBy = columns.map((column) => ({ column }));
+        assertCorrectResult(exercise, random, data, { from: table.name, columns, aggregates, orderBy });
+      };
+      check([], allTakes);
+      check(["day"], ["avg"]);
+      check(["id"], ["max"]);
+    },
+    { runs: 1 },
+  ));
 
 test("a shard ships summaries instead of rows (invariant 3)", () => checkPushdown(false));
 

@@ -1,7 +1,18 @@
 import { test } from "vitest";
+import { app } from "#lib/sim";
 import type { Exercise, IndexMessage } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { checkNode, fuzz } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  checkNode,
+  createMany,
+  fuzz,
+  LargeRun,
+  largeCount,
+  maxBatchMs,
+  vary,
+} from "../../testkit/index.ts";
+import { Store } from "./cluster/store.ts";
 import { type IndexerFeatures, IndexerModel } from "./model/indexer.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -33,6 +44,62 @@ test("a Find survives lost and duplicated messages while rows change (invariants
 
 test("many users can share an email, and a Save outlasts many conflicts (invariants 5 to 8)", () =>
   checkIndexer({ ...everything, isLarge: true }, 2, 8));
+
+test("the indexer handles any number of requests, conflicts and retries (invariants 6 and 8)", () => {
+  const [retryMs, shards, email] = [50, ["s1", "s2"], vary("a@x")];
+  const store = new Store(shards);
+  let conflictCount = 0;
+  const n1 = new LargeRun<IndexMessage>({
+    self: "n1",
+    peers: shards,
+    createNode: () => new exercise.Indexer({ shards, retryMs }),
+    respond(shard, request) {
+      const isCurrent = request.type === "Write" && store.getRow(request.user).version === request.version;
+      if (isCurrent && conflictCount > 0)
+        store.saveConcurrently(request.user, `rival${--conflictCount % 2}@x`, true);
+      return store.handle("n1", shard, request);
+    },
+  });
+  // This leaves time to read one row at a time, and to pause after every conflict.
+  const complete = <Type extends string>(seqs: number[], type: Type, situation: string) => {
+    n1.runHealthy(3 * largeCount * retryMs, () => n1.results.length >= seqs.length);
+    return n1.takeResults(seqs, type, `${situation} The shards then replied to every request.`, 8);
+  };
+  const loseRequests = (ms: number) => {
+    n1.runOutage(ms);
+    n1.network.inFlight.length = 0;
+  };
+  const users = createMany((i) => vary(`user${i}`));
+  for (const [seq, user] of users.entries()) n1.deliver(app, { type: "Save", seq, user, email });
+  loseRequests(maxBatchMs);
+  complete(
+    [...users.keys()],
+    "Saved",
+    `n1 received ${largeCount} Saves at once, and its first requests were lost.`,
+  );
+  const outage = `got no reply for ${largeCount} times retryMs.`;
+  n1.deliver(app, { type: "Find", seq: largeCount, email });
+  loseRequests(largeCount * retryMs);
+  const [found] = complete([largeCount], "Found", `A Find ${outage}`);
+  assertEqual(
+    found?.users.toSorted(),
+    users.toSorted(),
+    `The ${largeCount} users with the email ${email} (invariant 6)`,
+  );
+  conflictCount = largeCount;
+  n1.deliver(app, { type: "Save", seq: largeCount + 1, user: vary("ann"), email });
+  loseRequests(largeCount * retryMs);
+  complete(
+    [largeCount + 1],
+    "Saved",
+    `A Save ${outage} Another indexer got ahead of its first ${largeCount} Writes.`,
+  );
+  assertEqual(
+    store.getRow(vary("ann")).email,
+    email,
+    `The email after a Save with ${largeCount} conflicts (invariant 6)`,
+  );
+});
 
 test("Finds are correct under random faults (invariants 5, 6 and 8)", async () => {
   await fuzz(scenarios.index, work, { minCompleted: 25 });

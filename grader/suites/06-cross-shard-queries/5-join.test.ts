@@ -9,7 +9,9 @@ import {
   type Choices,
   checkProperty,
   countSteps,
+  createMany,
   drawKeys,
+  largeCount,
   runScenario,
   vary,
 } from "../../testkit/index.ts";
@@ -53,6 +55,25 @@ test("hashJoin returns each matching pair once (invariant 9)", () =>
 
 test("null matches nothing, but other empty values do (invariant 9)", () =>
   checkHashJoin((random) => (random.chance(0.3) ? [null, 0, 1] : [null, "null", "", "0"])));
+
+test("hashJoin accepts any number of keys, and of rows per key (invariant 9)", () => {
+  const createRows = (key: string, other: string) =>
+    createMany(
+      (i) => ({ [key]: vary(`item ${Math.max(0, i - largeCount)}`), [other]: i }),
+      2 * largeCount + 1,
+    );
+  const [orders, items] = [createRows("item", "pieces"), createRows("label", "price")];
+  for (const [left, right] of [
+    [orders, items.slice(largeCount)],
+    [orders.slice(largeCount), items],
+  ] as const) {
+    assertEqual(
+      exercise.hashJoin(left, right, ["item", "label"])?.length,
+      2 * largeCount + 1,
+      `One table has ${largeCount + 1} distinct keys. The other has the same keys, and repeats one of them ${largeCount} times. The number of rows in their join (invariant 9)`,
+    );
+  }
+});
 
 test("hashJoin runs in linear time", () => {
   const left = Array.from({ length: 1_000 }, (_, id) => ({ id, item: vary(`item ${id}`) }));

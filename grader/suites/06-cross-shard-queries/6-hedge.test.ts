@@ -1,7 +1,8 @@
 import { test } from "vitest";
+import { app } from "#lib/sim";
 import type { Exercise, HedgerMessage } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
+import { checkNode, createMany, fuzz, LargeRun, largeCount, runScenario, vary } from "../../testkit/index.ts";
 import { type HedgerFeatures, HedgerModel } from "./model/hedger.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -25,6 +26,26 @@ test("hedging tolerates lost and duplicated replies, and clock jumps (invariants
 
 test("a retried Fetch starts over with its new replica order (invariants 11 and 12)", () =>
   checkHedger({ maxFastCount: 6, faults: true, retries: true }, 20, 15));
+
+test("any number of Fetches may be pending, for any length of time (invariant 11)", () => {
+  const replicas = ["s1a", "s1b"] as const;
+  const r1 = new LargeRun<HedgerMessage>({
+    self: "r1",
+    peers: replicas,
+    createNode: () => new exercise.Hedger({ hedgeDelayMs: 20 }),
+    respond: (_replica, { seq }) => ({ type: "Rows", seq, rows: [] }),
+  });
+  const [seqs, query] = [createMany((i) => i), { from: vary("orders"), columns: ["id"] }];
+  for (const seq of seqs) r1.deliver(app, { type: "Fetch", seq, query, replicas });
+  r1.advance(40);
+  // Skipping ahead keeps the test cheap for a hedger that polls.
+  r1.harness.nowMs += 3_600_000;
+  r1.settle();
+  r1.runHealthy(20);
+  r1.repeatReplies();
+  const situation = `r1 received ${largeCount} Fetches at once. An hour later, the replicas replied twice to every Select.`;
+  r1.takeResults(seqs, "Rows", situation, 11);
+});
 
 test("a straggler doesn't hold up a query (invariant 11)", () => {
   runScenario(scenarios.slowReplica, work, { minCompleted: 3 });

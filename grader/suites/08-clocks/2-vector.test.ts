@@ -3,7 +3,18 @@ import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Vector } from "#protocol/08-clocks";
 import * as work from "#work/08-clocks";
-import { AssertionFailure, type Choices, checkProperty, drawNodeIds, fuzz } from "../../testkit/index.ts";
+import {
+  AssertionFailure,
+  assertEqual,
+  assertThat,
+  type Choices,
+  checkProperty,
+  createMany,
+  drawNodeIds,
+  fuzz,
+  largeCount,
+  vary,
+} from "../../testkit/index.ts";
 import { adaptClock } from "./cluster/execution.ts";
 import { checkVector, compareReference, isVector } from "./cluster/timestamp-checks.ts";
 import { runExecution } from "./model/execution-driver.ts";
@@ -74,8 +85,23 @@ test("compareVectors compares vectors entry by entry", () =>
 test("a missing entry counts as 0", () =>
   checkProperty((random) => checkComparison(random, true), { runs: 600 }));
 
-test("each event is after the previous one, and a receive is after its send", () =>
-  checkProperty(runClock, { runs: 150 }));
+test("each event is after the previous one, and a receive is after its send", () => {
+  checkProperty(runClock, { runs: 150 });
+  const vector: Vector = Object.freeze(Object.fromEntries(createMany((i) => [vary(`m${i}`), i + 1])));
+  const clock = createVectorClock("n1");
+  clock.receive(vector);
+  const next = clock.send();
+  assertThat(
+    isVector(next) && compareReference(vector, next) === "before",
+    `Causality lost (invariant 3): n1 received a vector with ${largeCount} entries. Expected its next send to be after that vector, got ${formatVector(next)}`,
+  );
+  const later = { ...vector, [vary(`m${largeCount - 1}`)]: largeCount + 1 };
+  assertEqual(
+    compareVectors(vector, later),
+    "before",
+    `The relation of two vectors that differ only in entry ${largeCount} (invariant 3)`,
+  );
+});
 
 test("a returned vector is never mutated", () =>
   checkProperty(

@@ -8,6 +8,7 @@ import {
   assertThat,
   checkNode,
   checkProperty,
+  createMany,
   drawNodeIds,
   fuzz,
   runScenario,
@@ -127,6 +128,25 @@ test("a merge doesn't confuse the dots of replicas with similar IDs", () => {
   assertState(merged, b, call);
 });
 
+test("a key may have any number of siblings, from any number of replicas", () => {
+  const versions = createMany((i) => ({ dot: { node: `m${i}`, counter: 1 }, value: vary(`v${i}`) }));
+  const crowded = { versionVector: Object.fromEntries(versions.map(({ dot }) => [dot.node, 1])), versions };
+  const other = {
+    versionVector: { n1: 1 },
+    versions: [{ dot: { node: "n1", counter: 1 }, value: vary("a") }],
+  };
+  const merge = `merging ${formatState(crowded)} and ${formatState(other)}`;
+  const merged = mergeSiblings(freeze(crowded), freeze(other));
+  assertSiblings(merged, merge);
+  assertState(merged, joinStates(crowded, other), merge);
+  const write = `writing at n1 with an empty context to ${formatState(crowded)}`;
+  const written = writeVersion(freeze(crowded), "n1", vary("a"), freeze({}));
+  assertSiblings(written, write);
+  const added = written.versions.filter(({ dot }) => dot.node === "n1");
+  const versionVector = { ...crowded.versionVector, n1: getEntry(written.versionVector, "n1") };
+  assertState(written, { versionVector, versions: [...versions, ...added] }, write);
+});
+
 test("a replica answers every Get and Put, and keeps concurrent writes as siblings", () =>
   checkStore({}, 60));
 
@@ -136,8 +156,9 @@ test("a replica merges gossip, and sends every key to every peer in every period
 test("a crash never loses an acknowledged write or leads to a reused dot", () =>
   checkStore({ hasPeers: true, hasCrashes: true }, 150));
 
-test("a replica handles hundreds of keys and siblings", () =>
-  checkStore({ hasPeers: true, hasCrashes: true, isLarge: true }, 1));
+test("a replica handles a long outage, and any number of keys and siblings", () => {
+  for (const many of ["siblings", "keys"] as const) checkStore({ hasPeers: true, hasCrashes: true, many }, 1);
+});
 
 test("two clients can update one cart concurrently and resolve the conflict", () => {
   runScenario(scenarios.cart, work, { minCompleted: 7 });

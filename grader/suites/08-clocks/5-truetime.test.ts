@@ -1,7 +1,19 @@
 import { test } from "vitest";
-import type { TransactionMessage } from "#protocol/08-clocks";
+import { pluralize } from "#lib/trace";
+import type { Committed, Transact, TransactionMessage } from "#protocol/08-clocks";
 import * as work from "#work/08-clocks";
-import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
+import {
+  AssertionFailure,
+  assertEqual,
+  checkNode,
+  checkScriptedRun,
+  createMany,
+  fuzz,
+  LargeRun,
+  largeCount,
+  runScenario,
+  vary,
+} from "../../testkit/index.ts";
 import { type ServerFeatures, TransactionServerModel } from "./model/transaction-server.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -34,6 +46,52 @@ test("timestamps stay in order when the server crashes and its clock moves", () 
 
 test("a duplicate is recognized after a thousand other transactions", () =>
   checkServer({ ...retries, isLarge: true }, 1));
+
+test("commit wait lasts as long as it has to", () =>
+  checkScriptedRun<TransactionMessage, TransactionServerModel>(
+    (random, node) => new TransactionServerModel(work, random, node, { isLarge: true }),
+    (model) => model.runLongWaits(),
+  ));
+
+test("any number of transactions may queue for a key, and one may write any number of keys", () => {
+  const replies = new Map<string, Committed>();
+  const n1 = new LargeRun<TransactionMessage>({
+    self: "n1",
+    peers: ["c1"],
+    createNode: () => new work.TransactionServer(),
+    respond: (_client, reply) => void replies.set(reply.txn, reply as Committed),
+  });
+  n1.harness.uncertaintyMs = 1;
+  const [txns, keys] = [createMany((i) => vary(`T${i}`)), createMany((i) => vary(`key${i}`))];
+  const [hotKey, lastKey] = [keys[0] as string, keys.at(-1) as string];
+  const commit = (writesByTxn: [string, Transact["writes"]][]) => {
+    replies.clear();
+    for (const [txn, writes] of writesByTxn) n1.deliver("c1", { type: "Transact", txn, writes });
+    n1.runHealthy(50 * (largeCount + writesByTxn.length), () => replies.size >= writesByTxn.length);
+    return writesByTxn.map(([txn]) => {
+      const reply = replies.get(txn);
+      if (reply) return reply;
+      throw new AssertionFailure(
+        `No reply: n1 received ${pluralize(writesByTxn.length, "transaction")} on ${hotKey} at once. Expected Committed for ${txn}, got none`,
+      );
+    });
+  };
+  const ordered = commit(txns.map((txn) => [txn, { [hotKey]: txn }])).sort(
+    (a, b) => a.timestamp - b.timestamp,
+  );
+  assertEqual(
+    ordered.map(({ before }) => before[hotKey]),
+    [null, ...ordered.slice(0, -1).map(({ txn }) => txn)],
+    `${largeCount} transactions each wrote their ID to ${hotKey}. The previous values, in timestamp order (invariants 11 and 12)`,
+  );
+  commit([["wide", Object.fromEntries(keys.map((key) => [key, "wide"]))]]);
+  const [reader] = commit([["reader", { [hotKey]: "", [lastKey]: "" }]]);
+  assertEqual(
+    reader?.before[lastKey],
+    "wide",
+    `The last of ${largeCount} keys that one transaction wrote (invariant 12)`,
+  );
+});
 
 test("a transaction that starts after another is acknowledged gets a larger timestamp, on any server", () => {
   runScenario(scenarios.phone, work, { minCompleted: 2 });

@@ -1,7 +1,14 @@
 import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import * as work from "#work/12-raft";
-import { assertEqual, assertThat, checkProperty, fuzz, runScenario } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  checkProperty,
+  fuzz,
+  largeCount,
+  runScenario,
+} from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
 import { checkScript, checkServer } from "./model/server.ts";
 import { fiveMembers } from "./model/setup.ts";
@@ -83,7 +90,7 @@ test("a candidate becomes the leader as soon as it has a majority, in whatever o
 
 test("an isolated server keeps starting elections, however many it loses (§5.2)", () =>
   checkScript(work, { through: "election", config: { members: threeServers } }, 1, ({ state }) =>
-    state.node.runOutage(300 * state.config.electionMaxMs),
+    state.node.runOutage(largeCount * state.config.electionMaxMs),
   ));
 
 test("a leader that can reach every follower remains the leader (§5.2)", () => {

@@ -3,6 +3,7 @@ import { formatValue } from "#lib/trace";
 import * as work from "#work/12-raft";
 import { assertEqual, checkProperty, fuzz, runScenario } from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
+import { inheritLongLog, leadThroughLongOutage } from "./model/large-situations.ts";
 import { checkScript, checkServer } from "./model/server.ts";
 import { changeRoles, overwriteEntries } from "./model/situations.ts";
 import { scenarios } from "./scenarios.ts";
@@ -72,6 +73,15 @@ test("a follower's entry is overwritten even by one from an earlier term (Figure
       if (rival) rivals.sendLog(rival);
     },
   ));
+
+test("a log may be any length, and a follower may be unreachable for any time (§5.3)", () => {
+  const options = { through: "replication", config: { members: threeServers } } as const;
+  checkScript(work, options, 1, inheritLongLog);
+  checkScript(work, options, 1, (model) => {
+    model.actions.becomeLeader();
+    leadThroughLongOutage(model);
+  });
+});
 
 test("all servers apply the commands in the same order (§5.3)", () => {
   runScenario(scenarios.basicAgreement, work);

@@ -2,6 +2,7 @@ import { test } from "vitest";
 import * as work from "#work/12-raft";
 import { fuzz, modelCheck, runScenario } from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
+import { inheritLongLog } from "./model/large-situations.ts";
 import { checkScript, checkServer } from "./model/server.ts";
 import { changeRoles, planCrash, voteThenCrash } from "./model/situations.ts";
 import { explorations, scenarios } from "./scenarios.ts";
@@ -34,6 +35,9 @@ test("a crash while saving a new term never frees the vote in the old one (Figur
     askForVote("n2", term + 1);
     askForVote("n2", term);
   }));
+
+test("a server recovers a log of any length (Figure 2, persistent state)", () =>
+  checkScript(work, { through: "persistence", config: { members: threeServers } }, 1, inheritLongLog));
 
 test("committed commands survive a crash of the whole cluster", () => {
   runScenario(scenarios.persistence1, work);

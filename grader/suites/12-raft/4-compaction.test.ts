@@ -2,6 +2,7 @@ import { test } from "vitest";
 import * as work from "#work/12-raft";
 import { fuzz, runScenario } from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
+import { leadThroughLongOutage } from "./model/large-situations.ts";
 import { checkScript, checkServer } from "./model/server.ts";
 import { changeRoles, leaveBehind, overwriteEntries, voteThenCrash } from "./model/situations.ts";
 import { scenarios } from "./scenarios.ts";
@@ -19,6 +20,12 @@ test("a leader retransmits its snapshot to a follower that has fallen behind, an
   checkScript(work, { through: "compaction", config: { members: threeServers } }, 10, (model) => {
     leaveBehind(model);
     model.actions.catchUp();
+  }));
+
+test("a leader retransmits its snapshot for as long as it takes (§7)", () =>
+  checkScript(work, { through: "compaction", config: { members: threeServers } }, 1, (model) => {
+    leaveBehind(model);
+    leadThroughLongOutage(model);
   }));
 
 test("a follower compacts its log, and installs only snapshots that move it forward (Figure 13)", () =>

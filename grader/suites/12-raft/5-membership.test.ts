@@ -2,8 +2,17 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import type { Entry } from "#protocol/12-raft";
 import * as work from "#work/12-raft";
-import { assertEqual, checkProperty, drawJson, drawNodeIds, fuzz, runScenario } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  checkProperty,
+  drawJson,
+  drawNodeIds,
+  fuzz,
+  runScenario,
+  vary,
+} from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
+import { inheritLongLog } from "./model/large-situations.ts";
 import { checkScript, checkServer } from "./model/server.ts";
 import { leaveBehind, overwriteEntries, planCrash, removeLeader } from "./model/situations.ts";
 import { scenarios } from "./scenarios.ts";
@@ -30,6 +39,17 @@ test("latestMembers returns the last configuration in the log (thesis §4.1)", (
     },
     { runs: 100 },
   ));
+
+test("a configuration stays in effect however many entries follow it (thesis §4.1)", () => {
+  const members = [vary("n1"), vary("n2")];
+  const commands = new Array<Entry>(20_000).fill({ type: "Command", term: 1, command: 0 });
+  assertEqual(
+    work.latestMembers([], [{ type: "Configuration", term: 1, members }, ...commands]),
+    members,
+    "latestMembers for a configuration followed by 20,000 commands",
+  );
+  checkScript(work, { through: "membership", config: { members: threeServers } }, 1, inheritLongLog);
+});
 
 test("a configuration that is overwritten by entries or by a snapshot no longer applies (thesis §4.1)", () => {
   checkScript(work, { through: "membership", withoutCrashes: true }, 50, (model) =>

@@ -2,6 +2,7 @@ import { test } from "vitest";
 import * as work from "#work/12-raft";
 import { assertThat, fuzz, modelCheck, runScenario } from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
+import { replicateBacklog } from "./model/large-situations.ts";
 import { checkScript, checkServer } from "./model/server.ts";
 import { floodWithOldReplies } from "./model/situations.ts";
 import { explorations, scenarios } from "./scenarios.ts";
@@ -52,6 +53,14 @@ test("a leader sends batches of at most maxEntries, the next on each reply that 
 
 test("a server that changes roles and crashes keeps to the rules for batches", () =>
   checkServer(work, { through: "batching" }, 20));
+
+test("a leader works off a backlog of any length", () =>
+  checkScript(
+    work,
+    { through: "batching", config: { members: threeServers, maxEntries: 1 } },
+    1,
+    replicateBacklog,
+  ));
 
 test("a client gets a prompt response if its server can reach a majority", () => {
   runScenario(scenarios.repartition, work);

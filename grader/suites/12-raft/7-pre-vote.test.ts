@@ -1,6 +1,6 @@
 import { test } from "vitest";
 import * as work from "#work/12-raft";
-import { fuzz, runScenario } from "../../testkit/index.ts";
+import { fuzz, largeCount, runScenario } from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
 import { preVoteScenarios } from "./cluster/pre-vote-scenarios.ts";
 import { checkScript, checkServer } from "./model/server.ts";
@@ -75,6 +75,11 @@ test("contact with a leader expires even if the server learns of a higher term (
     state.node.advance(state.config.electionMinMs + 12);
     rivals.askForVote("PreVote", 2);
   }));
+
+test("an isolated server keeps asking for pre-votes, however many rounds it loses (thesis §9.6)", () =>
+  checkScript(work, preVoteWithThree, 1, ({ state }) =>
+    state.node.runOutage(largeCount * state.config.electionMaxMs),
+  ));
 
 test("a server that rejoins after a partition doesn't disrupt the leader (invariant 10)", () => {
   runScenario(preVoteScenarios.cameBack, work);

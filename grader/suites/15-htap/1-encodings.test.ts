@@ -3,7 +3,7 @@ import type { Cell } from "#lib/query";
 import { canonical } from "#lib/sim";
 import type { Column, Exercise } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { type Choices, checkProperty, vary } from "../../testkit/index.ts";
+import { assertEqual, checkProperty, createMany, largeCount, vary, varyNumber } from "../../testkit/index.ts";
 import { drawCells, expandColumn, findSmallerEncoding, formatJson, listEncodings } from "./model/cells.ts";
 import { fail } from "./model/fail.ts";
 
@@ -26,8 +26,7 @@ function encodeLosslessly(cells: readonly Cell[]): Column {
   );
 }
 
-function checkSmallest(random: Choices, kind: "numbers" | "any"): void {
-  const cells = drawCells(random, kind);
+function checkSmallest(cells: readonly Cell[]): void {
   const smaller = findSmallerEncoding(cells, encodeLosslessly(cells));
   if (smaller) fail(`encode missed a smaller encoding for ${formatJson(cells)} (invariant 11): ${smaller}`);
 }
@@ -61,7 +60,26 @@ test("encode keeps cells that look alike apart (invariant 1)", () => {
 });
 
 test("encode chooses the smallest encoding of numbers (invariants 1 and 11)", () =>
-  checkProperty((random) => checkSmallest(random, "numbers"), { runs: 150 }));
+  checkProperty((random) => checkSmallest(drawCells(random, "numbers")), { runs: 150 }));
 
 test("encode chooses the smallest encoding of any cells (invariants 1 and 11)", () =>
-  checkProperty((random) => checkSmallest(random, "any")));
+  checkProperty((random) => checkSmallest(drawCells(random, "any"))));
+
+test("a column may have any number of cells and distinct values (invariants 1 and 11)", () => {
+  const cities = createMany((i) => vary(`city number ${i}`));
+  const counters = createMany((i) => varyNumber(5_000, 1_000, 9_000) + i);
+  const run = new Array<Cell>(largeCount).fill(vary("Bern"));
+  // The end of the last two columns changes which encoding is best.
+  for (const cells of [
+    [...cities, ...cities],
+    counters,
+    run,
+    [...counters, null],
+    [...run, ...run.keys()].map(String),
+  ]) {
+    checkSmallest(cells);
+    assertDecodes(exercise.encode(cells), cells);
+  }
+  const decoded = exercise.decode({ encoding: "rle", runs: [[vary("Bern"), 150_000]] });
+  assertEqual(decoded?.length, 150_000, "The number of cells in a decoded run of 150,000 (invariant 1)");
+});

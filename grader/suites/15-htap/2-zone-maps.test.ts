@@ -3,7 +3,14 @@ import { type Condition, compareCells, toSql } from "#lib/query";
 import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { assertEqual, type Choices, checkProperty } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  type Choices,
+  checkProperty,
+  createMany,
+  largeCount,
+  varyNumber,
+} from "../../testkit/index.ts";
 import { formatJson } from "./model/cells.ts";
 import { fail } from "./model/fail.ts";
 import {
@@ -76,3 +83,29 @@ test("a row group is pruned exactly when its zone map rules out a match (invaria
 
 test("any one condition is enough to prune a row group (invariants 2 and 3)", () =>
   checkProperty((random) => checkPruning(random, 0, 3), { runs: 100 }));
+
+test("there may be any number of cells, row groups and values in an `in` list (invariants 2 and 3)", () => {
+  const max = varyNumber(100, 101, 9_000);
+  for (const cells of [
+    [...new Array<number>(largeCount).fill(7), 0, max],
+    [0, max].concat(new Array<number>(150_000).fill(7)),
+  ])
+    assertEqual(
+      exercise.buildZoneMap(cells),
+      { min: 0, max },
+      `The zone map of ${cells.length} cells (invariant 2)`,
+    );
+  const rowGroups = createMany((i) => ({ rowCount: 1, zoneMaps: { day: { min: max + i, max: max + i } } }));
+  const lastDay = max + largeCount - 1;
+  assertEqual(
+    exercise.pruneRowGroups([{ column: "day", is: "=", to: lastDay }], rowGroups),
+    [largeCount - 1],
+    `The row groups to scan, if only the last of ${largeCount} can match (invariants 2 and 3)`,
+  );
+  const to = [...createMany((i) => (i % 2 === 0 ? -i : lastDay + i)), max + 1];
+  assertEqual(
+    exercise.pruneRowGroups([{ column: "day", is: "in", to }], rowGroups.slice(0, 3)),
+    [1],
+    `The row groups to scan for a list of ${to.length} values, of which only the last is in any zone map (invariants 2 and 3)`,
+  );
+});

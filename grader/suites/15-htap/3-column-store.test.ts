@@ -8,6 +8,7 @@ import { checkStore } from "./model/store.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkMergeCrashes } from "./unit/crashes.ts";
 import { assertDeltaTruncated, assertShopBudgets } from "./unit/io-budgets.ts";
+import { checkLargeStore, checkLongWait } from "./unit/large-store.ts";
 import { account, StoreHarness } from "./unit/store-harness.ts";
 
 const exercise: Exercise = work;
@@ -36,6 +37,11 @@ test("acknowledged entries survive crashes (invariants 4 to 7)", () =>
 
 test("a crash at any point of a merge loses nothing (invariants 4 and 5)", () =>
   checkProperty((random) => checkMergeCrashes(exercise, random), { runs: 4 }));
+
+test("the store handles any number of entries, rows, waiting Selects and retries (invariants 4, 5 and 7)", () => {
+  checkLargeStore(exercise, false);
+  checkLongWait(exercise);
+});
 
 test("a query reads only the columns and row groups that it needs (invariant 3)", () =>
   checkProperty((random) => checkLocality(exercise, random, "reads"), { runs: 20 }));

@@ -1,7 +1,8 @@
 import { test } from "vitest";
+import { app } from "#lib/sim";
 import type { Exercise, ReaderMessage } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { checkNode, fuzz } from "../../testkit/index.ts";
+import { checkNode, createMany, fuzz, LargeRun, largeCount, vary } from "../../testkit/index.ts";
 import { type ReaderFeatures, ReaderModel } from "./model/reader.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -25,6 +26,27 @@ test("each query gets exactly one result, despite late replies and crashes (inva
 
 test("the reader keeps retrying through a long outage (invariant 7)", () =>
   checkReader({ engines: ["columns", "rows"], longOutage: true }, 1));
+
+test("any number of queries may be pending (invariant 7)", () => {
+  const retryMs = 50;
+  const r1 = new LargeRun<ReaderMessage>({
+    self: "r1",
+    peers: ["db", "col1"],
+    createNode: () => new exercise.Reader({ rowStore: "db", columnStores: ["col1"], retryMs }),
+    respond: (_store, { type, seq }) =>
+      type === "ReadIndex"
+        ? { type: "ReadState", seq, position: 1 }
+        : { type: "Rows", seq, position: 1, rows: [] },
+  });
+  const [seqs, query] = [createMany((i) => i), { from: vary("orders"), columns: ["id"] }];
+  for (const seq of seqs) r1.deliver(app, { type: "QueryRequest", seq, query, engine: "columns" });
+  r1.settle();
+  r1.network.inFlight.length = 0;
+  r1.runHealthy(3 * retryMs);
+  r1.repeatReplies();
+  const situation = `r1 received ${largeCount} queries at once. Its first requests were lost, and the stores replied twice to all the others.`;
+  r1.takeResults(seqs, "QueryResult", situation, 7);
+});
 
 test("reads from either engine are never stale, despite crashes and network faults (invariants 4 to 7)", async () => {
   await fuzz(scenarios.fresh, work, { minCompleted: 18 });

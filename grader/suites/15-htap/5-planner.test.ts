@@ -2,9 +2,9 @@ import { test } from "vitest";
 import { type Query, toSql } from "#lib/query";
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import type { Exercise, Statistics } from "#protocol/15-htap";
+import type { Exercise, RowGroup, Statistics } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { type Choices, checkProperty } from "../../testkit/index.ts";
+import { type Choices, checkProperty, createMany } from "../../testkit/index.ts";
 import { fail } from "./model/fail.ts";
 import {
   drawCondition,
@@ -29,14 +29,20 @@ function listAccessPaths({ where: filters = [] }: Query, statistics: Statistics)
   return paths;
 }
 
-function checkPlan(random: Choices, features: { readonly indexes?: true; readonly delta?: true }): void {
+function checkPlan(
+  random: Choices,
+  features: { readonly indexes?: true; readonly delta?: true; readonly isLarge?: true },
+): void {
   const domains = drawDomains(random);
   const names = Object.keys(domains);
   // A query that reads every column is the row store's best case, and can produce a tie.
   const base = random.chance(0.3) ? { from: "orders", columns: names } : drawQuery(random, domains);
   const extra = random.list(0, features.indexes ? 2 : 1, () => drawCondition(random, domains));
   const query: Query = extra.length > 0 ? { ...base, where: [...(base.where ?? []), ...extra] } : base;
-  const rowGroups = random.list(0, 6, () => drawRowGroup(random, domains));
+  const drawn = random.list(features.isLarge ? 1 : 0, 6, () => drawRowGroup(random, domains));
+  // A large table has billions of cells.
+  const enlarge = (i: number) => ({ ...(drawn[i % drawn.length] as RowGroup), rowCount: 5_000_000 + i });
+  const rowGroups = features.isLarge ? createMany(enlarge) : drawn;
   const deltaRowCount = features.delta ? random.size(0, 100) : 0;
   const rowCount = rowGroups.reduce(
     (total, group) => total + group.rowCount,
@@ -65,8 +71,10 @@ function checkPlan(random: Choices, features: { readonly indexes?: true; readonl
   );
 }
 
-test("the column store's cost reflects projection and pruning (invariant 9)", () =>
-  checkProperty((random) => checkPlan(random, {}), { runs: 80 }));
+test("the column store's cost reflects projection and pruning (invariant 9)", () => {
+  checkProperty((random) => checkPlan(random, {}), { runs: 80 });
+  checkProperty((random) => checkPlan(random, { isLarge: true }), { runs: 3 });
+});
 
 test("the row store's cost reflects its most selective index (invariant 9)", () =>
   checkProperty((random) => checkPlan(random, { indexes: true })));

@@ -11,6 +11,7 @@ import { checkStore } from "./model/store.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkMergeCrashes } from "./unit/crashes.ts";
 import { assertDeltaTruncated, sumAll } from "./unit/io-budgets.ts";
+import { checkLargeStore } from "./unit/large-store.ts";
 import { account, allAccounts, StoreHarness } from "./unit/store-harness.ts";
 
 const exercise: Exercise = work;
@@ -85,6 +86,7 @@ test("a column-wise merge frees the merged entries and narrows the zone maps (in
 test("a column-wise merge applies every change and updates the zone maps (invariants 4 to 7)", () => {
   checkOneUpdate();
   checkStore(exercise, { merges: true, crashes: true, byColumn: true }, 30);
+  checkLargeStore(exercise, true);
 });
 
 test("a crash at any point of a column-wise merge loses nothing (invariants 4 and 5)", () => {

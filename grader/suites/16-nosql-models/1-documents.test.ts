@@ -2,7 +2,7 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import type { Condition, Document, Exercise } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { assertEqual, assertThat, checkProperty, vary } from "../../testkit/index.ts";
+import { assertEqual, assertThat, checkProperty, createMany, largeCount, vary } from "../../testkit/index.ts";
 import { DocumentGenerator, satisfies } from "./model/documents.ts";
 
 const exercise: Exercise = work;
@@ -78,6 +78,23 @@ test("a multikey index lists a document once under each of its values (invariant
       assertEqual(sorted, expected, `${context} (invariant 1)`);
     }
   }));
+
+test("an array may be any length, and a path may be long (invariants 1 and 13)", () => {
+  const tags = createMany((i) => vary(`tag${i}`));
+  const items = tags.map((tag) => ({ tag }));
+  const where: Condition[] = [{ path: "tag", is: "=", to: tags.at(-1) as string }];
+  checkQuery({ tag: tags }, where);
+  checkQuery({ items }, [{ path: "items", is: "elemMatch", where }]);
+  checkQuery({ items }, [{ path: "items.tag", is: "=", to: tags.at(-1) as string }]);
+  assertEqual(
+    exercise.indexKeys({ items }, "items.tag")?.toSorted(),
+    tags.toSorted(),
+    `The index keys of a document with ${largeCount} tags, sorted (invariant 1)`,
+  );
+  const fields = createMany(() => vary("a"), 40);
+  const nested = fields.reduce<Document>((inner, name) => ({ [name]: inner }), { tag: 7 });
+  checkQuery(nested, [{ path: `${fields.join(".")}.tag`, is: "=", to: 7 }]);
+});
 
 /** Returns whether the conditions fix the value at `shardKey`, counting those inside an elemMatch. */
 function fixesValue(where: readonly Condition[], shardKey: string, prefix = ""): boolean {

@@ -2,7 +2,16 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Revision } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { assertEqual, assertThat, type Choices, checkProperty, drawJson, vary } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  checkProperty,
+  createMany,
+  drawJson,
+  largeCount,
+  vary,
+} from "../../testkit/index.ts";
 import { findLeaves, findWinner, formatLeaves, getId } from "./model/revisions.ts";
 
 const exercise: Exercise = work;
@@ -85,3 +94,18 @@ test("revisions may arrive late, or more than once (invariant 4)", () =>
     },
     { runs: 80 },
   ));
+
+test("a tree may have any depth and any number of leaves (invariants 3 and 4)", () => {
+  const createRevision = (history: string[]) => ({ history, isDeleted: false, body: vary("x") });
+  const ids = createMany((i) => `${largeCount - i}-${vary("a")}`);
+  const [root, deep] = [createRevision(ids.slice(-1)), createRevision(ids)];
+  checkMerges([root, deep, root]);
+  const leaves = createMany((i) => createRevision([`1-${vary(`b${10_000 + i}`)}`]));
+  const context = `A document has ${largeCount} leaves`;
+  assertEqual(exercise.winner(leaves), leaves.at(-1), `${context}. The winner (invariant 3)`);
+  assertEqual(
+    exercise.merge(leaves, root)?.length,
+    largeCount + 1,
+    `${context}, and a concurrent revision was merged. The number of leaves (invariant 4)`,
+  );
+});

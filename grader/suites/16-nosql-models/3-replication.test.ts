@@ -1,8 +1,20 @@
 import { test } from "vitest";
-import type { ReplicaMessage } from "#protocol/16-nosql-models";
+import { app } from "#lib/sim";
+import { computeRevisionId, type ReplicaMessage, type Revision } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  checkNode,
+  createMany,
+  fuzz,
+  LargeRun,
+  largeCount,
+  runScenario,
+  vary,
+} from "../../testkit/index.ts";
 import { type ReplicaFeature, ReplicaModel } from "./model/replica.ts";
+import { ReplicaPeer } from "./model/replica-peer.ts";
+import { getId } from "./model/revisions.ts";
 import { scenarios } from "./scenarios.ts";
 
 function checkReplica(features: readonly ReplicaFeature[], runs: number, steps: number): void {
@@ -25,10 +37,53 @@ test("acknowledged revisions survive a crash at any point (invariant 4)", () =>
   checkReplica(["remote edits", "network faults", "crashes"], 60, 36));
 
 test("a replica keeps offering its changes throughout a long outage (invariant 4)", () =>
-  checkReplica(["remote edits", "long outage"], 2, 8));
+  checkReplica(["remote edits", "long outage"], 1, 8));
 
 test("hundreds of documents and long histories replicate in full (invariant 4)", () =>
   checkReplica(["remote edits", "crashes", "many documents"], 2, 12));
+
+test("a replica passes on any number of documents, leaves and generations (invariant 4)", () => {
+  const [syncMs, source, sink] = [100, new ReplicaPeer(), new ReplicaPeer()];
+  const n1 = new LargeRun<ReplicaMessage>({
+    self: "n1",
+    peers: ["n2", "n3"],
+    createNode: () => new work.Replica({ peers: ["n2", "n3"], syncMs }),
+    respond: (peer, message) => (peer === "n2" ? source : sink).receive(message),
+  });
+  const extend = (history: readonly string[], body: string) => {
+    const content = { isDeleted: false, body: vary(body) };
+    return { ...content, history: [computeRevisionId(history[0] ?? null, content), ...history] };
+  };
+  const ids = createMany((i) => vary(`doc${i}`));
+  for (const id of ids.slice(0, 130)) source.add("wide", extend([], id));
+  for (const id of ids) source.add(id, extend([], id));
+  const deep = ids.reduce((parent, id) => extend(parent.history, id), extend([], "root"));
+  source.add("deep", deep);
+  n1.deliver("n2", source.createOffer() as ReplicaMessage);
+  n1.runHealthy(syncMs / 4);
+  const edited = extend(deep.history, "edited");
+  n1.deliver(app, {
+    type: "Edit",
+    seq: 1,
+    id: "deep",
+    parent: getId(deep),
+    isDeleted: false,
+    body: edited.body,
+  });
+  n1.settle();
+  n1.crash();
+  n1.runHealthy(2 * syncMs);
+  const situation = `n2 offered n1 ${largeCount} small documents, one with 130 leaves, and one with ${deep.history.length} generations. n1 edited the last and restarted, and no message was lost`;
+  const sortById = (leaves: readonly Revision[]) => leaves.toSorted((a, b) => (getId(a) < getId(b) ? -1 : 1));
+  for (const id of [...ids, "wide", "deep"]) {
+    const expected = id === "deep" ? [edited] : source.getLeaves(id);
+    assertEqual(
+      sortById(sink.getLeaves(id)),
+      sortById(expected),
+      `${situation}. The leaves of ${id} at n3 (invariant 4)`,
+    );
+  }
+});
 
 test("replicas converge in a fault-free run (invariants 4 and 5)", () => {
   runScenario(scenarios.faultFree, work, { minCompleted: 24 });

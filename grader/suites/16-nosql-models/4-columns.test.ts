@@ -3,7 +3,16 @@ import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Cell, Exercise, Slice } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { assertEqual, assertThat, type Choices, checkProperty, drawTime, vary } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  checkProperty,
+  createMany,
+  drawTime,
+  largeCount,
+  vary,
+} from "../../testkit/index.ts";
 
 const exercise: Exercise = work;
 
@@ -98,3 +107,16 @@ test("a tombstone hides cells with the same or a lower timestamp (invariant 8)",
 
 test("a family tombstone applies to every column in the family (invariant 8)", () =>
   checkSlices(["versions", "column tombstones", "family tombstones"], 250));
+
+test("a slice may have any number of columns and versions (invariant 8)", () => {
+  const row = vary("r1");
+  const versions = createMany((i) => ({ row, column: "a:0", timestamp: largeCount - i, value: "v" }));
+  const columns = createMany((i) => ({ row, column: `a:${10_000 + i}`, timestamp: 1, value: "v" }));
+  const expected = [...versions, ...columns];
+  const query = { row, from: "", to: null, limit: 5_000, versions: 5_000, isDescending: false };
+  assertEqual(
+    exercise.slice(expected.toReversed(), query),
+    expected,
+    `A row has one column with ${largeCount} versions, and ${largeCount} more columns. The slice ${formatValue(query, 150)} (invariant 8)`,
+  );
+});

@@ -1,10 +1,19 @@
 import { test } from "vitest";
 import type { Exercise, StoreMessage } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { assertThat, type Choices, checkNode, checkProperty, fuzz, vary } from "../../testkit/index.ts";
+import {
+  assertThat,
+  type Choices,
+  checkNode,
+  checkProperty,
+  fuzz,
+  largeCount,
+  vary,
+} from "../../testkit/index.ts";
 import { sweepCrashes } from "./model/crash-sweep.ts";
 import { type StoreFocus, StoreModel, type StoreSetup } from "./model/store.ts";
 import { scenarios } from "./scenarios.ts";
+import { checkManyKeys } from "./unit/large-store.ts";
 import { makeMarker, StoreHarness } from "./unit/store-harness.ts";
 
 const { LsmStore }: Exercise = work;
@@ -53,6 +62,12 @@ test("an acknowledged write survives a crash at any point (invariant 9)", () => 
 
 test("a store with hundreds of SSTables recovers them in order (invariant 9)", () =>
   checkStore("layout", 3, true));
+
+test("a store may have any number of SSTables, of any size (invariant 9)", () => {
+  checkManyKeys(LsmStore, { memtableSize: 1, maxSSTables }, largeCount);
+  // This leaves one full SSTable, and a memtable that is almost full.
+  checkManyKeys(LsmStore, { memtableSize: largeCount, maxSSTables }, 2 * largeCount - 1);
+});
 
 test("a Get returns the latest write despite random crashes (invariant 9)", async () => {
   await fuzz(scenarios.sstables, work, { minCompleted: 30 });

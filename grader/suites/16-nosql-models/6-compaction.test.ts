@@ -8,8 +8,10 @@ import {
   type Choices,
   checkNode,
   checkProperty,
+  createMany,
   drawKeys,
   fuzz,
+  largeCount,
   vary,
 } from "../../testkit/index.ts";
 import { sweepCrashes } from "./model/crash-sweep.ts";
@@ -47,6 +49,21 @@ test("compaction keeps only the newest entry for each key (invariants 9 and 10)"
     },
     { runs: 100 },
   ));
+
+test("compaction accepts any number of SSTables, of any size (invariant 9)", () => {
+  const entries = createMany((i): Entry => [vary(`k${10_000 + i}`), `v${i}`]);
+  assertEqual(
+    compact([entries], false),
+    entries,
+    `The compaction of one SSTable with ${largeCount} entries (invariant 9)`,
+  );
+  const sstables = entries.map((entry) => [entry]);
+  assertEqual(
+    compact(sstables, false),
+    entries,
+    `The compaction of ${largeCount} SSTables with one entry each (invariant 9)`,
+  );
+});
 
 function drawSetup(random: Choices, isLarge = false): StoreSetup {
   const memtableSize = random.between(1, 3);

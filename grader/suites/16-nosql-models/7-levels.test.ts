@@ -8,11 +8,13 @@ import {
   checkNode,
   checkProperty,
   fuzz,
+  largeCount,
   vary,
 } from "../../testkit/index.ts";
 import { sweepCrashes } from "./model/crash-sweep.ts";
 import { type StoreFocus, StoreModel, type StoreSetup } from "./model/store.ts";
 import { scenarios } from "./scenarios.ts";
+import { checkManyKeys } from "./unit/large-store.ts";
 import { fillStore, makeKey, withSizeRatio } from "./unit/levels.ts";
 import { countMatches, listMarkers, makeMarker, StoreHarness } from "./unit/store-harness.ts";
 
@@ -48,6 +50,13 @@ test("the leveled store handles writes, deletes and restarts, with small SSTable
 
 test("a store with more than ten levels searches them in order (invariant 9)", () =>
   checkStore("layout", 2, true));
+
+test("the memtable and the SSTables may be any size (invariant 9)", () =>
+  checkManyKeys(
+    withSizeRatio(exercise, sizeRatio),
+    { ...config, memtableSize: largeCount },
+    2 * largeCount - 1,
+  ));
 
 test("a crash during leveled compaction loses nothing (invariant 9)", () => {
   checkProperty((random) => sweepCrashes(random, drawSetup(random)), { runs: 10 });

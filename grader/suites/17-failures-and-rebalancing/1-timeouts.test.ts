@@ -2,7 +2,14 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import { assertEqual, type Choices, checkProperty } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  type Choices,
+  checkProperty,
+  createMany,
+  largeCount,
+  varyNumber,
+} from "../../testkit/index.ts";
 
 const exercise: Exercise = work;
 
@@ -49,5 +56,21 @@ test("an interval longer than the timeout is a false positive", () =>
 test("shortestTimeout stays within the allowed number of false positives", () =>
   checkProperty((random) => checkShortestTimeout(random, drawIntervals(random, 0, 12)), { runs: 100 }));
 
-test("shortestTimeout handles a thousand heartbeats", () =>
-  checkProperty((random) => checkShortestTimeout(random, drawIntervals(random, 1_100, 1_500)), { runs: 2 }));
+test("there may be any number of heartbeats, and an interval may be any length", () => {
+  checkProperty((random) => checkShortestTimeout(random, drawIntervals(random, 1_100, 1_500)), { runs: 2 });
+  const intervals = createMany(
+    (i) => varyNumber(1_000, 1_001, 2_000) * (i === 0 ? 1_000 : 1) + largeCount - i,
+  );
+  const situation = `There are ${largeCount} intervals, from ${intervals[0]} down to ${intervals.at(-1)} ms`;
+  assertEqual(
+    exercise.countFalsePositives(intervals, 0),
+    largeCount,
+    `${situation}. The number of false positives with a timeout of 0 ms`,
+  );
+  for (const limit of [0, largeCount - 1])
+    assertEqual(
+      exercise.shortestTimeout([...intervals], limit),
+      intervals[limit],
+      `${situation}. The shortest timeout when maxFalsePositives is ${limit}`,
+    );
+});

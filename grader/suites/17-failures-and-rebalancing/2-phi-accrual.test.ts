@@ -2,7 +2,14 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import { type DetectorConfig, type Exercise, phiOf } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import { AssertionFailure, type Choices, checkModel, checkProperty, drawTime } from "../../testkit/index.ts";
+import {
+  AssertionFailure,
+  type Choices,
+  checkModel,
+  checkProperty,
+  drawTime,
+  largeCount,
+} from "../../testkit/index.ts";
 
 const exercise: Exercise = work;
 
@@ -95,4 +102,16 @@ test("two detectors with large windows don't share state", () =>
       });
     },
     { runs: 2 },
+  ));
+
+test("a window may be any size", () =>
+  checkProperty(
+    (random) => {
+      const model = new DetectorModel(random, largeCount);
+      for (let i = 1; i <= 2 * largeCount; i++) {
+        model.heartbeat();
+        if (i % 100 === 0) model.checkPhi();
+      }
+    },
+    { runs: 1 },
   ));

@@ -1,9 +1,20 @@
 import { test } from "vitest";
 import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
+import {
+  assertThat,
+  checkNode,
+  createMany,
+  fuzz,
+  LargeRun,
+  largeCount,
+  maxBatchMs,
+  runScenario,
+  vary,
+} from "../../testkit/index.ts";
+import { defaultConfig } from "./cluster/members.ts";
 import type { MemberFeatures } from "./model/config.ts";
-import { checkLongOutage } from "./model/long-outage.ts";
+import { checkLongOutage, checkManyProbes } from "./model/long-outage.ts";
 import { MemberModel } from "./model/member.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -24,6 +35,32 @@ test("a late Ack doesn't complete a later probe, even after a crash", () =>
 
 test("targets and relays are chosen at random, and no sequence number is reused", () =>
   checkLongOutage(exercise, false));
+
+test("a member keeps probing through an outage of any length, in a cluster of any size", () =>
+  checkManyProbes(exercise, {}));
+
+test("a member relays any number of probes at once (invariant 1)", () => {
+  const [self, origin, target] = [vary("n1"), vary("n2"), vary("n3")];
+  const config = { ...defaultConfig, members: [self, origin, target], maxPiggybacked: 0 };
+  const acked = new Set<number>();
+  const relay = new LargeRun<MemberMessage>({
+    self,
+    peers: [origin, target],
+    createNode: () => new exercise.Member(config),
+    respond(peer, message) {
+      if (message.type === "Ack" && peer === origin && message.origin === origin) acked.add(message.seq);
+      return message.type === "Ping" ? { ...message, type: "Ack" } : undefined;
+    },
+  });
+  const seqs = createMany((i) => i);
+  for (const seq of seqs) relay.deliver(origin, { type: "PingReq", seq, target, updates: [] });
+  relay.runHealthy(4 * maxBatchMs);
+  const lost = seqs.find((seq) => !acked.has(seq));
+  assertThat(
+    lost === undefined,
+    `${self} received ${largeCount} PingReqs at once, and ${target} acked every Ping. Expected ${self} to forward an Ack for each, got none for seq ${lost} (invariant 1)`,
+  );
+});
 
 test("one broken link causes no failed probes (invariant 1)", () => {
   runScenario(scenarios.oneLink, exercise, { minCompleted: 50 });

@@ -7,10 +7,12 @@ import {
   checkNode,
   checkProperty,
   fuzz,
+  largeCount,
   runScenario,
   vary,
 } from "../../testkit/index.ts";
 import type { MemberFeatures } from "./model/config.ts";
+import { checkManyProbes } from "./model/long-outage.ts";
 import { MemberModel } from "./model/member.ts";
 import { MembershipListModel } from "./model/membership-list.ts";
 import { drawUpdate, formatUpdate, getRank } from "./model/updates.ts";
@@ -39,11 +41,25 @@ test("a list keeps the newest state of each peer, and gossips it a bounded numbe
 test("a list refutes updates about its own member, and repeats a refutation that was missed", () =>
   checkModel((random) => new MembershipListModel(exercise, random, { refutations: true }), { runs: 50 }));
 
+test("a list may have any number of members, pending updates and retransmissions", () => {
+  for (const sizes of [
+    { memberCount: largeCount, maxPiggybacked: 130, retransmitLimit: 1 },
+    { memberCount: 3, maxPiggybacked: 3, retransmitLimit: largeCount },
+  ])
+    checkProperty(
+      (random) => new MembershipListModel(exercise, random, { refutations: false, sizes }).gossipAboutAll(),
+      { runs: 1 },
+    );
+});
+
 test("a member gives each suspect time to refute, and reports Down and Up", () =>
   checkMember({ gossip: true }, 40));
 
 test("every message carries gossip, and members that are listed as dead are still probed", () =>
   checkMember({ gossip: true, relaying: true, crashes: true }, 40));
+
+test("a member keeps probing and gossiping through an outage of any length, in a cluster of any size", () =>
+  checkManyProbes(exercise, { gossip: true }));
 
 test("a member that was declared dead during a pause rejoins (invariant 3)", () => {
   runScenario(scenarios.obituary, exercise, { minCompleted: 20 });

@@ -10,7 +10,9 @@ import {
   type Choices,
   checkModel,
   checkProperty,
+  createMany,
   drawNodeIds,
+  largeCount,
   type ObjectModel,
   vary,
 } from "../../testkit/index.ts";
@@ -112,6 +114,31 @@ test("nextActions starts every transfer that it can, most urgent first, and drop
 
 test("nextActions accounts for the transfers in flight", () =>
   checkProperty((random) => void checkActions(exercise, drawState(random, 6))));
+
+test("a cluster may have any number of shards, nodes and transfers (invariants 7 to 9)", () => {
+  const names = nodeNames(40).map(vary);
+  const [old, added] = [names.slice(0, 2), names.slice(2, 4)];
+  const placeAll = (replicas: NodeId[], count = largeCount) => createMany(() => replicas, count);
+  // Each move may scan every pair of shards, so a cluster with many shards needs only a few moves.
+  checkTarget(exercise, placeAll(old, 140), [...old, ...added], 2);
+  checkTarget(exercise, placeAll(old).with(-1, added), old, 2);
+  checkTarget(
+    exercise,
+    names.map((_, i) => [names[i % 39]!]),
+    names,
+    1,
+  );
+  const state = { nodes: names.slice(0, 4), target: placeAll(old), inFlight: [], maxTransfers: 1 };
+  // Only the last shard is urgent.
+  checkActions(exercise, { ...state, placement: placeAll(added).with(-1, added.slice(0, 1)) });
+  checkActions(exercise, {
+    ...state,
+    placement: placeAll(old.slice(0, 1), 140),
+    target: placeAll(old, 140),
+    maxTransfers: 135,
+  });
+  checkActions(exercise, { ...state, placement: placeAll(names.slice(0, 3)) });
+});
 
 /** Simulates a cluster in which transfers take time, while nodes join, die and come back. */
 function createClusterModel(random: Choices): ObjectModel {

@@ -3,7 +3,7 @@ import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalanc
 import * as work from "#work/17-failures-and-rebalancing";
 import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
 import type { MemberFeatures } from "./model/config.ts";
-import { checkLongOutage } from "./model/long-outage.ts";
+import { checkLongOutage, checkManyProbes } from "./model/long-outage.ts";
 import { MemberModel } from "./model/member.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -23,6 +23,9 @@ test("health checks work together with relaying, gossip and crashes", () =>
   checkMember({ localHealth: true, relaying: true, gossip: true, crashes: true }, 30));
 
 test("health checks go to random peers, and reuse no sequence number", () => checkLongOutage(exercise, true));
+
+test("health checks continue through an outage of any length, in a cluster of any size", () =>
+  checkManyProbes(exercise, { localHealth: true }));
 
 test("an isolated member doesn't accuse the others (invariant 11)", () => {
   runScenario(scenarios.cutOff, exercise, { minCompleted: 20 });

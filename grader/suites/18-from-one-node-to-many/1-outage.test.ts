@@ -2,7 +2,7 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import type { Exercise, FailureImpact, LoggedRequest } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
-import { AssertionFailure, checkProperty } from "../../testkit/index.ts";
+import { AssertionFailure, checkProperty, createMany, vary } from "../../testkit/index.ts";
 import { computeImpact, computeOutage, drawIncident, drawLog, type Incident } from "./model/request-log.ts";
 
 const { longestOutage, measureImpact }: Exercise = work;
@@ -98,4 +98,15 @@ test("the data loss reaches back to the earliest lost write (invariant 2)", () =
 test("the database has recovered when it acknowledges a new write (invariant 2)", () => {
   const reason = "recovery ends with the first acknowledgment of a write sent after the failure";
   checkProperty((random) => assertImpact(drawIncident(random), "recoveryMs", reason), { runs: 100 });
+});
+
+test("the impact is measured over the whole of a long log (invariant 2)", () => {
+  // The first write to x survives, and the other keys vanish. The database recovers with the last request.
+  const log = createMany(
+    (i) => ({ ...write(vary(`v${i}`), 10 * i, 10 * i + 5), key: i % 2 === 0 ? "x" : `k${i}` }),
+    1_000,
+  );
+  const incident = { log, failedMs: 9_988, recovered: [{ key: "x", version: 1, value: vary("v0") }] };
+  for (const field of ["lostWrites", "recoveryMs"] as const)
+    assertImpact(incident, field, "every request in the log counts");
 });

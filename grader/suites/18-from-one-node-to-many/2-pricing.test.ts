@@ -127,4 +127,12 @@ test("a plan can be the cheapest in several ranges (invariant 4)", () => {
     maxOps: 20_000,
   });
   checkProperty((random) => assertRanges(drawComparison(random, 2_000)), { runs: 20 });
+  // These plans overtake each other over a thousand times.
+  const createPlan = (size: number) => ({
+    ...selfHosted,
+    name: vary(`size ${size}`),
+    perMachine: size,
+    opsPerMachine: size,
+  });
+  assertRanges({ plans: [2, 3].map(createPlan), perHour: 0, maxOps: 4_000 });
 });

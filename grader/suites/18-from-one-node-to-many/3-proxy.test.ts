@@ -1,14 +1,14 @@
 import { test } from "vitest";
 import { jsonEquals } from "#lib/check";
 import * as work from "#work/18-from-one-node-to-many";
-import { AssertionFailure, assertThat, fuzz, vary } from "../../testkit/index.ts";
+import { AssertionFailure, assertThat, fuzz, largeCount, vary } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
 import { scenarios } from "./scenarios.ts";
 import { config, GatewayHarness, type SentRequest } from "./unit/gateway-harness.ts";
 
 /** Returns the requests for a boot's Puts. One boot has enough to use up a block of reserved IDs. */
 function sendPuts(harness: GatewayHarness, boot: number): SentRequest[] {
-  const count = boot === 11 && harness.node.self === "g2" ? 130 : 12;
+  const count = boot === 11 && harness.node.self === "g2" ? largeCount : 12;
   for (let i = 0; i < count; i++) harness.put(vary("x"), `boot ${boot}`);
   return harness.takeRequests();
 }
@@ -49,13 +49,13 @@ function checkLongOutage(): void {
   const harness = new GatewayHarness(work);
   harness.node.clockErrorMs = 3_600_000;
   harness.put(vary("x"), vary("a"));
-  for (let round = 1; round <= 260; round++) {
-    if (round === 255) harness.node.clockErrorMs = 0;
+  for (let round = 1; round <= largeCount; round++) {
+    if (round === largeCount - 5) harness.node.clockErrorMs = 0;
     const startMs = harness.node.nowMs;
     harness.node.advance(2 * config.retryMs);
     if (harness.takeRequests().length === 0)
       throw new AssertionFailure(
-        `No retransmission: a Write got no reply, but g1 didn't send it between ${startMs} and ${harness.node.nowMs} ms after the Put, with retryMs = ${config.retryMs}${round >= 255 ? ". Its clock had been set back by an hour, which doesn't affect timers" : ""} (invariant 8)`,
+        `No retransmission: a Write got no reply, but g1 didn't send it between ${startMs} and ${harness.node.nowMs} ms after the Put, with retryMs = ${config.retryMs}${round >= largeCount - 5 ? ". Its clock had been set back by an hour, which doesn't affect timers" : ""} (invariant 8)`,
       );
   }
 }
@@ -63,8 +63,8 @@ function checkLongOutage(): void {
 test("each request goes to the old store, and completes with its own reply (invariants 5 and 10)", () => {
   checkGateway(work, {}, 12);
   const harness = new GatewayHarness(work);
-  for (let i = 0; i < 130; i++) harness.put(vary(`k${i}`), vary("a"));
-  harness.finishRequests("130 Puts were in flight at once");
+  for (let i = 0; i < largeCount; i++) harness.put(vary(`k${i}`), vary("a"));
+  harness.finishRequests(`${largeCount} Puts were in flight at once`);
 });
 
 test("a request is retransmitted until it gets a reply, and duplicates are ignored (invariants 6 and 8)", () => {

@@ -2,7 +2,7 @@ import { test } from "vitest";
 import { pluralize } from "#lib/trace";
 import type { Row } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
-import { assertEqual, assertThat, fuzz, vary, varyNumber } from "../../testkit/index.ts";
+import { assertEqual, assertThat, fuzz, largeCount, vary, varyNumber } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
 import { scenarios } from "./scenarios.ts";
 import { config, GatewayHarness, type SentRequest } from "./unit/gateway-harness.ts";
@@ -21,7 +21,7 @@ const sortByKey = (rows: readonly Row[]) => [...rows].sort((a, b) => (a.key < b.
 function runBackfill(harness: GatewayHarness, step: number): SentRequest[] {
   harness.node.receive(config.operator, { type: "Backfill", step });
   const sent = new Map<string, SentRequest>();
-  for (let idleCount = 0; idleCount < 10 && sent.size < 2_000; idleCount++) {
+  for (let idleCount = 0; idleCount < 10 && sent.size < 2 * largeCount; idleCount++) {
     for (const each of harness.settle()) {
       sent.set(each.request.id, each);
       idleCount = 0;
@@ -34,7 +34,7 @@ function runBackfill(harness: GatewayHarness, step: number): SentRequest[] {
 
 test("every row is copied once, unchanged (invariants 9 and 10)", () => {
   const step = varyNumber(2, 2, 50);
-  for (const count of [0, 1, 6, 9, 10, 11, 20, 260]) {
+  for (const count of [0, 1, 6, 9, 10, 11, 20, largeCount]) {
     const rows = createRows(count);
     const harness = new GatewayHarness(work, rows);
     const sent = runBackfill(harness, step);

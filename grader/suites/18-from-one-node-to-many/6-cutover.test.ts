@@ -1,6 +1,6 @@
 import { test } from "vitest";
 import * as work from "#work/18-from-one-node-to-many";
-import { assertThat, fuzz, vary } from "../../testkit/index.ts";
+import { assertThat, fuzz, largeCount, vary } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkCrashPoints, checkSlowDrain, createInMode } from "./unit/gateway-harness.ts";
@@ -8,14 +8,16 @@ import { checkCrashPoints, checkSlowDrain, createInMode } from "./unit/gateway-h
 /** The freeze is longer, and more Puts wait, than in any generated run. */
 function checkLongFreeze(): void {
   const harness = createInMode(work, ["dualWrite", "new", "freeze"]);
-  for (let i = 0; i < 130; i++) harness.put(vary(`k${i}`), vary("a"));
+  for (let i = 0; i < largeCount; i++) harness.put(vary(`k${i}`), vary("a"));
   harness.node.advance(70_000);
+  // Skipping ahead keeps the test cheap for a gateway that polls.
+  harness.node.nowMs += 3_530_000;
   assertThat(
     harness.takeRequests().length === 0,
-    "130 Puts arrived during a freeze that lasted 70 s. Expected them to wait, but g1 sent a request to a store (invariant 11)",
+    `${largeCount} Puts arrived during a freeze that lasted an hour. Expected them to wait, but g1 sent a request to a store (invariant 11)`,
   );
   harness.completeStep(4, "newOnly");
-  harness.finishRequests("130 Puts waited 70 s for newOnly");
+  harness.finishRequests(`${largeCount} Puts waited an hour for newOnly`);
 }
 
 test("Puts drain, wait out the freeze, and then go to the new store (invariants 7, 8 and 11)", () => {

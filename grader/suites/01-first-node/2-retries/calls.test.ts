@@ -1,7 +1,17 @@
 import { test } from "vitest";
-import type { ClientMessage, Exercise } from "#protocol/01-first-node";
+import { app } from "#lib/sim";
+import type { Add, ClientMessage, Done, Exercise } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
-import { assertEqual, assertThat, checkNode, maxBatchMs } from "../../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  checkNode,
+  createMany,
+  LargeRun,
+  largeCount,
+  maxBatchMs,
+  vary,
+} from "../../../testkit/index.ts";
 import { ClientModel, type ClientModelOptions } from "../model/client.ts";
 import { ClientHarness } from "../unit/client-harness.ts";
 
@@ -67,4 +77,53 @@ test("the client follows its contract despite crashes", () => checkClient({ hasC
 
 test("the client follows its contract with hundreds of calls in flight", () => {
   checkClient({ hasCrashes: true, maxBurst: 300 }, 3);
+});
+
+test("any number of calls may be in flight, for any length of time (invariants 3 and 5)", () => {
+  const [capMs, ids] = [50, new Set<number>()];
+  const c1 = new LargeRun<ClientMessage>({
+    self: "c1",
+    peers: ["s1"],
+    createNode: () => new exercise.Client({ server: "s1", baseMs: capMs, capMs }),
+    respond(_server, message) {
+      const { requestId, amount } = message as Add;
+      ids.add(requestId);
+      return { type: "Ok", requestId, value: amount };
+    },
+  });
+  const call = (amount: number) => {
+    const operation = { type: "Add", counter: vary("seats"), amount } as const;
+    c1.deliver(app, { type: "Call", callId: `call-${amount}`, operation, timeoutMs: 2 * largeCount * capMs });
+    return amount;
+  };
+  const assertCompletes = (amounts: number[], situation: string) => {
+    c1.runHealthy(2 * capMs, () => c1.results.length >= amounts.length);
+    c1.settle();
+    const results = c1.results.splice(0) as Done[];
+    const byId = new Map(results.map((done) => [done.callId, done]));
+    const failed = amounts.find((amount) => byId.get(`call-${amount}`)?.value !== amount);
+    assertThat(
+      failed === undefined && results.length === amounts.length,
+      `${situation}, and then s1 answered every request. Expected one Done with ok for each call, got ${results.length} in all${failed === undefined ? "" : `, and ${byId.get(`call-${failed}`)?.outcome ?? "none"} for call-${failed}`} (invariant 5)`,
+    );
+  };
+  const amounts = createMany(call);
+  c1.runOutage(maxBatchMs);
+  c1.network.inFlight.length = 0;
+  assertCompletes(amounts, `${largeCount} calls were made at once. Their first attempts were lost`);
+  c1.network.inFlight.length = 0;
+  c1.crash();
+  const maxId = Math.max(...ids);
+  ids.clear();
+  call(largeCount);
+  c1.runOutage(largeCount * capMs);
+  c1.network.inFlight.length = 0;
+  assertCompletes(
+    [largeCount],
+    `A call got no reply for half of its timeout, which is ${largeCount} times capMs`,
+  );
+  assertThat(
+    Math.min(...ids) > maxId,
+    `Reused request ID: c1 used IDs up to ${maxId} and crashed. Expected a higher one next, got ${Math.min(...ids)} (invariant 3)`,
+  );
 });

@@ -1,7 +1,7 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
-import { assertThat, maxBatchMs } from "../../../testkit/index.ts";
+import { assertThat, createMany, largeCount, maxBatchMs } from "../../../testkit/index.ts";
 import { assertReply, manyClients, ServerHarness } from "../unit/server-harness.ts";
 
 const exercise: Exercise = work;
@@ -11,12 +11,12 @@ const createHarness = () => new ServerHarness(() => new exercise.IdempotentServe
 test("replies that are still needed are kept, however old or numerous they are (invariant 7)", () => {
   const s1 = createHarness();
   const requests = [
-    ...Array.from({ length: 300 }, (_, i) => ({ from: "c1", requestId: i + 1 })),
+    ...createMany((i) => ({ from: "c1", requestId: i + 1 })),
     ...manyClients.map((from) => ({ from, requestId: 1 })),
   ];
   const sendAll = (situation: string, invariant: number) => {
     for (const [i, { from, requestId }] of requests.entries()) {
-      const text = `c1 has requests 1 to 300 in flight, and 150 other clients have one each. Each adds 1. ${situation} ${from}'s request ${requestId} arrived.`;
+      const text = `c1 has requests 1 to ${largeCount} in flight, and as many other clients have one each. Each adds 1. ${situation} ${from}'s request ${requestId} arrived.`;
       assertReply(s1.add(from, requestId, 1, 1), `Ok ${i + 1}`, text, invariant);
     }
   };
@@ -27,14 +27,14 @@ test("replies that are still needed are kept, however old or numerous they are (
     s1.node.advance(maxBatchMs);
   }
   // A new request gives the server a chance to clean up.
-  s1.add("c1", 301, 0, 1);
+  s1.add("c1", largeCount + 1, 0, 1);
   sendAll("After 40 days, a duplicate of", 6);
   s1.crashAndRestart();
   sendAll("After a crash, a duplicate of", 6);
   assertReply(
     s1.read(),
-    "Ok 450",
-    `450 requests each added 1 and were retried. Then a client read ${s1.seats}.`,
+    `Ok ${requests.length}`,
+    `${requests.length} requests each added 1 and were retried. Then a client read ${s1.seats}.`,
     6,
   );
 });

@@ -60,11 +60,11 @@ export class ClientHarness {
   #collectSent(): void {
     for (const { to, message } of this.node.sent) {
       if (to === app) this.done.push(message as Done);
-      else if (message?.type === "Add")
-        this.attempts.set(message.requestId, [
-          ...(this.attempts.get(message.requestId) ?? []),
-          this.node.nowMs,
-        ]);
+      else if (message?.type === "Add") {
+        const times = this.attempts.get(message.requestId) ?? [];
+        times.push(this.node.nowMs);
+        this.attempts.set(message.requestId, times);
+      }
     }
     this.node.clearSent();
   }

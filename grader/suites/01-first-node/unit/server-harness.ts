@@ -1,10 +1,16 @@
 import type { Effect, Node, NodeId, SentMessage } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { Add, ServerMessage } from "#protocol/01-first-node";
-import { AssertionFailure, crashPoints, RestartableHarness, vary } from "../../../testkit/index.ts";
+import {
+  AssertionFailure,
+  crashPoints,
+  createMany,
+  RestartableHarness,
+  vary,
+} from "../../../testkit/index.ts";
 
 /** Enough clients to expose a server that caps how many it remembers. */
-export const manyClients = Array.from({ length: 150 }, (_, i) => `guest-${i + 1}`);
+export const manyClients = createMany((i) => `guest-${i + 1}`);
 
 /** Runs one server, with the test playing all its clients. Its methods return replies as strings, such as "Ok 7". */
 export class ServerHarness extends RestartableHarness<ServerMessage> {

@@ -6,6 +6,7 @@ import {
   assertThat,
   type Choices,
   drawTime,
+  largeCount,
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
@@ -18,6 +19,8 @@ export interface LoadFeatures {
   readonly pauses?: boolean;
   readonly duplicates?: boolean;
   readonly severalTests?: boolean;
+  /** Allows over a thousand connections, for {@link LoadGeneratorModel.runLargeTests}. */
+  readonly isLarge?: boolean;
 }
 
 interface LoadTest {
@@ -51,7 +54,7 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
     [this.#work, this.#random, this.#node] = [work, random, node];
     this.#config = {
       server: random.pick(["s", "db"]),
-      connections: features.fewConnections ? random.size(1, 20) : 1000,
+      connections: features.fewConnections ? random.size(1, 20) : features.isLarge ? largeCount : 1000,
     };
     this.peers = [this.#config.server];
     const canStart = () => !this.#test || (this.#test.isReported && features.severalTests === true);
@@ -79,8 +82,7 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
     this.#node.harness.clockErrorMs = drawTime(this.#random);
   }
 
-  #measure(): void {
-    const [count, intervalMs] = [this.#random.size(1, 250), this.#random.size(1, 100)];
+  #measure(count = this.#random.size(1, 250), intervalMs = this.#random.size(1, 100)): void {
     this.#test = {
       firstId: this.#nextId,
       count,
@@ -90,6 +92,20 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
       isReported: false,
     };
     this.#node.deliver(app, { type: "Measure", count, intervalMs });
+  }
+
+  /** Makes more requests overdue than there are connections, stalls for hours, and later duplicates every response. */
+  runLargeTests(): void {
+    const count = largeCount + 100;
+    this.#measure(count, 2);
+    this.check();
+    this.#pause(2 * count);
+    this.check();
+    this.#pause(10_000_000);
+    this.finish();
+    this.#measure(3, 5000);
+    for (let id = 0; id < count; id++) this.#respond(id);
+    this.finish();
   }
 
   #respond(id: number): void {

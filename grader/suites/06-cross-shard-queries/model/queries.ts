@@ -25,8 +25,10 @@ const numericColumns = ["amount", "customer_id", "id"];
 const mildCondition: Condition = { column: "id", is: ">=", to: 2 };
 
 /** Draws a schema. It usually has a few shards and a few values per column, so that rows tie and share groups. */
-export function drawSchema(random: Choices): Schema {
-  const shardCount = random.chance(0.08) ? random.between(6, 70) : random.between(1, 5);
+export function drawSchema(
+  random: Choices,
+  shardCount = random.chance(0.08) ? random.between(6, 70) : random.between(1, 5),
+): Schema {
   const keyCount = random.chance(0.2) ? random.between(7, 60) : random.between(2, 6);
   const scale = random.pick([1, 1, 1_000_003]);
   const amounts = random.list(1, 12, () => random.between(-3, 12) * scale);

@@ -5,6 +5,7 @@ import {
   AssertionFailure,
   type Choices,
   drawNodeIds,
+  largeCount,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
@@ -19,8 +20,8 @@ export interface StoreFeatures {
   /** Adds peers that accept writes and gossip, and duplicated messages. */
   readonly hasPeers?: boolean;
   readonly hasCrashes?: boolean;
-  /** Ends the run with hundreds of keys and siblings. */
-  readonly isLarge?: boolean;
+  /** Ends the run with a long outage and hundreds of siblings, or with over a thousand keys. */
+  readonly many?: "siblings" | "keys";
 }
 
 interface KeyState {
@@ -71,7 +72,7 @@ export class StoreModel implements NodeModel<StoreMessage> {
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<StoreMessage>, features: StoreFeatures) {
     [this.#work, this.#random, this.#node, this.#features] = [work, random, node, features];
-    const peerCount = features.isLarge ? 1 : random.pick([1, 2, 2, 3, 6]);
+    const peerCount = features.many ? 1 : random.pick([1, 2, 2, 3, 6]);
     const [self, ...replicas] = drawNodeIds(random, features.hasPeers ? 1 + peerCount : 1);
     [this.self, this.#replicas, this.peers] = [self as NodeId, replicas, [...replicas, ...clients]];
     this.timeScaleMs = random.pick([100, 30, 2000]);
@@ -271,12 +272,17 @@ export class StoreModel implements NodeModel<StoreMessage> {
   }
 
   finish(): void {
-    if (this.#features.isLarge) {
+    if (this.#features.many === "siblings") {
       const crowded = { ...this.#pickKey(), contexts: [{}] };
-      this.#random.list(150, 300, () => this.#put(crowded));
-      this.#random.list(150, 300, (i) => this.#put(this.#addKey(vary(`key${i}`))));
+      this.#put(crowded);
       this.#node.runHealthy(maxBatchMs);
+      this.#node.runOutage(largeCount * this.timeScaleMs);
+      this.check();
+      this.#random.list(150, 300, () => this.#put(crowded));
     }
+    if (this.#features.many === "keys")
+      this.#random.list(largeCount, largeCount, (i) => this.#put(this.#addKey(vary(`key${i}`))));
+    if (this.#features.many) this.#node.runHealthy(maxBatchMs);
     if (this.#features.hasCrashes) this.#node.crash();
     for (const state of this.#keys.values()) this.#get(state);
     this.#node.advance(2 * this.timeScaleMs + 3 * maxBatchMs);

@@ -5,6 +5,7 @@ import {
   AssertionFailure,
   type Choices,
   drawTime,
+  largeCount,
   type NodeDriver,
   type NodeModel,
   vary,
@@ -100,12 +101,22 @@ export class TransactionServerModel implements NodeModel<TransactionMessage> {
   }
 
   /** Widens the interval as fast as time passes, so that `earliest` stalls. */
-  #drift(): void {
+  #drift(minRounds = 1, maxRounds = 12): void {
     const { harness } = this.#node;
-    this.#random.list(1, 12, () => {
+    this.#random.list(minRounds, maxRounds, () => {
       this.#setClock(harness.clockErrorMs, harness.uncertaintyMs + 10);
       this.#node.advance(10);
     });
+  }
+
+  /** Stretches one commit wait over a thousand times, and then commits while the interval is many seconds wide. */
+  runLongWaits(): void {
+    this.#submit(this.#keys);
+    this.#node.settle();
+    this.#drift(2 * largeCount, 2 * largeCount);
+    this.#awaitReplies();
+    this.#submit(this.#keys);
+    this.#awaitReplies();
   }
 
   /** Skips up to a month. Pending timers fire only at the end of it, which keeps a polling server cheap. */

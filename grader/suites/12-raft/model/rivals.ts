@@ -107,7 +107,7 @@ export class RivalActions {
     const random = this.#random;
     if (!setup.has.replication) return;
     random.list(1, setup.maxBurst, () => rival.log.push(this.#drawEntry(rival.term)));
-    this.#replicate(rival, share);
+    this.replicate(rival, share);
     if (!setup.has.membership || !random.chance(0.6)) return;
     random.list(1, 3, () => {
       const isOutside = !this.#state.cluster.getMembers(rival.log).includes(self);
@@ -119,7 +119,8 @@ export class RivalActions {
     });
   }
 
-  #replicate(rival: RivalTerm, share: number): void {
+  /** Has a leader copy its log to each of the other peers with probability `share`. */
+  replicate(rival: RivalTerm, share: number): void {
     const { cluster } = this.#state;
     cluster.replicate(rival, rival.leader, rival.log.length);
     for (const id of cluster.getMembers(rival.log))
@@ -142,7 +143,7 @@ export class RivalActions {
     if (cluster.activeRival !== rival || index > commitIndex || getTerm(log, commitIndex) !== term) return;
     const changed = members.includes(server) ? members.filter((id) => id !== server) : [...members, server];
     if (changed.length > 0) log.push({ type: "Configuration", term, members: changed });
-    this.#replicate(rival, share);
+    this.replicate(rival, share);
   }
 
   /** Returns the last index at which the server's log matches a leader's. */

@@ -19,7 +19,8 @@ export class RowStoreLog {
   }
 
   add(changes: readonly Change[]): Entry {
-    const table = new Map(this.#tables.at(-1));
+    const previous = this.#tables.at(-1) as Map<string, Row>;
+    const table = changes.length === 0 ? previous : new Map(previous);
     for (const change of changes) {
       if (change.row) table.set(change.id, change.row);
       else table.delete(change.id);

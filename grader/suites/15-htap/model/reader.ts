@@ -4,6 +4,7 @@ import type { Engine, Exercise, QueryRequest, ReaderConfig, ReaderMessage, Selec
 import {
   type Choices,
   drawNodeIds,
+  largeCount,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
@@ -243,7 +244,7 @@ export class ReaderModel implements NodeModel<ReaderMessage> {
       const seq = this.#sendQuery("columns");
       this.#node.runHealthy(4 * maxBatchMs, () => this.#queries.get(seq)?.selectCount !== 0);
       for (const engine of this.#features.engines) this.#sendQuery(engine);
-      this.#node.runOutage(150 * this.timeScaleMs);
+      this.#node.runOutage(largeCount * this.timeScaleMs);
       this.#runUntilComplete();
     }
     this.#node.advance(2 * this.timeScaleMs);

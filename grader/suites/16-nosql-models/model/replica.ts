@@ -5,6 +5,7 @@ import {
   type Choices,
   drawJson,
   drawKeys,
+  largeCount,
   type NodeDriver,
   type NodeModel,
   vary,
@@ -166,7 +167,7 @@ export class ReplicaModel extends ReplicaContract implements NodeModel<ReplicaMe
     else if (this.#features.includes("crashes")) this.#random.list(0, 10, () => this.#crashInLastChange());
     if (this.#features.includes("long outage")) {
       this.#edit(this.#ids[0] as string, true);
-      node.runOutage(syncMs * this.#random.between(300, 1200));
+      node.runOutage(syncMs * largeCount);
       this.check();
     }
     node.settle();

@@ -1,6 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalancing";
-import { assertThat, checkNode } from "../../../testkit/index.ts";
+import { assertThat, checkNode, checkScriptedRun, largeCount } from "../../../testkit/index.ts";
+import type { MemberFeatures } from "./config.ts";
 import { MemberModel } from "./member.ts";
 import type { ProbeRecord } from "./probe-rules.ts";
 
@@ -57,6 +58,20 @@ function checkHelpers(
     assertThat(
       used.size > 2,
       `In ${roundCount} probes of ${target}, ${self} used only ${[...used].join(" and ")} for ${name}. Expected a random choice each time, since any fixed set may be dead`,
+    );
+  }
+}
+
+/** Checks that a member keeps probing one peer that never answers, and that a round covers a large cluster. */
+export function checkManyProbes(work: Exercise, features: MemberFeatures): void {
+  for (const [memberCount, periodCount] of [
+    [features.localHealth ? 3 : 2, largeCount],
+    [270, 280],
+  ] as const) {
+    const sizes = { memberCount, indirectChecks: 1 };
+    checkScriptedRun<MemberMessage, MemberModel>(
+      (random, node) => new MemberModel(work, random, node, { ...features, sizes }),
+      ({ config }, node) => node.runOutage(periodCount * config.periodMs),
     );
   }
 }

@@ -5,6 +5,16 @@ import { type Choices, drawNodeIds, type ObjectModel, vary } from "../../../test
 import { defaultConfig } from "../cluster/members.ts";
 import { checkUpdateLimits, drawUpdate, fail, formatUpdate, formatUpdates, getRank } from "./updates.ts";
 
+interface ListFeatures {
+  readonly refutations: boolean;
+  /** Fixes the numbers that are otherwise drawn for each run. */
+  readonly sizes?: {
+    readonly memberCount: number;
+    readonly maxPiggybacked: number;
+    readonly retransmitLimit: number;
+  };
+}
+
 /** The contract of a membership list. */
 export class MembershipListModel implements ObjectModel {
   readonly events;
@@ -16,9 +26,9 @@ export class MembershipListModel implements ObjectModel {
   /** The number of times that each pending update has been sent. */
   readonly #pending = new Map<NodeId, number>();
 
-  constructor(work: Exercise, random: Choices, features: { readonly refutations: boolean }) {
-    const members = drawNodeIds(random, random.size(2, 24), vary("n"));
-    const [maxPiggybacked, retransmitLimit] = [random.size(1, 8), random.size(1, 9)];
+  constructor(work: Exercise, random: Choices, features: ListFeatures) {
+    const members = drawNodeIds(random, features.sizes?.memberCount ?? random.size(2, 24), vary("n"));
+    const { maxPiggybacked = random.size(1, 8), retransmitLimit = random.size(1, 9) } = features.sizes ?? {};
     this.#random = random;
     this.#self = random.pick(members);
     this.#config = { ...defaultConfig, members, maxPiggybacked, retransmitLimit };
@@ -45,9 +55,17 @@ export class MembershipListModel implements ObjectModel {
     };
   }
 
-  #apply(node: NodeId): void {
+  /** Changes the state of every peer, and then takes updates until none is left. */
+  gossipAboutAll(): void {
+    const peers = this.#config.members.filter((id) => id !== this.#self);
+    for (const node of peers) this.#apply(node, { node, status: "alive", incarnation: 2 ** 32 });
+    while (this.#pending.size > 0) this.#take(peers[0]!);
+    this.#take(peers[0]!);
+    this.finish();
+  }
+
+  #apply(node: NodeId, update = drawUpdate(this.#random, node, this.#states.get(node)!.incarnation)): void {
     const known = this.#states.get(node)!;
-    const update = drawUpdate(this.#random, node, known.incarnation);
     const result = this.#list.apply({ ...update });
     const isNews = getRank(update) > getRank(known);
     const describe = () =>

@@ -2,7 +2,7 @@ import type { NodeId } from "#lib/sim";
 import type { MemberConfig, MemberMessage, PingReq } from "#protocol/17-failures-and-rebalancing";
 import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { type GossipRules, slackMs } from "./gossip-rules.ts";
-import { fail } from "./updates.ts";
+import { fail, formatNodes } from "./updates.ts";
 
 /** One protocol period, as seen from outside the member. */
 export interface ProbeRecord {
@@ -72,7 +72,7 @@ export class ProbeRules {
     const round = this.probes.slice(this.probes.length - (this.probes.length % this.#peerIds.length));
     if (this.#isFresh && round.some((earlier) => earlier.target === target))
       fail(
-        `${this.#self} has probed ${round.map((earlier) => earlier.target).join(", ")} in this round, and now probes ${target} again. Expected each of ${this.#peerIds.join(", ")} once per round (invariant 3)`,
+        `${this.#self} has probed ${formatNodes(round.map((earlier) => earlier.target))} in this round, and now probes ${target} again. Expected each of ${formatNodes(this.#peerIds)} once per round (invariant 3)`,
       );
     const probe: ProbeRecord = { seq, target, sentMs: this.#node.nowMs, relays: [], checks: new Map() };
     this.probes.push(probe);

@@ -8,9 +8,7 @@ import type {
   Placement,
   Transfer,
 } from "#protocol/17-failures-and-rebalancing";
-import { fail } from "./updates.ts";
-
-const formatNodes = (nodes: readonly NodeId[]) => nodes.join(", ") || "no node";
+import { fail, formatNodes } from "./updates.ts";
 
 const countLoad = (placement: Placement, node: NodeId) =>
   placement.filter((ids) => ids.includes(node)).length;

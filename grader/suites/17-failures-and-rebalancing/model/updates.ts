@@ -17,7 +17,15 @@ export const formatUpdate = (update: MemberUpdate | null | undefined): string =>
   update ? `"${update.node} ${update.status} ${update.incarnation}"` : String(update);
 
 export const formatUpdates = (updates: readonly MemberUpdate[]): string =>
-  updates.map(formatUpdate).join(", ") || "no updates";
+  formatList(updates.map(formatUpdate)) || "no updates";
+
+export const formatNodes = (nodes: readonly NodeId[]): string => formatList(nodes) || "no node";
+
+function formatList(items: readonly string[]): string {
+  return items.length > 16
+    ? `${items.slice(0, 8).join(", ")} and ${items.length - 8} more`
+    : items.join(", ");
+}
 
 /** Draws an update that is usually close to the known incarnation, so that it may be older, tied or newer. */
 export function drawUpdate(random: Choices, node: NodeId, knownIncarnation: number): MemberUpdate {

@@ -1,6 +1,13 @@
 import { app, type NodeId } from "#lib/sim";
 import type { Exercise, GatewayMessage, Read, Row, RpcRequest } from "#protocol/18-from-one-node-to-many";
-import { assertEqual, assertThat, maxBatchMs, RestartableHarness, vary } from "../../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  largeCount,
+  maxBatchMs,
+  RestartableHarness,
+  vary,
+} from "../../../testkit/index.ts";
 import { type GatewayMode, toMessage } from "../cluster/operator.ts";
 import { Store } from "../cluster/stores.ts";
 
@@ -49,7 +56,7 @@ export class GatewayHarness extends RestartableHarness<GatewayMessage> {
     let count = 0;
     for (let sent = this.takeRequests(); sent.length > 0; sent = this.takeRequests()) {
       assertThat(
-        count < 2_000,
+        count < 20 * largeCount,
         `Infinite loop: the stores have replied to ${count} requests, and g1 is still sending more`,
       );
       count += sent.length;
@@ -115,11 +122,15 @@ export function checkSlowDrain(work: Exercise, type: "Get" | "Put", modes: reado
   harness.stores.old.putIfNewer({ key: vary("x"), version: 9, value: null });
   if (type === "Put") harness.put(vary("x"), vary("a"));
   else harness.get(vary("x"));
-  for (let count = 0; count < 55; count++) {
+  // Many other requests come and go meanwhile.
+  for (let i = 0; i < largeCount; i++) harness.get(vary(`unused${i}`));
+  harness.settle((request) => request.type === "Read" && request.key !== vary("x"));
+  for (let count = 0; count < largeCount; count++) {
     // The old store replies near the end, and the new store only afterward.
-    harness.settle((request) => count >= 50 && request.type !== "PutIfNewer");
+    harness.settle((request) => count >= largeCount - 5 && request.type !== "PutIfNewer");
     harness.node.receive(config.operator, toMessage(mode, step));
     harness.node.advance(2 * config.retryMs);
+    harness.node.sent = harness.node.sent.filter(({ to }) => to !== app);
     assertThat(
       !harness.hasAcked(step),
       `Not drained: after ${harness.node.nowMs} ms, g1 acknowledged step ${step} (${mode}), although a ${type} from phase ${modes.at(-2)} was still waiting for a store (invariant 7)`,
