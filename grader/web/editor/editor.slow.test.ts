@@ -177,6 +177,10 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor in a browser", (
     const vertical = page.getByRole("separator", { name: "Width of the editor" });
     const horizontal = page.getByRole("separator", { name: "Height of the results" });
     const initial = await measure("#workspace");
+    // At the default width, the comments in a stub don't wrap.
+    const commentHeights = `[...document.querySelectorAll(".cm-line")]
+      .filter((line) => line.textContent.startsWith(" *")).map((line) => Math.round(line.getBoundingClientRect().height))`;
+    expect(new Set((await page.evaluate(commentHeights)) as number[]).size).toBe(1);
     await vertical.hover();
     await page.mouse.down();
     await page.mouse.move(448, 400);

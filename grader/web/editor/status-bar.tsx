@@ -16,6 +16,7 @@ interface StatusBarProps {
 export function StatusBar({ editor, language, navigation, isReadOnly, typeErrorCount }: StatusBarProps) {
   const { status } = language;
   const { origin, place, references } = navigation;
+  const errorCount = status.kind === "ready" ? typeErrorCount : undefined;
   const retry = () => {
     language.reset();
     editor.current?.checkTypes();
@@ -43,14 +44,14 @@ export function StatusBar({ editor, language, navigation, isReadOnly, typeErrorC
         )}
         <span class="type-status">
           {status.kind === "loading" && "Loading TypeScript…"}
-          {typeErrorCount === 0 && "No type errors"}
-          {!!typeErrorCount && (
+          {errorCount === 0 && "No type errors"}
+          {!!errorCount && (
             <button
               type="button"
               title="Go to the next error (F8)"
               onClick={() => editor.current?.goToNextError()}
             >
-              {pluralize(typeErrorCount, "type error")}
+              {pluralize(errorCount, "type error")}
             </button>
           )}
         </span>

@@ -67,6 +67,7 @@ async function complete(
     type: iconNames[kind] ?? kind,
     boost: -rank,
     info: async () => {
+      if (kind === "string" || kind === "keyword") return null;
       const description = await client.request("describeCompletion", { ...position, name });
       return description ? renderDescription(description) : null;
     },
