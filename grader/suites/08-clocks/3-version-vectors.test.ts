@@ -23,6 +23,7 @@ import {
   formatVersion,
   getEntry,
   joinStates,
+  joinVectors,
 } from "./model/siblings.ts";
 import { type StoreFeatures, StoreModel } from "./model/store.ts";
 import { scenarios } from "./scenarios.ts";
@@ -130,7 +131,7 @@ test("a merge doesn't confuse the dots of replicas with similar IDs", () => {
 
 test("a key may have any number of siblings, from any number of replicas", () => {
   const versions = createMany((i) => ({ dot: { node: `m${i}`, counter: 1 }, value: vary(`v${i}`) }));
-  const crowded = { versionVector: Object.fromEntries(versions.map(({ dot }) => [dot.node, 1])), versions };
+  const crowded = { versions, versionVector: joinVectors(versions.map(({ dot }) => ({ [dot.node]: 1 }))) };
   const other = {
     versionVector: { n1: 1 },
     versions: [{ dot: { node: "n1", counter: 1 }, value: vary("a") }],

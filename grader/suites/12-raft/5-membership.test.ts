@@ -40,17 +40,6 @@ test("latestMembers returns the last configuration in the log (thesis §4.1)", (
     { runs: 100 },
   ));
 
-test("a configuration stays in effect however many entries follow it (thesis §4.1)", () => {
-  const members = [vary("n1"), vary("n2")];
-  const commands = new Array<Entry>(20_000).fill({ type: "Command", term: 1, command: 0 });
-  assertEqual(
-    work.latestMembers([], [{ type: "Configuration", term: 1, members }, ...commands]),
-    members,
-    "latestMembers for a configuration followed by 20,000 commands",
-  );
-  checkScript(work, { through: "membership", config: { members: threeServers } }, 1, inheritLongLog);
-});
-
 test("a configuration that is overwritten by entries or by a snapshot no longer applies (thesis §4.1)", () => {
   checkScript(work, { through: "membership", withoutCrashes: true }, 50, (model) =>
     overwriteEntries(model, "entries"),
@@ -113,6 +102,17 @@ test("a follower takes its configuration from its log and its snapshot, even aft
 
 test("a server that changes roles and crashes campaigns and leads with the right configuration (thesis §4.1)", () =>
   checkServer(work, { through: "membership" }, 40));
+
+test("a configuration stays in effect however many entries follow it (thesis §4.1)", () => {
+  const members = [vary("n1"), vary("n2")];
+  const commands = new Array<Entry>(20_000).fill({ type: "Command", term: 1, command: 0 });
+  assertEqual(
+    work.latestMembers([], [{ type: "Configuration", term: 1, members }, ...commands]),
+    members,
+    "latestMembers for a configuration followed by 20,000 commands",
+  );
+  checkScript(work, { through: "membership", config: { members: threeServers } }, 1, inheritLongLog);
+});
 
 test("a cluster grows from one server to five, and shrinks again (thesis §4.1)", () => {
   runScenario(scenarios.grow, work);
