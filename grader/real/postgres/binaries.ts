@@ -45,8 +45,8 @@ export function findBinaries(
     [
       "PostgreSQL was not found. Use one of these options:",
       `  ${installCommand("postgres")}        (about 60 MB, in this folder only)`,
-      "  apt-get install postgresql",
-      '  WORKBOOK_POSTGRES="postgres://… postgres://…"        (two existing servers)',
+      "  install PostgreSQL and put it on the PATH (on Debian: apt-get install postgresql)",
+      '  set the variable WORKBOOK_POSTGRES to the URLs of two servers: "postgres://… postgres://…"',
     ].join("\n"),
   );
 }
