@@ -15,6 +15,7 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { buildHandout } from "../../classroom/handout/build.ts";
+import { listOverlayFiles } from "../../compiler/overlay.ts";
 import type { SuiteMode } from "../../course/chapters.ts";
 import { findDocExamples } from "../../course/doc-example.ts";
 import { projectRoot } from "../../course/paths.ts";
@@ -233,6 +234,7 @@ describe("in an open handout", () => {
     expect(handout.node(vitest).text).toMatch(/Test Files +1 failed \(1\)[\s\S]*Tests +1 failed/);
     handout.write("server.ts", readSolution("server.ts"));
     expect(handout.node(vitest).text).toMatch(/Test Files +1 passed \(1\)/);
+    expect(listOverlayFiles([join(handout.root, "exercises", slug)])).not.toContain("server.test.ts");
   });
 
   test("the chapter's example runs by hand", () => {

@@ -191,7 +191,8 @@ function PartResult({ part, reports, onGoTo, workspace, isOnlyPart }: PartProps)
       {part.output.length > 0 && (
         <pre class="output">
           {part.output.join("\n")}
-          {part.omittedLines > 0 && `\n… and ${part.omittedLines} more lines`}
+          {part.omittedLines > 0 &&
+            `\n… and ${part.omittedLines} more lines. To see all that one test prints, in a terminal: npm run replay ${(first ?? part.tests[0])?.id}`}
         </pre>
       )}
     </div>
