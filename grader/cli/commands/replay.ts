@@ -50,7 +50,8 @@ export async function command(args: string[]): Promise<number> {
   });
   const passes = `✓ This run ${saved ? "now passes" : "passes"}. To try the others: npm run grade ${test?.part ?? chapter}`;
   const sharing = output.replay === name ? [] : ["", `On another machine: npm run replay ${output.replay}`];
-  console.log(wrapOutput([...output.lines, ...(output.hasFailed ? sharing : ["", passes])]).join("\n"));
+  // A command must stay on one line to be pasted, however long it is.
+  console.log([...wrapOutput(output.lines), ...(output.hasFailed ? sharing : ["", passes])].join("\n"));
   return output.hasFailed ? 1 : 0;
 }
 
