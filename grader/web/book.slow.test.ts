@@ -5,7 +5,13 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { missingBrowserReason, openBrowser } from "../replay/viewer/chromium.ts";
 import { compilerPath } from "./editor/language/project-files.ts";
-import { type BookServer, builtBookFolder as book, buildBook, serveBook } from "./test-server.ts";
+import {
+  type BookServer,
+  builtBookFolder as book,
+  buildBook,
+  languageWorkerUrl,
+  serveBook,
+} from "./test-server.ts";
 
 const root = join(import.meta.dirname, "../..");
 const files = () =>
@@ -160,6 +166,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
 
   test("offers a hint about the failure, and keeps it and the verdict across a reload", async () => {
     const page = await open("01-first-node.html", { serviceWorkers: "block" });
+    await page.route(languageWorkerUrl, () => {});
     await page.getByRole("button", { name: "exercises/01-first-node/client.ts" }).click();
     await page.locator(".cm-content").click();
     await page.keyboard.press("Control+a");

@@ -115,7 +115,7 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
       (path) => path.startsWith("grader/suites/") && !path.endsWith("/stubs.json"),
     );
     const extensions = new Set(files.map((path) => path.split(".").at(-1)));
-    expect([...extensions]).toEqual({ open: ["ts"], sealed: ["sealed"], none: [] }[suites]);
+    expect([...extensions]).toEqual({ open: ["ts", "md"], sealed: ["sealed"], none: [] }[suites]);
   });
 
   test("contains no secret lines", () => {

@@ -52,7 +52,8 @@ export async function resetTarget(root: string, target: ChapterTarget, now: Date
       ({ file, isPartial }) =>
         `  ${displayPath(join(folder, file))}${isPartial ? ` (only the functions of ${name})` : ""}`,
     ),
-    ...(existing.length > 0 ? ["Your code was backed up to:", `  ${displayPath(backupFolder)}`] : []),
+    ...(existing.length > 0 ? ["Your code was backed up to:"] : []),
+    ...existing.map(({ file }) => `  ${displayPath(join(backupFolder, file))}`),
   ];
 }
 

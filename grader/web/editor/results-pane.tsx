@@ -282,9 +282,13 @@ function ShareButton({ run }: { run: SharedRun }) {
   );
 }
 
-/** Returns the test failures that point to a line of this file, at most one per line. */
-export function listTestDiagnostics(state: GradingState, file: string): LineDiagnostic[] {
-  if (state.kind !== "done") return [];
+/** Returns the test failures that point to a line of this file, at most one per line. Stale results have none. */
+export function listTestDiagnostics(
+  state: GradingState,
+  workspace: WorkspaceFiles,
+  file: string,
+): LineDiagnostic[] {
+  if (state.kind !== "done" || state.code !== snapshotCode(workspace)) return [];
   const messages = new Map<number, string>();
   for (const { outcome } of state.result.verdict.parts.flatMap((part) => part.tests)) {
     const match = new RegExp(`/${file}:(\\d+)`).exec(outcome.where ?? outcome.message);

@@ -12,6 +12,8 @@ export function TraceFigure({ lines, replay }: { lines: readonly string[]; repla
       lines.join("\n"),
       new Map(Object.entries({ trace: replay, id })),
     );
+    // The pane is narrower than a chapter's text, so a column of notes would break in the middle of words.
+    container.current.firstElementChild?.classList.add("below");
     addTracePlayers(container.current);
   }, [lines, replay]);
   return <div ref={container} />;

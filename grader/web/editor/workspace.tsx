@@ -141,7 +141,9 @@ function useWorkspace({ workspace, rubric, initialTarget, shared }: WorkspacePro
   }, []);
   useEffect(() => {
     codeEditor.editor.current?.setDiagnostics(
-      file === propertiesFile ? listPropertyDiagnostics(properties) : listTestDiagnostics(grading, file),
+      file === propertiesFile
+        ? listPropertyDiagnostics(properties)
+        : listTestDiagnostics(grading, workspace, file),
     );
   }, [grading, properties, file]);
 
