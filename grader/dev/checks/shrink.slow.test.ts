@@ -5,6 +5,7 @@ import { beforeAll, expect, inject, test } from "vitest";
 import { formatReplay, isSkip, type RunResult, run, type ShrinkResult, shrink } from "#lib/nemesis";
 import { buildFailureTrace, Trace } from "#lib/trace";
 import { projectRoot } from "../../course/paths.ts";
+import { wrapOutput } from "../../report/wrap.ts";
 import { loadInProcess, loadScenarios, resolveWorkAttribute } from "../../runner/load-in-process.ts";
 import type { RerunRequest, RerunResponse } from "./replay-subprocess.ts";
 
@@ -96,7 +97,11 @@ test("the failure trace of a shrunk run is compact and lists its faults", () => 
     });
     expect(failureTrace.lines.length, name).toBeLessThanOrEqual(25);
     expect(failureTrace.lines.length, name).toBeGreaterThan(2);
-    for (const line of failureTrace.lines) expect(line.length, `${name}: ${line}`).toBeLessThanOrEqual(120);
+    for (const line of failureTrace.lines) {
+      const printed = wrapOutput([line], 4);
+      expect(printed.length, `${name}: ${line}`).toBeLessThanOrEqual(7);
+      expect(Math.max(...printed.map(({ length }) => length)), `${name}: ${line}`).toBeLessThanOrEqual(80);
+    }
     expect(failureTrace.faults.length, name).toBeLessThanOrEqual(countFaults(shrunk.result));
     expect(failureTrace.faults.length > 0, name).toBe(countFaults(shrunk.result) > 0);
     expect(failureTrace.finalStates.length, name).toBeLessThanOrEqual(6);
