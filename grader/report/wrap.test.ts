@@ -27,3 +27,8 @@ test.each([
   for (const lines of [wrap(text, 2), wrapOutput([text], 2)])
     expect(lines.filter((line) => line.includes(command))).toHaveLength(1);
 });
+
+test("a command on a line of its own is never wrapped", () => {
+  const command = `  npm run grade 05 -- --against="${"a long name/".repeat(8)}"`;
+  expect(wrapOutput([command])).toEqual([command]);
+});

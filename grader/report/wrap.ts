@@ -58,6 +58,8 @@ export function wrapOutput(lines: readonly string[], indent = 0): string[] {
     .flatMap((text) => {
       const line = " ".repeat(indent) + text;
       if (line.length <= screenWidth) return [text === "" ? "" : line];
+      // A command on a line of its own has to stay in one piece to be pasted.
+      if (/^ +npm run( \S+)+$/.test(line)) return [line];
       const [head] = rowHead.exec(line) ?? [];
       if (head !== undefined) return wrapRow(head, line.slice(head.length));
       const margin = line.search(/\S|$/);
