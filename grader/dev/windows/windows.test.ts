@@ -88,12 +88,14 @@ describe.skipIf(skipReason !== undefined)("on Windows", () => {
     expect(await run("npm run hint 05.2", 0)).toMatch(/hint 1 of 3/i);
   });
 
-  test("reset restores the stub and keeps a backup", async () => {
+  test("reset restores a file that is named with backslashes, and keeps a backup", async () => {
     save(solution);
-    const [backup = "no backup"] =
-      /\.workbook\/backups\/\S+\.ts/.exec(await run("npm run reset 05", 0)) ?? [];
+    const output = await run(`npm run reset .\\exercises\\${slug}\\hash.ts`, 0);
+    const [backup = "no backup"] = /\.workbook\/backups\/\S+/.exec(output) ?? [];
     expect(readFileSync(machine.coursePath(exercise), "utf8")).toBe(stub);
-    expect(readFileSync(machine.coursePath(backup), "utf8")).toContain(solution.replaceAll("\n", "\r\n"));
+    expect(readFileSync(machine.coursePath(backup, "hash.ts"), "utf8")).toContain(
+      solution.replaceAll("\n", "\r\n"),
+    );
   });
 
   test("check:history finds a stale read in a file that PowerShell wrote", async () => {
