@@ -93,7 +93,9 @@ export class Choices implements Random {
     const draw = (random: Random) =>
       lengths === "uniform" ? random.between(min, max) : min + drawLogUniform(random, max - min);
     const length = this.#stream ? draw(this.#stream) : Math.min(max, Math.max(min, scripts.length));
-    const [outerRecorded, outerScript, outerPosition] = [this.recorded, this.#script, this.#position];
+    const outerRecorded = this.recorded;
+    const outerScript = this.#script;
+    const outerPosition = this.#position;
     const elements: Choice[][] = [];
     outerRecorded.push(elements);
     const results: T[] = [];
@@ -106,7 +108,9 @@ export class Choices implements Random {
         results.push(generate(index));
       }
     } finally {
-      [this.recorded, this.#script, this.#position] = [outerRecorded, outerScript, outerPosition];
+      this.recorded = outerRecorded;
+      this.#script = outerScript;
+      this.#position = outerPosition;
     }
     return results;
   }
@@ -147,18 +151,22 @@ export class Choices implements Random {
   }
 }
 
+const powersOfTwo = Array.from({ length: 64 }, (_, i) => 2 ** i);
+
 /** Draws the number of bits first. This avoids `Math.log`, whose result differs between JavaScript engines. */
 function drawLogUniform(random: Random, max: number): number {
   let bitCount = 0;
-  while (2 ** bitCount <= max) bitCount++;
+  for (let power = 1; power <= max; power *= 2) bitCount++;
   const bits = random.int(bitCount + 1);
-  return bits === 0 ? 0 : random.between(2 ** (bits - 1), Math.min(max, 2 ** bits - 1));
+  if (bits === 0) return 0;
+  const min = powersOfTwo[bits - 1] as number;
+  return random.between(min, Math.min(max, 2 * min - 1));
 }
 
 function drawWeighted(random: Random, weights: readonly number[]): number {
   let remaining = random.next() * weights.reduce((total, weight) => total + weight, 0);
-  for (const [index, weight] of weights.entries()) {
-    remaining -= weight;
+  for (let index = 0; index < weights.length; index++) {
+    remaining -= weights[index] as number;
     if (remaining < 0) return index;
   }
   return -1;

@@ -28,11 +28,12 @@ export const computePrice = ({ machine, shards, replicas }: Plan, catalog: Catal
 /** Returns the stage's cheapest feasible plan among those with the fewest shards, if there is one. */
 export function findSimplestPlan(stage: Stage, needs: Requirements, catalog: Catalog): Plan | undefined {
   for (let shards = stage < 3 ? 1 : 2; shards <= (stage < 3 ? 1 : 64); shards++) {
-    const plans = catalog
-      .flatMap(({ name }) =>
-        Array.from({ length: 8 }, (_, i): Plan => ({ stage, machine: name, shards, replicas: i + 1 })),
-      )
-      .filter((plan) => meetsRequirements(plan, needs, catalog));
+    const plans: Plan[] = [];
+    for (const { name: machine } of catalog) {
+      // Removing a replica never makes a plan feasible, so most sizes can be skipped.
+      for (let replicas = stage === 1 ? 1 : 8; meetsRequirements({ stage, machine, shards, replicas }, needs, catalog); replicas--)
+        plans.push({ stage, machine, shards, replicas });
+    }
     const prices = plans.map((plan) => computePrice(plan, catalog));
     if (plans.length > 0) return plans[prices.indexOf(Math.min(...prices))];
   }
