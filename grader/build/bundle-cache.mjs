@@ -86,7 +86,8 @@ export async function bundleViewer() {
 
 /**
  * Bundles a chapter's test files, scenarios and questions. The bundle exports `files`, which maps each part number, and
- * the keys "scenarios" and "questions", to a function that imports the file.
+ * the keys "scenarios" and "questions", to a function that imports the file. The files get testkit from
+ * "workbook:testkit", so that a worker can reuse one instance of it, which it loads through the key "testkit".
  */
 export async function bundleSuites(root, slug) {
   const folder = join(root, "grader", "suites", slug);
@@ -95,9 +96,15 @@ export async function bundleSuites(root, slug) {
     const key = part ?? scenarios;
     return key === undefined ? [] : [[key, join(folder, name)]];
   });
+  const testkit = join(root, "grader", "testkit", "index.ts");
+  if (existsSync(testkit)) files.push(["testkit", testkit]);
   return await getCachedBundle(`${slug}.cjs`, createLoaderTable(files), {
     ...workerScriptOptions,
     cwd: root,
+    resolveId: (id, importer) =>
+      id.startsWith(".") && join(dirname(importer), id) === testkit
+        ? { id: "workbook:testkit", external: true }
+        : workerScriptOptions.resolveId(id, importer),
   });
 }
 

@@ -57,10 +57,13 @@ export interface Pool {
 }
 
 /**
- * Makes V8 wait longer before it optimizes a function. Parts are too short for most optimization to pay off, and this
- * cuts the CPU time of a 200-seed fuzz run by a third. Newer versions of V8 have a mid-tier compiler and no such flag.
+ * Makes V8 wait longer before it optimizes a function, and inline less when it does. Parts are too short for most
+ * optimization to pay off, and this cuts the CPU time of a 200-seed fuzz run by a third. Newer versions of V8 have a
+ * mid-tier compiler and no interrupt budget.
  */
-const jitFlags = process.versions.v8.startsWith("11.") ? ["--interrupt-budget=400000"] : [];
+const jitFlags = process.versions.v8.startsWith("11.")
+  ? ["--interrupt-budget=300000", "--max-inlined-bytecode-size-cumulative=150"]
+  : [];
 
 /** The command-line flags of every worker process. */
 export const workerNodeFlags = ["--max-old-space-size=512", "--min-semi-space-size=16", ...jitFlags];

@@ -9,9 +9,9 @@ import type { SandboxCommand } from "./worker/sandbox-pool.ts";
 
 /**
  * The CPU time that a worker must have used before the pool adds a second one. A new worker spends about a second on
- * startup and JIT warm-up, so it wouldn't speed up a short chapter.
+ * startup and JIT warm-up, and competes with the first one's compiler threads, so only the longest chapters gain from it.
  */
-const secondWorkerAfterMs = 2_000;
+const secondWorkerAfterMs = 6_000;
 
 /** The options of `WorkerPool.open`. */
 export interface WorkerPoolOptions {

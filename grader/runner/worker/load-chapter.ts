@@ -24,6 +24,12 @@ type SuitesBundle = { readonly files: { readonly [name: string]: () => Promise<u
 const nodeRequire = createRequire(import.meta.url);
 
 /**
+ * The instance of testkit for each bundle of suites. It has no state, and keeping it from one part to the next saves
+ * V8 from optimizing it again.
+ */
+const testkits = new Map<string, object>();
+
+/**
  * Loads a chapter into this process, and makes it the one that chapter-modules.ts imports from.
  *
  * @param loadWork Loads the submission with the given modules, and returns its exports.
@@ -38,6 +44,7 @@ export async function loadChapter(
     "workbook:worker": sharedModules,
     // Suites are ordinary vitest files, but `test` is all that they use. `loadTests` supplies it.
     vitest: {},
+    "workbook:testkit": {},
   };
   const require = (id: string) => (id in modules ? modules[id] : nodeRequire(id));
   modules[`#protocol/${slug}`] = loadBundle(bundles.protocol, require);
@@ -45,6 +52,9 @@ export async function loadChapter(
   modules[`#work/${slug}`] = exports;
   const loadSuiteFiles = (overrides: Modules = {}) =>
     (loadBundle(bundles.suites, (id) => overrides[id] ?? require(id)) as SuitesBundle).files;
+  const testkit = testkits.get(bundles.suites) ?? { ...((await loadSuiteFiles().testkit?.()) as object) };
+  testkits.set(bundles.suites, testkit);
+  modules["workbook:testkit"] = testkit;
   const loadTests = async (part: string, work = exports) => {
     const tests: SuiteTest[] = [];
     const vitest = { test: (name: string, run: () => unknown) => tests.push({ name, run }) };
