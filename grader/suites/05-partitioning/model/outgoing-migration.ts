@@ -128,9 +128,10 @@ export class OutgoingMigration extends MigrationModel {
     assertThat(Array.isArray(sessions), "n1 sent a Handover without an array of sessions");
     if (this.countSent("Handover") === 1) {
       for (const { key, version } of this.#newestRows.values()) {
-        if (version <= (this.#acknowledged.get(key) ?? -1)) continue;
+        const acknowledged = this.#acknowledged.get(key);
+        if (version <= (acknowledged ?? -1)) continue;
         throw new AssertionFailure(
-          `Premature Handover: n1 sent it for ${this.name} before ${peer} had acknowledged version ${version} of ${formatValue(key)} (invariant 7)`,
+          `Premature Handover: n1 sent it for ${this.name}, in which it had sent row version ${version} of ${formatValue(key)}. Expected it to wait for a RowsOk for that version in this migration, but from ${peer} it had ${acknowledged === undefined ? "none for that key" : `one only for version ${acknowledged}`} (invariant 7)`,
         );
       }
       shard.handOver(this.#newestRows, sessions);
