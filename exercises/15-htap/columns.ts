@@ -4,8 +4,9 @@ import type { Column } from "#protocol/15-htap";
 
 /**
  * Returns the smallest encoding of the cells, as measured by `bytesOf`
- * (invariant 11). Ties may go either way, and a dictionary's values may be in
- * any order.
+ * (invariant 11). Ties may go either way. The order of a dictionary's values
+ * affects its size slightly, but you needn't look for the best one: build one
+ * dictionary, in any order, and compare that with the other encodings.
  *
  * `plain`, `dictionary` and `rle` can represent any column, even an empty one.
  * `delta` requires at least one cell, and only numbers.

@@ -24,7 +24,8 @@ type ReaderContext = Context<ReaderMessage, Timer>;
  *   the wall clock jumps. Each query's Selects rotate through all the column
  *   stores, regardless of other queries and of duplicate replies.
  * - Replies may be late or duplicated. A late one still counts, but one for a
- *   completed or unknown query has no effect.
+ *   completed or unknown query has no effect. A duplicate `ReadState` may be
+ *   ignored, or trigger one more Select.
  * - Pending queries needn't survive a crash.
  */
 export class Reader implements Node<ReaderMessage, Timer> {

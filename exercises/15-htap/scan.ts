@@ -15,7 +15,8 @@ export function buildZoneMap(cells: readonly Cell[]): ZoneMap {
  * order: those that it selects, aggregates, filters on or sorts by.
  *
  * COUNT(*) uses no column. In a query that has `aggregates`, `orderBy` refers
- * to columns of the result, so it adds nothing.
+ * to columns of the result, so it adds nothing. An aggregate may be named after
+ * a table column, as in `SUM(amount) AS amount`.
  */
 export function listRequiredColumns(query: Query): string[] {
   return todo("15.2");

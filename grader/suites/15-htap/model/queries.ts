@@ -30,10 +30,10 @@ export function drawCondition(random: Choices, domains: Domains): Condition {
 /** Draws a query of any shape. It may sort on any column, so its result can depend on the order of the rows. */
 export function drawQuery(random: Choices, domains: Domains): Query {
   const names = Object.keys(domains);
-  const aggregates =
-    random.chance(0.5) && random.list(0, 2, (i) => drawAggregate(random, domains, `result${i}`));
-  const minColumns = aggregates && aggregates.length > 0 ? 0 : 1;
+  const drawn = random.chance(0.5) && random.list(0, 2, (i) => drawAggregate(random, domains, `result${i}`));
+  const minColumns = drawn && drawn.length > 0 ? 0 : 1;
   const columns = [...new Set(random.list(minColumns, minColumns + 2, () => random.pick(names)))];
+  const aggregates = drawn && shadowColumns(random, drawn, names, columns);
   const sortable = aggregates ? [...columns, ...aggregates.map(({ as }) => as)] : names;
   const drawSortKey = () => ({ column: random.pick(sortable), descending: random.chance(0.5) });
   return {
@@ -58,6 +58,22 @@ function drawAggregate(random: Choices, domains: Domains, as: string): Aggregate
     of,
     as,
   };
+}
+
+/** Names some aggregates after table columns, as in `SUM(amount) AS amount`. The result's names stay distinct. */
+function shadowColumns(
+  random: Choices,
+  aggregates: readonly Aggregate[],
+  names: readonly string[],
+  selected: readonly string[],
+): Aggregate[] {
+  const taken = new Set(selected);
+  return aggregates.map((aggregate) => {
+    const as = random.pick([aggregate.as, aggregate.of ?? aggregate.as, random.pick(names)]);
+    if (taken.has(as)) return aggregate;
+    taken.add(as);
+    return { ...aggregate, as };
+  });
 }
 
 /** Breaks ties by the selected columns, which leaves the query only one correct result. */

@@ -67,6 +67,10 @@ export function assertDeltaTruncated(work: Exercise, config: Partial<StoreConfig
     [300, 1, update, "updated one of 12 accounts"],
     [200, 4, update, "updated one of 12 accounts"],
     [100, 1, insertAndDelete, "inserted ann's account and deleted it again"],
+    // A merge must free the entries even if they leave the table as it was.
+    [200, 4, () => [], "was an empty transaction"],
+    [100, 4, () => [deletion("ann")], "deleted an account that didn't exist"],
+    [80, 4, () => update(0), "wrote the same row again"],
   ] as const) {
     const col = new StoreHarness(work, { mergeThreshold: 10, ...config });
     const commit = () => col.commit(...getChanges(col.log.end + 1)).position;
