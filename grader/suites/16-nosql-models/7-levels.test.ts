@@ -164,7 +164,7 @@ test("most deleted keys are purged from the disk (invariant 10)", () => {
   const left = countMatches([n1.disk], /ghost \d+\./g).size;
   assertThat(
     left <= 100,
-    `Space amplification: 500 keys were written and deleted ${configText}, but ${left} of them still appear on disk; expected at most 100 (invariant 10)`,
+    `Space amplification: 500 keys were written and deleted, ten at a time, ${configText}, but ${left} of them still appear on disk; expected at most 100 (invariant 10)`,
   );
 });
 

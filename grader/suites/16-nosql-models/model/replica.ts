@@ -145,6 +145,24 @@ export class ReplicaModel extends ReplicaContract implements NodeModel<ReplicaMe
     this.check();
   }
 
+  /**
+   * Sends a second offer before n1 has fetched the first, so that a BulkDocs mixes new and known revisions in any
+   * order. Then it crashes n1, before a later sync can cover for a missing one.
+   */
+  #crashAfterOverlappingOffers(): void {
+    const [node, random] = [this.node, this.#random];
+    const peer = random.pick(this.peers);
+    node.runHealthy(20);
+    for (let round = 0; round < 2; round++) {
+      random.list(1, 3 - round, () => this.#editAt(peer, random.pick(this.#ids), 1));
+      this.#offer(peer);
+    }
+    node.runHealthy(20);
+    node.crash();
+    for (const id of this.#ids) this.#read(id);
+    node.settle();
+  }
+
   /** Writes many documents at n1 or at a peer, and gives one document a long history. */
   #writeMany(): void {
     const random = this.#random;
@@ -164,7 +182,10 @@ export class ReplicaModel extends ReplicaContract implements NodeModel<ReplicaMe
     const { node, syncMs } = this;
     this.#unreachablePeer = undefined;
     if (this.#features.includes("many documents")) this.#writeMany();
-    else if (this.#features.includes("crashes")) this.#random.list(0, 10, () => this.#crashInLastChange());
+    else if (this.#features.includes("crashes")) {
+      this.#random.list(0, 10, () => this.#crashInLastChange());
+      this.#random.list(0, 2, () => this.#crashAfterOverlappingOffers());
+    }
     if (this.#features.includes("long outage")) {
       this.#edit(this.#ids[0] as string, true);
       node.runOutage(syncMs * largeCount);
