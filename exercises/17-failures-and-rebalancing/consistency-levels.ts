@@ -4,7 +4,8 @@ import type { CountsByDc, Operation } from "#protocol/17-failures-and-rebalancin
 /**
  * Returns whether `acks` satisfies an operation's consistency level. `replicas`
  * counts the replicas in each data center, and `acks` those that have
- * responded. Both have the same keys.
+ * responded. Both have the same keys. Here and below, every data center has at
+ * least one replica.
  *
  * - `ONE`: any replica, anywhere.
  * - `LOCAL_QUORUM`: more than half of the replicas in `operation.localDc`.

@@ -126,8 +126,11 @@ export class Member implements Node<MemberMessage, Timer> {
 
   /**
    * Pings the request's target on behalf of `origin`, with the same `seq`, even
-   * if the target is listed as dead. (A relay that keeps a table may instead
-   * use its own `origin` and `seq`, and restore the request's in the Ack.)
+   * if the target is listed as dead. Any number of requests may be in progress.
+   *
+   * A relay that keeps a table may instead use its own `origin` and `seq`, and
+   * restore the request's in the Ack. It may forget a request after `periodMs`,
+   * but never just because the table is large (invariant 1).
    */
   #relayProbe(ctx: Ctx, origin: NodeId, request: PingReq): void {
     return todo("17.3");

@@ -11,6 +11,7 @@ import {
   maxBatchMs,
   runScenario,
   vary,
+  varyNumber,
 } from "../../testkit/index.ts";
 import { defaultConfig } from "./cluster/members.ts";
 import type { MemberFeatures } from "./model/config.ts";
@@ -40,25 +41,26 @@ test("a member keeps probing through an outage of any length, in a cluster of an
   checkManyProbes(exercise, {}));
 
 test("a member relays any number of probes at once (invariant 1)", () => {
-  const [self, origin, target] = [vary("n1"), vary("n2"), vary("n3")];
-  const config = { ...defaultConfig, members: [self, origin, target], maxPiggybacked: 0 };
-  const acked = new Set<number>();
+  const [self, target, seq] = [vary("n1"), vary("n2"), varyNumber(7, 0, 1_000)];
+  // A member has only one probe in progress, so each request needs an origin of its own.
+  const origins = createMany((i) => vary(`n${i + 3}`));
+  const config = { ...defaultConfig, members: [self, target, ...origins], maxPiggybacked: 0 };
+  const acked = new Set<string>();
   const relay = new LargeRun<MemberMessage>({
     self,
-    peers: [origin, target],
+    peers: [target, ...origins],
     createNode: () => new exercise.Member(config),
     respond(peer, message) {
-      if (message.type === "Ack" && peer === origin && message.origin === origin) acked.add(message.seq);
+      if (message.type === "Ack" && message.origin === peer && message.seq === seq) acked.add(peer);
       return message.type === "Ping" ? { ...message, type: "Ack" } : undefined;
     },
   });
-  const seqs = createMany((i) => i);
-  for (const seq of seqs) relay.deliver(origin, { type: "PingReq", seq, target, updates: [] });
+  for (const origin of origins) relay.deliver(origin, { type: "PingReq", seq, target, updates: [] });
   relay.runHealthy(4 * maxBatchMs);
-  const lost = seqs.find((seq) => !acked.has(seq));
+  const lost = origins.find((origin) => !acked.has(origin));
   assertThat(
     lost === undefined,
-    `${self} received ${largeCount} PingReqs at once, and ${target} acked every Ping. Expected ${self} to forward an Ack for each, got none for seq ${lost} (invariant 1)`,
+    `${self} received ${largeCount} PingReqs at once, from different members, and ${target} acked every Ping. Expected ${self} to forward an Ack for each, got none for ${lost} (invariant 1)`,
   );
 });
 
