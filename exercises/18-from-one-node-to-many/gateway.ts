@@ -142,7 +142,9 @@ export class Gateway implements Node<GatewayMessage, string> {
    * `newOnly`:
    * - Each Put, including those that waited, takes one Write to the new store,
    *   followed by `Done`. No Get or Put uses the old store any more.
-   * - Send `SetPhaseOk`.
+   * - Send `SetPhaseOk`. There is nothing to drain, since earlier Gets already
+   *   use the new store. You may wait for earlier requests anyway, but not for
+   *   later ones.
    *
    * The other rules of SetPhase apply: a stage must be durable before it is
    * acknowledged, duplicates are acknowledged again, and a SetPhase or Cutover

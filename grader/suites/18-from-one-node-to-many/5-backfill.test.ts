@@ -7,7 +7,8 @@ import { checkGateway } from "./model/gateway.ts";
 import { scenarios } from "./scenarios.ts";
 import { config, GatewayHarness, type SentRequest } from "./unit/gateway-harness.ts";
 
-const trickyKeys = ["", "constructor", "__proto__", "k1", "k11", "K1"];
+/** The stores order keys by code unit. By locale, "Zed" would end the first page, and by number, "9" would precede "10". */
+const trickyKeys = ["", "constructor", "__proto__", "k1", "k11", "K1", "Zed", "é", "9", "10"];
 
 /** Creates rows with distinct versions. Every fourth one is a tombstone. */
 function createRows(count: number): Row[] {
