@@ -13,7 +13,7 @@ export class Workload {
   readonly #setup: RunSetup;
   readonly #contract: ReplicaContract;
   readonly #cluster: Peers;
-  /** The node's own puts. Each has a different value for its key, which identifies its row. */
+  /** The node's own puts. Most have a new value for their key, which tells the model whose row is whose. */
   readonly #puts: { readonly key: string; readonly value: string }[] = [];
   #probeCount = 0;
 
@@ -67,7 +67,9 @@ export class Workload {
     if (type !== "Put") return node.deliver(app, { type, id, key });
     const drawn = drawString(random);
     const isUsed = this.#puts.some((put) => put.key === key && put.value === drawn);
-    const value = isUsed ? vary(`v${this.#puts.length}`) : drawn;
+    // Every fourth Put repeats the last value for its key, and must still be a write of its own.
+    const repeated = this.#puts.length % 4 === 3 ? this.#puts.findLast((put) => put.key === key) : undefined;
+    const value = repeated?.value ?? (isUsed ? vary(`v${this.#puts.length}`) : drawn);
     this.#puts.push({ key, value });
     node.deliver(app, { type, id, key, value });
   }
