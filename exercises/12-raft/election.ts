@@ -47,7 +47,8 @@ export function stepDown(raft: Raft, ctx: RaftContext, term: number): void {
  * a fresh timeout, it starts another.
  *
  * A cluster's only member wins immediately. A leader never starts an election,
- * and neither does a server whose configuration is empty (12.5).
+ * and neither does a server whose `raft.members` is empty, because it is
+ * waiting to be added to a cluster.
  */
 export function onElectionTimeout(raft: Raft, ctx: RaftContext): void {
   todo("12.1");

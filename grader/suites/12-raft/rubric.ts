@@ -11,6 +11,7 @@ export default rubric({
       title: "Leader election",
       points: 18,
       file: "election.ts",
+      also: ["replication.ts"],
       hints: hints.election,
     },
     {

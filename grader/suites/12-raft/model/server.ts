@@ -59,6 +59,9 @@ export class RaftServerModel implements NodeModel<RaftMessage> {
   }
 
   onStart(): void {
+    // Nothing else in the trace would show why this server must not start an election.
+    if (this.state.config.members.length === 0)
+      this.state.node.note(self, "starts with config.members = [], as a server that is waiting to be added");
     this.contract.onStart();
   }
 
