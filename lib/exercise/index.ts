@@ -58,4 +58,6 @@ declare global {
    * Prints for debugging. Grading shows only the first lines, and `npm run replay` shows each line at its event.
    */
   var console: Console;
+  /** Returns a deep copy of a value. Unlike a message or a value read from disk, the copy isn't frozen. */
+  function structuredClone<T>(value: T): T;
 }

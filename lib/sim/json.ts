@@ -16,6 +16,8 @@ export function getTypeName(value: unknown, fallback = "a message"): string {
 export class NotJsonError extends Error {
   readonly #found: string;
   readonly #remedy: string;
+  /** The names of the fields that lead to the offending value, outermost first. */
+  readonly path: string[] = [];
 
   constructor(found: string, remedy: string) {
     super(found);
@@ -28,11 +30,15 @@ export class NotJsonError extends Error {
    * `to n2 in "Store"`.
    */
   formatMessage(action: string, where: string): string {
-    return `${action} ${this.#found} ${where}: only JSON values can be stored or sent, so ${this.#remedy}`;
+    const field =
+      this.path.length > 0 && this.path.length <= maxPathLength ? ` (see "${this.path.join(".")}")` : "";
+    return `${action} ${this.#found} ${where}: only JSON values can be stored or sent, so ${this.#remedy}${field}`;
   }
 }
 
 const maxDepth = 64;
+/** A longer path, such as that of a circular value, would bury the message. */
+const maxPathLength = 8;
 const nonFiniteRemedy = "check for arithmetic on undefined or a division by zero";
 
 /**
@@ -111,7 +117,12 @@ function copyObject(value: object, depth: number): unknown {
     if (key === "__proto__" && prototype !== null)
       throw new NotJsonError('a field called "__proto__"', "rename it");
     hashWord(key.length ^ (key.charCodeAt(0) << 8) ^ (key.charCodeAt(key.length - 1) << 16));
-    result[key] = copy((value as Record<string, unknown>)[key], depth + 1);
+    try {
+      result[key] = copy((value as Record<string, unknown>)[key], depth + 1);
+    } catch (error) {
+      if (error instanceof NotJsonError) error.path.unshift(key);
+      throw error;
+    }
   }
   return Object.freeze(result);
 }

@@ -69,7 +69,7 @@ test("sending a non-JSON value fails the run with a suggested fix, even if the e
     },
   });
   expect(message).toBe(
-    'n1 sent a Map to n1 in "Store": only JSON values can be stored or sent, so convert it to an array',
+    'n1 sent a Map to n1 in "Store": only JSON values can be stored or sent, so convert it to an array (see "data")',
   );
 });
 

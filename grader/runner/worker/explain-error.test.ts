@@ -4,9 +4,8 @@ import { compileFiles } from "../../compiler/compile-files.ts";
 import { explainError, findErrorLocation } from "./explain-error.ts";
 import { loadSubmission } from "./module-loader.ts";
 
-const objectAdvice =
-  "Messages and values read from disk are frozen. Modify a copy instead: { ...message, … }.";
-const arrayAdvice = "Messages and values read from disk are frozen. Modify a copy instead: [...items].";
+const advice =
+  "Messages and values read from disk are frozen, including everything inside them. Modify a copy instead: `{ ...record }`, `[...items]`, or `structuredClone(value)` for a deep copy.";
 
 function captureError(mutate: (message: TestMessage) => unknown): Error {
   try {
@@ -22,34 +21,34 @@ interface TestMessage {
   items: number[];
 }
 
-test.each<[(message: TestMessage) => unknown, string]>([
-  [(message) => (message.request = 2), objectAdvice],
-  [(message) => (message.extra = 2), objectAdvice],
-  [(message) => delete message.request, objectAdvice],
-  [(message) => message.items.push(3), arrayAdvice],
-  [(message) => message.items.pop(), arrayAdvice],
-  [(message) => message.items.sort(), arrayAdvice],
-  [(message) => message.items.splice(0, 1), arrayAdvice],
-  [(message) => (message.items[0] = 3), arrayAdvice],
-])("explains the mutation of a frozen value: %s", (mutate, expected) => {
+test.each<(message: TestMessage) => unknown>([
+  (message) => (message.request = 2),
+  (message) => (message.extra = 2),
+  (message) => delete message.request,
+  (message) => message.items.push(3),
+  (message) => message.items.pop(),
+  (message) => message.items.sort(),
+  (message) => message.items.splice(0, 1),
+  (message) => (message.items[0] = 3),
+])("explains the mutation of a frozen value: %s", (mutate) => {
   const error = captureError(mutate);
-  expect(explainError(error).message).toBe(expected);
+  expect(explainError(error).message).toBe(advice);
   const inRun = {
     name: "AssertionFailure",
     message: `onMessage of Add from c1 on n1 threw TypeError: ${error.message}`,
   };
-  expect(explainError(inRun).message).toBe(expected);
+  expect(explainError(inRun).message).toBe(advice);
 });
 
 test.each([
-  ['"request" is read-only', objectAdvice],
-  [`can't define property "more": Object is not extensible`, objectAdvice],
-  [`property "request" is non-configurable and can't be deleted`, objectAdvice],
-  ["0 is read-only", arrayAdvice],
-  ["property 1 is non-configurable and can't be deleted", arrayAdvice],
-  ["can't define array index property past the end of an array with non-writable length", arrayAdvice],
-])("recognizes Firefox's message for a frozen value: %s", (message, expected) => {
-  expect(explainError({ name: "TypeError", message }).message).toBe(expected);
+  '"request" is read-only',
+  `can't define property "more": Object is not extensible`,
+  `property "request" is non-configurable and can't be deleted`,
+  "0 is read-only",
+  "property 1 is non-configurable and can't be deleted",
+  "can't define array index property past the end of an array with non-writable length",
+])("recognizes Firefox's message for a frozen value: %s", (message) => {
+  expect(explainError({ name: "TypeError", message }).message).toBe(advice);
 });
 
 test("other TypeErrors keep their original message", () => {

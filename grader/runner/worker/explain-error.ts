@@ -80,12 +80,9 @@ function explainKnownCause(cause: Cause): string | undefined {
   if (selfExplanatoryErrors.has(cause.name)) return cause.message;
   if (isStackOverflow(cause))
     return "Infinite recursion: the call stack overflowed. Does the recursive function have a base case, and is it ever reached? A large input can also overflow it, if you recurse once per element or spread an array into a call, as in Math.max(...values).";
-  if (cause.name === "TypeError" && frozenValueMessage.test(cause.message)) {
-    const copy = /array|length|^\d|property '?\d+\b/i.test(cause.message)
-      ? "[...items]"
-      : "{ ...message, … }";
-    return `Messages and values read from disk are frozen. Modify a copy instead: ${copy}.`;
-  }
+  // The error doesn't reliably say whether the value is an array or an object, or how deeply it is nested.
+  if (cause.name === "TypeError" && frozenValueMessage.test(cause.message))
+    return "Messages and values read from disk are frozen, including everything inside them. Modify a copy instead: `{ ...record }`, `[...items]`, or `structuredClone(value)` for a deep copy.";
   return undefined;
 }
 
