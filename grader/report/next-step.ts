@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { displayPath } from "../compiler/overlay.ts";
 import { chapterPath, chaptersRoot } from "../course/paths.ts";
 import { type ChapterVerdict, findNextPart, type PartVerdict } from "../runner/score.ts";
-import { listTypeErrors, type TerminalContext } from "./terminal.ts";
+import { hasLoadError, listTypeErrors, type TerminalContext } from "./terminal.ts";
 import { wrapHanging } from "./wrap.ts";
 
 type ContextLookup = (slug: string) => TerminalContext;
@@ -24,12 +24,14 @@ export function formatNextStep(verdicts: readonly ChapterVerdict[], getContext: 
 
 function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: TerminalContext): string {
   const { rubric, status } = part;
-  const file = [displayPath(join(context.folder, rubric.file)), ...(rubric.also ?? [])].join(" or ");
+  const files = [displayPath(join(context.folder, rubric.file)), ...(rubric.also ?? [])];
+  const file = files.join(status === "not-started" ? " and " : " or ");
   if (status === "error") return `report to the course's authors that ${rubric.part} could not be graded.`;
   if (status === "not-started")
     return `read ${formatChapterPath(verdict.rubric.chapter)}, section ${rubric.part}, and write ${file}.`;
+  if (hasLoadError(part)) return "fix the error above. No test can run until your code loads.";
   if (listTypeErrors(verdict).length > 0)
-    return "fix the type errors at the top. They cost no points, but they often explain the failures.";
+    return "fix the type errors first. They cost no points, but they often explain the failures.";
   const hasHint = context.isOwnSubmission && context.hintsLeft(part) > 0;
   return `fix ${describeFixTarget(part, file)}${hasHint ? `, or get a hint: npm run hint ${rubric.part}` : "."}`;
 }
@@ -45,13 +47,22 @@ function describeFixTarget({ rubric, tests }: PartVerdict, file: string): string
     : `the bug that ${rubric.part} found; the trace shows where to look`;
 }
 
-/** Points to the chapter's next part or, after the last one, to the next chapter. */
-function describeSequel(verdict: ChapterVerdict, { folder, nextChapter }: TerminalContext): string {
+/** Points to the chapter's next part or, after the last one, to a part that was left unfinished or to the next chapter. */
+function describeSequel(verdict: ChapterVerdict, context: TerminalContext): string {
+  const { folder, nextChapter } = context;
   const next = findNextPart(verdict);
   if (next) {
     const title = `${next.part} ${next.title}${next.stretch ? " (stretch)" : ""}`;
     return `${title}, in ${displayPath(join(folder, next.file))}.`;
   }
+  const unfinished = verdict.rubric.parts.find(
+    ({ part, stretch }) =>
+      !stretch &&
+      !verdict.parts.some(({ rubric }) => rubric.part === part) &&
+      (context.getLastStatus?.(part) ?? "passed") !== "passed",
+  );
+  if (unfinished)
+    return `${unfinished.part} was unfinished when you last graded it: npm run grade ${unfinished.part}`;
   if (nextChapter === undefined) return "“Break it” at the end of the chapter, or another chapter.";
   return `chapter ${nextChapter.slice(0, 2)}, ${formatChapterPath(nextChapter)}.`;
 }

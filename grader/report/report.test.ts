@@ -3,61 +3,16 @@ import { join } from "node:path";
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
 import { type Rubric, splitPoints } from "../course/rubric.ts";
-import { type ChapterVerdict, formatTestHeading, scoreChapter, scorePart } from "../runner/score.ts";
+import { formatTestHeading, scoreChapter, scorePart } from "../runner/score.ts";
 import type { TestOutcome } from "../runner/worker/journal.ts";
 import { buildReport } from "./json.ts";
 import { formatNextStep } from "./next-step.ts";
+import { formatRecap } from "./recap.ts";
+import { allTests, buildVerdict, chapter, context, passed, todo, violated } from "./sample-verdicts.ts";
 import { formatChapter, formatProgress } from "./terminal.ts";
 
 const schema = JSON.parse(readFileSync(join(import.meta.dirname, "report.schema.json"), "utf8"));
 const isValid = new Ajv({ strict: true, multipleOfPrecision: 6 }).compile(schema);
-
-const part = { title: "Add", file: "add.ts", hints: ["a", "b", "c"] } as const;
-const chapter: Rubric = {
-  chapter: "90-counter",
-  title: "Counting",
-  parts: [
-    { ...part, part: "90.1", points: 10, tests: ["one", "two", "three"] },
-    { ...part, part: "90.2", points: 3, tests: ["four", "five"] },
-    { ...part, part: "90.3", points: 4, stretch: true, tests: ["six"] },
-  ],
-};
-
-const passed: TestOutcome = { status: "passed", message: "" };
-const todo: TestOutcome = {
-  status: "not-started",
-  kind: "NotImplemented",
-  message: 'todo("90.1") was reached',
-};
-const violated: TestOutcome = {
-  status: "failed",
-  kind: "AssertionFailure",
-  message: "c1 added 2 and 2: expected 4, got 5.",
-  invariant: "sums are right (invariant 1)",
-  faults: ["the 1st message from n1 to c1 is lost"],
-  trace: ["1   c1 → n1   Add 2 2", "2   n1 → c1   5"],
-  finalStates: ["n1 final state: sum = 5"],
-  where: "exercises/90-counter/add.ts:7",
-  replay: "90/add:41",
-  viewer: ".workbook/traces/90.1-0001.html",
-};
-
-function buildVerdict(outcomes: { [test: string]: TestOutcome }): ChapterVerdict {
-  const parts = chapter.parts.map((one) =>
-    scorePart(one, {
-      outcomes: new Map(Object.entries(outcomes)),
-      missing: { message: "Not run, because the part's 9 s were over.", isGraderError: false },
-      output: [],
-      omittedLines: 0,
-      typeErrors: [],
-      isNotStarted: false,
-    }),
-  );
-  return scoreChapter(chapter, parts, []);
-}
-
-const allTests = (outcome: TestOutcome) =>
-  Object.fromEntries(["one", "two", "three", "four", "five", "six"].map((name) => [name, outcome]));
 
 test("the JSON report conforms to its schema", () => {
   for (const outcomes of [allTests(passed), allTests(todo), allTests(violated), {}]) {
@@ -124,8 +79,6 @@ test("a failure shows the invariant, message, faults, trace and footer, in that 
   );
   expect(formatProgress([verdict])).toBe("[#############################...........] 9.6 of 13 points");
 });
-
-const context = { folder: "exercises/90-counter", isOwnSubmission: true, hintsLeft: () => 0 };
 
 test("a heading omits its invariant numbers if the message cites one", () => {
   const name = "a suspect may answer (invariants 3 and 4)";
@@ -236,10 +189,14 @@ test("a load error is shown once, with a count of the other tests", () => {
     kind: "ModuleLoadError",
     message: "add.ts:9 does not parse: no.",
   };
-  const text = formatChapter(
-    buildVerdict({ ...allTests(passed), one: notLoaded, two: notLoaded, three: notLoaded }),
-    context,
-  ).join("\n");
+  const verdict = buildVerdict({ ...allTests(passed), one: notLoaded, two: notLoaded, three: notLoaded });
+  const withHints = { ...context, hintsLeft: () => 3 };
+  const text = formatChapter(verdict, withHints).join("\n");
+  // The hints are about the algorithm, so they would be wasted on a syntax error.
+  expect(text).not.toContain("hint");
+  expect(formatNextStep([verdict], () => withHints)).toBe(
+    "Next: fix the error above. No test can run until your code loads.",
+  );
   expect(text).toContain("\n    ✗ 2 more: for the same reason\n");
   expect(text.match(/\b(two|three)\b/g)).toBe(null);
 });
@@ -291,4 +248,34 @@ test("a part with unchanged stubs is not started, even if some of its tests pass
   const verdict = scorePart(part, { ...findings, isNotStarted: true });
   expect([verdict.status, verdict.points]).toEqual(["not-started", 0]);
   expect(scorePart(part, { ...findings, isNotStarted: false }).status).toBe("failed");
+});
+
+test("a verdict that is taller than the screen ends with its first type error and failure", () => {
+  const verdict = {
+    ...buildVerdict({ ...allTests(passed), one: todo, two: violated }),
+    typeErrors: ["add.ts:3 Cannot find name 'sum'.", "add.ts:4 Cannot find name 'app'."],
+  };
+  expect(formatRecap([verdict], () => context, 24).join("\n")).toBe(`
+  Start here (scroll up for the details):
+    ! add.ts:3 Cannot find name 'sum'.
+    ✗ two
+      why      c1 added 2 and 2: expected 4, got 5.
+      where    exercises/90-counter/add.ts:7
+      replay   npm run replay 90.1/test2`);
+  expect(formatRecap([verdict], () => context, 60)).toEqual([]);
+  expect(formatRecap([buildVerdict(allTests(todo))], () => context, 5)).toEqual([]);
+});
+
+test("if two failures are shown in full, a summary says which one it repeats", () => {
+  const unit: TestOutcome = { status: "failed", message: "expected 1, got 2" };
+  const verdict = buildVerdict({ ...allTests(passed), one: unit, two: violated, three: unit });
+  expect(formatChapter(verdict, context)).toContain("    ✗ three: for the same reason as the first");
+});
+
+test("full marks in the last part lead back to a part that was left unfinished", () => {
+  const verdict = scoreChapter(chapter, buildVerdict(allTests(passed)).parts.slice(2), []);
+  const getLastStatus = (part: string) => (part === "90.1" ? "passed" : "failed");
+  expect(formatNextStep([verdict], () => ({ ...context, getLastStatus, nextChapter: "91-more" }))).toBe(
+    "Full marks.\nNext: 90.2 was unfinished when you last graded it: npm run grade 90.2",
+  );
 });

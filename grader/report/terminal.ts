@@ -20,6 +20,8 @@ export interface TerminalContext {
   readonly isOwnSubmission: boolean;
   /** Returns the number of hints for a part that the learner hasn't seen. */
   hintsLeft(part: PartVerdict): number;
+  /** Returns the status that a part had when it was last graded, if it ever was. */
+  getLastStatus?(part: string): PartVerdict["status"] | undefined;
   /** Whether to print the notes of passing tests, such as the statistics of a fuzz run. */
   readonly showTestNotes?: boolean;
   /** The slug of the next chapter, such as "05-partitioning". */
@@ -73,11 +75,7 @@ function formatPart(part: PartVerdict, context: TerminalContext): string[] {
   ];
   const cap = formatCap(part);
   if (cap) lines.push(...wrap(cap, 4), "");
-  const failing = part.tests.filter((test) => test.status !== "passed");
-  const [first, ...rest] = [
-    ...failing.filter((test) => test.status !== "not-started"),
-    ...failing.filter((test) => test.status === "not-started"),
-  ];
+  const [first, ...rest] = listFailures(part);
   // A unit test says what is wrong, and a simulated run shows the consequences. If the first failure has no run, also
   // show in full the first one that does.
   const hasDistinctRun = ({ outcome }: TestVerdict) =>
@@ -92,11 +90,25 @@ function formatPart(part: PartVerdict, context: TerminalContext): string[] {
     ...formatOtherFailures(
       first,
       rest.filter((test) => test !== withRun),
+      withRun ? "for the same reason as the first" : "for the same reason",
     ),
     ...extras,
     "",
   );
   return lines;
+}
+
+/** Returns the tests that didn't pass. Those that only reached a `todo` come last. */
+export function listFailures({ tests }: PartVerdict): TestVerdict[] {
+  return [
+    ...tests.filter(({ status }) => status !== "passed" && status !== "not-started"),
+    ...tests.filter(({ status }) => status === "not-started"),
+  ];
+}
+
+/** Returns whether a part failed because its code couldn't be loaded, as with a syntax error. */
+export function hasLoadError(part: PartVerdict): boolean {
+  return listFailures(part)[0]?.outcome.kind === "ModuleLoadError";
 }
 
 function formatFailure(test: TestVerdict): string[] {
@@ -131,24 +143,28 @@ function formatFaults({ outcome: { faults, viewer } }: TestVerdict): string[] {
 }
 
 /** Formats the command that replays a failure. The short name also stands for the seed and the folder that was graded. */
-function formatReplayCommand({ id, status, outcome }: TestVerdict, indent: number): string[] {
+export function formatReplayCommand({ id, status, outcome }: TestVerdict, indent: number): string[] {
   if (status !== "failed" || outcome.kind === "ModuleLoadError") return [];
   return [`${" ".repeat(indent)}replay   npm run replay ${id}`];
 }
 
 function formatHintCommand(part: PartVerdict, context: TerminalContext): string[] {
   const left = context.hintsLeft(part);
-  if (left === 0 || !context.isOwnSubmission) return [];
+  if (left === 0 || !context.isOwnSubmission || hasLoadError(part)) return [];
   return [`      hint     npm run hint ${part.rubric.part}  (${left} left)`];
 }
 
 const maxReasonLines = 4;
 
 /** Summarizes the failures that aren't shown in full, grouping tests that failed for the same reason. */
-function formatOtherFailures(first: TestVerdict | undefined, others: readonly TestVerdict[]): string[] {
+function formatOtherFailures(
+  first: TestVerdict | undefined,
+  others: readonly TestVerdict[],
+  sameReason: string,
+): string[] {
   const groups = new Map<string, TestVerdict[]>();
   for (const test of others) {
-    const reason = formatBriefReason(test, first);
+    const reason = formatBriefReason(test, first, sameReason);
     groups.set(reason, [...(groups.get(reason) ?? []), test]);
   }
   const lines: string[] = [];
@@ -171,15 +187,20 @@ function formatOtherFailures(first: TestVerdict | undefined, others: readonly Te
   return lines.length > 0 ? ["", ...lines] : [];
 }
 
-/** Returns the first line of a test's message, or "for the same reason" if the first failure had the same message. */
-function formatBriefReason({ outcome }: TestVerdict, first: TestVerdict | undefined): string {
+/** Returns the first line of a test's message, or `sameReason` if the first failure had the same message. */
+function formatBriefReason(
+  { outcome }: TestVerdict,
+  first: TestVerdict | undefined,
+  sameReason: string,
+): string {
   const { message, where } = outcome;
   const isSame = message === first?.outcome.message;
   const location = where === undefined || (isSame && where === first?.outcome.where) ? "" : `, at ${where}`;
-  return isSame ? `for the same reason${location}` : `${getFirstLine(message)}${location && ` (${where})`}`;
+  return isSame ? `${sameReason}${location}` : `${getFirstLine(message)}${location && ` (${where})`}`;
 }
 
-function formatFailedTitle(title: string): string[] {
+/** Formats the title of a failed test, after a red cross. */
+export function formatFailedTitle(title: string): string[] {
   const [head = "", ...tail] = wrap(title, 6);
   return [`    ${red("✗")} ${head.trimStart()}`, ...tail];
 }

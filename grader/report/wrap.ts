@@ -8,7 +8,7 @@ export const terminalWidth = Math.min(78, screenWidth);
 const unbreakable = new RegExp(
   [
     /\S*`np[mx] [^`]*`\S*/,
-    /\bnp[mx] (?:run|start|ci|tsc)\b.*?(?:[.,;:](?= )|(?= {2})|$)/,
+    /\bnp[mx] (?:run|start|ci|tsc)\b.*?(?:[.,;:](?= )|(?= {2}| \[--)|$)/,
     /\S*`[^`\s][^`]{0,30}`\S*/,
     /(?:[{[] )*\S{1,20} = (?:[{[] )?\S{1,20}(?!\S)/,
     /\S+/,

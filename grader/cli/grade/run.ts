@@ -11,6 +11,7 @@ import { annotateGitHub } from "../../report/github.ts";
 import { HintStore } from "../../report/hint-store.ts";
 import { buildReport, writeFileAtomic } from "../../report/json.ts";
 import { formatNextStep } from "../../report/next-step.ts";
+import { formatRecap } from "../../report/recap.ts";
 import { formatChapter, formatProgress, type TerminalContext } from "../../report/terminal.ts";
 import { wrap, wrapHanging } from "../../report/wrap.ts";
 import type { GradeOptions, Grader } from "../../runner/grader.ts";
@@ -98,6 +99,7 @@ export function finishGrading(request: GradeRequest, verdicts: readonly ChapterV
   if (against === undefined) new HintStore(root).recordFailures(verdicts.flatMap(({ parts }) => parts));
   const isDefault = seed === defaultSeed && runs === defaultRuns;
   print([
+    ...(process.stdout.isTTY ? formatRecap(verdicts, getContext, process.stdout.rows) : []),
     "",
     formatProgress(verdicts),
     ...(isDefault ? [] : [`base seed ${seed}, ${pluralize(runs, "run")} per fuzz test`]),
@@ -131,6 +133,7 @@ export function createContextLookup({
     folder: resolveOverlay(root, slug, against)[0] as string,
     isOwnSubmission: against === undefined,
     hintsLeft: (part) => hints.countUnseen(part),
+    getLastStatus: (part) => (against === undefined ? hints.getStatus(part) : undefined),
     showTestNotes: runs !== defaultRuns,
     ...findNextChapter(listChapters(root), slug),
   });

@@ -1,0 +1,44 @@
+import { type ChapterVerdict, formatTestHeading, type PartVerdict } from "../runner/score.ts";
+import { bold, cyan } from "./style.ts";
+import {
+  formatChapter,
+  formatFailedTitle,
+  formatReplayCommand,
+  listFailures,
+  listTypeErrors,
+  type TerminalContext,
+} from "./terminal.ts";
+import { wrap, wrapHanging, wrapTail } from "./wrap.ts";
+
+/** The lines that follow a verdict: the progress bar, the next step, and a prompt. */
+const footerHeight = 5;
+const maxMessageLines = 4;
+
+/**
+ * Repeats the first type error and the first failure in a few lines, if the verdicts are too tall for a screen of
+ * `screenRows` lines. A terminal shows the end of the output, whereas the problem to fix first is at its beginning.
+ */
+export function formatRecap(
+  verdicts: readonly ChapterVerdict[],
+  getContext: (slug: string) => TerminalContext,
+  screenRows: number,
+): string[] {
+  const isFailed = ({ status }: PartVerdict) => status === "failed";
+  const verdict = verdicts.find(({ parts }) => parts.some(isFailed));
+  const part = verdict?.parts.find(isFailed);
+  const [test] = part ? listFailures(part) : [];
+  if (!verdict || !test) return [];
+  const lines = verdicts.flatMap((item) => formatChapter(item, getContext(item.rubric.chapter)));
+  if (lines.length + footerHeight <= screenRows) return [];
+  const [typeError] = listTypeErrors(verdict);
+  const { message, where } = test.outcome;
+  return [
+    "",
+    ...wrap("Start here (scroll up for the details):", 2).map(bold),
+    ...(typeError ? wrapHanging("    ! ", typeError) : []),
+    ...formatFailedTitle(formatTestHeading(test)),
+    ...wrapTail("      why      ", message.split("\n")[0] ?? "", maxMessageLines),
+    ...(where ? [`      where    ${cyan(where)}`] : []),
+    ...formatReplayCommand(test, 6),
+  ];
+}

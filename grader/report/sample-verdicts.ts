@@ -1,0 +1,60 @@
+/* Verdicts for the tests of this package. */
+import type { Rubric } from "../course/rubric.ts";
+import { type ChapterVerdict, scoreChapter, scorePart } from "../runner/score.ts";
+import type { TestOutcome } from "../runner/worker/journal.ts";
+
+const part = { title: "Add", file: "add.ts", hints: ["a", "b", "c"] } as const;
+/** A chapter with two required parts and a stretch part. */
+export const chapter: Rubric = {
+  chapter: "90-counter",
+  title: "Counting",
+  parts: [
+    { ...part, part: "90.1", points: 10, tests: ["one", "two", "three"] },
+    { ...part, part: "90.2", points: 3, tests: ["four", "five"] },
+    { ...part, part: "90.3", points: 4, stretch: true, tests: ["six"] },
+  ],
+};
+
+/** The outcome of a test that passed. */
+export const passed: TestOutcome = { status: "passed", message: "" };
+/** The outcome of a test that reached a stub. */
+export const todo: TestOutcome = {
+  status: "not-started",
+  kind: "NotImplemented",
+  message: 'todo("90.1") was reached',
+};
+/** The outcome of a failed run, with every detail that a report can show. */
+export const violated: TestOutcome = {
+  status: "failed",
+  kind: "AssertionFailure",
+  message: "c1 added 2 and 2: expected 4, got 5.",
+  invariant: "sums are right (invariant 1)",
+  faults: ["the 1st message from n1 to c1 is lost"],
+  trace: ["1   c1 → n1   Add 2 2", "2   n1 → c1   5"],
+  finalStates: ["n1 final state: sum = 5"],
+  where: "exercises/90-counter/add.ts:7",
+  replay: "90/add:41",
+  viewer: ".workbook/traces/90.1-0001.html",
+};
+
+/** Scores the chapter, given the outcomes of its tests by title. */
+export function buildVerdict(outcomes: { [test: string]: TestOutcome }): ChapterVerdict {
+  const parts = chapter.parts.map((one) =>
+    scorePart(one, {
+      outcomes: new Map(Object.entries(outcomes)),
+      missing: { message: "Not run, because the part's 9 s were over.", isGraderError: false },
+      output: [],
+      omittedLines: 0,
+      typeErrors: [],
+      isNotStarted: false,
+    }),
+  );
+  return scoreChapter(chapter, parts, []);
+}
+
+/** Gives every test of the chapter the same outcome. */
+export const allTests = (outcome: TestOutcome) =>
+  Object.fromEntries(["one", "two", "three", "four", "five", "six"].map((name) => [name, outcome]));
+
+/** The context of a learner who has no hints left. */
+export const context = { folder: "exercises/90-counter", isOwnSubmission: true, hintsLeft: () => 0 };
