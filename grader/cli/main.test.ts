@@ -4,7 +4,10 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from "node:path";
 import { afterAll, expect, test, vi } from "vitest";
 import { handoutManifestFile } from "../course/chapters.ts";
+import { statePath } from "../course/paths.ts";
 import { findTarget } from "../course/targets.ts";
+import { findFirstFailure } from "../replay/failure-store.ts";
+import { writeFileAtomic } from "../report/json.ts";
 import { isAlive } from "../runner/is-alive.ts";
 import { readJournals } from "../runner/worker/journal.ts";
 import { createContextLookup } from "./grade/run.ts";
@@ -131,7 +134,7 @@ test.each([
   [["grade", "07"], "There is no chapter 07. Available chapters: 90-counter."],
   [["grade", "90.9"], "Chapter 90-counter has no part 90.9. Its parts are 90.1, 90.2, 90.3."],
   [["grade", "90", "--against", "nowhere"], "--against nowhere: there is no such folder"],
-  [["hint"], "Specify a part: npm run hint 01.1."],
+  [["grade", "90.1/test2"], "Specify its part, 90.1, or rerun just that test: npm run replay 90.1/test2"],
   [["dance"], 'Unknown command "dance"'],
   [["constructor"], 'Unknown command "constructor"'],
   [["grade", "90", "--speed"], "Unknown option '--speed'"],
@@ -142,6 +145,25 @@ test.each([
   expect(output).toContain(message);
   expect(output.trim().split("\n").length).toBe(1);
   expect(status).toBe(2);
+});
+
+test("hint and replay find the latest failure if they aren't given its name", async () => {
+  const root = copyFixture("latest-failure");
+  expect(await run(root, "hint")).toMatchObject({
+    status: 2,
+    output: "Specify a part: npm run hint 01.1.\n",
+  });
+  const failure = { seed: 0, runs: 1 };
+  const byName = {
+    "90.1/test1": { ...failure, isResolved: true },
+    "90.2/test10": failure,
+    "90.2/test2": failure,
+  };
+  const failures = { first: "90.2/test2", byName };
+  writeFileAtomic(statePath(root, "failures.json"), JSON.stringify(failures));
+  expect((await run(root, "hint")).output).toMatch(/^90\.2 /);
+  expect(findFirstFailure(failures, findTarget(root, "90"))).toBe("90.2/test2");
+  expect(findFirstFailure(failures, findTarget(root, "90.1"))).toBeUndefined();
 });
 
 test("a handout reports that a required chapter is missing", () => {

@@ -34,6 +34,11 @@ export function findTarget(root: string, argument: string): ChapterTarget {
       throw new UsageError(`There is no chapter ${argument}. ${available}`);
     throw new UsageError(`This command needs chapter ${argument}, which isn't in this handout. ${available}`);
   }
+  const [, testPart] = /^(\d\d\.\d+)\/test\d+$/.exec(argument) ?? [];
+  if (testPart !== undefined)
+    throw new UsageError(
+      `${argument} is a single test. Specify its part, ${testPart}, or rerun just that test: npm run replay ${argument}`,
+    );
   const byPath = findByPath(root, chapters, argument);
   if (byPath) return byPath;
   const [first, ...others] = /[\\/]/.test(argument) ? [] : findByName(root, chapters, argument);

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { statePath } from "../course/paths.ts";
+import type { ChapterTarget } from "../course/targets.ts";
 import { writeFileAtomic } from "../report/json.ts";
 import type { ChapterVerdict, TestVerdict } from "../runner/score.ts";
 import type { RunRecording } from "../runner/worker/journal.ts";
@@ -19,6 +20,8 @@ export interface SavedFailure extends GradingOptions {
   /** The replay string of what the verdict showed. It is absent if the failing run hadn't been shrunk. */
   readonly replay?: string | undefined;
   readonly recording?: RunRecording | undefined;
+  /** Whether the test has been graded since without failing. */
+  readonly isResolved?: boolean;
 }
 
 /** The contents of .workbook/failures.json. */
@@ -54,10 +57,22 @@ export function saveFailures(
     const previous = byName[test.id];
     if (test.status === "failed")
       byName[test.id] = { ...options, against, ...describeRun(test, options.seed) };
-    else if (previous) byName[test.id] = { ...previous, against };
+    else if (previous) byName[test.id] = { ...previous, against, isResolved: true };
   }
   const first = tests.find(({ status }) => status === "failed")?.id;
   writeFileAtomic(getPath(root), JSON.stringify({ first, byName } satisfies SavedFailures));
+}
+
+/** Returns the name of the first test of a chapter, or of the given parts, that failed when it was last graded. */
+export function findFirstFailure(
+  failures: SavedFailures | undefined,
+  { slug, parts }: ChapterTarget,
+): string | undefined {
+  const prefixes = parts?.map((part) => `${part}/`) ?? [slug.slice(0, 2)];
+  return Object.entries(failures?.byName ?? {})
+    .filter(([name, { isResolved }]) => !isResolved && prefixes.some((prefix) => name.startsWith(prefix)))
+    .map(([name]) => name)
+    .sort((a, b) => a.localeCompare(b, "en", { numeric: true }))[0];
 }
 
 /** Saves the name of the first example that failed, in a handout without suites. */

@@ -33,7 +33,7 @@ export async function observeRun<T>(
       const [rowCount = 0, line = 0, isInCall] = position.split(",").map(Number);
       return { rowCount, line, isInCall: isInCall === 1, lines };
     });
-    if (trace.length === 0) return { result, lines: formatCalls(log.lines, handlers.notes, groups) };
+    if (trace.length === 0) return { result, lines: formatCalls(log.lines, handlers, groups) };
     return { result, lines: insertOutput(formatTrace(trace), trace, log.lines, groups) };
   } finally {
     log.stop();
@@ -83,7 +83,7 @@ function insertOutput(
 
 function formatCalls(
   calls: readonly string[],
-  notes: ReadonlyMap<number, string>,
+  { notes, runStarts }: HandlerLog,
   groups: readonly OutputGroup[],
 ): string[] {
   const printed = new Map<number, string[]>();
@@ -97,6 +97,7 @@ function formatCalls(
     }
     if (omittedCount > 0) lines.push(`     … ${pluralize(omittedCount, "line")} omitted`);
     omittedCount = 0;
+    if (runStarts.has(i)) lines.push("", `     A separate run, with a new ${runStarts.get(i)}:`);
     const note = notes.get(i);
     lines.push(`${String(i + 1).padStart(3)}  ${call}`, ...(printed.get(i) ?? []));
     if (note) lines.push(`     └ ${note}`);
@@ -108,7 +109,10 @@ function formatCalls(
 class HandlerLog implements HandlerObserver {
   /** The effects of each handler, by the index of its line. */
   readonly notes = new Map<number, string>();
+  /** The lines at which a test starts over, as it does for each crash point, and the node that it replaces. */
+  readonly runStarts = new Map<number, string>();
   isInHandler = false;
+  readonly #startedNodes = new Set<string>();
   readonly #log: CallLog;
   readonly #trace: Trace;
   #current: { readonly node: string; readonly line: number } | undefined;
@@ -127,6 +131,12 @@ class HandlerLog implements HandlerObserver {
     this.isInHandler = true;
     if (this.#trace.length > 0) return;
     this.#current = { node: event.node, line: this.#log.add(`${ms} ms  ${describeEvent(event)}`) };
+    if (event.kind !== "start") return;
+    if (this.#startedNodes.has(event.node)) {
+      this.runStarts.set(this.#current.line, event.node);
+      this.#startedNodes.clear();
+    }
+    this.#startedNodes.add(event.node);
   }
 
   onExit(effects: readonly Effect[]): void {

@@ -2,15 +2,16 @@ import { findPart, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import type { PartRubric } from "../../course/rubric.ts";
 import { type ChapterTarget, findTarget } from "../../course/targets.ts";
+import { readFailures } from "../../replay/failure-store.ts";
 import { HintStore } from "../../report/hint-store.ts";
 import { bold, styleCode } from "../../report/style.ts";
 import { wrap } from "../../report/wrap.ts";
 import { parseArguments } from "../args.ts";
 
-/** Reveals the next hint for a part. */
+/** Reveals the next hint for a part, which defaults to the first that failed in the last verdict. */
 export async function command(args: string[]): Promise<number> {
   const { positionals } = parseArguments("hint", args, {}, 1);
-  const [argument] = positionals;
+  const argument = positionals[0] ?? readFailures(chaptersRoot)?.first?.split("/")[0];
   if (argument === undefined) throw new UsageError("Specify a part: npm run hint 01.1.");
   const part = await choosePart(chaptersRoot, findTarget(chaptersRoot, argument));
   for (const line of revealNextHint(chaptersRoot, part)) console.log(line);

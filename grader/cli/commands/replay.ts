@@ -5,7 +5,7 @@ import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { findPart, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import { findTarget } from "../../course/targets.ts";
-import { readFailures, type SavedFailures } from "../../replay/failure-store.ts";
+import { findFirstFailure, readFailures, type SavedFailures } from "../../replay/failure-store.ts";
 import { replay } from "../../replay/replay.ts";
 import { parseExampleName } from "../../replay/replay-example.ts";
 import { wrap, wrapOutput } from "../../report/wrap.ts";
@@ -55,13 +55,20 @@ export async function command(args: string[]): Promise<number> {
   return output.hasFailed ? 1 : 0;
 }
 
-/** Returns the argument, which defaults to the first failure of the last verdict. */
+/** Returns the name of the run to replay. A chapter, part or file stands for its first failure. */
 function resolveName(argument: string | undefined, failures: SavedFailures | undefined): string {
-  if (argument?.includes("/")) return argument.trim();
-  if (argument !== undefined)
-    throw new UsageError(
-      `Expected the name of a failure such as 01.1/test2, or a replay string such as 05/move:41, got "${argument}". Without an argument, the first failure of the last verdict is replayed.`,
-    );
+  if (argument !== undefined) {
+    if (/^\s*[\d.]*\d\/|:/.test(argument)) return argument.trim();
+    if (/^test\d+$/.test(argument)) {
+      const part = parseTestName(failures?.first ?? "")?.part ?? "01.1";
+      throw new UsageError(`A test's name includes its part: npm run replay ${part}/${argument}`);
+    }
+    const target = findTarget(chaptersRoot, argument);
+    const first = findFirstFailure(failures, target);
+    if (first !== undefined) return first;
+    const name = target.parts?.[0] ?? target.slug.slice(0, 2);
+    throw new UsageError(`${name} has no failure to replay. To look for one: npm run grade ${name}`);
+  }
   if (failures?.first !== undefined) return failures.first;
   throw new UsageError(
     failures

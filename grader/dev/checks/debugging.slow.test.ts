@@ -112,7 +112,9 @@ describe("in a sealed handout", () => {
     const verdict = handout.run("grade", "01.1").text;
     expect(verdict).toMatch(/To see all that one test prints: npm run replay 01\.1\/test\d/);
     expect(handout.run("replay", "01.1/test4")).toEqual({ status: 1, text: printedReplay });
+    expect(handout.run("replay", "01.1").text.startsWith(`${listReplayNames(verdict)[0]}: `)).toBe(true);
     handout.write("server.ts", readSolution("server.ts"));
+    expect(handout.run("replay", "01.1/test5").text).toContain("A separate run, with a new s1:");
     const fixed = handout.run("replay");
     expect(fixed.text.startsWith(`${listReplayNames(verdict)[0]}: `)).toBe(true);
     expect(fixed).toMatchObject({ status: 0, text: expect.stringContaining("This run now passes") });
