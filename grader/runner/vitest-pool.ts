@@ -1,13 +1,18 @@
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { join, sep } from "node:path";
 import { Writable } from "node:stream";
-import { normalizePath, type Plugin } from "vite";
+import type { Plugin } from "vite";
 import type { Reporter, TestModule, TestSpecification, Vitest } from "vitest/node";
 import type { CompiledSubmission } from "../compiler/compile-files.ts";
 import { findTestFile } from "../course/chapters.ts";
 import { exercisePath, folders, projectRoot } from "../course/paths.ts";
 import { type Pool, type PoolJob, type PoolResult, type SuiteResult, workerNodeFlags } from "./pool.ts";
 import type { SerializedError } from "./worker/explain-error.ts";
+
+/** Spells a path as Vite does. Importing Vite's own function would load all of Vite at the start of every command. */
+function normalizePath(path: string): string {
+  return path.replaceAll(sep, "/");
+}
 
 /** Runs the suites with vitest itself, each in a new process. This is slower than `WorkerPool`, but supports `--ui`. */
 export class VitestPool implements Pool {
