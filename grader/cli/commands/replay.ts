@@ -58,7 +58,7 @@ export async function command(args: string[]): Promise<number> {
 /** Returns the name of the run to replay. A chapter, part or file stands for its first failure. */
 function resolveName(argument: string | undefined, failures: SavedFailures | undefined): string {
   if (argument !== undefined) {
-    if (/^\s*[\d.]*\d\/|:/.test(argument)) return argument.trim();
+    if (/^\s*[\d.]*\d\//.test(argument)) return argument.trim();
     if (/^test\d+$/.test(argument)) {
       const part = parseTestName(failures?.first ?? "")?.part ?? "01.1";
       throw new UsageError(`A test's name includes its part: npm run replay ${part}/${argument}`);
