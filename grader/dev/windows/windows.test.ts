@@ -91,9 +91,9 @@ describe.skipIf(skipReason !== undefined)("on Windows", () => {
   test("reset restores a file that is named with backslashes, and keeps a backup", async () => {
     save(solution);
     const output = await run(`npm run reset .\\exercises\\${slug}\\hash.ts`, 0);
-    const [backup = "no backup"] = /\.workbook\/backups\/\S+/.exec(output) ?? [];
+    const [backup = "no backup"] = /\.workbook\/backups\/[\w-]+/.exec(output) ?? [];
     expect(readFileSync(machine.coursePath(exercise), "utf8")).toBe(stub);
-    expect(readFileSync(machine.coursePath(backup, "hash.ts"), "utf8")).toContain(
+    expect(readFileSync(machine.coursePath(backup, slug, "hash.ts"), "utf8")).toContain(
       solution.replaceAll("\n", "\r\n"),
     );
   });
