@@ -21,6 +21,21 @@ function checkClient(options: ClientModelOptions, runs: number): void {
   checkNode<ClientMessage>((random, node) => new ClientModel(exercise, options, random, node), { runs });
 }
 
+/**
+ * Returns the first two numbers of calls after which a client that reserves IDs in blocks is about to reserve more. Its
+ * disk is furthest behind then, and random crashes would rarely hit that exact call.
+ */
+function findBlockEnds(): number[] {
+  const c1 = new ClientHarness(exercise.Client);
+  const disks = createMany(() => {
+    c1.completeCall();
+    const { records, first, entries } = c1.node.disk;
+    return JSON.stringify([[...records], first, entries.length]);
+  });
+  const isBlockEnd = (i: number) => disks[i] === disks[i - 1] && disks[i] !== disks[i + 1];
+  return disks.flatMap((_, i) => (isBlockEnd(i) ? [i + 1] : [])).slice(0, 2);
+}
+
 test("a retry has the same ID as the first attempt (invariant 3)", () => {
   const c1 = new ClientHarness(exercise.Client);
   const requestId = c1.call(2000);
@@ -73,7 +88,20 @@ test("a call that times out completes as unknown (invariants 4 and 5)", () => {
 test("the client follows its contract over an unreliable network", () =>
   checkClient({ hasCrashes: false }, 60));
 
-test("the client follows its contract despite crashes", () => checkClient({ hasCrashes: true }, 60));
+test("the client follows its contract despite crashes", () => {
+  checkClient({ hasCrashes: true }, 60);
+  for (const count of findBlockEnds()) {
+    const c1 = new ClientHarness(exercise.Client);
+    const lastId = Math.max(...createMany(() => c1.completeCall(), count));
+    c1.node.crash();
+    c1.node.restart(new exercise.Client(c1.config));
+    const nextId = c1.completeCall();
+    assertThat(
+      nextId > lastId,
+      `Reused request ID: c1 made ${count} calls, with IDs up to ${lastId}, and crashed. Expected a higher ID next, got ${nextId} (invariant 3)`,
+    );
+  }
+});
 
 test("the client follows its contract with hundreds of calls in flight", () => {
   checkClient({ hasCrashes: true, maxBurst: 300 }, 3);

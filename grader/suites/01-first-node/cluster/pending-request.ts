@@ -44,6 +44,11 @@ export class PendingRequest {
     this.attempts = this.attempts.slice(1).filter(({ arrivedMs }) => nowMs <= arrivedMs + batchAllowanceMs);
   }
 
+  /** Forgets the attempts that only permitted a response, once it is too late for one. */
+  discardExpired(nowMs: number): void {
+    this.attempts = this.attempts.filter(({ isOwed, dueMs }) => isOwed || nowMs <= dueMs + batchAllowanceMs);
+  }
+
   /** Releases the proxy from its duty to respond. */
   release(): void {
     for (const attempt of this.attempts) attempt.isOwed = false;

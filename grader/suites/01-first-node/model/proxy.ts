@@ -198,6 +198,7 @@ export class ProxyModel implements NodeModel<ProxyMessage> {
 
   #onResponse({ pending, response, respondedMs }: TrackedRequest, actual: Response): void {
     const { nowMs } = this.#node;
+    pending.discardExpired(nowMs);
     const [oldest] = pending.attempts;
     const summary = `f1 reported "${actual.outcome}" with value ${actual.value} for ${describeRequest(actual)}`;
     if (!oldest)

@@ -8,6 +8,7 @@ export class ClientHarness {
   /** The times at which each request was sent, by request ID. */
   readonly attempts = new Map<number, number[]>();
   readonly done: Done[] = [];
+  readonly config: ClientConfig;
   #callCount = 0;
 
   constructor(
@@ -15,6 +16,7 @@ export class ClientHarness {
     seed = 1,
     config: ClientConfig = { server: "s1", baseMs: 50, capMs: 800 },
   ) {
+    this.config = config;
     this.node = new NodeHarness(new Client(config), { self: "c1", peers: ["s1"], seed });
   }
 
@@ -30,6 +32,14 @@ export class ClientHarness {
       requestId !== undefined,
       `The application made ${callId}. Expected a request to s1 with a new ID, got none`,
     );
+    return requestId;
+  }
+
+  /** Makes a call and answers it. Returns the ID of its request, and forgets all attempts so far. */
+  completeCall(): number {
+    const requestId = this.call(100);
+    this.reply({ type: "Ok", requestId, value: 0 });
+    this.attempts.clear();
     return requestId;
   }
 
