@@ -27,7 +27,8 @@ type Timer = string;
  *   sent exactly one `LatencyReport`. It covers every request of this load
  *   test, and no others, using the `percentile` of 02.1.
  *
- * These times are exact, so the usual allowance for batching doesn't apply.
+ * These times are exact, so the usual allowance for batching doesn't apply. A
+ * timer with a delay of 0 is fine, since it fires in the same millisecond.
  *
  * You may assume that `count` and `intervalMs` are positive integers, that load
  * tests don't overlap, that no message is lost, that the generator never
