@@ -157,6 +157,9 @@ test("a replica merges gossip, and sends every key to every peer in every period
 test("a crash never loses an acknowledged write or leads to a reused dot", () =>
   checkStore({ hasPeers: true, hasCrashes: true }, 150));
 
+test("writing the same value again creates a new version, which is stored and gossiped like any other", () =>
+  checkStore({ hasPeers: true, repeatsValues: true }, 20));
+
 test("a replica handles a long outage, and any number of keys and siblings", () => {
   for (const many of ["siblings", "keys"] as const) checkStore({ hasPeers: true, hasCrashes: true, many }, 1);
 });

@@ -44,6 +44,9 @@ test("transactions are atomic and durable, and a crash doesn't shorten commit wa
 test("timestamps stay in order when the server crashes and its clock moves", () =>
   checkServer({ ...retries, hasClockChanges: true, hasCrashes: true }, 150));
 
+test("a transaction that leaves its keys unchanged commits like any other", () =>
+  checkServer({ ...retries, hasCrashes: true, repeatsValues: true }, 25));
+
 test("a duplicate is recognized after a thousand other transactions", () =>
   checkServer({ ...retries, isLarge: true }, 1));
 

@@ -20,6 +20,8 @@ export interface StoreFeatures {
   /** Adds peers that accept writes and gossip, and duplicated messages. */
   readonly hasPeers?: boolean;
   readonly hasCrashes?: boolean;
+  /** Makes every write store the same value, so that versions differ only in their dots. */
+  readonly repeatsValues?: boolean;
   /** Ends the run with a long outage and hundreds of siblings, or with over a thousand keys. */
   readonly many?: "siblings" | "keys";
 }
@@ -111,6 +113,7 @@ export class StoreModel implements NodeModel<StoreMessage> {
   }
 
   #drawValue(): string {
+    if (this.#features.repeatsValues) return vary("same");
     if (this.#random.chance(0.15)) return this.#random.pick([vary("same"), ""]);
     return vary(`v${++this.#valueCount}`);
   }

@@ -25,6 +25,8 @@ export interface ServerFeatures {
   readonly hasDuplicates?: boolean;
   readonly hasClockChanges?: boolean;
   readonly hasCrashes?: boolean;
+  /** Makes most writes store the same value, so that many transactions change nothing. */
+  readonly repeatsValues?: boolean;
   /** Ends the run with a long queue for one key, and over a thousand more transactions. */
   readonly isLarge?: boolean;
 }
@@ -146,7 +148,9 @@ export class TransactionServerModel implements NodeModel<TransactionMessage> {
       (id) => !this.#txns.has(id),
     );
     const txn = random.chance(0.15) ? random.pick(unusual) : vary(`T${number}`);
-    const drawValue = (key: string) => (random.chance(0.1) ? "" : `${vary(`T${number}`)}/${key}`);
+    const repeatProbability = this.#features.repeatsValues ? 0.8 : 0.1;
+    const drawValue = (key: string) =>
+      random.chance(repeatProbability) ? "" : `${vary(`T${number}`)}/${key}`;
     const writes = Object.fromEntries(keys.map((key) => [key, drawValue(key)]));
     const [client, transact] = [random.pick(this.peers), { type: "Transact", txn, writes } as const];
     this.#txns.set(txn, { client, transact, keys });
