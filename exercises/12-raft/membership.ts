@@ -37,6 +37,10 @@ export function latestMembers(before: readonly NodeId[], entries: readonly Entry
  * intact. What it acknowledged in the current term may still count, but nothing
  * from an earlier term does.
  *
+ * A joining server starts no elections while its configuration is empty. While
+ * it is catching up through configurations that omit it, it may start them or
+ * not, but its own vote doesn't count.
+ *
  * A leader that removes itself (thesis §4.2.2) carries on, sending entries and
  * snapshots but not counting itself, until its latest configuration is
  * committed. It then steps down, and later entries may be lost. It doesn't step

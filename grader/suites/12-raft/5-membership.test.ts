@@ -14,7 +14,8 @@ import {
 import { threeServers } from "./cluster/config.ts";
 import { inheritLongLog } from "./model/large-situations.ts";
 import { checkScript, checkServer } from "./model/server.ts";
-import { leaveBehind, overwriteEntries, planCrash, removeLeader } from "./model/situations.ts";
+import { fiveMembers } from "./model/setup.ts";
+import { addMemberBack, leaveBehind, overwriteEntries, planCrash, removeLeader } from "./model/situations.ts";
 import { scenarios } from "./scenarios.ts";
 
 test("latestMembers returns the last configuration in the log (thesis §4.1)", () =>
@@ -75,6 +76,9 @@ test("a leader that was once removed, and has been added back, stays in office (
       for (let i = 0; i < 2; i++) actions.commitCommand();
     },
   ));
+
+test("a member that is added back gets no credit for what it acknowledged in an earlier term (thesis §4.1)", () =>
+  checkScript(work, { through: "membership", config: { members: fiveMembers } }, 8, addMemberBack));
 
 test("a snapshot records the configuration as of its last entry (§7)", () =>
   checkScript(work, { through: "membership", config: { members: threeServers } }, 30, (model) => {

@@ -34,6 +34,8 @@ export class CandidateRules {
   /** The election timer was last reset between these two times. */
   #earliestReset = { atMs: 0, cause: "" };
   #latestReset = { atMs: 0, cause: "" };
+  /** The last time at which the timer may have been reset without starting a round of PreVote, as by a vote. */
+  #extendedMs = 0;
 
   constructor(state: ServerState) {
     this.#state = state;
@@ -48,7 +50,8 @@ export class CandidateRules {
 
   /** Records that the server may have reset its election timer just now. */
   allowReset(cause: string): void {
-    this.#latestReset = { atMs: this.#state.node.nowMs, cause };
+    this.#extendedMs = this.#state.node.nowMs;
+    this.#latestReset = { atMs: this.#extendedMs, cause };
   }
 
   onSettled({ didResetTimer, atMs, from, message }: ServerInput): void {
@@ -132,9 +135,9 @@ export class CandidateRules {
         (id) => id === self || (poll?.grants.get(id) ?? -1) >= (state.contact?.atMs ?? 0),
       );
       if (!isMajority(members, (id) => granters.includes(id))) {
-        const since = state.contact ? " since it last heard from a leader" : "";
+        const since = state.contact ? " and since it last heard from a leader" : "";
         fail(
-          `Disruptive election: ${self} ${action}, with pre-votes for that term from only ${listIds(granters)}${since}. Expected it to wait for a majority of ${listIds(members)}`,
+          `Disruptive election: ${self} ${action}, with pre-votes for that term from only ${listIds(granters)} in this round${since}. Expected it to wait for a majority of ${listIds(members)}`,
         );
       }
     }
@@ -189,10 +192,19 @@ export class CandidateRules {
     const fresh = this.#startPoll(term, action, log);
     // A new round for the same term looks just like a retransmission.
     if (!open) this.#checkTimerExpired(action);
-    this.allowReset(action);
+    this.#latestReset = { atMs: fresh.lastAskedMs, cause: action };
+    if (open) this.#discardOldGrants(open);
     this.preVote =
       open?.log.entries === log.entries ? open : { ...fresh, grants: open?.grants ?? fresh.grants };
     return this.preVote;
+  }
+
+  /** Discards the pre-votes that arrived so long ago that the election timer must have started a new round since. */
+  #discardOldGrants({ grants }: Poll): void {
+    const { node, config } = this.#state;
+    const expiredMs = node.nowMs - config.electionMaxMs - 2 * lagMs;
+    for (const [id, grantedMs] of grants)
+      if (Math.max(grantedMs, this.#extendedMs) < expiredMs) grants.delete(id);
   }
 
   onVote(from: NodeId, { term, voteGranted }: RequestVoteReply): void {

@@ -115,6 +115,29 @@ export function overwriteEntries(model: RaftServerModel, through: "entries" | "s
   actions.commitCommand();
 }
 
+/** Has one member acknowledge entries that are then overwritten. The next leader removes it, and the server adds it back. */
+export function addMemberBack({ random, actions, rivals, state }: RaftServerModel): void {
+  actions.becomeLeader();
+  actions.commitCommand();
+  const witness = random.pick(state.members.filter((id) => id !== self));
+  random.list(8, 16, () => actions.propose(1));
+  for (let round = 0; round < 2; round++) {
+    actions.pause();
+    actions.exchange(witness);
+  }
+  state.node.network.inFlight.length = 0;
+  const rival = rivals.takeOver();
+  if (!rival) return;
+  rival.log.push({ type: "NoOp", term: rival.term });
+  rivals.replicate(rival, 1);
+  rivals.changeMembers(rival, witness);
+  rivals.sendLog(rival);
+  actions.becomeLeader();
+  actions.commitCommand();
+  actions.changeMembers(witness);
+  actions.commitCommand();
+}
+
 /** Has the server remove itself, while other things happen before the change commits. */
 export function removeLeader(model: RaftServerModel): void {
   const { random, actions, state } = model;
@@ -242,11 +265,15 @@ export function hearFromSome(model: RaftServerModel): void {
   }
 }
 
-/** Lets the server time out, and delivers the members' answers one at a time, in a random order. */
+/** Lets the server time out, and delivers the members' answers one at a time. They may span several rounds of PreVote. */
 export function collectVotes({ random, actions, state }: RaftServerModel): void {
   actions.timeOut();
   for (const id of random.shuffle(state.members)) {
     actions.pause();
+    if (state.config.preVote && random.chance(0.2)) {
+      state.node.runOutage(2 * state.config.electionMaxMs);
+      actions.timeOut();
+    }
     actions.exchange(id);
   }
 }
