@@ -6,7 +6,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { commands, getCommandFile, listCommands } from "./course/commands.mjs";
+import { commands, getCommandFile } from "./course/commands.mjs";
 
 function exitWithError(message) {
   console.error(message);
@@ -44,13 +44,14 @@ async function installOnFirstUse(name) {
 }
 
 /** Returns `main`, and a function that imports the module of a command. */
-async function loadCli({ bundled, preload } = {}) {
+async function loadCli(command) {
+  const { bundled, preload } = commands[command] ?? {};
   try {
     if (bundled) {
       const { bundleCli } = await import("./build/bundle-cache.mjs");
-      const commandFiles = listCommands((info) => info.bundled).map((name) => [name, getCommandFile(name)]);
-      const { main, files } = await import(pathToFileURL(await bundleCli(commandFiles)).href);
-      return { main, load: (name) => files[name]() };
+      const bundle = await bundleCli(command, getCommandFile(command));
+      const { main, files } = await import(pathToFileURL(bundle).href);
+      return { main, load: files.command };
     }
     if (preload) await import(preload);
     const { register } = await import("tsx/esm/api");
@@ -67,5 +68,5 @@ async function loadCli({ bundled, preload } = {}) {
 
 const args = process.argv.slice(2);
 await installOnFirstUse(args[0]);
-const { main, load } = await loadCli(commands[args[0]]);
+const { main, load } = await loadCli(args[0]);
 process.exitCode = await main(args, load);

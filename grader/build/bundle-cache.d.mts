@@ -7,10 +7,8 @@
 export declare function bundleProgram(
   name: "worker" | "cluster-node" | "compiler" | "book-server",
 ): Promise<string>;
-/** Bundles the CLI together with the given commands, whose files are relative to the project root. */
-export declare function bundleCli(
-  commandFiles: readonly (readonly [name: string, file: string])[],
-): Promise<string>;
+/** Bundles the CLI together with one command, whose file is relative to the project root. */
+export declare function bundleCli(name: string, file: string): Promise<string>;
 /** Bundles a program that runs inside a sandbox. */
 export declare function bundleSandboxProgram(name: "sandbox" | "probes"): Promise<string>;
 /** Bundles the browser script of the trace viewer. */

@@ -54,14 +54,15 @@ export async function bundleProgram(name) {
   );
 }
 
-/** Bundles the CLI. The bundle exports `main`, and `files`, which has a loader for each bundled command. */
-export async function bundleCli(commandFiles) {
-  const files = commandFiles
-    .map(([name, file]) => [name, join(projectRoot, file)])
-    // Handouts omit some commands.
-    .filter(([, path]) => existsSync(path));
+/**
+ * Bundles the CLI with one command, so that no command pays for loading the others. The bundle exports `main`, and
+ * `files.command`, which loads the command.
+ */
+export async function bundleCli(name, file) {
+  // Handouts omit some commands.
+  const files = [["command", join(projectRoot, file)]].filter(([, path]) => existsSync(path));
   const text = createReexport(join(projectRoot, "grader/cli/main.ts")) + createLoaderTable(files);
-  return await getCachedBundle("cli.mjs", text, programOptions);
+  return await getCachedBundle(`cli-${name.replace(":", "-")}.mjs`, text, programOptions);
 }
 
 /** On Windows, a path can start with a lowercase letter too: VS Code's terminal calls the drive `c:`. */

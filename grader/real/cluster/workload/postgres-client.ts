@@ -61,7 +61,7 @@ class PostgresConnection implements StoreConnection {
   async #open(): Promise<pg.Client | undefined> {
     if (this.#client) return this.#client;
     const port = this.#ports[Math.floor(Math.random() * this.#ports.length)]!;
-    // Import lazily. All commands share one bundle, so a static import would slow down every command's startup.
+    // Import lazily, because most clusters never run a SQL workload.
     const { Client } = (await import("pg")).default;
     const client = new Client({
       host: loopback,
