@@ -1,3 +1,4 @@
+import { NotImplemented } from "#lib/exercise";
 import { type Counterexample, explore, formatExplorationReplay, type NamedExploration } from "#lib/explore";
 import { parseReplay, type ReplaySpec, type RunResult, run, type Scenario } from "#lib/nemesis";
 import { MisuseError, type NodeId } from "#lib/sim";
@@ -56,8 +57,13 @@ export async function findCounterexample(
   for (const exploration of Object.values(explorations)) {
     const { invariants = [], stateInvariants = [] } = exploration.options(submission);
     if (![...invariants, ...stateInvariants].some(({ name }) => name === invariant)) continue;
-    const found = runExploration(exploration, submission);
-    if (found?.violation.invariant === invariant) return found;
+    try {
+      const found = runExploration(exploration, submission);
+      if (found?.violation.invariant === invariant) return found;
+    } catch (error) {
+      // An exploration may need a later part, such as crash recovery, that the learner hasn't reached yet.
+      if (!(error instanceof NotImplemented)) throw error;
+    }
   }
   return undefined;
 }

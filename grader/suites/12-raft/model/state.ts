@@ -197,8 +197,12 @@ export class ServerState {
       );
     }
     if (term > this.maxTerm) {
+      const note =
+        this.members.length === 0
+          ? ", since a server whose configuration is empty ignores election timeouts"
+          : "";
       fail(
-        `${self} sent ${type} for term ${term}, but it hasn't started an election in that term, or had a reason to adopt it. Expected at most term ${this.maxTerm}`,
+        `${self} sent ${type} for term ${term}, but it hasn't started an election in that term, or had a reason to adopt it. Expected at most term ${this.maxTerm}${note}`,
       );
     }
     this.sentTerm = term;
