@@ -1,8 +1,9 @@
 import { format } from "node:util";
 
-const maxLines = 12;
+const defaultMaxLines = 12;
 const maxLineLength = 160;
 
+let maxLines = defaultMaxLines;
 let buffered: string[] = [];
 let lineCount = 0;
 let write: (line: string) => void = (line) => buffered.push(line);
@@ -72,8 +73,9 @@ export function setOutputListener(listener: (line: string) => void): void {
   buffered = [];
 }
 
-/** Clears the output and removes the listener, in preparation for the next part. */
-export function resetOutput(): void {
+/** Clears the output and removes the listener, in preparation for the next part. It keeps `limit` lines. */
+export function resetOutput(limit = defaultMaxLines): void {
+  maxLines = limit;
   buffered = [];
   lineCount = 0;
   write = (line) => buffered.push(line);

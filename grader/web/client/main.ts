@@ -2,11 +2,12 @@
 import type { ChapterVerdict } from "../../runner/score.ts";
 import { enableGlossaryPopups } from "./glossary-popups.ts";
 import { isLocalServer, onReport } from "./local-api.ts";
+import { openEditor, restoreEditor } from "./open-editor.ts";
 import { saveScores, showProgress } from "./progress.ts";
 import { addPropertyButtons } from "./property-buttons.ts";
 import { showQuizProgress, startQuiz } from "./quiz.ts";
 import { showReadingProgress, trackReading } from "./reading-progress.ts";
-import { readStored, writeStored } from "./storage.ts";
+import { writeStored } from "./storage.ts";
 import { addTracePlayers } from "./trace-player.ts";
 
 const root = document.documentElement;
@@ -80,14 +81,9 @@ for (const [type, isHighlighted] of [
     if (link) document.getElementById(link.hash.slice(1))?.classList.toggle("highlighted", isHighlighted);
   });
 
-// The editor is large, so it is imported only when the reader opens it.
 const editorButton = document.querySelector<HTMLButtonElement>("#write");
-const openEditor = async (target?: string) => {
-  const { openWorkspace } = await import("../editor/workspace.tsx");
-  await openWorkspace(find("#workspace"), editorButton?.dataset.chapter ?? "", target);
-};
 editorButton?.addEventListener("click", () => openEditor());
-if (editorButton && (readStored("workspace") === "open" || location.hash.startsWith("#run="))) openEditor();
+if (editorButton) restoreEditor();
 // Turn mentions of exercise files and of `npm run grade` into buttons that open the editor.
 for (const code of document.querySelectorAll("article code")) {
   const [, file, part] =

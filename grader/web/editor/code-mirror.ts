@@ -22,6 +22,7 @@ import { tags } from "@lezer/highlight";
 import { hangingIndent } from "./hanging-indent.ts";
 import type { LanguageClient } from "./language/client.ts";
 import { createLanguageExtensions, type LanguageContext } from "./language/extensions.ts";
+import type { EditorTypeError } from "./language/service.ts";
 
 const highlightStyle = HighlightStyle.define([
   { tag: [tags.keyword, tags.modifier, tags.operatorKeyword], color: "var(--code-token-keyword)" },
@@ -55,8 +56,8 @@ export interface CodeEditorOptions extends Pick<LanguageContext, "onDefinition">
   onGrade(wholeChapter: boolean): void;
   /** Called when the reader wants to undo a jump to a definition. */
   onBack(): void;
-  /** Called with the number of errors in the open file after each type check, or with undefined if it isn't known. */
-  onTypeErrors(count: number | undefined): void;
+  /** Called with the errors in the open file after each type check, or with undefined if they aren't known. */
+  onTypeErrors(errors: readonly EditorTypeError[] | undefined): void;
 }
 
 /** The pause in typing after which the file is type-checked. */
@@ -141,7 +142,7 @@ export class CodeEditor {
     // If the text has changed in the meantime, another check follows.
     if (doc !== this.#view.state.doc) return;
     this.#replaceMarkers("TypeScript", errors ?? []);
-    this.#options.onTypeErrors(readOnly ? undefined : errors?.length);
+    this.#options.onTypeErrors(readOnly ? undefined : errors);
   }
 
   /** Moves the cursor and scrolls it into view. */

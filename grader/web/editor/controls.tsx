@@ -39,7 +39,9 @@ export function FileTabs({ workspace, files, selected, findParts, onSelect }: Fi
           onClick={() => onSelect(name)}
         >
           {name.replace(/\.ts$/, "")}
-          {workspace.isChanged(name) && <i role="img" aria-label="changed" />}
+          {workspace.isChanged(name) && (
+            <i role="img" aria-label="changed" title="You have edited this file" />
+          )}
         </button>
       ))}
     </div>
@@ -47,25 +49,18 @@ export function FileTabs({ workspace, files, selected, findParts, onSelect }: Fi
 }
 
 interface GradeBarProps {
-  readonly isReadOnly: boolean;
-  /** The parts that are implemented in the open file. */
+  /** The parts that the main button grades. */
   readonly parts: readonly PartRubric[];
   readonly state: GradingState;
   onGrade(wholeChapter: boolean): void;
 }
 
 /** Renders the grading buttons and the elapsed time. */
-export function GradeBar({ isReadOnly, parts, state, onGrade }: GradeBarProps) {
-  const [first] = parts;
-  const label =
-    parts.length > 1
-      ? listFormat.format(parts.map(({ part }) => part))
-      : first
-        ? formatPartTitle(first)
-        : "all";
+export function GradeBar({ parts, state, onGrade }: GradeBarProps) {
+  const label = listFormat.format(parts.map(parts.length > 1 ? ({ part }) => part : formatPartTitle));
   return (
     <div class="actions">
-      <button type="button" class="main" onClick={() => onGrade(false)} disabled={!first && !isReadOnly}>
+      <button type="button" class="main" onClick={() => onGrade(false)}>
         Grade {label} <kbd>{gradeShortcut}</kbd>
       </button>
       <button type="button" onClick={() => onGrade(true)}>

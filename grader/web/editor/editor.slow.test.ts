@@ -101,6 +101,7 @@ async function checkDefinitions(page: Page): Promise<void> {
   await poll(() => readActiveLine(page)).toContain("export class Server");
   await page.keyboard.press("F12");
   await getButton(page, "Back to server.ts").waitFor();
+  await getButton(page, /^Grade 01\.1/).waitFor();
 }
 
 // Skipping is safe: in CI, ../book.slow.test.ts fails if there is no browser.
@@ -128,6 +129,10 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor in a browser", (
     await checkTypeErrors(page);
     await checkCompletion(page);
     await checkDefinitions(page);
+    await getButton(page, "Back to server.ts").click();
+    await page.locator('.cm-content[aria-label="server.ts"]').press("Control+End");
+    await page.keyboard.insertText("if (");
+    await getButton(page, /syntax error/).waitFor();
 
     const worker = page.workers().find((candidate) => languageWorkerUrl.test(candidate.url()));
     await worker?.evaluate("void setTimeout(() => { throw new Error('out of luck'); })");
@@ -223,6 +228,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor in a browser", (
     await poll(isCached).toBe(true);
     await page.context().setOffline(true);
     await page.reload();
+    await page.locator(".cm-content").click();
     await page.getByText("No type errors").waitFor();
     await page.goto(`${book.base}05-partitioning.html`);
     await getButton(page, "npm run grade 05.1").click();

@@ -3,9 +3,10 @@ import type { PartRubric, Rubric } from "../../course/rubric.ts";
 import { writeStored } from "../client/storage.ts";
 import { CodeEditor } from "./code-mirror.ts";
 import { LanguageClient, type LanguageStatus } from "./language/client.ts";
+import type { EditorTypeError } from "./language/service.ts";
 import type { EditorNavigation } from "./navigation.ts";
 import type { GradingState } from "./results-pane.tsx";
-import { grade } from "./runner.ts";
+import { grade, warmUp } from "./runner.ts";
 import { loadVerdict, saveVerdict, snapshotCode } from "./saved-verdict.ts";
 import type { WorkspaceFiles } from "./workspace-files.ts";
 
@@ -82,10 +83,13 @@ export function useCodeEditor(
   navigation: EditorNavigation,
   language: LanguageClient,
   onSubmit: (wholeChapter: boolean) => void,
+  /** Whether the editor reopened by itself, in which case it leaves the focus in the text. */
+  isRestored: boolean,
 ) {
   const container = useRef<HTMLDivElement>(null);
   const editor = useRef<CodeEditor>(undefined);
-  const [typeErrorCount, onTypeErrors] = useState<number>();
+  const [fileErrors, onTypeErrors] = useState<readonly EditorTypeError[]>();
+  const [initialPlace] = useState(navigation.place);
   const [, setVersion] = useState(0);
   const rerender = () => setVersion((version) => version + 1);
   // The listeners below are registered once, so they read the current arguments through a ref.
@@ -119,6 +123,13 @@ export function useCodeEditor(
       onDefinition: (definition, origin) => latest.current.navigation.jump(definition, origin),
     });
     workspace.onExternalChange(reload);
+    // The compilers are large downloads, which someone who is only reading doesn't need.
+    const startWorkers = () => {
+      warmUp();
+      language.start();
+      editor.current?.checkTypes();
+    };
+    container.current?.addEventListener("focusin", startWorkers, { once: true });
     // The shortcut also works when the focus is outside the editor.
     addEventListener("keydown", (event) => {
       if (event.defaultPrevented || event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
@@ -129,8 +140,8 @@ export function useCodeEditor(
     const { file, cursor } = navigation.place;
     showOpenFile();
     if (cursor) editor.current?.goTo(cursor);
-    editor.current?.focus();
+    if (!isRestored || navigation.place !== initialPlace) editor.current?.focus();
     if (!(file in navigation.references)) writeStored(`file/${workspace.slug}`, file);
   }, [navigation.place]);
-  return { container, editor, typeErrorCount };
+  return { container, editor, fileErrors };
 }

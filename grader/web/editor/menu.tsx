@@ -1,4 +1,4 @@
-import { useRef, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { isLocalServer } from "../client/local-api.ts";
 import { type FileBackup, listBackups } from "./backups.ts";
 import { packTar, unpackTar } from "./tar.ts";
@@ -42,6 +42,12 @@ async function readUpload(upload: File) {
 export function FileMenu({ workspace, file }: { readonly workspace: WorkspaceFiles; readonly file: string }) {
   const input = useRef<HTMLInputElement>(null);
   const [isOpen, setOpen] = useState(false);
+  const menu = useRef<HTMLDetailsElement>(null);
+  useEffect(() => {
+    const close = () => menu.current?.removeAttribute("open");
+    addEventListener("keydown", ({ key }) => key === "Escape" && close());
+    addEventListener("pointerdown", ({ target }) => menu.current?.contains(target as Node) || close());
+  }, []);
   const upload = ({ currentTarget }: { currentTarget: HTMLInputElement }) => {
     importFiles(workspace, [...(currentTarget.files ?? [])]);
     // Otherwise, choosing the same file again would fire no event.
@@ -61,7 +67,12 @@ export function FileMenu({ workspace, file }: { readonly workspace: WorkspaceFil
     );
   };
   return (
-    <details class="menu" open={isOpen} onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+    <details
+      class="menu"
+      ref={menu}
+      open={isOpen}
+      onToggle={({ currentTarget }) => setOpen(currentTarget.open)}
+    >
       <summary aria-label="More">⋯</summary>
       <div>
         {!isLocalServer && [
@@ -74,6 +85,7 @@ export function FileMenu({ workspace, file }: { readonly workspace: WorkspaceFil
           renderCommand(`Reset ${file} to its stub`, "Your version is kept in this menu", () =>
             workspace.reset(file),
           )}
+        {!workspace.files.includes(file) && <small>{file} is read-only, so there is nothing to reset.</small>}
         {listBackups(workspace.slug, file).map((backup) =>
           renderCommand(`Restore the version of ${timeFormat.format(backup.time)}`, backup.reason, () =>
             restore(backup),

@@ -15,11 +15,11 @@ export function useNavigation(initialFile: string, permanentTabs: readonly strin
   const [references, setReferences] = useState<FileContents>({});
   const [origins, setOrigins] = useState<readonly FileOffset[]>([]);
 
-  /** Opens a file. If it has no permanent tab, it gets a read-only one that shows `text`. */
-  const open = (file: string, cursor?: CursorTarget, text?: string) => {
-    if (text !== undefined && !permanentTabs.includes(file))
+  /** Opens a file, or refocuses the open one. If it has no permanent tab, it gets a read-only one that shows `text`. */
+  const open = (file: string | undefined, cursor?: CursorTarget, text?: string) => {
+    if (file !== undefined && text !== undefined && !permanentTabs.includes(file))
       setReferences((old) => ({ ...old, [file]: text }));
-    setPlace({ file, cursor });
+    setPlace((old) => ({ file: file ?? old.file, cursor }));
   };
   const jump = ({ file, offset, text }: SymbolDefinition, origin: FileOffset) => {
     setOrigins((old) => [...old, origin]);

@@ -16,8 +16,8 @@ import { Hints } from "./hints.tsx";
 import { NextStep } from "./next-step.tsx";
 import type { GradingResult, PartProgress } from "./runner.ts";
 import { snapshotCode } from "./saved-verdict.ts";
-import { createShareLink, type SharedRun } from "./share-link.ts";
-import { LinkedText, OtherFailures, PassedTests } from "./test-lists.tsx";
+import { ShareButton } from "./share-button.tsx";
+import { LinkedText, OtherFailures, PartOutput, PassedTests, RemainingTodos } from "./test-lists.tsx";
 import { TraceFigure } from "./trace-figure.tsx";
 import { ViewerButton } from "./viewer-frame.tsx";
 import type { WorkspaceFiles } from "./workspace-files.ts";
@@ -64,8 +64,8 @@ export function ResultsPane({ state, onGoTo, workspace }: ResultsPaneProps) {
         )}
         <p>
           {isLocalServer
-            ? "Your code is saved in exercises/, so you can also edit it in your own editor."
-            : "Your code is saved in this browser."}{" "}
+            ? "The editor saves your code in exercises/, so you can also use your own editor."
+            : "The editor saves your code in this browser."}{" "}
           Grade it whenever you like. If it violates an invariant, the grader shows you the failing run.
         </p>
       </section>
@@ -73,6 +73,7 @@ export function ResultsPane({ state, onGoTo, workspace }: ResultsPaneProps) {
   if (state.kind === "running")
     return (
       <section class="verdict">
+        {state.parts.length === 0 && <p>Starting the grader…</p>}
         {state.parts.map((part) =>
           part.verdict ? (
             <PartResult
@@ -89,7 +90,7 @@ export function ResultsPane({ state, onGoTo, workspace }: ResultsPaneProps) {
         )}
       </section>
     );
-  const { verdict, reports } = state.result;
+  const { verdict, reports, printed } = state.result;
   return (
     <section class="verdict" aria-live="polite" ref={container} tabindex={0}>
       {state.code === snapshotCode(workspace) ? (
@@ -102,6 +103,7 @@ export function ResultsPane({ state, onGoTo, workspace }: ResultsPaneProps) {
           key={part.rubric.part}
           part={part}
           reports={reports}
+          printed={printed}
           onGoTo={onGoTo}
           workspace={workspace}
           isOnlyPart={verdict.parts.length === 1}
@@ -146,12 +148,13 @@ function TestDots({
 interface PartProps {
   readonly part: PartVerdict;
   readonly reports: ReadonlyMap<string, FailureReport>;
+  readonly printed?: GradingResult["printed"];
   readonly onGoTo: GoTo;
   readonly workspace: WorkspaceFiles;
   readonly isOnlyPart: boolean;
 }
 
-function PartResult({ part, reports, onGoTo, workspace, isOnlyPart }: PartProps) {
+function PartResult({ part, reports, printed, onGoTo, workspace, isOnlyPart }: PartProps) {
   const { rubric, status, points, maxPoints, tests } = part;
   const notPassed = tests.filter((test) => test.status !== "passed");
   const failed = notPassed.filter((test) => test.status !== "not-started");
@@ -173,7 +176,11 @@ function PartResult({ part, reports, onGoTo, workspace, isOnlyPart }: PartProps)
         </span>
       </h3>
       <TestDots tests={tests.map((test) => [test.name, test, false])} />
-      {part.cappedBy !== undefined && <p class="invariant">{formatCap(part)}</p>}
+      {part.cappedBy !== undefined && (
+        <p class="invariant">
+          <LinkedText text={formatCap(part) ?? ""} onGoTo={onGoTo} />
+        </p>
+      )}
       {(!isQuiet || isOnlyPart) &&
         detailed.map((test) => (
           <FailureDetails
@@ -181,6 +188,7 @@ function PartResult({ part, reports, onGoTo, workspace, isOnlyPart }: PartProps)
             test={test}
             part={part}
             reports={reports}
+            printed={printed}
             onGoTo={onGoTo}
             workspace={workspace}
           />
@@ -188,13 +196,7 @@ function PartResult({ part, reports, onGoTo, workspace, isOnlyPart }: PartProps)
       {!isQuiet && <Hints part={part} />}
       {!isQuiet && <OtherFailures tests={others} onGoTo={onGoTo} />}
       <PassedTests tests={tests} isOpen={isOnlyPart && isQuiet} />
-      {part.output.length > 0 && (
-        <pre class="output">
-          {part.output.join("\n")}
-          {part.omittedLines > 0 &&
-            `\n… and ${part.omittedLines} more lines. To see all that one test prints, in a terminal: npm run replay ${(first ?? part.tests[0])?.id}`}
-        </pre>
-      )}
+      {!detailed.some(({ id }) => printed?.[id]?.length) && <PartOutput part={part} isOpen={isOnlyPart} />}
     </div>
   );
 }
@@ -203,11 +205,13 @@ function FailureDetails({
   test,
   part,
   reports,
+  printed,
   onGoTo,
   workspace,
 }: Omit<PartProps, "isOnlyPart"> & { test: TestVerdict }) {
   const { message, invariant, where, faults = [], trace = [], finalStates = [], replay } = test.outcome;
   const report = [...reports.values()].find((candidate) => candidate.replay === replay);
+  const output = printed?.[test.id] ?? [];
   return (
     <article class={test.status}>
       <h4>{formatTestHeading(test)}</h4>
@@ -221,6 +225,9 @@ function FailureDetails({
           </>
         )}
       </p>
+      {test.status === "not-started" && (
+        <RemainingTodos message={message} workspace={workspace} onGoTo={onGoTo} />
+      )}
       {faults.length > 0 && (
         <details open={faults.length <= 3}>
           <summary>{pluralize(faults.length, "injected fault")}</summary>
@@ -242,6 +249,14 @@ function FailureDetails({
           ))}
         </>
       )}
+      {output.length > 0 && (
+        <details class="printed" open>
+          <summary>What your code printed in this {replay ? "run" : "test"}</summary>
+          <pre class="output" tabindex={0}>
+            {output.join("\n")}
+          </pre>
+        </details>
+      )}
       {replay && (
         <p class="run-actions">
           {report?.viewerData && (
@@ -259,28 +274,6 @@ function FailureDetails({
 }
 
 const formatPartTitle = ({ rubric }: PartVerdict) => `${rubric.part} ${rubric.title}`;
-
-/**
- * Renders a button that copies a link to the failing run. It isn't offered under `npm start`, where the link wouldn't
- * work on another machine and code from a link could write local files.
- */
-function ShareButton({ run }: { run: SharedRun }) {
-  const [label, setLabel] = useState("Copy a link");
-  const copy = async () => {
-    const link = await createShareLink(run);
-    try {
-      await navigator.clipboard.writeText(link);
-      setLabel("Copied");
-    } catch {
-      prompt("Copy this link to share the run and your code:", link); // The Clipboard API needs a secure context.
-    }
-  };
-  return (
-    <button type="button" onClick={copy}>
-      {label}
-    </button>
-  );
-}
 
 /** Returns the test failures that point to a line of this file, at most one per line. Stale results have none. */
 export function listTestDiagnostics(

@@ -27,6 +27,8 @@ export interface GradingResult {
   readonly verdict: ChapterVerdict;
   /** The shrunk failures, keyed by the replay string of the original failing run. */
   readonly reports: ReadonlyMap<string, FailureReport>;
+  /** What the submission printed in each failing run, keyed by the test's ID. */
+  readonly printed?: { readonly [test: string]: readonly string[] };
 }
 
 /** The code and the parts to grade, with callbacks for intermediate results. */
@@ -249,11 +251,27 @@ class GradingSession {
   async #explainFailures(verdict: ChapterVerdict): Promise<GradingResult | undefined> {
     const failed = listFailedRuns(verdict.parts);
     const reports = new Map<string, FailureReport>();
-    const worker = failed.length === 0 ? undefined : this.#startWorker();
+    let worker: WorkerClient | undefined;
     for (const { replay } of failed) {
-      const report = await worker?.explain(replay);
+      worker ??= this.#startWorker();
+      const report = await worker.explain(replay);
       if (this.#isTerminated) return undefined;
       if (report) reports.set(replay, report);
+    }
+    const printed: { [test: string]: readonly string[] } = {};
+    for (const { rubric, tests } of verdict.parts.filter(({ output }) => output.length > 0)) {
+      for (const [i, { id, name, outcome }] of tests.filter(({ status }) => status === "failed").entries()) {
+        const report = reports.get(outcome.replay ?? "");
+        // A test without a run of its own is shown in full only if it comes first, and one that hung would hang again.
+        if (!report && (i > 0 || outcome.replay !== undefined || outcome.kind === "Died")) continue;
+        const run = report && {
+          replay: report.replay,
+          ...(report.recording && { recording: report.recording }),
+        };
+        worker ??= this.#startWorker();
+        printed[id] = await worker.captureOutput({ part: rubric.part, test: name, ...run });
+        if (this.#isTerminated) return undefined;
+      }
     }
     const parts = verdict.parts.map((part) => ({
       ...part,
@@ -264,6 +282,6 @@ class GradingSession {
         return { ...test, outcome: { ...test.outcome, ...details } };
       }),
     }));
-    return { verdict: { ...verdict, parts }, reports };
+    return { verdict: { ...verdict, parts }, reports, printed };
   }
 }

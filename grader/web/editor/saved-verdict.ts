@@ -22,7 +22,10 @@ export function saveVerdict(state: GradingState): void {
   for (const entries of [[...reports], []]) {
     try {
       sessionStorage.removeItem(key);
-      sessionStorage.setItem(key, JSON.stringify({ ...state, result: { verdict, reports: entries } }));
+      sessionStorage.setItem(
+        key,
+        JSON.stringify({ ...state, result: { ...state.result, reports: entries } }),
+      );
       return;
     } catch {
       // Storage is full or disabled. Grading again brings the verdict back.
@@ -36,7 +39,7 @@ export function loadVerdict(rubric: Rubric): GradingState {
     const state = JSON.parse(sessionStorage.getItem(`verdict/${rubric.chapter}`) ?? "");
     const { verdict, reports } = state.result;
     if (JSON.stringify(verdict.rubric) !== JSON.stringify(rubric)) return { kind: "idle" };
-    return { ...state, result: { verdict, reports: new Map(reports) } };
+    return { ...state, result: { ...state.result, reports: new Map(reports) } };
   } catch {
     return { kind: "idle" };
   }

@@ -1,22 +1,23 @@
-import { pluralize } from "#lib/trace";
 import { RetryNotice } from "../client/retry-notice.tsx";
 import type { CodeEditor } from "./code-mirror.ts";
 import type { LanguageClient } from "./language/client.ts";
+import type { EditorTypeError } from "./language/service.ts";
 import type { EditorNavigation } from "./navigation.ts";
+import { formatErrorCount } from "./type-errors.tsx";
 
 interface StatusBarProps {
   readonly editor: { readonly current: CodeEditor | undefined };
   readonly language: LanguageClient;
   readonly navigation: EditorNavigation;
   readonly isReadOnly: boolean;
-  readonly typeErrorCount: number | undefined;
+  readonly fileErrors: readonly EditorTypeError[] | undefined;
 }
 
 /** Renders the line below the code: the way back from a definition, the state of type checking, and Find. */
-export function StatusBar({ editor, language, navigation, isReadOnly, typeErrorCount }: StatusBarProps) {
+export function StatusBar({ editor, language, navigation, isReadOnly, fileErrors }: StatusBarProps) {
   const { status } = language;
   const { origin, place, references } = navigation;
-  const errorCount = status.kind === "ready" ? typeErrorCount : undefined;
+  const errors = status.kind === "ready" ? fileErrors : undefined;
   const retry = () => {
     language.reset();
     editor.current?.checkTypes();
@@ -33,7 +34,7 @@ export function StatusBar({ editor, language, navigation, isReadOnly, typeErrorC
       <div class="status-bar">
         {origin && (
           <button type="button" onClick={navigation.back}>
-            ← Back to {origin.file}
+            ← Back{origin.file !== place.file && ` to ${origin.file}`}
           </button>
         )}
         {isReadOnly && <span>Read-only</span>}
@@ -44,14 +45,14 @@ export function StatusBar({ editor, language, navigation, isReadOnly, typeErrorC
         )}
         <span class="type-status">
           {status.kind === "loading" && "Loading TypeScript…"}
-          {errorCount === 0 && "No type errors"}
-          {!!errorCount && (
+          {errors?.length === 0 && "No type errors"}
+          {errors && errors.length > 0 && (
             <button
               type="button"
               title="Go to the next error (F8)"
               onClick={() => editor.current?.goToNextError()}
             >
-              {pluralize(errorCount, "type error")}
+              {formatErrorCount(errors)}
             </button>
           )}
         </span>

@@ -1,23 +1,68 @@
 import { pluralize } from "#lib/trace";
-import type { TestVerdict } from "../../runner/score.ts";
+import type { PartVerdict, TestVerdict } from "../../runner/score.ts";
+import type { WorkspaceFiles } from "./workspace-files.ts";
 
 type GoTo = (where: string) => void;
 
-/** Renders text in which each source location, such as "exercises/05-partitioning/ring.ts:12", links to the editor. */
+/**
+ * Renders text in which each source location, such as "exercises/05-partitioning/ring.ts:12", links to the editor, and
+ * each "invariant 2" to its definition in the chapter.
+ */
 export function LinkedText({ text, onGoTo }: { text: string; onGoTo: GoTo }) {
-  const pieces = text.split(/(exercises\/[\w-]+\/[\w-]+\.ts:\d+)/);
+  const pieces = text.split(/(exercises\/[\w-]+\/[\w-]+\.ts:\d+|[Ii]nvariants? \d+)/);
+  const renderLink = (piece: string) =>
+    piece.startsWith("exercises/") ? (
+      <button type="button" class="location" onClick={() => onGoTo(piece)}>
+        {piece.split("/").at(-1)}
+      </button>
+    ) : (
+      <InvariantLink text={piece} />
+    );
+  return <>{pieces.map((piece, i) => (i % 2 === 0 ? piece : renderLink(piece)))}</>;
+}
+
+function InvariantLink({ text }: { text: string }) {
+  const item = document.querySelector("#invariants ~ ol")?.children[Number(text.split(" ")[1]) - 1];
+  if (!item) return <>{text}</>;
+  item.id ||= `invariant-${text.split(" ")[1]}`;
   return (
-    <>
-      {pieces.map((piece, i) =>
-        i % 2 === 0 ? (
-          piece
-        ) : (
-          <button type="button" class="location" key={piece} onClick={() => onGoTo(piece)}>
-            {piece.split("/").at(-1)}
-          </button>
-        ),
-      )}
-    </>
+    <a href={`#${item.id}`} title={item.textContent?.replace(/\s+/g, " ").trim()}>
+      {text}
+    </a>
+  );
+}
+
+/** Links to the remaining calls of the `todo` that a message names. They may be in another file than the open one. */
+export function RemainingTodos(props: { message: string; workspace: WorkspaceFiles; onGoTo: GoTo }) {
+  const { message, workspace, onGoTo } = props;
+  const call = /todo\("[\d.]+"\)/.exec(message)?.[0];
+  const locations = workspace.files.flatMap((file) =>
+    workspace
+      .text(file)
+      .split("\n")
+      .flatMap((line, i) =>
+        call && line.includes(call) ? `exercises/${workspace.slug}/${file}:${i + 1}` : [],
+      ),
+  );
+  if (locations.length === 0) return null;
+  return (
+    <p>
+      Still to write: <LinkedText text={locations.join(", ")} onGoTo={onGoTo} />
+    </p>
+  );
+}
+
+/** Shows the first lines that a part printed, across all of its tests. */
+export function PartOutput({ part, isOpen }: { part: PartVerdict; isOpen: boolean }) {
+  if (part.output.length === 0) return null;
+  return (
+    <details class="printed" open={isOpen}>
+      <summary>What your code printed, across all tests</summary>
+      <pre class="output" tabindex={0}>
+        {part.output.join("\n")}
+        {part.omittedLines > 0 && `\n… and ${pluralize(part.omittedLines, "more line")}`}
+      </pre>
+    </details>
   );
 }
 

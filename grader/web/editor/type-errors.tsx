@@ -19,6 +19,7 @@ export function useTypeErrors(
   const check = async (parts: readonly PartRubric[]) => {
     const id = ++lastCheck.current;
     setErrors([]);
+    language.start();
     const [graded, all] = [parts.flatMap(listPartFiles), rubric.parts.flatMap(listPartFiles)];
     const files = [...workspace.toSource().files.map(({ file }) => file), "index.ts"];
     const result = await language.request(
@@ -28,6 +29,15 @@ export function useTypeErrors(
     if (id === lastCheck.current) setErrors(result ?? []);
   };
   return [errors, check];
+}
+
+/** Returns a phrase such as "1 syntax error" or "2 type errors". */
+export function formatErrorCount(errors: readonly EditorTypeError[]): string {
+  const count = errors.filter(({ isSyntaxError }) => isSyntaxError).length;
+  return pluralize(
+    errors.length,
+    count === 0 ? "type error" : count === errors.length ? "syntax error" : "error",
+  );
 }
 
 interface TypeErrorListProps {
@@ -41,8 +51,12 @@ export function TypeErrorList({ errors, onGoTo }: TypeErrorListProps) {
   return (
     <section class="type-errors" aria-label="Type errors" aria-live="polite">
       <h3>
-        {pluralize(errors.length, "type error")}
-        <span>Type errors cost no points, but they often explain a failure.</span>
+        {formatErrorCount(errors)}
+        <span>
+          {errors.some(({ isSyntaxError }) => isSyntaxError)
+            ? "A file can't run until its syntax errors are fixed."
+            : "Type errors cost no points, but they often explain a failure."}
+        </span>
       </h3>
       <ul>
         {errors.map(({ file, line, from, message }) => (

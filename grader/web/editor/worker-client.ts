@@ -1,5 +1,6 @@
 import type { FailureReport } from "../../replay/failure-report.ts";
 import { describeWorkerError, maxSilenceMs, silenceMessage } from "../client/worker-failure.ts";
+import type { FailureToRerun } from "../runtime/failure-output.ts";
 import type { BrowserWorkerEvent, BrowserWorkerRequest } from "../runtime/worker.ts";
 
 /**
@@ -94,6 +95,16 @@ export class WorkerClient {
       this.onTimeout = () => resolve(undefined);
       this.onEvent = (event) => event.event === "explained" && resolve(event.report);
       this.send({ type: "explain", replay });
+    });
+  }
+
+  /** Reruns a failure that is known to terminate, and returns what the submission printed. */
+  captureOutput(failure: FailureToRerun): Promise<readonly string[]> {
+    return this.waitFor((resolve) => {
+      this.#timeoutMs = explainTimeoutMs;
+      this.onTimeout = () => resolve([]);
+      this.onEvent = (event) => event.event === "captured" && resolve(event.lines);
+      this.send({ type: "capture", failure });
     });
   }
 

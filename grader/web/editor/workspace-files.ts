@@ -140,6 +140,11 @@ export class WorkspaceFiles {
     this.#notify();
   }
 
+  /** Returns whether a file's stub leaves some of a part to the reader. */
+  hasTodo(file: string, part: string): boolean {
+    return this.#stubs[file]?.includes(`todo("${part}")`) ?? false;
+  }
+
   /** The parts whose stubs are still unchanged. */
   get notStarted(): ReadonlySet<string> {
     return findNotStartedParts(

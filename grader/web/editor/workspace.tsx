@@ -7,6 +7,7 @@ import { FileTabs, GradeBar } from "./controls.tsx";
 import { protocolFile, useCodeEditor, useGrading, useLanguageClient } from "./hooks.ts";
 import { FileMenu } from "./menu.tsx";
 import { useNavigation } from "./navigation.ts";
+import { findFileParts, usePartsToGrade } from "./parts-to-grade.ts";
 import {
   listPropertyDiagnostics,
   PropertiesPane,
@@ -14,7 +15,6 @@ import {
   usePropertyCheck,
 } from "./properties-pane.tsx";
 import { listTestDiagnostics, ResultsPane } from "./results-pane.tsx";
-import { warmUp } from "./runner.ts";
 import { readSharedRun, type SharedRun } from "./share-link.ts";
 import { SharedRunPrompt } from "./shared-run.tsx";
 import { Splitter } from "./splitter.tsx";
@@ -28,20 +28,20 @@ import "./code-mirror.css";
 const rubrics = import.meta.glob<Rubric>("../../suites/[0-9][0-9]-*/rubric.ts", { import: "default" });
 
 /** Navigates the mounted workspace to a target. It is undefined until the workspace has been opened once. */
-let showTarget: ((target: string) => void) | undefined;
+let showTarget: ((target: string | undefined) => void) | undefined;
 
 /**
  * Opens the editor next to the chapter's text. The optional target is a file to show ("hash.ts"), a part to grade
- * ("05.1"), or a part to write properties for ("properties 05.1").
+ * ("05.1"), or a part to write properties for ("properties 05.1"). `isRestored` says that the reader didn't ask for
+ * the editor, but had left it open on an earlier page.
  */
-export async function openWorkspace(container: HTMLElement, slug: string, target?: string): Promise<void> {
-  preserveScroll(() => {
-    document.body.classList.add("writing");
-    container.hidden = false;
-  });
-  writeStored("workspace", "open");
+export async function openWorkspace(
+  container: HTMLElement,
+  slug: string,
+  target?: string,
+  isRestored = false,
+): Promise<void> {
   if (!showTarget) {
-    warmUp();
     const shared = await readSharedRun();
     const [workspace, rubric] = await Promise.all([
       WorkspaceFiles.open(slug, shared?.texts),
@@ -49,11 +49,13 @@ export async function openWorkspace(container: HTMLElement, slug: string, target
     ]);
     if (!rubric) return;
     const initialTarget = target ?? Object.keys(shared?.texts ?? {})[0];
-    render(
-      <Workspace workspace={workspace} rubric={rubric} initialTarget={initialTarget} shared={shared} />,
-      container,
-    );
-  } else if (target) showTarget(target);
+    render(<Workspace {...{ workspace, rubric, initialTarget, shared, isRestored }} />, container);
+  } else showTarget(target);
+  preserveScroll(() => {
+    document.body.classList.add("writing");
+    container.hidden = false;
+  });
+  writeStored("workspace", "open");
 }
 
 function closeWorkspace(): void {
@@ -92,10 +94,11 @@ interface WorkspaceProps {
   readonly rubric: Rubric;
   readonly initialTarget: string | undefined;
   readonly shared: SharedRun | undefined;
+  readonly isRestored: boolean;
 }
 
 /** Holds the workspace's state, and connects the editor to grading and to property checks. */
-function useWorkspace({ workspace, rubric, initialTarget, shared }: WorkspaceProps) {
+function useWorkspace({ workspace, rubric, initialTarget, shared, isRestored }: WorkspaceProps) {
   const files = [...new Set([...rubric.parts.flatMap(listPartFiles), ...workspace.files, protocolFile])];
   const initial = parseTarget(rubric, initialTarget);
   const navigation = useNavigation(
@@ -109,7 +112,8 @@ function useWorkspace({ workspace, rubric, initialTarget, shared }: WorkspacePro
   const [properties, checkProperties] = usePropertyCheck(workspace.slug);
   // An empty string selects all parts.
   const [propertiesPart, setPropertiesPart] = useState(initial.propertiesPart ?? rubric.parts[0]?.part ?? "");
-  const findParts = (name: string) => rubric.parts.filter((part) => listPartFiles(part).includes(name));
+  const findParts = (name: string) => findFileParts(workspace, rubric, name);
+  const partsToGrade = usePartsToGrade(workspace, rubric, file);
 
   const submit = (wholeChapter: boolean) => {
     if (file === propertiesFile) {
@@ -118,10 +122,9 @@ function useWorkspace({ workspace, rubric, initialTarget, shared }: WorkspacePro
         .filter((part) => wholeChapter || propertiesPart === "" || part === propertiesPart);
       return checkProperties({ text: workspace.text(propertiesFile), parts });
     }
-    const parts = findParts(file);
-    gradeParts(wholeChapter || parts.length === 0 ? rubric.parts : parts);
+    gradeParts(wholeChapter ? rubric.parts : partsToGrade);
   };
-  const codeEditor = useCodeEditor(workspace, navigation, language, submit);
+  const codeEditor = useCodeEditor(workspace, navigation, language, submit, isRestored);
 
   const goTo = (location: string) => {
     const [, name = file, line = "1"] = /([\w-]+\.ts):(\d+)$/.exec(location) ?? [];
@@ -130,7 +133,7 @@ function useWorkspace({ workspace, rubric, initialTarget, shared }: WorkspacePro
   useEffect(() => {
     showTarget = (target) => {
       const parsed = parseTarget(rubric, target);
-      if (parsed.file) navigation.open(parsed.file);
+      navigation.open(parsed.file);
       if (parsed.partToGrade) gradeParts([parsed.partToGrade]);
       if (!parsed.propertiesPart) return;
       setPropertiesPart(parsed.propertiesPart);
@@ -151,18 +154,9 @@ function useWorkspace({ workspace, rubric, initialTarget, shared }: WorkspacePro
     navigation.open(name);
     scrollToPart(findParts(name)[0]);
   };
-  const state = {
-    files,
-    file,
-    navigation,
-    language,
-    grading,
-    failure,
-    typeErrors,
-    properties,
-    propertiesPart,
-  };
-  return { ...state, ...codeEditor, findParts, selectFile, setPropertiesPart, submit, goTo };
+  const state = { files, file, navigation, language, grading, failure, typeErrors, properties };
+  const actions = { findParts, selectFile, setPropertiesPart, submit, goTo };
+  return { ...state, ...codeEditor, ...actions, propertiesPart, partsToGrade };
 }
 
 function Workspace(props: WorkspaceProps) {
@@ -202,7 +196,7 @@ function Workspace(props: WorkspaceProps) {
           />
         ) : (
           <>
-            <GradeBar isReadOnly={isReadOnly} parts={findParts(file)} state={grading} onGrade={submit} />
+            <GradeBar parts={model.partsToGrade} state={grading} onGrade={submit} />
             {failure && <RetryNotice message={failure.message} onRetry={failure.retry} />}
             <TypeErrorList errors={model.typeErrors} onGoTo={goTo} />
             {shared && grading.kind === "idle" ? (

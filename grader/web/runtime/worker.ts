@@ -6,7 +6,7 @@
 import { compileFiles, listLocations, type SubmissionSource } from "../../compiler/compile-files.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
 import { minimizeFailure } from "../../replay/minimize.ts";
-import { countOmittedLines, setOutputListener } from "../../runner/worker/console.ts";
+import { countOmittedLines, resetOutput, setOutputListener } from "../../runner/worker/console.ts";
 import type { SerializedError } from "../../runner/worker/explain-error.ts";
 import type { JournalEntry } from "../../runner/worker/journal.ts";
 import { loadSubmission, setLoadingListener } from "../../runner/worker/module-loader.ts";
@@ -14,6 +14,7 @@ import { setProgressListener } from "../../runner/worker/progress.ts";
 import { type RunSettings, setSettings } from "../../runner/worker/settings.ts";
 import { beginTest, endTest } from "../../runner/worker/test-outcome.ts";
 import { importTests } from "./chapter-modules.ts";
+import { captureFailureOutput, type FailureToRerun } from "./failure-output.ts";
 import type { LocationEvent } from "./last-location.ts";
 import { getSubmission, setSubmission } from "./submission.ts";
 
@@ -21,13 +22,15 @@ import { getSubmission, setSubmission } from "./submission.ts";
 export type BrowserWorkerRequest =
   | { readonly type: "load"; readonly source: SubmissionSource; readonly settings: RunSettings }
   | { readonly type: "grade"; readonly part: string; readonly finished: readonly string[] }
-  | { readonly type: "explain"; readonly replay: string };
+  | { readonly type: "explain"; readonly replay: string }
+  | { readonly type: "capture"; readonly failure: FailureToRerun };
 
 /** A message to the page: either a journal entry like those that a Node worker writes, or a browser-specific event. */
 export type BrowserWorkerEvent =
   | JournalEntry
   | { readonly event: "ready" }
   | LocationEvent
+  | { readonly event: "captured"; readonly lines: readonly string[] }
   | { readonly event: "loaded"; readonly ms: number; readonly locations: readonly string[] }
   | { readonly event: "explained"; readonly replay: string; readonly report: FailureReport | undefined };
 
@@ -37,6 +40,7 @@ const scope = globalThis as unknown as {
 };
 const libraries = import.meta.glob(["../../../lib/*/index.ts", "../../../exercises/*/protocol.ts"]);
 const post = (event: BrowserWorkerEvent) => scope.postMessage(event);
+const postOutput = (line: string) => post({ event: "output", line });
 
 let slug = "";
 let queue: Promise<unknown> = Promise.resolve();
@@ -56,6 +60,8 @@ post({ event: "ready" });
 async function handleRequest(request: BrowserWorkerRequest): Promise<void> {
   if (request.type === "load") await load(request.source, request.settings);
   else if (request.type === "grade") await gradePart(request.part, new Set(request.finished));
+  else if (request.type === "capture")
+    post({ event: "captured", lines: await captureFailureOutput(request.failure, slug) });
   else {
     let report: FailureReport | undefined;
     for await (const candidate of minimizeFailure(request.replay, slug)) report = candidate;
@@ -67,7 +73,7 @@ async function load(source: SubmissionSource, settings: RunSettings): Promise<vo
   const start = performance.now();
   slug = source.slug;
   setSettings(settings);
-  setOutputListener((line) => post({ event: "output", line }));
+  setOutputListener(postOutput);
   setProgressListener((progress) => post({ event: "progress", progress: progress }));
   setLoadingListener((file) => post({ event: "loading", file }));
   const compiled = compileFiles(source);
@@ -98,5 +104,8 @@ async function gradePart(part: string, finished: ReadonlySet<string>): Promise<v
   }
   const count = countOmittedLines();
   if (count > 0) post({ event: "more-output", count });
+  // The next part gets its own allowance of lines.
+  resetOutput();
+  setOutputListener(postOutput);
   post({ event: "done" });
 }

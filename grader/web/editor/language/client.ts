@@ -5,10 +5,10 @@ import type { ChapterLanguageService } from "./service.ts";
 
 /** The state of the language worker. */
 export type LanguageStatus =
-  | { readonly kind: "loading" | "ready" }
+  | { readonly kind: "idle" | "loading" | "ready" }
   | { readonly kind: "failed"; readonly reason: string };
 
-/** The page's handle on the language worker, which it starts on the first request. */
+/** The page's handle on the language worker, which isn't downloaded until the first request after `start`. */
 export class LanguageClient {
   readonly #slug: string;
   readonly #readFiles: () => FileContents;
@@ -16,7 +16,7 @@ export class LanguageClient {
   readonly #pending: ((result: unknown) => void)[] = [];
   #worker: Worker | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #status: LanguageStatus = { kind: "loading" };
+  #status: LanguageStatus = { kind: "idle" };
 
   constructor(slug: string, readFiles: () => FileContents, onStatus: (status: LanguageStatus) => void) {
     this.#slug = slug;
@@ -28,18 +28,23 @@ export class LanguageClient {
     return this.#status;
   }
 
-  /** Calls a method of the service on the current files. Resolves to undefined if the worker has failed. */
+  /** Calls a method of the service on the current files. Resolves to undefined if the worker is idle or has failed. */
   request<Method extends LanguageMethod>(
     method: Method,
     argument: Parameters<ChapterLanguageService[Method]>[0],
   ): Promise<ReturnType<ChapterLanguageService[Method]> | undefined> {
-    if (this.#status.kind === "failed") return Promise.resolve(undefined);
+    if (this.#status.kind === "idle" || this.#status.kind === "failed") return Promise.resolve(undefined);
     this.#worker ??= this.#startWorker();
     const request: LanguageRequest = { slug: this.#slug, files: this.#readFiles(), method, argument };
     this.#worker.postMessage(request);
     return new Promise((resolve) => {
       if (this.#pending.push(resolve as (result: unknown) => void) === 1) this.#restartTimer();
     });
+  }
+
+  /** Lets requests through, once the reader has shown that they want to edit. */
+  start(): void {
+    if (this.#status.kind === "idle") this.#setStatus({ kind: "loading" });
   }
 
   /** Forgets a failure, so that the next request starts a new worker. */

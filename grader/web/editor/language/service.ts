@@ -20,6 +20,7 @@ export interface EditorTypeError extends OffsetRange {
   readonly file: string;
   readonly line: number;
   readonly message: string;
+  readonly isSyntaxError: boolean;
 }
 
 /** A declaration, split into tokens such as keywords and names, and its doc comment as safe HTML. */
@@ -90,7 +91,14 @@ export class ChapterLanguageService {
       return errors.map((error) => {
         const { start: from = 0, length = 0 } = error;
         const line = (error.file?.getLineAndCharacterOfPosition(from).line ?? 0) + 1;
-        return { file, line, from, to: from + length, message: formatMessage(error) };
+        return {
+          file,
+          line,
+          from,
+          to: from + length,
+          message: formatMessage(error),
+          isSyntaxError: errors === syntaxErrors,
+        };
       });
     });
   }

@@ -1,0 +1,45 @@
+/* Loads the editor on demand, because it is large. Its notices use no framework, since that may be what is missing. */
+import { readStored } from "./storage.ts";
+
+const notice = Object.assign(document.createElement("p"), { id: "editor-notice", className: "retry-notice" });
+let opening = Promise.resolve();
+
+/** Opens the editor, at one of the targets that `openWorkspace` accepts. Requests are handled in order. */
+export function openEditor(target?: string, isRestored = false): Promise<void> {
+  opening = opening.then(async () => {
+    notice.role = "status";
+    notice.textContent = "Loading the editor…";
+    if (!isRestored) document.body.append(notice);
+    try {
+      const { openWorkspace } = await import("../editor/workspace.tsx");
+      const slug = document.querySelector<HTMLElement>("#write")?.dataset.chapter ?? "";
+      await openWorkspace(document.querySelector("#workspace") as HTMLElement, slug, target, isRestored);
+      notice.remove();
+    } catch (error) {
+      console.error(error);
+      showFailure();
+    }
+  });
+  return opening;
+}
+
+function showFailure(): void {
+  // Some browsers remember a failed import until the page is reloaded, so importing again may not help.
+  const button = Object.assign(document.createElement("button"), { textContent: "Reload the page" });
+  button.addEventListener("click", () => location.reload());
+  notice.role = "alert";
+  notice.replaceChildren(
+    "The editor couldn't be loaded. Check your connection, or that the book's server is still running.",
+    button,
+  );
+  document.body.append(notice);
+}
+
+/** Opens the editor if the page's address is a shared run, or if the reader left it open. */
+export function restoreEditor(): void {
+  const [entry] = performance.getEntriesByType("navigation") as PerformanceNavigationTiming[];
+  // On a narrow screen the editor replaces the text, which is what someone who opens a chapter wants to see.
+  const hidesNewText = matchMedia("(max-width: 60rem)").matches && entry?.type !== "reload";
+  if (location.hash.startsWith("#run=")) openEditor();
+  else if (readStored("workspace") === "open" && !hidesNewText) openEditor(undefined, true);
+}

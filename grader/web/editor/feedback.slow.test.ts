@@ -1,0 +1,120 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Browser, Page } from "playwright-core";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { projectRoot } from "../../course/paths.ts";
+import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
+import { type BookServer, buildAndServeBook, languageWorkerUrl } from "../test-server.ts";
+
+let browser: Browser;
+let book: BookServer;
+let page: Page;
+
+const getButton = (name: string | RegExp) => page.getByRole("button", { name }).first();
+const readSolution = (path: string) => readFileSync(join(projectRoot, "solutions", path), "utf8");
+
+async function openChapter(slug: string, texts: { readonly [file: string]: string } = {}): Promise<void> {
+  const entries = Object.entries(texts).map(([file, text]) => [
+    `work/${slug}/${file}`,
+    JSON.stringify({ text }),
+  ]);
+  await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(Object.fromEntries(entries))})`);
+  await page.goto(`${book.base}${slug}.html`);
+}
+
+async function grade(part: string): Promise<void> {
+  await getButton(`npm run grade ${part}`).click();
+  await page.locator(".time", { hasText: /^[\d.]+ s$/ }).waitFor();
+}
+
+// Skipping is safe: in CI, ../book.slow.test.ts fails if there is no browser.
+if (missingBrowserReason !== undefined) console.log(`skipped: ${missingBrowserReason}`);
+
+describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () => {
+  beforeAll(async () => {
+    [browser, book] = await Promise.all([openBrowser(), buildAndServeBook()]);
+  });
+  afterAll(async () => {
+    await browser.close();
+    book.close();
+  });
+  beforeEach(async () => {
+    page = await browser.newPage({ serviceWorkers: "block", viewport: { width: 1280, height: 900 } });
+    page.setDefaultTimeout(120_000);
+    await page.route(languageWorkerUrl, () => {});
+  });
+  afterEach(() => page.close());
+
+  test("an editor that fails to load says so, and one that was left open waits to be used", async () => {
+    const editorUrl = /\/assets\/workspace-[\w-]{8}\.js/;
+    await page.route(editorUrl, (route) => route.abort());
+    await openChapter("01-first-node");
+    await page.keyboard.press("e");
+    await page.getByRole("alert").getByText("The editor couldn't be loaded").waitFor();
+    await page.unroute(editorUrl);
+    await Promise.all([page.waitForEvent("load"), getButton("Reload the page").click()]);
+    await page.keyboard.press("e");
+    await page.locator(".cm-content:focus").waitFor();
+
+    await page.addInitScript(`window.workers = [];
+      Worker = class extends Worker { constructor(url, options) { super(url, options); workers.push(String(url)); } };`);
+    await page.goto(`${book.base}12-raft.html`);
+    await page.locator(".cm-line", { hasText: "isQuorum" }).waitFor();
+    expect(await page.evaluate("document.activeElement.tagName")).toBe("BODY");
+    expect(await page.evaluate("workers.join()")).not.toMatch(languageWorkerUrl);
+    await page.locator(".cm-content").click();
+    expect(await page.evaluate("workers.join()")).toMatch(languageWorkerUrl);
+
+    for (const dismiss of [() => page.keyboard.press("Escape"), () => page.locator("h1").click()]) {
+      await page.getByLabel("More").click();
+      await getButton(/^Reset/).waitFor();
+      await dismiss();
+      await getButton(/^Reset/).waitFor({ state: "hidden" });
+    }
+
+    await page.setViewportSize({ width: 390, height: 800 });
+    await page.goto(`${book.base}02-why-distribute.html`, { waitUntil: "networkidle" });
+    expect(await page.locator("h1").isVisible()).toBe(true);
+  });
+
+  test("a failure shows the output of its own run, links to its invariant, and isn't in localStorage", async () => {
+    const server = readSolution("01-first-node/server.ts")
+      .replace("ctx.disk.sync();", "")
+      .replace(/onMessage\(.*\{$/m, '$& console.log("handling a request");');
+    await openChapter("01-first-node", { "server.ts": server });
+    await grade("01.1");
+    const outputs = await page.locator("#results article .printed pre").allInnerTexts();
+    // Both the scripted test and the shrunk run have one request before the crash, and one after it.
+    expect(outputs).toEqual(Array(2).fill("handling a request\nhandling a request"));
+    await page.locator("#results").getByRole("link", { name: "invariant 2" }).first().click();
+    expect(await page.locator(":target").innerText()).toMatch(/^Durability/);
+    // A verdict must never take the room that the reader's code needs.
+    expect(await page.evaluate("JSON.stringify(sessionStorage)")).toContain("Lost write");
+    expect(await page.evaluate("JSON.stringify(localStorage)")).not.toContain("Lost write");
+  });
+
+  test("a failure is explained even if the model checker needs a part that isn't written yet", async () => {
+    const files = readdirSync(join(projectRoot, "solutions/12-raft"));
+    const texts = Object.fromEntries(files.map((file) => [file, readSolution(`12-raft/${file}`)]));
+    await openChapter("12-raft", {
+      ...texts,
+      "election.ts": readSolution("12-raft/election.ts").replace(
+        /const canVote = .*/,
+        "const canVote = true;",
+      ),
+      "storage.ts": `import { todo } from "#lib/exercise";
+        ${readSolution("12-raft/storage.ts").replace(/function recover.*/, '$& todo("12.3");')}`,
+    });
+    await grade("12.1");
+    expect(await page.locator("#results").getByRole("alert").allInnerTexts()).toEqual([]);
+    expect(await getButton("View the trace").isVisible()).toBe(true);
+  });
+
+  test("a part that continues in another file links to it, and is still graded from there", async () => {
+    await openChapter("12-raft");
+    await grade("12.1");
+    await getButton(/^replication\.ts:\d+$/).click();
+    await page.locator(".cm-activeLine", { hasText: 'todo("12.1")' }).waitFor();
+    await getButton(/^Grade 12\.1 and 12\.2/).waitFor();
+  });
+});

@@ -1,0 +1,50 @@
+import { parseExplorationReplay } from "#lib/explore";
+import { pluralize } from "#lib/trace";
+import type { FailureReport } from "../../replay/failure-report.ts";
+import { rerun } from "../../replay/rerun.ts";
+import { parseTestReplay } from "../../runner/test-replay.ts";
+import { countOmittedLines, resetOutput, setOutputListener } from "../../runner/worker/console.ts";
+import { beginTest } from "../../runner/worker/test-outcome.ts";
+import { importTests } from "./chapter-modules.ts";
+import { getSubmission } from "./submission.ts";
+
+/** A failed test and, if it has one, its shrunk run. */
+export interface FailureToRerun extends Partial<Pick<FailureReport, "replay" | "recording">> {
+  readonly part: string;
+  readonly test: string;
+}
+
+const maxLines = 200;
+
+/** Reruns one failure by itself, and returns what the submission printed. */
+export async function captureFailureOutput(failure: FailureToRerun, slug: string): Promise<string[]> {
+  const lines: string[] = [];
+  try {
+    const run = await prepareRun(failure, slug);
+    resetOutput(maxLines);
+    setOutputListener((line) => lines.push(line));
+    beginTest();
+    await run?.();
+  } catch {
+    // The run is expected to fail, and the verdict already says how.
+  }
+  const omittedCount = lines.length > 0 ? countOmittedLines() : 0;
+  resetOutput();
+  return omittedCount > 0 ? [...lines, `… and ${pluralize(omittedCount, "more line")}`] : lines;
+}
+
+async function prepareRun(
+  { part, test, replay, recording }: FailureToRerun,
+  slug: string,
+): Promise<(() => unknown) | undefined> {
+  if (replay === undefined)
+    return (await importTests(slug, part, getSubmission())).find(({ name }) => name === test)?.run;
+  const testReplay = parseTestReplay(replay);
+  if (testReplay && recording) {
+    const { execute, loadChecks } = await import("../../replay/generated-run.ts");
+    const check = (await loadChecks(testReplay, slug))[recording.check];
+    return check && (() => execute(check, recording.choices));
+  }
+  // The model checker interleaves many paths, so its output doesn't describe the counterexample.
+  return parseExplorationReplay(replay) === undefined ? () => rerun(replay, slug) : undefined;
+}
