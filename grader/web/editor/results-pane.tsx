@@ -17,7 +17,14 @@ import { NextStep } from "./next-step.tsx";
 import type { GradingResult, PartProgress } from "./runner.ts";
 import { snapshotCode } from "./saved-verdict.ts";
 import { ShareButton } from "./share-button.tsx";
-import { LinkedText, OtherFailures, PartOutput, PassedTests, RemainingTodos } from "./test-lists.tsx";
+import {
+  LinkedText,
+  OtherFailures,
+  PartOutput,
+  PassedTests,
+  PrintedLines,
+  RemainingTodos,
+} from "./test-lists.tsx";
 import { TraceFigure } from "./trace-figure.tsx";
 import { ViewerButton } from "./viewer-frame.tsx";
 import type { WorkspaceFiles } from "./workspace-files.ts";
@@ -211,7 +218,6 @@ function FailureDetails({
 }: Omit<PartProps, "isOnlyPart"> & { test: TestVerdict }) {
   const { message, invariant, where, faults = [], trace = [], finalStates = [], replay } = test.outcome;
   const report = [...reports.values()].find((candidate) => candidate.replay === replay);
-  const output = printed?.[test.id] ?? [];
   return (
     <article class={test.status}>
       <h4>{formatTestHeading(test)}</h4>
@@ -249,14 +255,7 @@ function FailureDetails({
           ))}
         </>
       )}
-      {output.length > 0 && (
-        <details class="printed" open>
-          <summary>What your code printed in this {replay ? "run" : "test"}</summary>
-          <pre class="output" tabindex={0}>
-            {output.join("\n")}
-          </pre>
-        </details>
-      )}
+      <PrintedLines lines={printed?.[test.id] ?? []} scope={replay ? "in this run" : "in this test"} />
       {replay && (
         <p class="run-actions">
           {report?.viewerData && (

@@ -52,18 +52,24 @@ export function RemainingTodos(props: { message: string; workspace: WorkspaceFil
   );
 }
 
-/** Shows the first lines that a part printed, across all of its tests. */
-export function PartOutput({ part, isOpen }: { part: PartVerdict; isOpen: boolean }) {
-  if (part.output.length === 0) return null;
+/** Shows what the reader's code printed. `scope` completes the heading, as in "in this run". */
+export function PrintedLines(props: { lines: readonly string[]; scope: string; isOpen?: boolean }) {
+  const { lines, scope, isOpen = true } = props;
+  if (lines.length === 0) return null;
   return (
     <details class="printed" open={isOpen}>
-      <summary>What your code printed, across all tests</summary>
+      <summary>What your code printed {scope}</summary>
       <pre class="output" tabindex={0}>
-        {part.output.join("\n")}
-        {part.omittedLines > 0 && `\n… and ${pluralize(part.omittedLines, "more line")}`}
+        {lines.join("\n")}
       </pre>
     </details>
   );
+}
+
+/** Shows the first lines that a part printed, across all of its tests. */
+export function PartOutput({ part, isOpen }: { part: PartVerdict; isOpen: boolean }) {
+  const omitted = part.omittedLines > 0 ? [`… and ${pluralize(part.omittedLines, "more line")}`] : [];
+  return <PrintedLines lines={[...part.output, ...omitted]} scope="across all tests" isOpen={isOpen} />;
 }
 
 /** Lists the tests that didn't pass and aren't shown in full. */
