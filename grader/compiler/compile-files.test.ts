@@ -35,6 +35,12 @@ test.each([
   expect(compile(`\n${code}`)?.error).toContain(message);
 });
 
+test("a missing brace is traced back to the block that it should close", () => {
+  const code = "class A {\n  f() {\n    if (1) {\n      g();\n    h();\n  }\n}\n";
+  expect(compile(code)?.error).toMatch(/^main.ts:8 does not parse: .* Is the `\{` on line 3 closed\?$/);
+  expect(compile(code.replace("h();", "} h(;"))?.error).not.toContain("closed");
+});
+
 test("a file that overflows SWC's stack is rejected, and doesn't affect the next one", () => {
   const nested = `export const run = ${"a=>".repeat(1500)}1`;
   expect(compile(nested)?.error).toBe("main.ts could not be compiled: it is too long or too deeply nested.");

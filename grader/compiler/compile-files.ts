@@ -1,5 +1,6 @@
 import MagicString from "magic-string";
 import { type AstNode, getChild, getChildren, getLineNumber, ParseError, parse, walk } from "./ast.ts";
+import { findUnclosedBrace } from "./find-unclosed-brace.ts";
 import { instrument, instrumentationPrologue } from "./instrument.ts";
 import { findRestrictionViolations, type RestrictionOptions } from "./restrictions.ts";
 import { type ModuleImport, rewriteModuleSyntax } from "./rewrite-modules.ts";
@@ -102,8 +103,11 @@ function compileFile({ file, path, text }: SourceFile, options: RestrictionOptio
     if (violation) return reject(`${path}:${violation.line} ${violation.message}.`);
     return { file, path, ...generateCheckedCode(source, path) };
   } catch (error) {
-    if (error instanceof ParseError)
-      return reject(`${path}:${error.line} does not parse: ${lowercaseFirst(error.message)}.`);
+    if (error instanceof ParseError) {
+      const opener = findUnclosedBrace(source) ?? error.line;
+      const advice = opener < error.line ? ` Is the \`{\` on line ${opener} closed?` : "";
+      return reject(`${path}:${error.line} does not parse: ${lowercaseFirst(error.message)}.${advice}`);
+    }
     if (isStackOverflow(error)) return reject(formatTooDeeplyNested(path));
     throw new CompilerError(
       `The grader failed to compile ${path} (${error}). This is a bug in the grader, not in that file, so please report it.`,

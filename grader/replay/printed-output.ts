@@ -38,7 +38,8 @@ export class PrintedOutput {
   list(): [position: string, lines: string[]][] {
     return [...this.#groups].map(([position, { lines, count }]) => {
       const omitted = count - maxPrintsPerPosition;
-      return [position, omitted > 0 ? [...lines, `     » … and ${pluralize(omitted, "more line")}`] : lines];
+      const rest = omitted > 0 ? [`     » … and ${pluralize(omitted, "more line")}`] : [];
+      return [position, [...collapseRepeats(lines), ...rest]];
     });
   }
 
@@ -75,6 +76,19 @@ export class PrintedOutput {
     } else Reflect.apply(Reflect.get(this.#console, method), this.#console, values);
     return this.#text;
   }
+}
+
+/** Replaces each run of three or more identical prints with one line and a count. */
+function collapseRepeats(lines: readonly string[]): string[] {
+  const result: string[] = [];
+  for (let start = 0, end = 0; start < lines.length; start = end) {
+    const line = lines[start] as string;
+    while (lines[end] === line) end++;
+    // The later lines of a single print, such as the rows of a table, have no marker.
+    if (end - start >= 3 && line.startsWith("     »")) result.push(`${line} (${end - start} times)`);
+    else result.push(...lines.slice(start, end));
+  }
+  return result;
 }
 
 /** Reduces a location to "server.ts:12". All files of a submission are in one folder. */

@@ -245,7 +245,7 @@ function formatOutput({ output, omittedLines, tests }: PartVerdict): string[] {
   const more = omittedLines > 0 ? [`      … ${pluralize(omittedLines, "more line")}`] : [];
   const test = tests.find(({ status }) => status === "failed") ?? tests[0];
   if (test && (omittedLines > 0 || output.some((line) => line.endsWith("…"))))
-    more.push(...wrap(`To see all that one test prints: npm run replay ${test.id}`, 6));
+    more.push(...wrap(`To see what one test prints, if anything: npm run replay ${test.id}`, 6));
   return ["", `    ${dim("printed by your code")}`, ...wrapOutput(output, 6), ...more];
 }
 

@@ -110,7 +110,7 @@ describe("in a sealed handout", () => {
   test("a scripted test replays as the text shows, and passes after a fix", () => {
     handout.write("server.ts", forgetfulServer);
     const verdict = handout.run("grade", "01.1").text;
-    expect(verdict).toMatch(/To see all that one test prints: npm run replay 01\.1\/test\d/);
+    expect(verdict).toMatch(/To see what one test prints, if anything: npm run replay 01\.1\/test\d/);
     expect(handout.run("replay", "01.1/test4")).toEqual({ status: 1, text: printedReplay });
     expect(handout.run("replay", "01.1").text.startsWith(`${listReplayNames(verdict)[0]}: `)).toBe(true);
     handout.write("server.ts", readSolution("server.ts"));
@@ -143,7 +143,7 @@ describe("in a sealed handout", () => {
     const { status, text } = handout.run("replay", "01.1/test4");
     expect(status).toBe(1);
     expect(text).toContain(`${join("exercises", slug, "server.ts")}:9 ran for 10,000,000 steps`);
-    expect(text).toContain("» … and 100 more lines");
+    expect(text).toMatch(/had 0 and adds 5 \(500 times\)\n *» … and 100 more lines/);
   });
 
   test("every console method prints with its line, and an exception points to the learner's file", () => {

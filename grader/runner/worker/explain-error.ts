@@ -35,7 +35,8 @@ export function explainError(thrown: SerializedError): TestOutcome {
     ...(typeof thrown.runSeed === "number" && name !== "ModuleLoadError" ? { runSeed: thrown.runSeed } : {}),
   });
 
-  if (name === "NotImplemented") return { status: "not-started", kind: name, message };
+  if (name === "NotImplemented")
+    return { status: "not-started", kind: name, message, ...getLocationField(message, where) };
   if (name === "UndecidedError") return { status: "error", kind: name, message };
   const explanation = cause && explainKnownCause(cause);
   if (name === "AssertionFailure") {
