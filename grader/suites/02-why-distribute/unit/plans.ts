@@ -31,7 +31,11 @@ export function findSimplestPlan(stage: Stage, needs: Requirements, catalog: Cat
     const plans: Plan[] = [];
     for (const { name: machine } of catalog) {
       // Removing a replica never makes a plan feasible, so most sizes can be skipped.
-      for (let replicas = stage === 1 ? 1 : 8; meetsRequirements({ stage, machine, shards, replicas }, needs, catalog); replicas--)
+      for (
+        let replicas = stage === 1 ? 1 : 8;
+        meetsRequirements({ stage, machine, shards, replicas }, needs, catalog);
+        replicas--
+      )
         plans.push({ stage, machine, shards, replicas });
     }
     const prices = plans.map((plan) => computePrice(plan, catalog));
