@@ -35,7 +35,8 @@ type Timer = { readonly type: string; readonly txn?: string };
  * executed again, however late it arrives, and doesn't prolong the wait. If the
  * original has been acknowledged, the duplicate gets the same reply, which may
  * wait for `earliest` to pass the timestamp again if the clock has stepped
- * back. Otherwise, one reply at the end of the wait is enough.
+ * back, but must not hold up other transactions. Otherwise, one reply at the
+ * end of the wait is enough.
  *
  * All of this holds across crashes, and an acknowledged transaction is durable.
  * An unacknowledged one may be lost, but only as a whole. Its client will retry
