@@ -78,6 +78,10 @@ async function checkCompletion(page: Page): Promise<void> {
   await page.locator(".cm-completionInfo", { hasText: /\.send\(.*Sends/s }).waitFor();
   await page.keyboard.type("d(from, ");
   await page.locator("[data-kind=active]", { hasText: "message: ServerMessage" }).waitFor();
+  await page.keyboard.type("app");
+  await page.getByRole("option", { name: /^app ?import from #lib\/sim/ }).click();
+  await page.locator(".cm-line", { hasText: /^import \{ app, .*"#lib\/sim";$/ }).waitFor();
+  expect(await readActiveLine(page)).toContain("ctx.send(from, app");
 }
 
 async function checkDefinitions(page: Page): Promise<void> {

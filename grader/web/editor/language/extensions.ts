@@ -1,9 +1,15 @@
-import { autocompletion, type CompletionContext, type CompletionResult } from "@codemirror/autocomplete";
+import {
+  autocompletion,
+  type Completion,
+  type CompletionContext,
+  type CompletionResult,
+  insertCompletionText,
+} from "@codemirror/autocomplete";
 import { localCompletionSource } from "@codemirror/lang-javascript";
 import { type Extension, Prec, StateEffect, StateField } from "@codemirror/state";
 import { activateHover, EditorView, hoverTooltip, keymap, showTooltip, type Tooltip } from "@codemirror/view";
 import type { LanguageClient } from "./client.ts";
-import type { FileOffset, SymbolDefinition, SymbolDescription } from "./service.ts";
+import type { CompletionName, FileOffset, SymbolDefinition, SymbolDescription } from "./service.ts";
 
 /** What the extensions need to know about the file that they serve. */
 export interface LanguageContext {
@@ -62,18 +68,41 @@ async function complete(
   const position = { file, offset: context.pos };
   const list = await client.request("listCompletions", position);
   if (!list) return null;
-  const options = list.entries.map(({ name, kind, rank }) => ({
-    label: name,
-    type: iconNames[kind] ?? kind,
-    boost: -rank,
-    info: async () => {
-      if (kind === "string" || kind === "keyword") return null;
-      const description = await client.request("describeCompletion", { ...position, name });
-      return description ? renderDescription(description) : null;
-    },
-  }));
+  const options = list.entries.map(
+    ({ name, origin, kind, rank }): Completion => ({
+      label: name,
+      ...(origin && {
+        detail: `import from ${origin.moduleSpecifier}`,
+        apply: (view, _, from, to) => insertWithImport(client, view, { file, name, origin }, from, to),
+      }),
+      type: iconNames[kind] ?? kind,
+      boost: -rank,
+      info: async () => {
+        if (kind === "string" || kind === "keyword") return null;
+        const description = await client.request("describeCompletion", { ...position, name, origin });
+        return description ? renderDescription(description) : null;
+      },
+    }),
+  );
   const from = list.from ?? context.matchBefore(/[\w$#]*/)?.from ?? context.pos;
   return { from, options, validFor: /^[\w$#]*$/ };
+}
+
+/** Inserts a name at once, and its import when the language service has worked out the edit. */
+async function insertWithImport(
+  client: LanguageClient,
+  view: EditorView,
+  completion: CompletionName & { readonly file: string },
+  from: number,
+  to: number,
+): Promise<void> {
+  view.dispatch(insertCompletionText(view.state, completion.name, from, to));
+  const { doc, selection } = view.state;
+  const offset = selection.main.head;
+  const changes = await client.request("listImportEdits", { ...completion, offset });
+  // The reader may have typed on in the meantime. The edits still apply if all of that came after them.
+  const end = Math.max(offset, ...(changes ?? []).map((change) => change.to));
+  if (changes && view.state.sliceDoc(0, end) === doc.sliceString(0, end)) view.dispatch({ changes });
 }
 
 function createHover(context: LanguageContext): Extension {

@@ -34,6 +34,31 @@ test("uses the project's compiler options and globals", () => {
   expect(listErrors("process.exit();")).toEqual(["1: Cannot find name 'process'."]);
 });
 
+test.each([
+  ["", "app", 'import { app } from "#lib/sim";'],
+  ['import type { Node } from "#lib/sim";\n', "app", 'import { app, type Node } from "#lib/sim";'],
+  ["", "histories", 'import { histories } from "#protocol/01-first-node";'],
+  ["let a: ", "ServerMessage", 'import type { ServerMessage } from "#protocol/01-first-node";'],
+  ["", "helper", 'import { helper } from "./b.ts";'],
+])("after %j, completing %s imports it as the grader requires", (before, name, expected) => {
+  let text = before + name;
+  service.update({ "a.ts": text, "b.ts": "export const helper = 1;", "index.ts": 'export * from "./b.ts";' });
+  const position = { file: "a.ts", offset: text.length };
+  const entries = service.listCompletions(position).entries.filter((entry) => entry.name === name);
+  expect(entries.length).toBe(1);
+  const edits = service.listImportEdits({ ...position, name, origin: entries[0]?.origin });
+  for (const { from, to, insert } of edits.reverse()) text = text.slice(0, from) + insert + text.slice(to);
+  expect(text.split("\n")[0]).toBe(expected);
+});
+
+test("completion offers no import that the grader would reject", () => {
+  service.update({ "a.ts": "" });
+  const { entries } = service.listCompletions({ file: "a.ts", offset: 0 });
+  const specifiers = new Set(entries.flatMap(({ origin }) => (origin ? [origin.moduleSpecifier] : [])));
+  expect(specifiers).toContain("#lib/sim");
+  for (const specifier of specifiers) expect(specifier).toMatch(/^#(lib\/[a-z]+|protocol\/01-first-node)$/);
+});
+
 test("counts a Windows line break as one character, as the editor does", () => {
   service.update({ "a.ts": "\r\n\r\nmissing;" });
   expect(service.listErrors(["a.ts"])).toMatchObject([{ line: 3, from: 2, to: 9 }]);

@@ -29,10 +29,16 @@ export interface SymbolDescription {
   readonly html: string;
 }
 
+/** A name that can be inserted. If it has to be imported first, `origin` says from where. */
+export interface CompletionName {
+  readonly name: string;
+  readonly origin?: ts.CompletionEntryData | undefined;
+}
+
 /** The names that can be inserted at a position. They replace the text that starts at `from`, if it is set. */
 export interface CompletionList {
   readonly from: number | undefined;
-  readonly entries: readonly { readonly name: string; readonly kind: string; readonly rank: number }[];
+  readonly entries: readonly (CompletionName & { readonly kind: string; readonly rank: number })[];
 }
 
 /** The place where a symbol is declared, with the text of that file. */
@@ -43,8 +49,14 @@ export interface SymbolDefinition extends FileOffset {
 // Comments can come from a shared link, so they may not contain HTML or anything that makes a request.
 const markdown = new MarkdownIt({ html: false }).disable(["image", "link", "autolink", "reference"]);
 
-/** The module that declares `console`. The project always includes it, even if a chapter no longer imports it. */
-const globalsPath = "/lib/exercise/index.ts";
+/** The modules that are loaded even if no file imports them, so that `console` is declared and their names complete. */
+const libraryPaths = ["/lib/exercise/index.ts", "/lib/sim/index.ts"];
+
+const completionPreferences: ts.UserPreferences = {
+  includeCompletionsForModuleExports: true,
+  // The grader accepts only #lib/…, #protocol/… and the chapter's own files, whose index.ts would form a cycle.
+  autoImportSpecifierExcludeRegexes: ["^(?!#lib/[a-z]+$|#protocol/|\\./(?!index\\.|protocol\\.))"],
+};
 
 /** Answers the editor's questions about one chapter's code, using TypeScript's language service on files in memory. */
 export class ChapterLanguageService {
@@ -64,7 +76,7 @@ export class ChapterLanguageService {
       getCompilationSettings: () => options,
       getCurrentDirectory: () => "/",
       getDefaultLibFileName: () => "/typescript/lib.d.ts",
-      getScriptFileNames: () => [...this.#chapterPaths, globalsPath],
+      getScriptFileNames: () => [...this.#chapterPaths, ...libraryPaths, `${this.#folder}protocol.ts`],
       getScriptVersion: (path) => String(this.#files.get(path)?.version),
       getScriptSnapshot: (path) => {
         const text = readFile(path);
@@ -104,17 +116,26 @@ export class ChapterLanguageService {
   }
 
   listCompletions({ file, offset }: FileOffset): CompletionList {
-    const info = this.#service.getCompletionsAtPosition(this.#toPath(file), offset, {});
-    const entries = (info?.entries ?? []).map(({ name, kind, sortText }) => {
-      return { name, kind, rank: Number.parseInt(sortText, 10) || 0 };
+    const info = this.#service.getCompletionsAtPosition(this.#toPath(file), offset, completionPreferences);
+    const entries = (info?.entries ?? []).map(({ name, kind, sortText, data }) => {
+      return { name, origin: data, kind, rank: Number.parseInt(sortText, 10) || 0 };
     });
     return { from: info?.optionalReplacementSpan?.start, entries };
   }
 
-  describeCompletion({ file, offset, name }: FileOffset & { name: string }): SymbolDescription | undefined {
-    const path = this.#toPath(file);
-    const details = this.#service.getCompletionEntryDetails(path, offset, name, {}, undefined, {}, undefined);
+  describeCompletion(completion: FileOffset & CompletionName): SymbolDescription | undefined {
+    const details = this.#getCompletionDetails(completion);
     return details && { tokens: details.displayParts, html: renderDocComment(details) };
+  }
+
+  /** Returns the edits that import a completed name, by extending an import or by adding one. */
+  listImportEdits(completion: FileOffset & CompletionName): (OffsetRange & { readonly insert: string })[] {
+    const changes = this.#getCompletionDetails(completion)?.codeActions?.[0]?.changes[0]?.textChanges ?? [];
+    return changes.map(({ span, newText }) => ({
+      from: span.start,
+      to: ts.textSpanEnd(span),
+      insert: newText,
+    }));
   }
 
   describeSymbol({ file, offset }: FileOffset): (SymbolDescription & OffsetRange) | undefined {
@@ -146,6 +167,18 @@ export class ChapterLanguageService {
     const { fileName, textSpan } = definition;
     const prefix = fileName.startsWith(this.#folder) ? this.#folder : "/";
     return { file: fileName.slice(prefix.length), offset: textSpan.start, text };
+  }
+
+  #getCompletionDetails({ file, offset, name, origin }: FileOffset & CompletionName) {
+    return this.#service.getCompletionEntryDetails(
+      this.#toPath(file),
+      offset,
+      name,
+      { ...ts.getDefaultFormatCodeSettings("\n"), indentSize: 2 },
+      origin?.moduleSpecifier,
+      completionPreferences,
+      origin,
+    );
   }
 
   #toPath(file: string): string {
