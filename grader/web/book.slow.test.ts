@@ -158,6 +158,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
       .click();
     await page.getByRole("tab", { name: "ring", selected: true }).waitFor();
     expect(page.url()).toContain("#052-");
+    await page.locator(".next-step").waitFor({ state: "detached" });
     await page.goto(`${server.base}index.html`);
     await page.getByText("Continue with 05.2").waitFor();
     expect(await page.locator(".contents .score", { hasText: "14" }).count()).toBe(1);

@@ -62,7 +62,7 @@ test("an error gets the same message inside and outside a simulated run", () => 
   const loadError = "exercises/90-counter/add.ts:2 does not parse: expected a semicolon.";
   expect(inRun(`onStart on c1 threw ModuleLoadError: ${loadError}`)).toEqual({
     status: "failed",
-    kind: "AssertionFailure",
+    kind: "ModuleLoadError",
     message: loadError,
   });
   const overflow = "Maximum call stack size exceeded";

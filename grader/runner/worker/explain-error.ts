@@ -41,7 +41,7 @@ export function explainError(thrown: SerializedError): TestOutcome {
   const explanation = cause && explainKnownCause(cause);
   if (name === "AssertionFailure") {
     // A load error occurs in every run, so leave out the replay string: a trace would add nothing.
-    if (cause?.name === "ModuleLoadError") return failed(cause.message);
+    if (cause?.name === "ModuleLoadError") return { ...failed(cause.message), kind: cause.name };
     return {
       ...failed(explanation ?? message),
       ...(typeof thrown.invariant === "string" ? { invariant: thrown.invariant } : {}),

@@ -86,11 +86,16 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
     const outputs = await page.locator("#results article .printed pre").allInnerTexts();
     // Both the scripted test and the shrunk run have one request before the crash, and one after it.
     expect(outputs).toEqual(Array(2).fill("handling a request\nhandling a request"));
+    const getTop = async (selector: string) =>
+      (await page.locator(`#results ${selector}`).first().boundingBox())?.y ?? Number.NaN;
+    expect(await getTop(".hints")).toBeLessThan(await getTop(".run"));
     await page.locator("#results").getByRole("link", { name: "invariant 2" }).first().click();
     expect(await page.locator(":target").innerText()).toMatch(/^Durability/);
     // A verdict must never take the room that the reader's code needs.
     expect(await page.evaluate("JSON.stringify(sessionStorage)")).toContain("Lost write");
     expect(await page.evaluate("JSON.stringify(localStorage)")).not.toContain("Lost write");
+    await getButton("View the trace").click();
+    expect(await page.frameLocator("iframe").locator("h1").innerText()).toMatch(/^Test failed: \w/);
   });
 
   test("a failure is explained even if the model checker needs a part that isn't written yet", async () => {
@@ -116,5 +121,13 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
     await getButton(/^replication\.ts:\d+$/).click();
     await page.locator(".cm-activeLine", { hasText: 'todo("12.1")' }).waitFor();
     await getButton(/^Grade 12\.1 and 12\.2/).waitFor();
+
+    // A syntax error belongs to no test in particular.
+    await page.keyboard.insertText("function broken(a { ");
+    await page.keyboard.press("Control+Enter");
+    const failure = page.locator("#results article.failed").first();
+    await failure.getByRole("heading", { name: "Your code couldn't be loaded" }).waitFor();
+    expect(await failure.locator("code").allInnerTexts()).toContain("{");
+    expect(await failure.innerText()).not.toMatch(/`|hint/);
   });
 });

@@ -19,14 +19,14 @@ export interface GradingFailure {
   retry(): void;
 }
 
-/** Returns the state of grading, a function that grades the given parts, and the last grading's failure, if any. */
+/** Returns the state of grading, the last grading's failure, if any, and the functions that change them. */
 export function useGrading(
   workspace: WorkspaceFiles,
   rubric: Rubric,
   onStart: (parts: readonly PartRubric[]) => void,
   /** Whether the code comes from a shared link, in which case the reader's own saved verdict is left alone. */
   isShared: boolean,
-): [GradingState, (parts: readonly PartRubric[]) => void, GradingFailure | undefined] {
+) {
   const [failure, setFailure] = useState<GradingFailure>();
   const [state, setState] = useState<GradingState>(() => (isShared ? { kind: "idle" } : loadVerdict(rubric)));
   useLayoutEffect(() => {
@@ -62,9 +62,12 @@ export function useGrading(
       ms: current.kind === "done" ? current.ms : 0,
       code,
       isFinal: true,
+      hasMovedOn: current.kind === "done" && current.hasMovedOn === true,
     }));
   };
-  return [state, gradeParts, failure];
+  const moveOn = () =>
+    setState((current) => (current.kind === "done" ? { ...current, hasMovedOn: true } : current));
+  return { grading: state, failure, gradeParts, moveOn };
 }
 
 /** Returns the client of the chapter's language service, and rerenders the component when its status changes. */

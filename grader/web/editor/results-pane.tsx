@@ -1,3 +1,4 @@
+import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { formatViolation, pluralize } from "#lib/trace";
 import type { FailureReport } from "../../replay/failure-report.ts";
@@ -37,8 +38,11 @@ export type GradingState =
       readonly kind: "done";
       readonly result: GradingResult;
       readonly ms: number;
-      readonly isFinal: boolean /** The code that was graded, as `snapshotCode` returns it. */;
+      readonly isFinal: boolean;
+      /** The code that was graded, as `snapshotCode` returns it. */
       readonly code: string;
+      /** Whether the reader has followed the link to the next part. */
+      readonly hasMovedOn?: boolean;
     };
 
 type GoTo = (where: string) => void;
@@ -46,11 +50,12 @@ type GoTo = (where: string) => void;
 interface ResultsPaneProps {
   readonly state: GradingState;
   readonly onGoTo: GoTo;
+  readonly onMoveOn: () => void;
   readonly workspace: WorkspaceFiles;
 }
 
 /** Renders the grading progress and results below the editor. */
-export function ResultsPane({ state, onGoTo, workspace }: ResultsPaneProps) {
+export function ResultsPane({ state, onGoTo, onMoveOn, workspace }: ResultsPaneProps) {
   const container = useRef<HTMLElement>(null);
   const [crashedTests] = useState(takeCrashedTests);
   // Scroll to the first failure, without `scrollIntoView`, which would also move the chapter's text.
@@ -101,7 +106,7 @@ export function ResultsPane({ state, onGoTo, workspace }: ResultsPaneProps) {
   return (
     <section class="verdict" aria-live="polite" ref={container} tabindex={0}>
       {state.code === snapshotCode(workspace) ? (
-        <NextStep verdict={verdict} onGoTo={onGoTo} />
+        !state.hasMovedOn && <NextStep verdict={verdict} onGoTo={onGoTo} onMoveOn={onMoveOn} />
       ) : (
         <p class="stale">Your code has changed since these results. Grade it again to update them.</p>
       )}
@@ -170,7 +175,9 @@ function PartResult({ part, reports, printed, onGoTo, workspace, isOnlyPart }: P
     outcome.replay && outcome.message !== first?.outcome.message;
   const second = first?.outcome.replay ? undefined : rest.find(addsFailingRun);
   const detailed = [first, second].filter((test) => test !== undefined);
-  const others = rest.filter((test) => test !== second);
+  // A load error fails every test, so repeating it would add nothing. Neither would hints, which are about the algorithm.
+  const loadError = first && isLoadError(first) ? first.outcome.message : undefined;
+  const others = rest.filter((test) => test !== second && test.outcome.message !== loadError);
   const isQuiet = status === "passed" || status === "not-started";
   return (
     <div class={`part ${status}`}>
@@ -198,9 +205,9 @@ function PartResult({ part, reports, printed, onGoTo, workspace, isOnlyPart }: P
             printed={printed}
             onGoTo={onGoTo}
             workspace={workspace}
+            hints={test === first && !isQuiet && loadError === undefined && <Hints part={part} />}
           />
         ))}
-      {!isQuiet && <Hints part={part} />}
       {!isQuiet && <OtherFailures tests={others} onGoTo={onGoTo} />}
       <PassedTests tests={tests} isOpen={isOnlyPart && isQuiet} />
       {!detailed.some(({ id }) => printed?.[id]?.length) && <PartOutput part={part} isOpen={isOnlyPart} />}
@@ -215,12 +222,13 @@ function FailureDetails({
   printed,
   onGoTo,
   workspace,
-}: Omit<PartProps, "isOnlyPart"> & { test: TestVerdict }) {
+  hints,
+}: Omit<PartProps, "isOnlyPart"> & { test: TestVerdict; hints: ComponentChildren }) {
   const { message, invariant, where, faults = [], trace = [], finalStates = [], replay } = test.outcome;
   const report = [...reports.values()].find((candidate) => candidate.replay === replay);
   return (
     <article class={test.status}>
-      <h4>{formatTestHeading(test)}</h4>
+      <h4>{isLoadError(test) ? "Your code couldn't be loaded" : formatTestHeading(test)}</h4>
       {invariant && <p class="invariant">{formatViolation(invariant)}</p>}
       <p>
         <LinkedText text={message} onGoTo={onGoTo} />
@@ -234,6 +242,7 @@ function FailureDetails({
       {test.status === "not-started" && (
         <RemainingTodos message={message} workspace={workspace} onGoTo={onGoTo} />
       )}
+      {hints}
       {faults.length > 0 && (
         <details open={faults.length <= 3}>
           <summary>{pluralize(faults.length, "injected fault")}</summary>
@@ -272,6 +281,7 @@ function FailureDetails({
   );
 }
 
+const isLoadError = ({ outcome }: TestVerdict) => outcome.kind === "ModuleLoadError";
 const formatPartTitle = ({ rubric }: PartVerdict) => `${rubric.part} ${rubric.title}`;
 
 /** Returns the test failures that point to a line of this file, at most one per line. Stale results have none. */

@@ -6,19 +6,21 @@ type GoTo = (where: string) => void;
 
 /**
  * Renders text in which each source location, such as "exercises/05-partitioning/ring.ts:12", links to the editor, and
- * each "invariant 2" to its definition in the chapter.
+ * each "invariant 2" to its definition in the chapter. Text in backticks is set as code.
  */
 export function LinkedText({ text, onGoTo }: { text: string; onGoTo: GoTo }) {
-  const pieces = text.split(/(exercises\/[\w-]+\/[\w-]+\.ts:\d+|[Ii]nvariants? \d+)/);
-  const renderLink = (piece: string) =>
-    piece.startsWith("exercises/") ? (
+  const pieces = text.split(/(`[^`\n]+`|exercises\/[\w-]+\/[\w-]+\.ts:\d+|[Ii]nvariants? \d+)/);
+  const renderMarkup = (piece: string) =>
+    piece.startsWith("`") ? (
+      <code>{piece.slice(1, -1)}</code>
+    ) : piece.startsWith("exercises/") ? (
       <button type="button" class="location" onClick={() => onGoTo(piece)}>
         {piece.split("/").at(-1)}
       </button>
     ) : (
       <InvariantLink text={piece} />
     );
-  return <>{pieces.map((piece, i) => (i % 2 === 0 ? piece : renderLink(piece)))}</>;
+  return <>{pieces.map((piece, i) => (i % 2 === 0 ? piece : renderMarkup(piece)))}</>;
 }
 
 function InvariantLink({ text }: { text: string }) {

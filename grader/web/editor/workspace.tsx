@@ -108,7 +108,12 @@ function useWorkspace({ workspace, rubric, initialTarget, shared, isRestored }: 
   const { file } = navigation.place;
   const language = useLanguageClient(workspace);
   const [typeErrors, checkTypes] = useTypeErrors(workspace, rubric, language);
-  const [grading, gradeParts, failure] = useGrading(workspace, rubric, checkTypes, shared !== undefined);
+  const { grading, failure, gradeParts, moveOn } = useGrading(
+    workspace,
+    rubric,
+    checkTypes,
+    shared !== undefined,
+  );
   const [properties, checkProperties] = usePropertyCheck(workspace.slug);
   // An empty string selects all parts.
   const [propertiesPart, setPropertiesPart] = useState(initial.propertiesPart ?? rubric.parts[0]?.part ?? "");
@@ -155,7 +160,7 @@ function useWorkspace({ workspace, rubric, initialTarget, shared, isRestored }: 
     scrollToPart(findParts(name)[0]);
   };
   const state = { files, file, navigation, language, grading, failure, typeErrors, properties };
-  const actions = { findParts, selectFile, setPropertiesPart, submit, goTo };
+  const actions = { findParts, selectFile, setPropertiesPart, submit, goTo, moveOn };
   return { ...state, ...codeEditor, ...actions, propertiesPart, partsToGrade };
 }
 
@@ -204,7 +209,7 @@ function Workspace(props: WorkspaceProps) {
                 <SharedRunPrompt run={shared} workspace={workspace} />
               </section>
             ) : (
-              <ResultsPane state={grading} onGoTo={goTo} workspace={workspace} />
+              <ResultsPane state={grading} onGoTo={goTo} onMoveOn={model.moveOn} workspace={workspace} />
             )}
           </>
         )}
