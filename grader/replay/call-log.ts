@@ -39,6 +39,17 @@ export function recordCalls<T>(action: () => T): { result: T; calls: string[] } 
   }
 }
 
+/**
+ * Returns whether the last of the recorded calls explains a failure by itself. It does if no object carries state from
+ * one call to the next, and the call either threw or is the only one that the failure's message is about.
+ */
+export function isAboutLastCall(calls: readonly string[], message: string): boolean {
+  const heads = calls.map((call) => /^\w+\(/.exec(call)?.[0]);
+  const head = heads.at(-1);
+  if (head === undefined || heads.includes(undefined)) return false;
+  return message.lastIndexOf(head) === 0 || calls.at(-1)?.endsWith(") threw") === true;
+}
+
 /** Adds a line to the recording, if there is one. */
 export function recordLine(line: string): void {
   log?.add(line);

@@ -10,7 +10,7 @@ import type { RunRecording, TestOutcome } from "../runner/worker/journal.ts";
 import { getSettings, seedsPerBase, setSettings } from "../runner/worker/settings.ts";
 import { type Choice, Choices } from "../testkit/choices.ts";
 import type { GeneratedCheck } from "../testkit/generated.ts";
-import { observeCalls, recordCalls } from "./call-log.ts";
+import { isAboutLastCall, observeCalls, recordCalls } from "./call-log.ts";
 import type { FailureReport } from "./failure-report.ts";
 import { shrinkChoices } from "./shrink-choices.ts";
 import { formatTraceText } from "./trace-text.ts";
@@ -127,7 +127,8 @@ function buildReport({ check, choices, failure: original }: GeneratedRun, id: Te
   const { message = "", where } = failure ?? original ?? {};
   const replay = formatTestReplay(id);
   const report = { message, ...(where === undefined ? {} : { where }), faults: [], finalStates: [], replay };
-  if (trace.length === 0) return { ...report, trace: formatCalls(calls, maxReportLines) };
+  if (trace.length === 0)
+    return { ...report, trace: formatCalls(calls, isAboutLastCall(calls, message) ? 1 : maxReportLines) };
   const lines = formatGeneratedTrace(trace, maxReportLines);
   const rows = [...trace.rows()];
   const nodes = [...new Set(rows.map(({ actor }) => actor))].filter((actor) => !actor.endsWith("'s app"));
@@ -138,7 +139,7 @@ function buildReport({ check, choices, failure: original }: GeneratedRun, id: Te
   const viewerData = buildViewerData({
     trace,
     result: { nodes },
-    failure: { kind: "invariant", invariant: "the node follows its contract", message, eventIndex: 0, ms: 0 },
+    failure: { message },
     failureTrace: { faults, lines, finalStates: [] },
     replay,
   });

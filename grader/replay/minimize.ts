@@ -83,7 +83,7 @@ function reportCounterexample(counterexample: CounterexampleRun): FailureReport 
 }
 
 function buildFailureReport(
-  run: Omit<ViewerRunInput, "failureTrace">,
+  run: Omit<ViewerRunInput, "failureTrace"> & { readonly failure: Failure },
   options: FailureTraceOptions,
 ): FailureReport {
   const { invariant, error, about, earlier } = run.failure;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type Choice, Choices } from "../testkit/choices.ts";
-import { observeCalls, recordCalls } from "./call-log.ts";
+import { isAboutLastCall, observeCalls, recordCalls } from "./call-log.ts";
 import { shrinkChoices } from "./shrink-choices.ts";
 
 /** Finds a value that fails, and returns the shrunk one. */
@@ -56,4 +56,15 @@ test("the call log shows functions, objects and the call that threw", () => {
     "counter2.add(2) = 7",
     "parse(x) threw",
   ]);
+});
+
+test.each([
+  [true, ["max(1, 2) = 2", "max(3, 1) = 1"], "max(3, 1): expected 3, got 1"],
+  [true, ["parse(1) = 1", "parse(x) threw"], "Your code threw SyntaxError"],
+  [false, ["max(1, 3) = 3", "max(3, 1) = 1"], "max(1, 3) differs from max(3, 1)"],
+  [false, ["hash(a) = 1", "hash(b) = 1"], "Two keys have the same hash"],
+  [false, ["ring = createRing()", "ring.add(n1)", "count({}) = 0"], "count(ring): expected 1, got 0"],
+  [false, [], "Nothing was called"],
+])("isAboutLastCall is %s for %j", (expected, calls, message) => {
+  expect(isAboutLastCall(calls, message)).toBe(expected);
 });

@@ -6,9 +6,9 @@ export interface ViewerData {
   readonly part: string;
   /** The title of the test. */
   readonly test: string;
-  /** The description of the violated invariant. */
-  readonly invariant: string;
-  /** The failure message, which says how the invariant was violated. */
+  /** The description of the violated invariant. A generated run has none. */
+  readonly invariant?: string;
+  /** The failure message, which says what went wrong. */
   readonly message: string;
   /** One description per injected fault, such as "the 3rd message from n1 to n2 is lost". */
   readonly faults: readonly string[];

@@ -9,7 +9,7 @@ export interface ViewerRunInput {
   /** The full trace. Record it with `states: true` to let the viewer show node state. */
   readonly trace: Trace;
   readonly result: Pick<RunResult, "nodes" | "history">;
-  readonly failure: Failure;
+  readonly failure: Pick<Failure, "message"> & Partial<Failure>;
   readonly failureTrace: FailureTrace;
   /** The replay string that reproduces the run. */
   readonly replay: string;
@@ -26,7 +26,7 @@ export function buildViewerData({
   const rows = [...trace.rows()];
   const witness = new Set(failure.operations);
   return {
-    invariant: failure.invariant,
+    ...(failure.invariant === undefined ? {} : { invariant: failure.invariant }),
     message: failure.message,
     faults: failureTrace.faults,
     replay,

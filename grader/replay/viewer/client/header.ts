@@ -2,14 +2,15 @@ import { counted, el } from "./dom.ts";
 import type { ViewerModel } from "./model.ts";
 import type { ViewState } from "./view-state.ts";
 
-/** Renders the page header: the violated invariant, the injected faults and the replay command. */
+/** Renders the page header: the violated invariant or else the failed test, the injected faults and the replay command. */
 export function headView(model: ViewerModel): HTMLElement {
   const { part, test, invariant, message, replay } = model.data;
+  const label = invariant === undefined ? "Test failed: " : "Invariant violated: ";
   return el(
     "header",
     { class: "top" },
-    el("p", { class: "place" }, el("b", {}, part), ` ${test}`),
-    el("h1", {}, el("span", { class: "violated" }, "Invariant violated: "), invariant),
+    el("p", { class: "place" }, el("b", {}, part), invariant !== undefined && ` ${test}`),
+    el("h1", {}, el("span", { class: "violated" }, label), invariant ?? test),
     el("p", { class: "happened" }, message),
     el("div", { class: "why" }, renderFaults(model), replay === "" ? undefined : replayView(replay)),
   );
