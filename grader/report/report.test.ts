@@ -166,7 +166,7 @@ test("a summary starts at a sentence boundary and truncates very long values", (
   expect([truncated.length, truncated.at(-1)?.endsWith(" …")]).toEqual([8, true]);
 });
 
-test("tests with the same message are grouped, each with its own replay command", () => {
+test("tests with the same message are grouped, one line each", () => {
   const same = { ...violated, where: "add.ts:7" };
   const verdict = buildVerdict({
     ...allTests(passed),
@@ -176,11 +176,29 @@ test("tests with the same message are grouped, each with its own replay command"
   });
   expect(formatChapter(verdict, context).join("\n")).toContain(`
     ✗ 2 more: for the same reason
-        two
-          replay   npm run replay 90.1/test2
-        three
-          replay   npm run replay 90.1/test3
+      90.1/test2  two
+      90.1/test3  three
+      replay   npm run replay 90.1/test2
 `);
+});
+
+test("after three other reasons, failures are only listed, with titles that fit on one line", () => {
+  const verdict = buildVerdict({ ...allTests(passed), one: violated });
+  const part = verdict.parts[0] ?? expect.fail("no part");
+  const tests = [1, 2, 3, 4, 5, 6].map((n) => ({
+    id: `90.1/test${n}`,
+    maxPoints: 100,
+    name: n === 6 ? "long ".repeat(20) : "short",
+    status: "failed" as const,
+    outcome: { status: "failed" as const, message: `reason ${n}` },
+  }));
+  expect(formatChapter({ ...verdict, parts: [{ ...part, tests }] }, context).join("\n")).toContain(`
+    ✗ short: reason 4
+      replay   npm run replay 90.1/test4
+    ✗ 2 more: for various reasons
+      90.1/test5  short
+      90.1/test6  ${"long ".repeat(11)}long…
+      replay   npm run replay 90.1/test5`);
 });
 
 test("a load error is shown once, with a count of the other tests", () => {

@@ -155,6 +155,8 @@ function formatHintCommand(part: PartVerdict, context: TerminalContext): string[
 }
 
 const maxReasonLines = 4;
+/** The number of reasons that are spelled out when there are many. The remaining failures are only listed. */
+const maxReasons = 3;
 
 /** Summarizes the failures that aren't shown in full, grouping tests that failed for the same reason. */
 function formatOtherFailures(
@@ -167,6 +169,14 @@ function formatOtherFailures(
     const reason = formatBriefReason(test, first, sameReason);
     groups.set(reason, [...(groups.get(reason) ?? []), test]);
   }
+  const surplus = [...groups].filter(([, [test]]) => test?.status === "failed").slice(maxReasons);
+  if (surplus.length > 1) {
+    for (const [reason] of surplus) groups.delete(reason);
+    groups.set(
+      "for various reasons",
+      surplus.flatMap(([, tests]) => tests),
+    );
+  }
   const lines: string[] = [];
   for (const [reason, [test, ...more]] of groups) {
     if (!test) continue;
@@ -177,12 +187,9 @@ function formatOtherFailures(
     // A load error fails every test, so listing their titles would add nothing.
     const isLoadError =
       first?.outcome.kind === "ModuleLoadError" && test.outcome.message === first.outcome.message;
-    if (more.length > 0 && !isLoadError) {
-      for (const item of [test, ...more])
-        lines.push(...formatListedTitle(formatTestHeading(item)), ...formatReplayCommand(item, 10));
-    }
+    if (more.length > 0 && !isLoadError) lines.push(...formatTestList([test, ...more]));
     if (!isShort) lines.push(...wrapTail("      why      ", reason, maxReasonLines));
-    if (more.length === 0) lines.push(...formatReplayCommand(test, 6));
+    lines.push(...formatReplayCommand(test, 6));
   }
   return lines.length > 0 ? ["", ...lines] : [];
 }
@@ -205,9 +212,13 @@ export function formatFailedTitle(title: string): string[] {
   return [`    ${red("✗")} ${head.trimStart()}`, ...tail];
 }
 
-function formatListedTitle(title: string): string[] {
-  const [head = "", ...tail] = wrap(title, 10);
-  return [`        ${head.trimStart()}`, ...tail];
+/** Formats one line per test: the short name that `npm run replay` accepts, and as much of the title as fits. */
+function formatTestList(tests: readonly TestVerdict[]): string[] {
+  const idWidth = Math.max(...tests.map(({ id }) => id.length));
+  return tests.map((test) => {
+    const line = `      ${test.id.padEnd(idWidth)}  ${formatTestHeading(test)}`;
+    return line.length <= terminalWidth ? line : `${line.slice(0, terminalWidth - 1).trimEnd()}…`;
+  });
 }
 
 /** Explains why a part counts as not started if its tests stopped at another part's `todo`. */

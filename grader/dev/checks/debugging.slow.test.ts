@@ -91,8 +91,9 @@ class Handout {
 }
 
 const listPrinted = (text: string) => text.split("\n").filter((line) => line.includes("»"));
-const listReplayNames = (text: string) =>
-  [...text.matchAll(/replay +npm run replay (.*)/g)].map(([, name = ""]) => name);
+const listReplayNames = (text: string) => [
+  ...new Set(text.match(/(?<=replay +npm run replay ).*|(?<=^ {6})[\d.]+\/test\d+/gm)),
+];
 
 describe("in a sealed handout", () => {
   let handout: Handout;
