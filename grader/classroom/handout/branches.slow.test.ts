@@ -56,6 +56,8 @@ beforeAll(() => {
     ".gitattributes",
     ".gitignore",
     ".npmrc",
+    ".vscode",
+    "vitest.config.ts",
   ])
     cpSync(join(projectRoot, name), join(course, name), { recursive: true });
   git(course, "init", "--quiet", "--initial-branch=main");

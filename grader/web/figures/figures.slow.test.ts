@@ -184,7 +184,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
       ["grader/cli.mjs", "replay", replay, "--against", "solutions"],
       { cwd: copy, maxBuffer: 1e8 },
     );
-    expect(replayed.stdout).toContain("n3 and the others cannot reach each other for 1410 ms");
+    expect(replayed.stdout).toMatch(/n3 and the others cannot reach each other for\s+1410 ms/);
     await getReplayInput(container).fill("12/five:1:stop.n3.300=200");
     await page.keyboard.press("Enter");
     await container.getByText("n3 is down from 300 to 500 ms").waitFor();
