@@ -22,7 +22,11 @@ const unbreakable = new RegExp(
 function fill(prefix: string, text: string, indent: number, width: number): string[] {
   const lines: string[] = [];
   let line = prefix;
-  for (const [i, word] of (text.match(unbreakable) ?? []).entries()) {
+  // Compact JSON has no spaces, so a value that is longer than a line may also break after its commas.
+  const words = (text.match(unbreakable) ?? []).flatMap((word) =>
+    indent + word.length > width && !word.includes("npm ") ? word.split(/(?<=,)/) : word,
+  );
+  for (const [i, word] of words.entries()) {
     if (i > 0 && line.length + word.length > width) {
       lines.push(line);
       line = " ".repeat(indent) + word.trimStart();
