@@ -1,9 +1,17 @@
 import type { Overlay } from "../compiler/overlay.ts";
 import type { Grader } from "../runner/grader.ts";
+import { getDefaultLimits } from "../runner/limits.ts";
 import type { ChapterVerdict, TestVerdict } from "../runner/score.ts";
+import { defaultRuns } from "../runner/worker/settings.ts";
 import { explainTask } from "./explain-task.ts";
 import { listFailedRuns } from "./failed-runs.ts";
 import { attachViewer, removeViewerFiles } from "./viewer-files.ts";
+
+/**
+ * Shrinking has its own budget of steps, so time limits are needed only to stop a hang. With a test's limits, a slow
+ * machine would cut the shrinking of a large run short, and show a different trace than a fast one.
+ */
+const limits = { ...getDefaultLimits(defaultRuns), testMs: [30_000, 15_000], partMs: 90_000 };
 
 /**
  * Returns the verdict with each failing run shrunk, formatted as a failure trace, and written to a trace viewer page. A
@@ -21,7 +29,7 @@ export async function explainFailures(
   const failed = listFailedRuns(verdict.parts);
   if (failed.length === 0) return verdict;
   const inputs = failed.map(({ replay }) => replay);
-  const results = await grader.runTask(explainTask, { chapter: slug, overlay, inputs });
+  const results = await grader.runTask(explainTask, { chapter: slug, overlay, inputs, limits });
   const explained = new Map<TestVerdict, TestVerdict>();
   for (const [i, run] of failed.entries()) {
     const report = results[i]?.output;
