@@ -35,10 +35,8 @@ test("the built book contains no identifier that appears only in the solutions",
     readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
       .filter((name) => /\.(ts|json|md)$/.test(name) && !/(^|\/)(wrong|right|node_modules)(\/|$)/.test(name))
       .map((name) => readFileSync(join(root, folder, name), "utf8"));
-  // The book includes the TypeScript compiler, which happens to share a few names with the solutions.
-  const compiler = readFileSync(compilerPath, "utf8");
   const known = new Set(
-    [...["exercises", "lib", "grader", "chapters"].flatMap(readSources), compiler].flatMap(findLongWords),
+    ["exercises", "lib", "grader", "chapters"].flatMap(readSources).flatMap(findLongWords),
   );
   const secret = new Set(
     readSources("solutions")
@@ -47,8 +45,12 @@ test("the built book contains no identifier that appears only in the solutions",
   );
   expect(secret.size).toBeGreaterThan(20);
   const scripts = files().filter((path) => path.endsWith(".js"));
+  // One script includes the TypeScript compiler, which happens to share a few names with the solutions.
+  const compilerWords = new Set(findLongWords(readFileSync(compilerPath, "utf8")));
   const leaked = scripts.flatMap((path) =>
-    findLongWords(readFileSync(path, "utf8")).filter((word) => secret.has(word)),
+    findLongWords(readFileSync(path, "utf8")).filter(
+      (word) => secret.has(word) && !(path.includes("language-worker") && compilerWords.has(word)),
+    ),
   );
   expect(leaked).toEqual([]);
 });
