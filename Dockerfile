@@ -2,7 +2,7 @@
 FROM node:22-bookworm-slim
 RUN apt-get update && apt-get install --yes --no-install-recommends bubblewrap git && rm -rf /var/lib/apt/lists/*
 WORKDIR /workbook
-COPY package.json package-lock.json .npmrc ./
-RUN npm ci
+COPY package.json package-lock.json ./
+RUN npm ci --include=dev
 COPY . .
 ENTRYPOINT ["node", "grader/cli.mjs"]

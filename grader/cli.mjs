@@ -6,6 +6,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { ensurePackages } from "./build/install-packages.mjs";
 import { commands, getCommandFile } from "./course/commands.mjs";
 
 function exitWithError(message) {
@@ -25,22 +26,11 @@ if (major < 20 || (major === 20 && minor < 19)) {
   );
 }
 
-/**
- * Runs `npm ci` if npm started this command in a fresh checkout. That makes getting started a single command, which
- * matters because the shells have no common way to chain two.
- */
+/** Installs what the command needs, if npm started it. Handouts have no `devDependencies`, so there both scopes agree. */
 async function installOnFirstUse(name) {
-  const root = join(import.meta.dirname, "..");
-  const { npm_execpath: npm = "", npm_lifecycle_event: script } = process.env;
-  if (script !== name || !npm.endsWith("npm-cli.js") || existsSync(join(root, "node_modules"))) return;
-  console.error("Installing the workbook's packages with `npm ci`. This happens only once.");
-  const { spawnSync } = await import("node:child_process");
-  // Run npm's script directly, because on Windows `npm` is a batch file, which needs a shell.
-  const { status } = spawnSync(process.execPath, [npm, "ci", "--no-audit", "--no-fund"], {
-    cwd: root,
-    stdio: ["ignore", process.stderr, process.stderr],
-  });
-  if (status !== 0) exitWithError("The installation failed. Fix the problem above, and run `npm ci`.");
+  if (process.env.npm_lifecycle_event !== name || !Object.hasOwn(commands, name)) return;
+  const problem = await ensurePackages(commands[name].audience === "learner" ? "learner" : "all");
+  if (problem !== undefined) exitWithError(problem);
 }
 
 /** Returns `main`, and a function that imports the module of a command. */

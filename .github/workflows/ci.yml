@@ -4,12 +4,15 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 3 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
@@ -33,10 +36,11 @@ jobs:
         shell: bash
       - run: npm test
 
-  # Everything, including browsers, real databases and the sandbox. .ci/run installs Debian packages.
-  full:
+  # Adds browsers, real databases and the sandbox. .ci/run installs Debian packages. At night, or when it is started by
+  # hand, it runs every check with a new base seed, which takes about an hour, or two on a slow machine.
+  debian:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 240 || 60 }}
     container:
       image: node:20-bookworm
       # bubblewrap creates namespaces, which Docker's default profiles forbid. --init reaps the processes that tests kill.
@@ -44,4 +48,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - if: github.event_name == 'push' || github.event_name == 'pull_request'
+        run: .ci/run
+      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+        run: .ci/run full --seed="$GITHUB_RUN_NUMBER"

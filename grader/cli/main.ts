@@ -62,5 +62,7 @@ function formatError(error: unknown): string {
   const { code, path = "a file" } = error as NodeJS.ErrnoException;
   if (code === "ENOSPC" || code === "EDQUOT")
     return `Could not write ${path} because the disk is full. Free some space and try again.`;
+  if (code === "ERR_MODULE_NOT_FOUND")
+    return `A package or file is missing (${error.message}). Run \`npm ci\` in the workbook's folder.`;
   return `Internal error in the grader, so nothing was graded: ${error.stack ?? error.message}`;
 }

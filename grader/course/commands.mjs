@@ -147,8 +147,8 @@ export const commands = {
     audience: "maintainer",
     bundled: true,
     args: "[NN | NN.2] [NAME …]",
-    summary: "Checks that the suites fail every wrong answer and pass every alternative solution.",
-    exitStatus: "0 every variant was graded as expected, 1 some were not.",
+    summary: "Checks a chapter's wrong answers, alternative solutions, hints and snippets.",
+    exitStatus: "0 everything is as expected, 1 something is not.",
   },
   "test:mutants": {
     audience: "maintainer",

@@ -1,7 +1,10 @@
+import { findPart, loadRubric } from "../course/chapters.ts";
+import { findFailureHint, findUnusedPhrases } from "../course/hints.ts";
 import type { GradeOptions, Grader } from "../runner/grader.ts";
 import { type ChapterVerdict, formatTestMessage } from "../runner/score.ts";
 import { defaultSeed } from "../runner/worker/settings.ts";
 import { buildVariantOverlay, type Variant } from "../variants/variants.ts";
+import type { CachingPool } from "./caching-pool.ts";
 
 /** The result of grading one variant and comparing the verdict with its expectation. */
 export interface VariantResult {
@@ -14,7 +17,11 @@ export interface VariantResult {
   readonly message: string;
   /** The title of the first failed test, or an empty string. */
   readonly failedTest: string;
+  /** Whether a test failed because of the variant, even if the failure isn't the expected one. */
+  readonly isCaught: boolean;
 }
+
+type VariantOptions = Pick<GradeOptions, "runs" | "onlyTest" | "parts">;
 
 /**
  * Grades an alternative solution on every part, or a wrong answer on its own part up to the first failure.
@@ -24,7 +31,7 @@ export async function checkVariant(
   grader: Grader,
   variant: Variant,
   seed: number,
-  options: Pick<GradeOptions, "runs" | "onlyTest"> = {},
+  options: VariantOptions = {},
 ): Promise<VariantResult> {
   const { slug, name, expect } = variant;
   const verdict = await grader.grade({
@@ -46,7 +53,78 @@ export async function checkVariant(
     problem,
     message: failure?.message ?? "",
     failedTest: failure?.failedTest ?? "",
+    isCaught: failure?.isGraderError === false,
   };
+}
+
+const shortRuns = 30;
+
+/**
+ * Grades a wrong answer until it fails as expected, starting with `likelyTest`, if there is one. Each shortcut runs a
+ * subset of the tests and seeds of a normal grading, so whatever it catches is caught by both.
+ */
+export async function catchWrongAnswer(
+  grader: Grader,
+  variant: Variant,
+  seed: number,
+  likelyTest: string | undefined,
+): Promise<VariantResult> {
+  const short = { runs: shortRuns };
+  const shortcuts =
+    likelyTest === undefined ? [short] : [{ ...short, onlyTest: likelyTest }, { onlyTest: likelyTest }];
+  for (const options of shortcuts) {
+    const result = await checkVariant(grader, variant, seed, options);
+    if (result.isAsExpected) return result;
+  }
+  return await checkVariant(grader, variant, seed);
+}
+
+/**
+ * Grades an alternative solution. Most change only one file, so this skips the parts that have already passed in `pool`,
+ * which must be the grader's, with identical code. It is a problem if that leaves no part, since then no test reaches the change.
+ */
+export async function checkAlternative(
+  grader: Grader,
+  pool: CachingPool,
+  variant: Variant,
+  seed: number,
+  options: Pick<GradeOptions, "runs"> = {},
+): Promise<VariantResult> {
+  const { slug, name } = variant;
+  const submission = await grader.compile(slug, buildVariantOverlay(grader.root, slug, name));
+  const allParts = (await loadRubric(grader.root, slug)).parts.map(({ part }) => part);
+  const parts = allParts.filter((part) => !pool.hasPassed(part, submission, seed));
+  if (parts.length > 0) return await checkVariant(grader, variant, seed, { ...options, parts });
+  const problem = "no test reaches the code that it changes";
+  return { variant, isAsExpected: false, problem, message: "", failedTest: "", isCaught: false };
+}
+
+/** The share of a chapter's wrong answers that must get a hint about their failure. */
+const minHintedShare = 0.8;
+
+/** Compares a chapter's hints.md with the results of all of its wrong answers, and returns the problems. */
+export async function checkFailureHints(
+  root: string,
+  slug: string,
+  results: readonly VariantResult[],
+): Promise<string[]> {
+  const rubric = await loadRubric(root, slug);
+  const failures = results.map(({ variant, message }) => ({
+    name: variant.name,
+    part: variant.expect?.part ?? "",
+    message,
+  }));
+  const problems = findUnusedPhrases(rubric.parts, failures).map(
+    (phrase) => `${slug}/hints.md: the phrase "${phrase}" selects its hint for no wrong answer.`,
+  );
+  const unhinted = failures.filter(({ part, message }) => !findFailureHint(findPart(rubric, part), message));
+  if (unhinted.length > (1 - minHintedShare) * failures.length) {
+    const list = unhinted.map(({ name, message }) => `\n  ${name}: ${message}`).join("");
+    problems.push(
+      `${slug}/hints.md must cover ${100 * minHintedShare}% of the wrong answers. These have no hint:${list}`,
+    );
+  }
+  return problems;
 }
 
 /** The first test that a submission failed. */

@@ -1,7 +1,7 @@
 /*
  * Remembers which test catches each wrong answer. Most of the time that it takes to check a wrong answer goes into the
- * earlier tests, which it passes, so `npm test` tries the remembered test first. A missing or outdated entry only costs
- * time. `npm run test:variants` keeps the file current.
+ * earlier tests, which it passes, so the checks try the remembered test first. A missing or outdated entry only costs
+ * time. `test:variants --update` rewrites the file.
  */
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -12,23 +12,15 @@ export type FailingTests = Map<string, string>;
 
 const getPath = (root: string, slug: string) => suitePath(root, slug, "wrong", "failing-tests.tsv");
 
-/** Reads a chapter's record, which has one line per test: its title, a tab, and the names of the wrong answers. */
+/** Reads a chapter's record, which has one line per wrong answer: its name, a tab, and the title of the test. */
 export function readFailingTests(root: string, slug: string): FailingTests {
   const path = getPath(root, slug);
   const lines = existsSync(path) ? readFileSync(path, "utf8").split(/\r?\n/) : [];
-  return new Map(
-    lines.flatMap((line) => {
-      const [title = "", names] = line.split("\t");
-      return names?.split(" ").map((name) => [name, title] as const) ?? [];
-    }),
-  );
+  return new Map(lines.filter(Boolean).map((line) => line.split("\t") as [string, string]));
 }
 
 /** Replaces a chapter's record. The output is sorted, so that a change to one entry makes a small diff. */
 export function writeFailingTests(root: string, slug: string, failingTests: FailingTests): void {
-  const names = [...failingTests.keys()].sort();
-  const lines = [...new Set(failingTests.values())]
-    .sort()
-    .map((title) => `${title}\t${names.filter((name) => failingTests.get(name) === title).join(" ")}\n`);
-  writeFileSync(getPath(root, slug), lines.join(""));
+  const lines = [...failingTests].map(([name, title]) => `${name}\t${title}\n`);
+  writeFileSync(getPath(root, slug), lines.sort().join(""));
 }

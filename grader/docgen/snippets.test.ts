@@ -1,14 +1,9 @@
 import { expect, test } from "vitest";
 import { extractCode } from "./extract-code.ts";
 import { parseMarkdown } from "./parse-markdown.ts";
-import { regenerateSnippets, updateSnippets } from "./snippets.ts";
+import { updateSnippets } from "./snippets.ts";
 import { recordTraceSnippet } from "./trace-snippets.ts";
 import { renderTraceStill } from "./trace-still.tsx";
-
-test("every snippet is up to date (to fix, run `npm run generate snippets`)", async () => {
-  const files = await regenerateSnippets();
-  expect(files.flatMap(({ differences, errors }) => [...errors, ...differences])).toEqual([]);
-});
 
 const source = `import { a } from "./a.ts";
 

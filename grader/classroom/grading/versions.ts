@@ -14,7 +14,7 @@ const compilerPackages = ["@swc/wasm-typescript", "magic-string", "rolldown"];
 
 /** Hashes `lib/` and the code that compiles, runs and scores a submission. Reports and commands aren't part of it. */
 export function hashGrader(): string {
-  const { devDependencies } = JSON.parse(readTextFile(join(projectRoot, "package.json")));
+  const { dependencies } = JSON.parse(readTextFile(join(projectRoot, "package.json")));
   const paths = [
     ...[folders.lib, "grader/compiler", "grader/runner"].flatMap((folder) =>
       listSources(join(projectRoot, folder)),
@@ -24,7 +24,7 @@ export function hashGrader(): string {
     ),
     join(import.meta.dirname, "job-main.ts"),
   ];
-  return hashJson([hashSources(projectRoot, paths), compilerPackages.map((name) => devDependencies[name])]);
+  return hashJson([hashSources(projectRoot, paths), compilerPackages.map((name) => dependencies[name])]);
 }
 
 /**

@@ -55,7 +55,6 @@ beforeAll(() => {
     ".devcontainer",
     ".gitattributes",
     ".gitignore",
-    ".npmrc",
     ".vscode",
     "vitest.config.ts",
   ])

@@ -3,7 +3,8 @@ interface PackageJson {
   readonly name: string;
   readonly scripts: StringMap;
   readonly imports: { readonly [name: string]: unknown };
-  readonly devDependencies: StringMap;
+  readonly dependencies: StringMap;
+  readonly devDependencies?: StringMap;
   readonly [field: string]: unknown;
 }
 
@@ -28,13 +29,16 @@ interface StringMap {
 /** These packages are never imported: one is loaded on first use, one serves `--ui`, and one is run as a program. */
 const alwaysNeeded = ["@swc/wasm-typescript", "@vitest/ui", "typescript"];
 
-/** Returns package.json with only the given commands and packages, and with `#work/*` pointing only to exercises/. */
+/**
+ * Returns package.json with only the given commands and packages, and with `#work/*` pointing only to exercises/.
+ * Every package becomes one of the `dependencies`, so that a handout needs only one install.
+ */
 export function prunePackageJson(
   text: string,
   commands: readonly string[],
   packages: ReadonlySet<string>,
 ): PackageJson {
-  const packageJson = JSON.parse(text) as PackageJson;
+  const { devDependencies, ...packageJson } = JSON.parse(text) as PackageJson;
   const isKept = (name: string) => packages.has(name) || alwaysNeeded.includes(name);
   return {
     ...packageJson,
@@ -43,14 +47,14 @@ export function prunePackageJson(
       const [, command = ""] = /^node grader\/cli\.mjs (\S+)$/.exec(line) ?? [];
       return commands.includes(command);
     }),
-    devDependencies: filterEntries(packageJson.devDependencies, isKept),
+    dependencies: filterEntries({ ...packageJson.dependencies, ...devDependencies }, isKept),
   };
 }
 
 /** Removes the packages that a pruned package.json no longer needs from the lock file, keeping the locked versions. */
-export function pruneLockFile(text: string, { devDependencies }: PackageJson): LockFile {
+export function pruneLockFile(text: string, { dependencies }: PackageJson): LockFile {
   const lock = JSON.parse(text) as LockFile;
-  const rootPackage = { ...lock.packages[""], devDependencies };
+  const { devDependencies: _devDependencies, ...rootPackage } = lock.packages[""] ?? {};
   const kept = new Set<string>();
   const visit = (from: string, locked: LockedPackage) => {
     const { dependencies, optionalDependencies, peerDependencies, peerDependenciesMeta = {} } = locked;
@@ -62,11 +66,11 @@ export function pruneLockFile(text: string, { devDependencies }: PackageJson): L
       visit(path, lock.packages[path] as LockedPackage);
     }
   };
-  visit("", { dependencies: devDependencies });
-  return {
-    ...lock,
-    packages: { "": rootPackage, ...filterEntries(lock.packages, (path) => kept.has(path)) },
-  };
+  visit("", { dependencies });
+  const packages = Object.entries(lock.packages)
+    .filter(([path]) => kept.has(path))
+    .map(([path, { dev: _dev, devOptional: _devOptional, ...locked }]) => [path, locked]);
+  return { ...lock, packages: { "": { ...rootPackage, dependencies }, ...Object.fromEntries(packages) } };
 }
 
 /** Returns the lock file key that `name` resolves to from the package at `from`, searching upward as Node does. */

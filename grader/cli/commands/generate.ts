@@ -6,6 +6,7 @@ import { displayPath } from "../../compiler/overlay.ts";
 import { getPageName } from "../../course/chapter-text.ts";
 import { listChapters, loadRubric, readStubs, UsageError } from "../../course/chapters.ts";
 import { chapterPath, chaptersRoot, exercisePath, projectRoot, suitePath } from "../../course/paths.ts";
+import { formatStubFile } from "../../course/stub-file.ts";
 import { findTarget } from "../../course/targets.ts";
 import { buildBibliography } from "../../docgen/bibliography.ts";
 import { listDocuments, regenerateSnippets } from "../../docgen/snippets.ts";
@@ -74,8 +75,7 @@ async function generateStubs({ slug: only, check }: GenerateRequest): Promise<nu
           `${folder} has no todo("${part}"), so it may contain a solution. Its stubs.json was left unchanged.`,
         );
     }
-    const text = `${JSON.stringify(stubs, null, 2)}\n`;
-    if (!syncFile(suitePath(chaptersRoot, slug, "stubs.json"), text, check)) stale++;
+    if (!syncFile(suitePath(chaptersRoot, slug, "stubs.json"), formatStubFile(stubs), check)) stale++;
   }
   return stale;
 }

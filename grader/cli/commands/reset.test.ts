@@ -13,6 +13,7 @@ import { afterAll, expect, test } from "vitest";
 import { restorePart } from "../../compiler/restore-part.ts";
 import { listChapters, readPristineStubs } from "../../course/chapters.ts";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
+import { formatStubFile } from "../../course/stub-file.ts";
 import { listTodoParts } from "../../course/targets.ts";
 import { resetTarget } from "./reset.ts";
 
@@ -43,7 +44,7 @@ function createCourse(name: string, counter = solved) {
   const root = join(tempFolder, name);
   const folder = join(root, "exercises", slug);
   mkdirSync(join(root, "grader/suites", slug), { recursive: true });
-  writeFileSync(join(root, "grader/suites", slug, "stubs.json"), JSON.stringify(stubs));
+  writeFileSync(join(root, "grader/suites", slug, "stubs.json"), formatStubFile(stubs));
   mkdirSync(folder, { recursive: true });
   const files = { "add.ts": "export const add = () => 1;\n", "counter.ts": counter, "mine.ts": "// mine" };
   for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text);

@@ -1,16 +1,31 @@
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
 import colors from "picocolors";
 import { pluralize } from "#lib/trace";
 import { suggestNames } from "../../compiler/did-you-mean.ts";
 import { findPart, listChapters, loadRubric, UsageError } from "../../course/chapters.ts";
-import { chaptersRoot, folders } from "../../course/paths.ts";
+import { chaptersRoot, folders, projectRoot, solutionPath } from "../../course/paths.ts";
 import { type ChapterTarget, findTarget } from "../../course/targets.ts";
-import { checkVariant, type VariantResult } from "../../dev/check-variant.ts";
+import { CachingPool } from "../../dev/caching-pool.ts";
+import {
+  checkAlternative,
+  checkFailureHints,
+  checkVariant,
+  findFirstFailure,
+  type VariantResult,
+} from "../../dev/check-variant.ts";
 import { readFailingTests, writeFailingTests } from "../../dev/failing-tests.ts";
 import { Grader } from "../../runner/grader.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { WorkerPool } from "../../runner/worker-pool.ts";
 import { mapCollectingErrors } from "../../variants/authoring-error.ts";
-import { buildVariantOverlay, listVariants, type Variant } from "../../variants/variants.ts";
+import {
+  buildVariantOverlay,
+  listVariants,
+  rewriteQuotation,
+  type Variant,
+} from "../../variants/variants.ts";
+import { pickExpectedMessage } from "../../variants/write-patch.ts";
 import { parseArguments, parseInteger } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 import { saveWrongAnswer } from "../save-wrong-answer.ts";
@@ -24,10 +39,17 @@ const options = {
     placeholder: "TEXT",
     description: "with --save: the expected failure message, even if no test produces it yet",
   },
+  update: {
+    description: "rewrite the quotations that no longer match, failing-tests.tsv and the snippets",
+  },
   isolate: {
     description: "grade each variant in a fresh worker",
   },
   seed: { placeholder: "S", description: "the base seed (default: 0)" },
+  seeds: {
+    placeholder: "N",
+    description: "the number of base seeds for alternative solutions, or 0 to skip them (default: 3)",
+  },
   runs: {
     placeholder: "N",
     description: "the number of runs per fuzz test (default: 200)",
@@ -35,7 +57,8 @@ const options = {
 } as const;
 
 /**
- * Checks that each wrong answer fails its part with the expected message, and that each alternative solution passes.
+ * Checks that each wrong answer fails its part with the expected message, and that each alternative solution passes
+ * under several base seeds. For a whole chapter, it also checks the solution, the hints and the snippets in the text.
  */
 export async function command(args: string[]): Promise<number> {
   const { positionals, values } = parseArguments("test:variants", args, options, Number.POSITIVE_INFINITY);
@@ -56,6 +79,8 @@ export async function command(args: string[]): Promise<number> {
       seed,
       runs,
     };
+    if (values.update || values.seeds !== undefined)
+      throw new UsageError("--save can't be combined with --update or --seeds.");
     return await withGrader(async (grader) => {
       for (const line of await saveWrongAnswer(grader, target, saveOptions)) console.log(line);
       return 0;
@@ -65,51 +90,120 @@ export async function command(args: string[]): Promise<number> {
   const variants = selectVariants(target, names);
   // Apply all patches before grading any, so that the author sees every broken patch at once.
   mapCollectingErrors(variants, ({ slug, name }) => buildVariantOverlay(chaptersRoot, slug, name));
-  // Looking at one variant, or trying other settings, shouldn't modify the repository.
-  const remembers = names.length === 0 && seed === defaultSeed && runs === defaultRuns;
-  return await withGrader(
-    (grader) => checkAll(grader, variants, { seed, runs, remembers }),
-    values.isolate === true,
+  const update = values.update === true;
+  if (update && (seed !== defaultSeed || runs !== defaultRuns))
+    throw new UsageError("--update records the default run, so it can't be combined with --seed or --runs.");
+  const request = { seed, seedCount: parseInteger("seeds", values.seeds, 0, 3), runs, update };
+  const isWholeChapter = names.length === 0 && target?.parts === undefined;
+  let problemCount = 0;
+  for (const slug of new Set(variants.map((variant) => variant.slug))) {
+    const ofChapter = variants.filter((variant) => variant.slug === slug);
+    problemCount += await withGrader(
+      (grader, pool) => checkChapter(grader, pool, slug, ofChapter, { ...request, isWholeChapter }),
+      values.isolate === true,
+    );
+    if (isWholeChapter && !checkSnippets(slug, update)) problemCount++;
+  }
+  console.log(
+    problemCount === 0
+      ? "\nEverything is as expected."
+      : `\n${pluralize(problemCount, "problem")}. See above.`,
   );
+  return problemCount === 0 ? 0 : 1;
 }
 
-async function withGrader(action: (grader: Grader) => Promise<number>, isolate = false): Promise<number> {
-  const pool = await WorkerPool.open(chaptersRoot, { isolate });
+async function withGrader(
+  action: (grader: Grader, pool: CachingPool) => Promise<number>,
+  isolate = false,
+): Promise<number> {
+  const pool = new CachingPool(await WorkerPool.open(chaptersRoot, { isolate }));
   const grader = await Grader.open({ root: chaptersRoot, pool });
   const release = onTerminationSignal(() => grader.killWorkers());
   try {
-    return await action(grader);
+    return await action(grader, pool);
   } finally {
     release();
     await grader.close();
   }
 }
 
-async function checkAll(
-  grader: Grader,
-  variants: readonly Variant[],
-  { seed, runs, remembers }: { seed: number; runs: number; remembers: boolean },
-): Promise<number> {
-  let unexpected = 0;
-  for (const variant of variants) {
-    const result = await checkVariant(grader, variant, seed, { runs });
-    if (!result.isAsExpected) unexpected++;
-    else if (variant.kind === "wrong" && remembers) rememberFailingTest(result);
-    for (const line of formatResult(result)) console.log(line);
-  }
-  console.log(
-    `\n${variants.length - unexpected} of ${pluralize(variants.length, "variant")} graded as expected ` +
-      `(base seed ${seed}).`,
-  );
-  return unexpected === 0 ? 0 : 1;
+interface ChapterCheck {
+  /** The base seed of the wrong answers, and the first one of the alternative solutions. */
+  readonly seed: number;
+  readonly seedCount: number;
+  readonly runs: number;
+  readonly update: boolean;
+  readonly isWholeChapter: boolean;
 }
 
-function rememberFailingTest({ variant: { slug, name }, failedTest }: VariantResult): void {
+/** Checks variants of one chapter, prints the results, and returns the number of problems. */
+async function checkChapter(
+  grader: Grader,
+  pool: CachingPool,
+  slug: string,
+  variants: readonly Variant[],
+  { seed, seedCount, runs, update, isWholeChapter }: ChapterCheck,
+): Promise<number> {
+  const results: VariantResult[] = [];
+  const problems: string[] = [];
+  const report = (result: VariantResult, baseSeed: number) => {
+    results.push(result);
+    for (const line of formatResult(result, baseSeed)) console.log(line);
+  };
+  for (const variant of variants.filter(({ kind }) => kind === "wrong")) {
+    const result = await checkVariant(grader, variant, seed, { runs });
+    report(update ? updateQuotation(result) : result, seed);
+  }
+  if (update) updateFailingTests(slug, results);
+  if (isWholeChapter && seed === defaultSeed)
+    problems.push(...(await checkFailureHints(chaptersRoot, slug, results)));
+  for (let baseSeed = seed; baseSeed < seed + seedCount; baseSeed++) {
+    if (isWholeChapter) {
+      const overlay = [solutionPath(chaptersRoot, slug)];
+      const failure = findFirstFailure(await grader.grade({ chapter: slug, overlay, seed: baseSeed, runs }));
+      if (failure)
+        problems.push(
+          `With base seed ${baseSeed}, the solution fails "${failure.failedTest}": ${failure.message}`,
+        );
+    }
+    for (const variant of variants.filter(({ kind }) => kind === "right"))
+      report(await checkAlternative(grader, pool, variant, baseSeed, { runs }), baseSeed);
+  }
+  for (const problem of problems) console.log(`${colors.red("✗")} ${problem}`);
+  const unexpectedCount = results.filter(({ isAsExpected }) => !isAsExpected).length;
+  console.log(
+    `\n${slug}: ${results.length - unexpectedCount} of ${pluralize(results.length, "verdict")} as expected.`,
+  );
+  return unexpectedCount + problems.length;
+}
+
+/** Requotes a wrong answer that is caught with a different message. One that isn't caught remains a problem. */
+function updateQuotation(result: VariantResult): VariantResult {
+  if (result.isAsExpected || !result.isCaught) return result;
+  const quotation = pickExpectedMessage(result.message);
+  rewriteQuotation(chaptersRoot, result.variant, quotation);
+  return { ...result, isAsExpected: true, problem: `its quotation is now "${quotation}"` };
+}
+
+function updateFailingTests(slug: string, results: readonly VariantResult[]): void {
   const failingTests = readFailingTests(chaptersRoot, slug);
-  if (failingTests.get(name) === failedTest) return;
-  const names = new Set(listVariants(chaptersRoot, slug).map((variant) => variant.name));
-  const current = [...failingTests.set(name, failedTest)].filter(([other]) => names.has(other));
-  writeFailingTests(chaptersRoot, slug, new Map(current));
+  for (const { variant, isCaught, failedTest } of results)
+    if (isCaught) failingTests.set(variant.name, failedTest);
+  const names = new Set(listVariants(chaptersRoot, slug).map(({ name }) => name));
+  writeFailingTests(chaptersRoot, slug, new Map([...failingTests].filter(([name]) => names.has(name))));
+}
+
+/** Checks or rewrites a chapter's snippets. That needs the TypeScript loader, which this bundled command runs without. */
+function checkSnippets(slug: string, update: boolean): boolean {
+  const args = [
+    join(projectRoot, "grader/cli.mjs"),
+    "generate",
+    "snippets",
+    slug,
+    ...(update ? [] : ["--check"]),
+  ];
+  console.log(`${slug}: ${update ? "regenerating" : "checking"} the snippets.`);
+  return spawnSync(process.execPath, args, { stdio: "inherit" }).status === 0;
 }
 
 /** Returns the named variants, from any part of the chapter. Without names, returns all variants of the target. */
@@ -135,11 +229,20 @@ function selectVariants(target: ChapterTarget | undefined, names: readonly strin
   });
 }
 
-function formatResult({ variant, isAsExpected, problem, message, failedTest }: VariantResult): string[] {
+function formatResult(
+  { variant, isAsExpected, problem, message, failedTest }: VariantResult,
+  seed: number,
+): string[] {
   const { kind, slug, name, expect } = variant;
   const sign = isAsExpected ? colors.green("✓") : colors.red("✗");
   const outcome =
-    kind === "right" ? (failedTest ? "" : "passes every part") : failedTest ? `fails ${expect?.part}` : "";
+    kind === "right"
+      ? isAsExpected
+        ? `passes under base seed ${seed}`
+        : `under base seed ${seed}`
+      : failedTest
+        ? `fails ${expect?.part}`
+        : "";
   const lines = [
     `${sign} ${slug.slice(0, 2)} ${kind}/${name} ${[outcome, problem].filter(Boolean).join("; ")}`,
   ];

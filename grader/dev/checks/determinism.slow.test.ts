@@ -5,7 +5,7 @@ import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { loadInProcess, loadScenarios } from "../../runner/load-in-process.ts";
 
-const seeds = Array.from({ length: inject("thorough") ? 200 : 8 }, (_, i) => i + 1);
+const seeds = Array.from({ length: inject("tier") === "full" ? 200 : 8 }, (_, i) => i + 1);
 
 for (const slug of listChapters(projectRoot)) {
   const implementation = await loadInProcess([join(projectRoot, "solutions", slug)]);

@@ -1,10 +1,18 @@
 import { expect } from "vitest";
 import { solutionPath } from "../../course/paths.ts";
-import type { Grader } from "../../runner/grader.ts";
+import type { GradeOptions, Grader } from "../../runner/grader.ts";
 
-/** Asserts that a chapter's solution passes every test and earns every point, with `runs` seeds per fuzz test. */
-export async function expectFullMarks(grader: Grader, slug: string, runs: number): Promise<void> {
-  const verdict = await grader.grade({ chapter: slug, overlay: [solutionPath(grader.root, slug)], runs });
+/** Asserts that a chapter's solution passes every test and earns every point. */
+export async function expectFullMarks(
+  grader: Grader,
+  slug: string,
+  options: Pick<GradeOptions, "runs" | "seed">,
+): Promise<void> {
+  const verdict = await grader.grade({
+    chapter: slug,
+    overlay: [solutionPath(grader.root, slug)],
+    ...options,
+  });
   const failures = verdict.parts.flatMap(({ rubric, tests }) =>
     tests
       .filter(({ status }) => status !== "passed")

@@ -6,7 +6,6 @@ import { projectRoot } from "../../course/paths.ts";
 import { extractModuleComment, listLibModules } from "../../docgen/doc-examples.ts";
 import { listDocuments } from "../../docgen/snippets.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
-import { oversizedFiles } from "./oversized-files.ts";
 import { checkImportCycles, checkPackages, checkTypeNames } from "./project-rules.ts";
 import { isTestFile, listFiles, listSourceFiles, type ModuleSummary, parseSource } from "./source-files.ts";
 import { checkWording, lintSource } from "./source-rules.ts";
@@ -81,7 +80,7 @@ describe("the project", () => {
 });
 
 const lint = (path: string, text: string) => lintSource(parseSource(path, text)).join("\n");
-const longFile = `${"\n".repeat(300)}const a = 1;`;
+const longFile = `${"\n".repeat(500)}const a = 1;`;
 const longFunction = `function f() {${"\n".repeat(70)}}`;
 
 test.each([
@@ -104,9 +103,9 @@ test.each([
   ["grader/runner/a.ts", "machine-specific", `// see ${projectRoot}/x`],
   ["grader/runner/a.ts", "package registry", "// see registry.npmjs.org"],
   ["grader/runner/a.ts", "development history", "// as issue #2 asks"],
-  ["lib/sim/a.ts", "has 301 lines", longFile],
-  ["grader/runner/a.test.ts", "has 301 lines", longFile],
-  ["grader/suites/05-a/1-b.test.ts", "has 301 lines", longFile],
+  ["lib/sim/a.ts", "has 501 lines", longFile],
+  ["grader/runner/a.test.ts", "has 501 lines", longFile],
+  ["grader/suites/05-a/1-b.test.ts", "has 501 lines", longFile],
   ["lib/sim/a.ts", "a function of 71 lines", longFunction],
   ["grader/web/a.tsx", "a function of 71 lines", longFunction],
 ])("%s is rejected with %j (%#)", (path, message, text) => {
@@ -119,15 +118,8 @@ test("ordinary code is accepted", () => {
   expect(lint("lib/sim/a.ts", text)).toBe("");
 });
 
-test("a file may have 300 lines", () => {
+test("a file may have 500 lines", () => {
   expect(lint("lib/sim/a.ts", longFile.slice(1))).toBe("");
-});
-
-test("a file that is listed as oversized may not grow", () => {
-  for (const [path, limit] of Object.entries(oversizedFiles)) {
-    expect(lint(path, `${"\n".repeat(limit - 1)}const a = 1;`)).toBe("");
-    expect(lint(path, `${"\n".repeat(limit)}const a = 1;`)).toContain(`the limit is ${limit}`);
-  }
 });
 
 test("listFiles skips node_modules at any depth", async () => {

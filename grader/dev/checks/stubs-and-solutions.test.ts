@@ -10,6 +10,7 @@ import { listChapters, loadRubric, readPristineStubs } from "../../course/chapte
 import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
+import { defaultRuns } from "../../runner/worker/settings.ts";
 import { findTodos } from "./chapter-consistency.ts";
 import { expectFullMarks } from "./full-marks.ts";
 
@@ -38,9 +39,11 @@ test.each(chapters)("the stubs of %s score nothing, and every part is not starte
   }
 });
 
-// The full run uses all the seeds instead, in right-answers.slow.test.ts, where the alternatives reuse the results.
-if (!inject("thorough"))
-  test.each(chapters)("the solution of %s has full marks", (slug) => expectFullMarks(grader, slug, 25));
+// The full run grades the solutions in right-answers.full.test.ts instead, where the alternatives reuse the results.
+if (inject("tier") !== "full")
+  test.each(chapters)("the solution of %s has full marks", (slug) =>
+    expectFullMarks(grader, slug, { runs: inject("tier") === "quick" ? 10 : defaultRuns }),
+  );
 
 /** Returns a stub. If the solution's other files need helpers that it lacks, only the stub's functions are undone. */
 function restoreStub(slug: string, file: string, stub: string, part: string): string {
@@ -56,7 +59,7 @@ function restoreStub(slug: string, file: string, stub: string, part: string): st
   return `import { todo } from "#lib/exercise";\n${solution.replace(exported, undo)}`;
 }
 
-test.each(inject("thorough") ? chapters : ["04-quorum-store"])(
+test.each(inject("tier") === "full" ? chapters : ["04-quorum-store"])(
   "no part of %s needs a stretch part",
   async (slug) => {
     const { parts } = await loadRubric(projectRoot, slug);

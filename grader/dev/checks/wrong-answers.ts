@@ -1,43 +1,37 @@
 /*
  * Every wrong answer must fail its part with the expected message. To keep this fast, the tests share one grader, and
- * grade only that part, up to its first failure. The full run repeats this under a second base seed, because a bug that
- * is caught by luck passes at home and fails in class. The same failures show whether the hints still match.
+ * grade only that part, up to its first failure. `npm test` checks a sample, and `.ci/run` checks them all, along with
+ * the hints. The full run adds a second base seed, because a bug that is caught by luck passes at home and fails in class.
  */
 
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { findPart, listChapters, loadRubric } from "../../course/chapters.ts";
-import { findFailureHint, findUnusedPhrases } from "../../course/hints.ts";
+import { listChapters, loadRubric } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { defaultSeed } from "../../runner/worker/settings.ts";
 import { listVariants, type Variant } from "../../variants/variants.ts";
-import { checkVariant, type VariantResult } from "../check-variant.ts";
+import { catchWrongAnswer, checkFailureHints, type VariantResult } from "../check-variant.ts";
 import { readFailingTests } from "../failing-tests.ts";
 
-const shortRuns = 30;
 const chapters = listChapters(projectRoot);
-/** The share of a chapter's wrong answers that must get a hint about their failure. */
-const minHintedShare = 0.8;
+const tier = inject("tier");
+/** The quick tier checks the first wrong answer of each part, and then one in this many. */
+const sampleStride = 25;
 
-/** Grades a wrong answer until it fails as expected, starting with `likelyTest`, if there is one. */
-async function expectCaught(
-  grader: Grader,
-  variant: Variant,
-  seed: number,
-  likelyTest: string | undefined,
-): Promise<VariantResult> {
-  // Each shortcut runs a subset of the tests and seeds of a normal grading, so whatever it catches is caught by both.
-  const short = { runs: shortRuns };
-  const shortcuts =
-    likelyTest === undefined ? [short] : [{ ...short, onlyTest: likelyTest }, { onlyTest: likelyTest }];
-  for (const options of shortcuts) {
-    const result = await checkVariant(grader, variant, seed, options);
-    if (result.isAsExpected) return result;
-  }
-  const result = await checkVariant(grader, variant, seed);
+async function expectCaught(...args: Parameters<typeof catchWrongAnswer>): Promise<VariantResult> {
+  const result = await catchWrongAnswer(...args);
   if (!result.isAsExpected)
-    expect.fail(`With base seed ${seed}, ${result.problem}\n\n${result.failedTest}\n${result.message}`);
+    expect.fail(`With base seed ${args[2]}, ${result.problem}\n\n${result.failedTest}\n${result.message}`);
   return result;
+}
+
+function selectWrongAnswers(slug: string): Variant[] {
+  const all = listVariants(projectRoot, slug).filter(({ kind }) => kind === "wrong");
+  if (tier !== "quick") return all;
+  return all.filter((variant) => {
+    const ofPart = all.filter((other) => other.expect?.part === variant.expect?.part);
+    return ofPart.indexOf(variant) % sampleStride === 0;
+  });
 }
 
 /** Registers tests for every other chapter's wrong answers, so that two files can run them in parallel. */
@@ -49,43 +43,38 @@ export function testWrongAnswers(parity: 0 | 1): void {
   afterAll(() => grader.close());
 
   for (const slug of chapters.filter((name) => Number.parseInt(name, 10) % 2 === parity)) {
-    const wrongAnswers = listVariants(projectRoot, slug).filter(({ kind }) => kind === "wrong");
+    const wrongAnswers = selectWrongAnswers(slug);
     const failingTests = readFailingTests(projectRoot, slug);
-    const failures: { name: string; part: string; message: string }[] = [];
+    const results: VariantResult[] = [];
 
     test.each(wrongAnswers)("$slug/wrong/$name fails $expect.part", async (variant) => {
       // The full run takes the tests in order, so that the hints are compared with the failure that a learner sees first.
-      const remembered = inject("thorough") ? undefined : failingTests.get(variant.name);
-      const { failedTest, message } = await expectCaught(grader, variant, defaultSeed, remembered);
-      failures.push({ name: variant.name, part: variant.expect?.part ?? "", message });
-      if (inject("thorough"))
-        await expectCaught(grader, variant, 1 + (wrongAnswers.indexOf(variant) % 2), failedTest);
+      const remembered = tier === "full" ? undefined : failingTests.get(variant.name);
+      const result = await expectCaught(grader, variant, defaultSeed, remembered);
+      results.push(result);
+      const otherSeed = inject("baseSeed") + 1 + (wrongAnswers.indexOf(variant) % 2);
+      if (tier === "full") await expectCaught(grader, variant, otherSeed, result.failedTest);
     });
 
-    test(`${slug}/hints.md matches the failures of the wrong answers`, async ({ skip }) => {
-      skip(
-        failures.length < wrongAnswers.length,
-        "some wrong answers were filtered out or failed their test",
-      );
-      const rubric = await loadRubric(projectRoot, slug);
-      expect(
-        findUnusedPhrases(rubric.parts, failures),
-        "phrases that select their hint for no failure",
-      ).toEqual([]);
-      const unhinted = failures.filter(
-        ({ part, message }) => !findFailureHint(findPart(rubric, part), message),
-      );
-      const list = unhinted.map(({ name, message }) => `\n${name}: ${message}`).join("");
-      expect(
-        1 - unhinted.length / failures.length,
-        `the share of failures with a hint. These have none:${list}\n`,
-      ).toBeGreaterThanOrEqual(minHintedShare);
-    });
+    if (tier !== "quick")
+      test(`${slug}/hints.md matches the failures of the wrong answers`, async ({ skip }) => {
+        skip(
+          results.length < wrongAnswers.length,
+          "some wrong answers were filtered out or failed their test",
+        );
+        expect(await checkFailureHints(projectRoot, slug, results)).toEqual([]);
+      });
   }
 }
 
 /** Registers tests that every chapter has enough variants. */
 export function testVariantCounts(): void {
+  test.each(chapters)("every part of %s has a wrong answer in the sample", async (slug) => {
+    const sampled = new Set(selectWrongAnswers(slug).map((variant) => variant.expect?.part));
+    const { parts } = await loadRubric(projectRoot, slug);
+    expect(parts.map(({ part }) => part).filter((part) => !sampled.has(part))).toEqual([]);
+  });
+
   test.each(chapters)("%s has at least eight wrong answers and one alternative solution", (slug) => {
     const kinds = listVariants(projectRoot, slug).map(({ kind }) => kind);
     expect(kinds.filter((kind) => kind === "wrong").length).toBeGreaterThanOrEqual(8);

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { createServer, type ViteDevServer } from "vite";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { readPristineStubs } from "../../course/chapters.ts";
 import { exercisePath, projectRoot } from "../../course/paths.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
 import { createBuiltBookConfig } from "../server/serve-archive.ts";
@@ -11,8 +12,8 @@ import { type BookServer, buildAndServeBook, builtBookFolder, languageWorkerUrl 
 import { unpackTar } from "./tar.ts";
 
 const slug = "01-first-node";
-const stubs = JSON.parse(readFileSync(join(projectRoot, "grader/suites", slug, "stubs.json"), "utf8"));
-const stub: string = stubs["server.ts"];
+const stubs = readPristineStubs(projectRoot, slug);
+const stub = stubs["server.ts"] as string;
 const pollOptions = { timeout: 60_000 };
 
 let browser: Browser;

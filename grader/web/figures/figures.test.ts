@@ -36,7 +36,7 @@ describe.each(listChapters(root))("%s", async (slug) => {
   test.each(Object.keys(figures))("the solution can compute the queries of %s", async (name) => {
     const queries = figures[name]?.queries ?? [];
     expect(queries.length).toBeGreaterThan(0);
-    for (const request of inject("thorough") ? queries : queries.slice(0, 2)) {
+    for (const request of inject("tier") === "full" ? queries : queries.slice(0, 2)) {
       const value = await compute({ ...request, slug, figure: name });
       // Results must be plain data, because they are posted from a worker and stored as JSON.
       expect(JSON.parse(JSON.stringify(value))).toEqual(JSON.parse(JSON.stringify(structuredClone(value))));

@@ -120,12 +120,12 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
     const [manifest, lock] = ["package.json", "package-lock.json"].map((path) =>
       JSON.parse(String(tree().get(path))),
     );
-    expect(lock.packages[""].devDependencies).toEqual(manifest.devDependencies);
-    expect(Object.keys(manifest.devDependencies)).toEqual(
+    expect(lock.packages[""].dependencies).toEqual(manifest.dependencies);
+    expect(Object.keys(manifest.dependencies)).toEqual(
       expect.arrayContaining(["tsx", "typescript", "vitest"]),
     );
-    expect(Object.keys(manifest.devDependencies)).not.toContain("@biomejs/biome");
-    for (const name of Object.keys(manifest.devDependencies))
+    expect(Object.keys(manifest.dependencies)).not.toContain("@biomejs/biome");
+    for (const name of Object.keys(manifest.dependencies))
       expect(lock.packages).toHaveProperty([`node_modules/${name}`]);
     expect(Object.keys(manifest.scripts).join(" ")).toBe(
       "start grade hint replay quiz properties lab cluster check:history reset pack handout:update",
@@ -156,7 +156,7 @@ test.each(suiteModes.filter((suites) => suites !== "open"))(
   },
 );
 
-test.runIf(inject("thorough"))("building a handout twice gives identical bytes", async () => {
+test.runIf(inject("tier") === "full")("building a handout twice gives identical bytes", async () => {
   const again = await buildHandout(projectRoot, { chapters, suites: "sealed" }, Buffer.from("a book"));
   const text = (tree: FileTree) =>
     [...tree].map(([path, content]) => `${path} ${content.toString("base64")}`);
@@ -254,7 +254,8 @@ test("a pruned lock file keeps transitive dependencies, including nested ones", 
       name: "x",
       imports: {},
       scripts: { grade: "node grader/cli.mjs grade", test: "vitest" },
-      devDependencies: { a: "1.0.0", b: "1.0.0" },
+      dependencies: { b: "1.0.0" },
+      devDependencies: { a: "1.0.0" },
     }),
     ["grade"],
     new Set(["a"]),
@@ -264,8 +265,8 @@ test("a pruned lock file keeps transitive dependencies, including nested ones", 
   const lock = pruneLockFile(
     JSON.stringify({
       packages: {
-        "": { devDependencies: { a: "1.0.0", b: "1.0.0" } },
-        "node_modules/a": locked({ c: "1" }),
+        "": { dependencies: { b: "1.0.0" }, devDependencies: { a: "1.0.0" } },
+        "node_modules/a": { ...locked({ c: "1" }), dev: true },
         "node_modules/a/node_modules/c": locked({ d: "1" }),
         "node_modules/b": locked({ e: "1" }),
         "node_modules/c": locked({}),
@@ -281,7 +282,8 @@ test("a pruned lock file keeps transitive dependencies, including nested ones", 
     "node_modules/a/node_modules/c",
     "node_modules/d",
   ]);
-  expect(lock.packages[""]?.devDependencies).toEqual({ a: "1.0.0" });
+  expect(lock.packages[""]).toEqual({ dependencies: { a: "1.0.0" } });
+  expect(lock.packages["node_modules/a"]).not.toHaveProperty("dev");
 });
 
 test("a handout's chapters name no wrong answers and have no dead links", () => {

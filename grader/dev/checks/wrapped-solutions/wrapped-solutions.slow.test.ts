@@ -12,7 +12,7 @@ import { deriveSeedKey } from "../../../runner/seed-key.ts";
 import { fixedTableParts } from "./exceptions.ts";
 import { gradeWrapped } from "./grade-wrapped.ts";
 
-const chapters = inject("thorough") ? listChapters(projectRoot) : ["11-paxos"];
+const chapters = inject("tier") === "full" ? listChapters(projectRoot) : ["11-paxos"];
 let grader: Grader;
 
 beforeAll(async () => {

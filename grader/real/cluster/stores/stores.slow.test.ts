@@ -8,7 +8,7 @@ import { getStore, stores } from "./registry.ts";
 import { createBankScenario, createKvScenario, createMigrationScenario } from "./scenarios.ts";
 import type { ChapterModules, StoreDefinition } from "./store.ts";
 
-const runs = inject("thorough") ? 400 : 25;
+const runs = inject("tier") === "full" ? 400 : 25;
 
 async function loadModules({ requires }: StoreDefinition): Promise<ChapterModules> {
   const modules = Object.keys(requires).map(
@@ -44,7 +44,7 @@ test.each(stores.filter((store) => store.language === "keys" && store !== migrat
 test("the SQL store preserves the bank's total under all faults", async () => {
   const store = getStore("14-distributed-sql");
   const modules = await loadModules(store);
-  const bankRuns = inject("thorough") ? 200 : 4;
+  const bankRuns = inject("tier") === "full" ? 200 : 4;
   for (let seed = 1; seed <= bankRuns; seed++) {
     const { failure, completed } = run(createBankScenario(store), modules, { seed });
     expect(failure, `seed ${seed}`).toBeUndefined();
@@ -55,7 +55,7 @@ test("the SQL store preserves the bank's total under all faults", async () => {
 test("the migration store is linearizable under all faults", async () => {
   const modules = await loadModules(migrationStore);
   const withRollback = ["phase dualWrite", "backfill", "phase new", "phase dualWrite", "phase old"] as const;
-  for (let seed = 1; seed <= (inject("thorough") ? 40 : 4); seed++) {
+  for (let seed = 1; seed <= (inject("tier") === "full" ? 40 : 4); seed++) {
     const { failure, completed } = run(
       createMigrationScenario(seed % 4 === 0 ? withRollback : fullMigration),
       modules,

@@ -1,11 +1,11 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { compile } from "../../compiler/compile-folder.ts";
-import { projectRoot } from "../../course/paths.ts";
-import { Grader } from "../../runner/grader.ts";
-import { withTempFolder } from "../../runner/load-in-process.ts";
-import { WorkerPool } from "../../runner/worker-pool.ts";
+import { compile } from "../compiler/compile-folder.ts";
+import { projectRoot } from "../course/paths.ts";
+import { Grader } from "../runner/grader.ts";
+import { withTempFolder } from "../runner/load-in-process.ts";
+import { WorkerPool } from "../runner/worker-pool.ts";
 import { CachingPool } from "./caching-pool.ts";
 
 const root = join(projectRoot, "grader/runner/fixture");
@@ -18,12 +18,14 @@ test("a cached pass is invalidated only by changes to code that the suite reache
   onTestFinished(() => grader.close());
   await withTempFolder(async (folder) => {
     const overlay = [folder, solution];
-    const passed = () => ["90.1", "90.2"].filter((part) => pool.hasPassed(part, compile(chapter, overlay)));
+    const passed = (seed = 0) =>
+      ["90.1", "90.2"].filter((part) => pool.hasPassed(part, compile(chapter, overlay), seed));
     writeFileSync(join(folder, "add.ts"), 'export * from "./inner.ts";');
     writeFileSync(join(folder, "inner.ts"), readFileSync(join(solution, "add.ts")));
     expect(passed()).toEqual([]);
     await grader.grade({ chapter, overlay, runs: 1 });
     expect(passed()).toEqual(["90.1", "90.2"]);
+    expect(passed(1)).toEqual([]);
 
     writeFileSync(join(folder, "inner.ts"), "export const add = () => 0;");
     expect(passed()).toEqual(["90.2"]);

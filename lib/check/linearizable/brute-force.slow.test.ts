@@ -16,7 +16,7 @@ import type { Json } from "#lib/sim";
 import { isLinearizableByBruteForce } from "./brute-force.ts";
 import { type ModelWorkload, randomHistory } from "./random-history.ts";
 
-const count = inject("thorough") ? 50_000 : 1000;
+const count = inject("tier") === "full" ? 50_000 : 1000;
 
 const keys = ["x", "y"];
 const value = (random: Random) => random.int(3);

@@ -26,7 +26,7 @@ import {
 } from "./transactions/brute-force.ts";
 import { hasSnapshotExecution } from "./transactions/snapshot-brute-force.ts";
 
-const defaultCount = inject("thorough") ? 50_000 : 800;
+const defaultCount = inject("tier") === "full" ? 50_000 : 800;
 
 interface Comparison {
   readonly verdict: Verdict;

@@ -229,7 +229,7 @@ test("infinite recursion is reported at the recursive call", async () => {
   expect(listMessages(verdict)[2]).toBe("");
 });
 
-test.runIf(inject("thorough"))("running out of memory fails only the affected tests", async () => {
+test.runIf(inject("tier") === "full")("running out of memory fails only the affected tests", async () => {
   const text = `export function add(): number {\n  const kept: number[][] = [];\n  for (;;) kept.push(new Array(1_000_000).fill(0));\n}\n${words}`;
   const verdict = await grade(
     { "add.ts": text },

@@ -7,7 +7,7 @@ import { createElectionModel, type ElectionBug } from "./election.ts";
 import { countStates } from "./naive-explorer.ts";
 import { createRandomModel } from "./random-machine.ts";
 
-const thorough = inject("thorough");
+const thorough = inject("tier") === "full";
 
 test.each([
   [3, 288],

@@ -1,10 +1,11 @@
-import type { CompiledSubmission } from "../../compiler/compile-files.ts";
-import { serializeDependencies } from "../../compiler/dependencies.ts";
-import type { Pool, PoolJob, PoolResult } from "../../runner/pool.ts";
+import type { CompiledSubmission } from "../compiler/compile-files.ts";
+import { serializeDependencies } from "../compiler/dependencies.ts";
+import type { Pool, PoolJob, PoolResult } from "../runner/pool.ts";
 
 /** A record that a suite passed: the exports that it used, and all code reachable from them. */
 interface PassingRun {
   readonly suite: string;
+  readonly seed: number;
   readonly used: readonly string[];
   readonly code: string;
 }
@@ -24,15 +25,23 @@ export class CachingPool implements Pool {
       const isClean =
         errors.length + result.uncaughtErrors.length === 0 && names.every((name) => passed.has(name));
       if (isClean && used)
-        this.#passingRuns.push({ suite, used, code: serializeDependencies(job.submission, used) });
+        this.#passingRuns.push({
+          suite,
+          seed: job.settings.seed,
+          used,
+          code: serializeDependencies(job.submission, used),
+        });
     }
     return result;
   }
 
-  /** Returns whether the suite has passed with a submission that differs only in files that the suite can't reach. */
-  hasPassed(suite: string, submission: CompiledSubmission): boolean {
+  /** Returns whether the suite has passed, under this base seed, with code that differs only where it can't reach. */
+  hasPassed(suite: string, submission: CompiledSubmission, seed: number): boolean {
     return this.#passingRuns.some(
-      (pass) => pass.suite === suite && pass.code === serializeDependencies(submission, pass.used),
+      (pass) =>
+        pass.suite === suite &&
+        pass.seed === seed &&
+        pass.code === serializeDependencies(submission, pass.used),
     );
   }
 
