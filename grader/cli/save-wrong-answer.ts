@@ -10,13 +10,13 @@ import type { Grader } from "../runner/grader.ts";
 import { type ChangedFile, listUnstagedChanges, restoreFiles } from "../variants/git-changes.ts";
 import { applyPatch, isVariantName, parsePatches, splitLines } from "../variants/patch.ts";
 import { findDuplicateVariant, getWrongAnswersPath, listVariants } from "../variants/variants.ts";
-import { formatSection, insertSection, pickExpectedMessage } from "../variants/write-patch.ts";
+import { formatSection, insertSection } from "../variants/write-patch.ts";
 
 /** The options of `test:variants --save`. */
 export interface SaveVariantOptions {
   readonly name: string;
-  /** Overrides the expected failure message, which otherwise comes from the first failing test. */
-  readonly expectedMessage: string | undefined;
+  /** Overrides the name of the expected anomaly, which otherwise comes from the first failing test. */
+  readonly expectedAnomaly: string | undefined;
   readonly seed: number;
   readonly runs: number;
 }
@@ -31,7 +31,7 @@ export async function saveWrongAnswer(
   options: SaveVariantOptions,
 ): Promise<string[]> {
   const { slug } = target;
-  const { name, expectedMessage } = options;
+  const { name, expectedAnomaly } = options;
   const { root } = grader;
   assertNameAvailable(root, slug, name);
   const folder = `${folders.solutions}/${slug}`;
@@ -39,11 +39,7 @@ export async function saveWrongAnswer(
   if (changes.length === 0)
     throw new UsageError(`${folder} has no unstaged changes. Introduce the bug there and run this again.`);
   const { part, title, failure } = await findFailingPart(grader, target, options);
-  const section = formatSection(
-    name,
-    expectedMessage ?? pickExpectedMessage(failure?.message ?? ""),
-    changes,
-  );
+  const section = formatSection(name, expectedAnomaly ?? failure?.anomalyName ?? "", changes);
   const [patch] = parsePatches(section, "the section");
   const duplicate = patch && findDuplicateVariant(root, slug, part, patch);
   if (duplicate)
@@ -85,7 +81,7 @@ function assertNameAvailable(root: string, slug: string, name: string): void {
 async function findFailingPart(
   grader: Grader,
   target: ChapterTarget,
-  { name, expectedMessage, seed, runs }: SaveVariantOptions,
+  { name, expectedAnomaly, seed, runs }: SaveVariantOptions,
 ): Promise<{ part: string; title: string; failure?: FirstFailure }> {
   const { slug } = target;
   const targetPart = getOnlyPart(target);
@@ -104,7 +100,7 @@ async function findFailingPart(
     const failure = findFirstFailure(verdict);
     if (failure?.isGraderError) throw new UsageError(`Part ${part} could not be graded: ${failure.message}`);
     if (failure) return { part, title, failure };
-    if (targetPart !== undefined && expectedMessage !== undefined) return { part, title };
+    if (targetPart !== undefined && expectedAnomaly !== undefined) return { part, title };
   }
   const chapter = slug.slice(0, 2);
   throw new UsageError(
@@ -115,7 +111,7 @@ async function findFailingPart(
         : []),
       "If the bug violates an invariant, a test is missing. Write it and run this again.",
       `To save the bug anyway:      npm run test:variants ${targetPart ?? `${chapter}.P`} ` +
-        `"--" --save=${name} --expect="expected message"`,
+        `"--" --save=${name} --expect="Anomaly name"`,
     ].join("\n"),
   );
 }

@@ -1,8 +1,9 @@
 /*
  * Chooses the hints for a part. Besides its three general hints, a part has hints about particular failures, which its
- * chapter's `hints.md` lists. One test can fail for many reasons, so these are selected by the failure's message.
+ * chapter's `hints.md` lists. One test can fail for many reasons, so these are selected by the failure's anomaly.
  */
 import type { FailureHint, PartRubric } from "./rubric.ts";
+import { commonAnomalies } from "./rules.ts";
 
 /** The name of the file in a chapter's suite folder that holds its failure hints. */
 export const failureHintsFile = "hints.md";
@@ -13,34 +14,21 @@ const anyPart = "Any part";
 /** Hints for the failures that any code can cause. A chapter's own hints take precedence. */
 const commonHints: readonly FailureHint[] = [
   {
-    phrases: ["Cannot read properties of", "Cannot set properties of", "Cannot destructure"],
+    anomalies: [commonAnomalies.missingValue.name],
     text: "Which lookup on that line can come up empty? Messages arrive late, twice, and after a restart, so the entry that you expect may be gone or may never have existed. A `!` or an `as` silences the compiler, but checks nothing.",
   },
   {
-    phrases: ["steps without finishing"],
+    anomalies: [commonAnomalies.runawayLoop.name],
     text: "What changes on each iteration of that loop, and what ends it? Nothing else happens while your code runs, so a handler can't wait in a loop. It has to save its state, return, and continue at the next message or timer.",
   },
 ];
 
-/** Returns whether a message contains a phrase, in which `*` stands for any text. */
-function containsPhrase(message: string, phrase: string): boolean {
-  let from = 0;
-  for (const piece of phrase.split("*")) {
-    const index = message.indexOf(piece, from);
-    if (index < 0) return false;
-    from = index + piece.length;
-  }
-  return true;
-}
-
-/** Returns the first hint that matches a failure, given as the text that `formatTestMessage` returns. */
+/** Returns the first hint for the anomaly with the given name. */
 export function findFailureHint(
   { failureHints = [] }: Pick<PartRubric, "failureHints">,
-  failure: string,
+  anomalyName: string,
 ): FailureHint | undefined {
-  return [...failureHints, ...commonHints].find(({ phrases }) =>
-    phrases.some((phrase) => containsPhrase(failure, phrase)),
-  );
+  return [...failureHints, ...commonHints].find(({ anomalies }) => anomalies.includes(anomalyName));
 }
 
 /** A hint as it is offered to a learner. */
@@ -58,11 +46,11 @@ export interface OfferedHint {
  */
 export function listHints(
   part: Pick<PartRubric, "hints" | "failureHints">,
-  failure: string | undefined,
+  anomalyName: string | undefined,
   revealed: readonly string[],
 ): OfferedHint[] {
   const offer = (label: string, text: string) => ({ label, text, isRevealed: revealed.includes(text) });
-  const current = failure === undefined ? undefined : findFailureHint(part, failure);
+  const current = anomalyName === undefined ? undefined : findFailureHint(part, anomalyName);
   const earlier = [...(part.failureHints ?? []), ...commonHints].filter(
     (hint) => hint !== current && revealed.includes(hint.text),
   );
@@ -75,14 +63,15 @@ export function listHints(
 
 /**
  * Parses a chapter's `hints.md`, and returns each part's hints in the order in which they are tried. A section is
- * headed by the parts that it applies to. A hint is one or more `> phrase` lines, followed by a paragraph.
+ * headed by the parts that it applies to. A hint is one or more `> Anomaly name` lines, followed by a paragraph.
  *
- * @throws Error with the file and line, if a heading names an unknown part or a hint lacks its phrases or its text.
+ * @throws Error with the file and line, if a part or an anomaly is unknown, or a hint lacks its anomalies or its text.
  */
 export function parseFailureHints(
   markdown: string,
   path: string,
   parts: readonly string[],
+  anomalyNames: readonly string[],
 ): Map<string, FailureHint[]> {
   const sections = new Map<string, FailureHint[]>([...parts, anyPart].map((name) => [name, []]));
   const source = markdown.replaceAll("\r\n", "\n");
@@ -98,31 +87,28 @@ export function parseFailureHints(
     } else if (names || block.startsWith(">")) {
       const [, quoted, text] = /^((?:> .+\n)+)((?:[^>\n].*\n?)+)$/.exec(block) ?? [];
       if (quoted === undefined || text === undefined || !names)
-        throw invalid(`a hint belongs under a "## PART" heading, as "> phrase" lines followed by its text.`);
-      const hint = { phrases: quoted.slice(2, -1).split("\n> "), text: text.replaceAll("\n", " ") };
+        throw invalid(
+          `a hint belongs under a "## PART" heading, as "> Anomaly name" lines followed by its text.`,
+        );
+      const hint = { anomalies: quoted.slice(2, -1).split("\n> "), text: text.replaceAll("\n", " ") };
+      const unknown = hint.anomalies.find((name) => !anomalyNames.includes(name));
+      if (unknown !== undefined) throw invalid(`rules.ts declares no anomaly named "${unknown}".`);
       for (const name of names) sections.get(name)?.push(hint);
     }
   }
   return new Map(parts.map((part) => [part, [part, anyPart].flatMap((name) => sections.get(name) ?? [])]));
 }
 
-/** Returns the phrases that select their hint for none of the failures, because they don't occur or another hint wins. */
-export function findUnusedPhrases(
+/** Returns the hints that none of the failures selects, because their anomalies don't occur or another hint wins. */
+export function findUnusedHints(
   parts: readonly Pick<PartRubric, "part" | "failureHints">[],
-  failures: readonly { readonly part: string; readonly message: string }[],
+  failures: readonly { readonly part: string; readonly anomalyName: string }[],
 ): string[] {
   const selected = parts.flatMap((rubric) =>
     failures
       .filter(({ part }) => part === rubric.part)
-      .map(({ message }) => ({ message, text: findFailureHint(rubric, message)?.text })),
+      .map(({ anomalyName }) => findFailureHint(rubric, anomalyName)?.text),
   );
-  const unused = parts
-    .flatMap(({ failureHints = [] }) => failureHints)
-    .flatMap((hint) =>
-      hint.phrases.filter(
-        (phrase) =>
-          !selected.some(({ message, text }) => text === hint.text && containsPhrase(message, phrase)),
-      ),
-    );
-  return [...new Set(unused)];
+  const texts = new Set(parts.flatMap(({ failureHints = [] }) => failureHints.map(({ text }) => text)));
+  return [...texts].filter((text) => !selected.includes(text));
 }

@@ -1,3 +1,5 @@
+import type { ListedRule } from "./rules.ts";
+
 /**
  * The grading rules for one part of a chapter. A part has one suite, one section in the text and one `todo` label.
  */
@@ -5,7 +7,7 @@ export interface PartRubric {
   /** The part's ID, such as "05.2", as it appears in `todo`, in the chapter's headings and on the command line. */
   readonly part: string;
   readonly title: string;
-  /** The points for the whole part, which are split evenly among its tests. */
+  /** The points for the whole part, which `splitPoints` divides among its tests. */
   readonly points: number;
   /** Marks an optional part, whose points are reported separately from the chapter's total. */
   readonly stretch?: true;
@@ -19,17 +21,17 @@ export interface PartRubric {
   readonly tests: readonly string[];
   /** The heading of each test in the part's checklist, from the last `// # Heading` line before it. */
   readonly headings?: readonly string[];
-  /** The chapter's {@link RubricDefinition.safetyInvariants}. */
-  readonly safetyInvariants?: readonly number[];
+  /** The IDs of the costs and conventions that are the subject of this part, which its ordinary tests may check. */
+  readonly teaches?: readonly string[];
   /** Three increasingly specific hints: a guiding question, the key idea, and the steps to take. */
   readonly hints: readonly [string, string, string];
   /** Hints about particular failures, from the chapter's `hints.md`. The first one that matches is offered. */
   readonly failureHints?: readonly FailureHint[];
 }
 
-/** A hint for the failures whose message contains one of the phrases. In a phrase, `*` stands for any text. */
+/** A hint for the failures that have one of the named anomalies. */
 export interface FailureHint {
-  readonly phrases: readonly string[];
+  readonly anomalies: readonly string[];
   /** The hint, as one paragraph of Markdown. */
   readonly text: string;
 }
@@ -39,14 +41,14 @@ export interface Rubric {
   /** The chapter's slug, such as "05-partitioning", which is also the name of its folders. */
   readonly chapter: string;
   readonly title: string;
+  /** The rules that the chapter's suite checks, from its `rules.ts`. */
+  readonly rules: readonly ListedRule[];
   readonly parts: readonly PartRubric[];
 }
 
 /** A rubric as its author writes it in `rubric.ts`. `loadRubric` adds each part's test titles and failure hints. */
 export interface RubricDefinition extends Omit<Rubric, "parts"> {
-  /** The numbers of the invariants that protect data. A part that violates one earns at most half of its points. */
-  readonly safetyInvariants?: readonly number[];
-  readonly parts: readonly Omit<PartRubric, "tests" | "headings" | "safetyInvariants" | "failureHints">[];
+  readonly parts: readonly Omit<PartRubric, "tests" | "headings" | "failureHints">[];
 }
 
 /** Validates a rubric when its module loads, so that the author sees any mistake before a learner can. */
@@ -55,7 +57,7 @@ export function rubric(definition: RubricDefinition): RubricDefinition {
   if (!/^\d\d-[a-z0-9-]+$/.test(definition.chapter))
     throw new Error(`Invalid chapter name: expected the form NN-slug, got "${definition.chapter}".`);
   const seen = new Set<string>();
-  for (const { part, points, hints, file } of definition.parts) {
+  for (const { part, points, hints, file, teaches = [] } of definition.parts) {
     const invalid = (problem: string) =>
       new Error(`Invalid rubric for ${definition.chapter}: part ${part} ${problem}.`);
     if (!/^\d\d\.\d+$/.test(part) || !part.startsWith(`${number}.`))
@@ -64,6 +66,8 @@ export function rubric(definition: RubricDefinition): RubricDefinition {
     if (!(points > 0)) throw invalid("has no points");
     if (hints.length !== 3 || hints.some((hint) => hint.trim() === "")) throw invalid("needs three hints");
     if (!file.endsWith(".ts")) throw invalid("must name a .ts file");
+    const unknown = teaches.find((id) => !definition.rules.some((rule) => rule.id === id));
+    if (unknown !== undefined) throw invalid(`teaches "${unknown}", which isn't in rules.ts`);
     seen.add(part);
   }
   return definition;
@@ -131,12 +135,6 @@ function findTitles({ path, text }: TestSource): string[] {
   });
 }
 
-/** Returns the numbers in a text's citations, which have the form "(invariant 3)" or "(invariants 1, 2 and 8)". */
-export function findCitedInvariants(text: string): number[] {
-  const citations = text.match(/\(invariants? \d[^)]*\)/g) ?? [];
-  return (citations.join().match(/\d+/g) ?? []).map(Number);
-}
-
 /** Formats a hint as a numbered list with one step per line. */
 export function steps(...items: readonly string[]): string {
   return items.map((step, i) => `${i + 1}. ${step}`).join("\n");
@@ -147,11 +145,29 @@ export function listPartFiles({ file, also = [] }: PartRubric): readonly string[
   return [file, ...also];
 }
 
+/** The checklist heading of the tests that check a cost or a convention. Together, they are worth at most a tenth. */
+export const minorTestsHeading = "Costs and conventions";
+
 /**
  * Returns the points for each test in hundredths, rounded so that they add up exactly to the part's points. For
- * example, 10 points over three tests gives 333, 334 and 333.
+ * example, 10 points over three tests gives 333, 334 and 333. If one of the three is under {@link minorTestsHeading},
+ * it gets 100, and the others 450 each.
  */
-export function splitPoints(part: Pick<PartRubric, "points" | "tests">): number[] {
-  const cumulative = (count: number) => Math.round((part.points * 100 * count) / part.tests.length);
-  return part.tests.map((_, index) => cumulative(index + 1) - cumulative(index));
+export function splitPoints({
+  points,
+  tests,
+  headings = [],
+}: Pick<PartRubric, "points" | "tests" | "headings">): number[] {
+  const isMinor = tests.map((_, i) => headings[i] === minorTestsHeading);
+  const minorCount = isMinor.filter(Boolean).length;
+  const total = Math.round(points * 100);
+  const minorTotal = Math.floor(Math.min(total / 10, (total * minorCount) / tests.length));
+  const minorShares = splitEvenly(minorTotal, minorCount);
+  const otherShares = splitEvenly(total - minorTotal, tests.length - minorCount);
+  return isMinor.map((minor) => (minor ? minorShares : otherShares).shift() as number);
+}
+
+function splitEvenly(total: number, count: number): number[] {
+  const cumulative = (index: number) => Math.round((total * index) / count);
+  return Array.from({ length: count }, (_, index) => cumulative(index + 1) - cumulative(index));
 }

@@ -1,7 +1,10 @@
+import type { Rule, RuleClass } from "#lib/sim";
 import { findPart, loadRubric } from "../course/chapters.ts";
-import { findFailureHint, findUnusedPhrases } from "../course/hints.ts";
+import { findFailureHint, findUnusedHints } from "../course/hints.ts";
+import { minorTestsHeading } from "../course/rubric.ts";
+import { isMinorRule } from "../course/rules.ts";
 import type { GradeOptions, Grader } from "../runner/grader.ts";
-import { type ChapterVerdict, formatTestMessage } from "../runner/score.ts";
+import { type ChapterVerdict, formatTestMessage, isSafetyViolation } from "../runner/score.ts";
 import { defaultSeed } from "../runner/worker/settings.ts";
 import { buildVariantOverlay, type Variant } from "../variants/variants.ts";
 import type { CachingPool } from "./caching-pool.ts";
@@ -9,7 +12,7 @@ import type { CachingPool } from "./caching-pool.ts";
 /** The result of grading one variant and comparing the verdict with its expectation. */
 export interface VariantResult {
   readonly variant: Variant;
-  /** Whether a wrong answer failed with its expected message, or an alternative solution passed. */
+  /** Whether a wrong answer failed with its expected anomaly, or an alternative solution passed. */
   readonly isAsExpected: boolean;
   /** The reason that the result is unexpected, or an empty string. */
   readonly problem: string;
@@ -17,7 +20,11 @@ export interface VariantResult {
   readonly message: string;
   /** The title of the first failed test, or an empty string. */
   readonly failedTest: string;
-  /** Whether a test failed because of the variant, even if the failure isn't the expected one. */
+  /** The name of the first failed test's anomaly, or an empty string. */
+  readonly anomalyName: string;
+  /** The class of the rule that the first failed test found violated, if there is one. */
+  readonly ruleClass?: RuleClass | undefined;
+  /** Whether a wrong answer failed a suitable test, even if the anomaly isn't the expected one. */
   readonly isCaught: boolean;
 }
 
@@ -25,7 +32,7 @@ type VariantOptions = Pick<GradeOptions, "runs" | "onlyTest" | "parts">;
 
 /**
  * Grades an alternative solution on every part, or a wrong answer on its own part up to the first failure.
- * Messages contain values that depend on the seed, so they are compared only under the default seed.
+ * A bug may show up differently under another seed, so the anomaly is compared only under the default one.
  */
 export async function checkVariant(
   grader: Grader,
@@ -42,8 +49,10 @@ export async function checkVariant(
     ...(expect ? { parts: [expect.part], stopAtFirstFailure: true } : {}),
   });
   const failure = findFirstFailure(verdict);
+  const uncaught = expect && explainUncaught(failure, expect.part);
+  const isOtherAnomaly = seed === defaultSeed && failure?.anomalyName !== expect?.anomalyName;
   const problem = expect
-    ? checkWrongAnswer(failure, { ...expect, message: seed === defaultSeed ? expect.message : "" })
+    ? (uncaught ?? (isOtherAnomaly ? `expected "${expect.anomalyName}", got "${failure?.anomalyName}"` : ""))
     : failure
       ? `expected every test to pass, but it failed "${failure.failedTest}"`
       : "";
@@ -53,7 +62,9 @@ export async function checkVariant(
     problem,
     message: failure?.message ?? "",
     failedTest: failure?.failedTest ?? "",
-    isCaught: failure?.isGraderError === false,
+    anomalyName: failure?.anomalyName ?? "",
+    ruleClass: failure?.ruleClass,
+    isCaught: failure !== undefined && uncaught === undefined,
   };
 }
 
@@ -80,6 +91,32 @@ export async function catchWrongAnswer(
 }
 
 /**
+ * Returns the base seeds under which a wrong answer that violates safety escapes the cap, because it passes or only
+ * fails for a lesser reason. A student with that bug would get one verdict at home and another in class.
+ */
+export async function findLuckySeeds(
+  grader: Grader,
+  { variant: { slug, name, expect }, failedTest: onlyTest }: VariantResult,
+  seeds: readonly number[],
+): Promise<number[]> {
+  const overlay = buildVariantOverlay(grader.root, slug, name);
+  const submission = {
+    chapter: slug,
+    overlay,
+    compiled: await grader.compile(slug, overlay),
+    parts: [expect?.part ?? ""],
+  };
+  const isUnsafe = async (options: Partial<GradeOptions>) =>
+    (await grader.grade({ ...submission, ...options })).parts.some(({ tests }) =>
+      tests.some(isSafetyViolation),
+    );
+  const lucky: number[] = [];
+  for (const seed of seeds)
+    if (!(await isUnsafe({ seed, onlyTest })) && !(await isUnsafe({ seed }))) lucky.push(seed);
+  return lucky;
+}
+
+/**
  * Grades an alternative solution. Most change only one file, so this skips the parts that have already passed in `pool`,
  * which must be the grader's, with identical code. It is a problem if that leaves no part, since then no test reaches the change.
  */
@@ -96,7 +133,15 @@ export async function checkAlternative(
   const parts = allParts.filter((part) => !pool.hasPassed(part, submission, seed));
   if (parts.length > 0) return await checkVariant(grader, variant, seed, { ...options, parts });
   const problem = "no test reaches the code that it changes";
-  return { variant, isAsExpected: false, problem, message: "", failedTest: "", isCaught: false };
+  return {
+    variant,
+    isAsExpected: false,
+    problem,
+    message: "",
+    failedTest: "",
+    anomalyName: "",
+    isCaught: false,
+  };
 }
 
 /** The share of a chapter's wrong answers that must get a hint about their failure. */
@@ -109,17 +154,21 @@ export async function checkFailureHints(
   results: readonly VariantResult[],
 ): Promise<string[]> {
   const rubric = await loadRubric(root, slug);
-  const failures = results.map(({ variant, message }) => ({
+  const failures = results.map(({ variant, anomalyName }) => ({
     name: variant.name,
     part: variant.expect?.part ?? "",
-    message,
+    anomalyName,
   }));
-  const problems = findUnusedPhrases(rubric.parts, failures).map(
-    (phrase) => `${slug}/hints.md: the phrase "${phrase}" selects its hint for no wrong answer.`,
+  const problems = findUnusedHints(rubric.parts, failures).map(
+    (text) => `${slug}/hints.md: no wrong answer gets the hint "${text}"`,
   );
-  const unhinted = failures.filter(({ part, message }) => !findFailureHint(findPart(rubric, part), message));
+  const unhinted = failures.filter(
+    ({ part, anomalyName }) => !findFailureHint(findPart(rubric, part), anomalyName),
+  );
   if (unhinted.length > (1 - minHintedShare) * failures.length) {
-    const list = unhinted.map(({ name, message }) => `\n  ${name}: ${message}`).join("");
+    const list = unhinted
+      .map(({ name, part, anomalyName }) => `\n  ${part} ${name}: ${anomalyName}`)
+      .join("");
     problems.push(
       `${slug}/hints.md must cover ${100 * minHintedShare}% of the wrong answers. These have no hint:${list}`,
     );
@@ -131,6 +180,11 @@ export async function checkFailureHints(
 export interface FirstFailure {
   readonly failedTest: string;
   readonly message: string;
+  /** The name of the anomaly. A test that hung, crashed its worker or reached a `todo` has none, and gets "No result". */
+  readonly anomalyName: string;
+  readonly ruleClass: RuleClass | undefined;
+  /** The cost or convention that was violated, if the test is worth more than such a violation may cost. */
+  readonly overchargedRule: Rule | undefined;
   /** Whether the test failed because of the grader, and not because of the submission. */
   readonly isGraderError: boolean;
 }
@@ -140,21 +194,29 @@ export function findFirstFailure(verdict: ChapterVerdict): FirstFailure | undefi
   for (const part of verdict.parts) {
     const failed = part.tests.find((test) => test.status === "failed" || test.status === "not-started");
     const failure = failed ?? part.tests.find((test) => test.status === "error");
-    if (failure)
-      return {
-        failedTest: failure.name,
-        message: formatTestMessage(failure),
-        isGraderError: failure.status === "error",
-      };
+    if (!failure) continue;
+    const { anomaly } = failure.outcome;
+    const { headings, teaches } = part.rubric;
+    const isMinorTest = headings?.[part.tests.indexOf(failure)] === minorTestsHeading;
+    // The one cost that the testkit checks itself is the budget of a challenge, which is the subject of its part.
+    const isAllowed = (rule: Rule) =>
+      !isMinorRule(rule) || isMinorTest || rule.isImplicit || teaches?.includes(rule.id);
+    return {
+      failedTest: failure.name,
+      message: formatTestMessage(failure),
+      anomalyName: anomaly?.name ?? "No result",
+      ruleClass: anomaly?.rule.class,
+      overchargedRule: anomaly && !isAllowed(anomaly.rule) ? anomaly.rule : undefined,
+      isGraderError: failure.status === "error",
+    };
   }
   return undefined;
 }
 
-function checkWrongAnswer(
-  failure: FirstFailure | undefined,
-  { part, message }: { part: string; message: string },
-): string {
+/** Says why a failure doesn't count as catching a wrong answer, or returns undefined if it does. */
+function explainUncaught(failure: FirstFailure | undefined, part: string): string | undefined {
   if (!failure) return `expected part ${part} to fail, but it passed`;
   if (failure.isGraderError) return `part ${part} could not be graded: ${failure.message}`;
-  return failure.message.includes(message) ? "" : `expected the message to contain "${message}"`;
+  const rule = failure.overchargedRule;
+  return rule && `${rule.id} is a ${rule.class}, so only a test under "${minorTestsHeading}" may check it`;
 }

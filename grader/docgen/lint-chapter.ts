@@ -101,30 +101,32 @@ function checkOutline({ headings }: MarkdownDocument): string[] {
     : [`: expected the sections ${formatList(outline)}, got ${formatList(found)}`];
 }
 
-/** Requires a numbered list under an "Invariants" heading that covers every invariant cited by a test or a hint. */
+/** Requires the numbered lists under the "Invariants" headings to have the same numbers and names as rules.ts. */
 function checkInvariants(
   { headings }: MarkdownDocument,
   stretch: MarkdownDocument,
-  { parts }: Rubric,
+  { rules }: Rubric,
 ): string[] {
   const heading = headings.find(({ text }) => /invariants$/i.test(text));
   if (!heading) return [': has no heading "Invariants"'];
-  const findCitations = (text: string) =>
-    [...text.matchAll(/invariants? (\d+)/gi)].map(([, number]) => Number(number));
-  const cited = parts.flatMap(({ tests, hints }) => [...tests, ...hints].flatMap(findCitations));
-  const highestCited = Math.max(0, ...cited);
-  const count = [heading, ...stretch.headings.filter(({ text }) => text.startsWith("Invariants"))].reduce(
-    (sum, { numberedCount }) => sum + numberedCount,
-    0,
-  );
-  return count >= highestCited
-    ? []
-    : [`:${heading.line} lists ${count} invariants, but the rubric cites invariant ${highestCited}`];
+  const sections = [heading, ...stretch.headings.filter(({ text }) => text.startsWith("Invariants"))];
+  const items = sections.flatMap(({ numberedItems }) => numberedItems);
+  const invariants = rules.flatMap(({ invariant }) => invariant ?? []);
+  const count = Math.max(items.length, ...invariants.map(({ number }) => number));
+  return Array.from({ length: count }, (_, i) => i + 1).flatMap((number) => {
+    const name = invariants.find((invariant) => invariant.number === number)?.name;
+    if (name === undefined)
+      return `:${heading.line} lists invariant ${number}, which rules.ts doesn't declare`;
+    const isListed = items[number - 1]?.toLowerCase().startsWith(name.toLowerCase());
+    return isListed ? [] : `:${heading.line} must list "${name}" as invariant ${number}, as rules.ts does`;
+  });
 }
 
 /** Requires the text to name the invariants that cap a part's score, since that is a graded rule. */
-function checkSafetyInvariants(text: string, { parts }: Rubric): string[] {
-  const numbers = parts[0]?.safetyInvariants ?? [];
+function checkSafetyInvariants(text: string, { rules }: Rubric): string[] {
+  const numbers = rules
+    .flatMap((rule) => (rule.class === "safety" ? (rule.invariant?.number ?? []) : []))
+    .sort((a, b) => a - b);
   if (numbers.length === 0) return [];
   const list = [numbers.slice(0, -1).join(", "), numbers.at(-1)].filter(Boolean).join(" or ");
   const sentence = `A part that violates safety invariant ${list} earns at most half of its points.`;

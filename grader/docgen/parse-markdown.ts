@@ -23,8 +23,8 @@ export interface MarkdownHeading {
   readonly line: number;
   /** The plain text of each paragraph, list item and table cell under the heading. */
   readonly blocks: readonly string[];
-  /** The number of ordered-list items under the heading. */
-  readonly numberedCount: number;
+  /** The plain text of the first paragraph of each ordered-list item under the heading. */
+  readonly numberedItems: readonly string[];
 }
 
 /** The target and line number of a link or an image. */
@@ -60,9 +60,10 @@ const markdown = new MarkdownIt({ html: true });
 export function parseMarkdown(text: string): MarkdownDocument {
   const lines = text.split("\n");
   const fences: MarkdownFence[] = [];
-  const headings: (MarkdownHeading & { blocks: string[]; numberedCount: number })[] = [];
+  const headings: (MarkdownHeading & { blocks: string[]; numberedItems: string[] })[] = [];
   const indentedBlocks: { text: string; line: number }[] = [];
   const links: MarkdownLink[] = [];
+  let isNumberedItem = false;
   const paragraphs: MarkdownParagraph[] = [];
   let wordCount = 0;
   let heading = "";
@@ -76,7 +77,7 @@ export function parseMarkdown(text: string): MarkdownDocument {
     if (token.type === "code_block") indentedBlocks.push({ text: token.content, line });
     const last = headings.at(-1);
     // For an ordered-list item, markdown-it stores the item's number in `info`.
-    if (token.type === "list_item_open" && token.info !== "" && last) last.numberedCount++;
+    if (token.type === "list_item_open") isNumberedItem = token.info !== "";
     if (token.type !== "inline") continue;
     const words = (token.children ?? []).map(({ type, content }) =>
       type === "softbreak" ? " " : type === "image" || type === "html_inline" ? "" : content,
@@ -84,10 +85,12 @@ export function parseMarkdown(text: string): MarkdownDocument {
     const content = words.join("");
     wordCount += content.split(/\s+/).filter((word) => /[\p{L}\p{N}]/u.test(word)).length;
     if (heading !== "") {
-      headings.push({ level: Number(heading.slice(1)), text: content, line, blocks: [], numberedCount: 0 });
+      headings.push({ level: Number(heading.slice(1)), text: content, line, blocks: [], numberedItems: [] });
       heading = "";
     } else {
       last?.blocks.push(content);
+      if (isNumberedItem) last?.numberedItems.push(content);
+      isNumberedItem = false;
       paragraphs.push({ text: content, line, terms: findBoldTerms(token.children ?? []) });
     }
     for (const child of token.children ?? []) {

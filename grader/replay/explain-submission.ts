@@ -100,8 +100,8 @@ export async function explainSubmission(
 }
 
 function reportWithoutTrace({ outcome }: TestVerdict, replay: string): FailureReport {
-  const { invariant, message, where } = outcome;
-  const details = { ...(invariant !== undefined && { invariant }), ...(where !== undefined && { where }) };
+  const { anomaly, message, where } = outcome;
+  const details = { ...(anomaly && { anomaly }), ...(where !== undefined && { where }) };
   return { ...details, message, faults: [], trace: [], finalStates: [], replay };
 }
 

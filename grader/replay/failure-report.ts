@@ -1,12 +1,15 @@
-import type { RunRecording } from "../runner/worker/journal.ts";
+import type { Anomaly } from "#lib/sim";
+import type { Mismatch, RunRecording } from "../runner/worker/journal.ts";
 import type { RunViewerData } from "./viewer/data.ts";
 
 /**
  * The explanation of one failing run, usually after shrinking. All fields but `viewerData` go into the test's outcome.
  */
 export interface FailureReport {
-  /** The description of the violated invariant. A generated run has none, and cites it in `message`. */
-  readonly invariant?: string;
+  /** The rule that the run violated, and how. */
+  readonly anomaly?: Anomaly;
+  /** The values that `message` compares. It is undefined, not absent, if there are none, so that it replaces the original's. */
+  readonly mismatch?: Mismatch | undefined;
   /** A description of the violation, with real values. */
   readonly message: string;
   /** The location in the submission as "file:line", if it threw. */

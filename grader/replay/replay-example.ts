@@ -4,6 +4,7 @@ import { bundleText } from "../build/bundle-cache.mjs";
 import { UsageError } from "../course/chapters.ts";
 import { describeOutputMismatch, findDocExamples } from "../course/doc-example.ts";
 import { chapterPath } from "../course/paths.ts";
+import { commonAnomalies } from "../course/rules.ts";
 import type { LoadedChapter } from "../runner/worker/load-chapter.ts";
 import { loadBundleText } from "../runner/worker/load-script.ts";
 import { AssertionFailure } from "../testkit/assert.ts";
@@ -40,6 +41,6 @@ export async function loadExample(
       (line) => recordLine(`the example prints: ${line}`),
     );
     const problem = describeOutputMismatch(example, printed);
-    if (problem !== undefined) throw new AssertionFailure(problem);
+    if (problem !== undefined) throw new AssertionFailure(commonAnomalies.failedExample, problem);
   };
 }

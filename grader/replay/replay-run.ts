@@ -9,6 +9,7 @@ import { explainError } from "../runner/worker/explain-error.ts";
 import type { RunRecording, TestOutcome } from "../runner/worker/journal.ts";
 import { getSettings, setSettings } from "../runner/worker/settings.ts";
 import { runTest } from "../runner/worker/test-outcome.ts";
+import { AssertionFailure } from "../testkit/assert.ts";
 import type { FailureReport } from "./failure-report.ts";
 import { execute, findTest, formatGeneratedTrace, loadChecks, recordShrunkRun } from "./generated-run.ts";
 import { minimizeFailure } from "./minimize.ts";
@@ -28,7 +29,7 @@ export interface ReplayTarget {
 }
 
 /** Why a replayed run failed. */
-export type FailureSummary = Pick<TestOutcome, "invariant" | "message" | "where">;
+export type FailureSummary = Pick<TestOutcome, "anomaly" | "message" | "where">;
 
 /** The events or calls of a run, with the submission's printed output. */
 export interface ReplayedRun {
@@ -127,11 +128,6 @@ async function planCounterexample(name: string, slug: string): Promise<() => Pro
   };
 }
 
-function summarize({
-  invariant,
-  message,
-  error,
-}: Pick<Failure, "invariant" | "message" | "error">): FailureSummary {
-  const stack = error instanceof Error ? error.stack : undefined;
-  return explainError({ name: "AssertionFailure", message, stack, invariant });
+function summarize(failure: Pick<Failure, "anomaly" | "message" | "error">): FailureSummary {
+  return explainError(AssertionFailure.fromRun(failure));
 }

@@ -105,13 +105,10 @@ export async function replayInSandbox(
 }
 
 function formatFailure(
-  { invariant, message, where }: FailureSummary,
+  { anomaly, message, where }: FailureSummary,
   restorePaths: (text: string) => string,
 ): string[] {
-  const paragraphs = [
-    ...(invariant === undefined ? [] : [formatViolation(invariant)]),
-    restorePaths(message),
-  ];
+  const paragraphs = [formatViolation(anomaly?.rule) ?? [], restorePaths(message)].flat();
   const [first = "", ...rest] = paragraphs.flatMap((text) => wrap(text, 2));
   return [
     "",

@@ -1,6 +1,7 @@
 import { NotImplemented } from "#lib/exercise";
 import { type Counterexample, explore, formatExplorationReplay, type NamedExploration } from "#lib/explore";
 import { parseReplay, type ReplaySpec, type RunResult, run, type Scenario } from "#lib/nemesis";
+import type { Anomaly } from "#lib/sim";
 import { MisuseError, type NodeId } from "#lib/sim";
 import { Trace } from "#lib/trace";
 import { importScenarios, importSubmission } from "../runner/worker/chapter-modules.ts";
@@ -45,21 +46,24 @@ export async function findExploration(name: string, slug: string): Promise<Named
 }
 
 /**
- * Searches the chapter's explorations for a counterexample to the given invariant. The model checker finds a shortest
+ * Searches the chapter's explorations for a counterexample with the given anomaly. The model checker finds a shortest
  * path, which is often shorter than a shrunk run.
  */
 export async function findCounterexample(
-  invariant: string,
+  anomaly: Anomaly,
   slug: string,
 ): Promise<CounterexampleRun | undefined> {
   const { explorations = {} } = await importScenarios(slug);
   const submission = await importSubmission(slug);
   for (const exploration of Object.values(explorations)) {
     const { invariants = [], stateInvariants = [] } = exploration.options(submission);
-    if (![...invariants, ...stateInvariants].some(({ name }) => name === invariant)) continue;
+    if (
+      ![...invariants, ...stateInvariants].some((invariant) => invariant.anomaly?.rule.id === anomaly.rule.id)
+    )
+      continue;
     try {
       const found = runExploration(exploration, submission);
-      if (found?.violation.invariant === invariant) return found;
+      if (found?.violation.anomaly.name === anomaly.name) return found;
     } catch (error) {
       // An exploration may need a later part, such as crash recovery, that the learner hasn't reached yet.
       if (!(error instanceof NotImplemented)) throw error;

@@ -2,12 +2,12 @@ import { readFileSync } from "node:fs";
 import { listHints, type OfferedHint } from "../course/hints.ts";
 import { statePath } from "../course/paths.ts";
 import type { PartRubric } from "../course/rubric.ts";
-import { formatFirstFailure, type PartVerdict } from "../runner/score.ts";
+import { findFirstAnomaly, type PartVerdict } from "../runner/score.ts";
 import { writeFileAtomic } from "./json.ts";
 
 interface PartHintState {
   readonly status?: PartVerdict["status"];
-  /** The message of the part's first failure when it was last graded. */
+  /** The anomaly of the part's first failure when it was last graded. */
   readonly failure?: string | undefined;
   /** The texts of the hints that the learner has seen. */
   readonly revealed?: readonly string[];
@@ -38,7 +38,7 @@ export class HintStore {
   /** Returns the number of hints that the learner hasn't seen for a verdict, which need not have been recorded yet. */
   countUnseen(verdict: PartVerdict): number {
     const { rubric } = verdict;
-    const hints = listHints(rubric, formatFirstFailure(verdict), this.#getRevealed(rubric.part));
+    const hints = listHints(rubric, findFirstAnomaly(verdict)?.name, this.#getRevealed(rubric.part));
     return hints.filter(({ isRevealed }) => !isRevealed).length;
   }
 
@@ -48,7 +48,7 @@ export class HintStore {
       const { part } = verdict.rubric;
       this.#parts[part] = {
         status: verdict.status,
-        failure: formatFirstFailure(verdict),
+        failure: findFirstAnomaly(verdict)?.name,
         revealed: this.#getRevealed(part),
       };
     }

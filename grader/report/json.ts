@@ -1,5 +1,6 @@
 import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import type { Anomaly } from "#lib/sim";
 import { moveFile } from "../build/move-file.mjs";
 import { statePath } from "../course/paths.ts";
 import {
@@ -34,8 +35,8 @@ export interface PartReport {
   readonly title: string;
   readonly points: number;
   readonly maxPoints: number;
-  /** The safety invariant whose violation capped the part at half of its points, if any. */
-  readonly cappedBy?: number;
+  /** The safety rule whose violation capped the part at half: its number as an invariant, or else its statement. */
+  readonly cappedBy?: number | string;
   readonly stretch: boolean;
   readonly status: PartVerdict["status"];
   readonly tests: readonly TestReport[];
@@ -47,6 +48,8 @@ export interface TestReport {
   readonly status: TestVerdict["status"];
   /** The failure message. It is empty if the test passed. */
   readonly message: string;
+  /** The rule that a failed test violated, and how. It is absent if the test hung, or was not started. */
+  readonly anomaly?: Anomaly;
   /** The replay string of the failing run, for `npm run replay`. */
   readonly replay?: string;
   /** The failure trace, one line per event, if the test failed in a simulated run. */
@@ -96,11 +99,12 @@ export function buildPartReport({
 }
 
 function buildTestReport(test: TestVerdict): TestReport {
-  const { replay, trace, viewer, plot } = test.outcome;
+  const { anomaly, replay, trace, viewer, plot } = test.outcome;
   return {
     name: test.name,
     status: test.status,
     message: formatTestMessage(test),
+    ...(anomaly === undefined ? {} : { anomaly }),
     ...(replay === undefined ? {} : { replay }),
     ...(trace === undefined ? {} : { trace }),
     ...(viewer === undefined ? {} : { viewer }),

@@ -42,7 +42,7 @@ function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: Termi
 function describeFixTarget({ rubric, tests }: PartVerdict, file: string): string {
   if (!rubric.spreads) return `${rubric.part} in ${file}`;
   const first = tests.find((test) => test.status === "failed");
-  return first?.outcome.invariant === undefined
+  return first?.outcome.replay === undefined
     ? `${rubric.part} in ${file} or a related file`
     : `the bug that ${rubric.part} found; the trace shows where to look`;
 }

@@ -1,4 +1,4 @@
-import { type ChapterVerdict, formatTestHeading, type PartVerdict } from "../runner/score.ts";
+import type { ChapterVerdict, PartVerdict } from "../runner/score.ts";
 import { bold, cyan } from "./style.ts";
 import {
   formatChapter,
@@ -36,7 +36,7 @@ export function formatRecap(
     "",
     ...wrap("Start here (scroll up for the details):", 2).map(bold),
     ...(typeError ? wrapHanging("    ! ", typeError) : []),
-    ...formatFailedTitle(formatTestHeading(test)),
+    ...formatFailedTitle(test.name),
     ...wrapTail("      why      ", message.split("\n")[0] ?? "", maxMessageLines),
     ...(where ? [`      where    ${cyan(where)}`] : []),
     ...formatReplayCommand(test, 6),

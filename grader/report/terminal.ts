@@ -4,7 +4,6 @@ import {
   type ChapterVerdict,
   formatCap,
   formatPoints,
-  formatTestHeading,
   type PartVerdict,
   sum,
   type TestVerdict,
@@ -116,9 +115,10 @@ export function hasLoadError(part: PartVerdict): boolean {
 }
 
 function formatFailure(test: TestVerdict): string[] {
-  const { message, invariant, trace = [], finalStates = [], where, viewer } = test.outcome;
-  const lines = [...formatFailedTitle(formatTestHeading(test)), ""];
-  if (invariant) lines.push(...wrap(formatViolation(invariant), 6), "");
+  const { message, anomaly, trace = [], finalStates = [], where, viewer } = test.outcome;
+  const lines = [...formatFailedTitle(test.name), ""];
+  const headline = formatViolation(anomaly?.rule);
+  if (headline) lines.push(...wrap(headline, 6), "");
   lines.push(...wrap(message, 6), ...formatFaults(test), "");
   if (trace.length > 0) lines.push(...wrapOutput(trace, 4), "");
   if (finalStates.length > 0) lines.push(...wrapOutput(finalStates, 6), "");
@@ -184,7 +184,7 @@ function formatOtherFailures(
   const lines: string[] = [];
   for (const [reason, [test, ...more]] of groups) {
     if (!test) continue;
-    const title = more.length === 0 ? formatTestHeading(test) : `${more.length + 1} more`;
+    const title = more.length === 0 ? test.name : `${more.length + 1} more`;
     const oneLine = formatFailedTitle(`${title}: ${reason}`);
     const isShort = oneLine.length === 1;
     lines.push(...(isShort ? oneLine : formatFailedTitle(title)));
@@ -220,7 +220,7 @@ export function formatFailedTitle(title: string): string[] {
 function formatTestList(tests: readonly TestVerdict[]): string[] {
   const idWidth = Math.max(...tests.map(({ id }) => id.length));
   return tests.map((test) => {
-    const line = `      ${test.id.padEnd(idWidth)}  ${formatTestHeading(test)}`;
+    const line = `      ${test.id.padEnd(idWidth)}  ${test.name}`;
     return line.length <= terminalWidth ? line : `${line.slice(0, terminalWidth - 1).trimEnd()}…`;
   });
 }

@@ -1,5 +1,7 @@
+import type { Anomaly } from "#lib/sim";
+import { formatViolation } from "#lib/trace";
 import type { PartRubric, Rubric } from "../course/rubric.ts";
-import { findCitedInvariants, splitPoints } from "../course/rubric.ts";
+import { splitPoints } from "../course/rubric.ts";
 import { formatTestName, formatTestReplay } from "./test-replay.ts";
 import type { TestOutcome } from "./worker/journal.ts";
 
@@ -14,18 +16,6 @@ export interface TestVerdict {
   readonly outcome: TestOutcome;
 }
 
-/**
- * Returns the title of a test for display above its failure message. A title lists every invariant that the test
- * checks, so that list is dropped if the failure names a specific one.
- */
-export function formatTestHeading({
-  name,
-  outcome: { invariant = "", message },
-}: Omit<TestVerdict, "id">): string {
-  const namesInvariant = /\(invariants? \d/.test(invariant + message);
-  return namesInvariant ? name.replace(/ \(invariants? \d[^)]*\)$/, "") : name;
-}
-
 /** The scored result of one part. */
 export interface PartVerdict {
   readonly rubric: PartRubric;
@@ -33,8 +23,8 @@ export interface PartVerdict {
   /** The score in hundredths of a point. All points are stored as integers so that sums are exact. */
   readonly points: number;
   readonly maxPoints: number;
-  /** The safety invariant whose violation reduced `points` to half of `maxPoints`, if any. */
-  readonly cappedBy?: number;
+  /** The safety rule whose violation reduced `points` to half: its number as an invariant, or else its statement. */
+  readonly cappedBy?: number | string;
   readonly tests: readonly TestVerdict[];
   /** The type errors in the part's files. They don't affect the score. */
   readonly typeErrors: readonly string[];
@@ -83,7 +73,7 @@ export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict
   const earned = sum(tests.map((test) => (test.status === "passed" ? test.maxPoints : 0)));
   const maxPoints = sum(shares);
   const cap = Math.floor(maxPoints / 2);
-  const cappedBy = earned > cap ? findSafetyViolation(rubric, tests) : undefined;
+  const cappedBy = earned > cap ? findSafetyViolation(tests) : undefined;
   const { output, omittedLines, typeErrors } = results;
   return {
     rubric,
@@ -98,21 +88,22 @@ export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict
   };
 }
 
-/** Returns the first safety invariant that a failure cites. A failure that might be about something else doesn't count. */
-function findSafetyViolation(
-  { safetyInvariants = [] }: PartRubric,
-  tests: readonly TestVerdict[],
-): number | undefined {
-  return tests
-    .filter(({ status }) => status === "failed")
-    .map(({ outcome: { invariant, message } }) => findCitedInvariants(invariant ?? message))
-    .find((cited) => cited.length > 0 && cited.every((number) => safetyInvariants.includes(number)))?.[0];
+/** Identifies the safety rule that the first test to violate one violated. */
+function findSafetyViolation(tests: readonly TestVerdict[]): PartVerdict["cappedBy"] {
+  const rule = tests.find(isSafetyViolation)?.outcome.anomaly?.rule;
+  return rule?.invariant?.number ?? rule?.statement;
+}
+
+/** Returns whether a test failed because a safety rule was violated. */
+export function isSafetyViolation({ status, outcome }: TestVerdict): boolean {
+  return status === "failed" && outcome.anomaly?.rule.class === "safety";
 }
 
 /** Explains why a part's score is capped, or returns undefined if it isn't. */
 export function formatCap({ cappedBy }: Pick<PartVerdict, "cappedBy">): string | undefined {
   if (cappedBy === undefined) return undefined;
-  return `This part is capped at half of its points, because it violates safety invariant ${cappedBy}.`;
+  const rule = typeof cappedBy === "number" ? `safety invariant ${cappedBy}` : `a safety rule: ${cappedBy}`;
+  return `This part is capped at half of its points, because it violates ${rule}.`;
 }
 
 /** Gives a test its short name, and a failed generated run its replay string. Both depend on the rubric's order. */
@@ -197,18 +188,17 @@ export function formatPoints(hundredths: number): string {
   return String(Math.floor(hundredths / 10) / 10);
 }
 
-/** Formats a test's invariant, message and source location as one string, which is empty if the test passed. */
+/** Formats a test's violated rule, message and source location as one string, which is empty if the test passed. */
 export function formatTestMessage({ status, outcome }: TestVerdict): string {
   if (status === "passed") return "";
-  const { message, invariant, where } = outcome;
+  const { message, anomaly, where } = outcome;
   const located = where === undefined ? message : `${message} (${where})`;
-  return [...(invariant === undefined || message.includes(invariant) ? [] : [invariant]), located].join("\n");
+  return [formatViolation(anomaly?.rule) ?? [], located].flat().join("\n");
 }
 
-/** Formats the failure that a part's verdict shows first, or returns undefined if none of its tests failed. */
-export function formatFirstFailure({ tests }: PartVerdict): string | undefined {
-  const first = tests.find(({ status }) => status === "failed");
-  return first && formatTestMessage(first);
+/** Returns the anomaly of the failure that a part's verdict shows first, or undefined if none of its tests failed. */
+export function findFirstAnomaly({ tests }: PartVerdict): Anomaly | undefined {
+  return tests.find(({ status }) => status === "failed")?.outcome.anomaly;
 }
 
 /**

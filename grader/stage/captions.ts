@@ -1,6 +1,6 @@
 /* Captions for events that the scene has none for, in the markup of `Prose`. */
 
-import { formatViolation, pluralize, type Recording } from "#lib/trace";
+import { pluralize, type Recording } from "#lib/trace";
 import type { SceneEvent } from "./scene.ts";
 import { shorten, summarize, summarizeMessage } from "./summarize.ts";
 
@@ -123,9 +123,9 @@ function describeTurningPoint(event: SceneEvent, { failure }: Recording): string
       if (/^(no random faults|the faults end)/.test(note)) return undefined;
       return `{fault:Fault:} ${toSentence(note.includes(actor) ? note : `${actor} ${note}`)}`;
     case "violation": {
-      const headline = failure?.invariant
-        ? formatViolation(failure.invariant).split(":")[0]
-        : "The test fails";
+      // A caption has no room for the invariant's name.
+      const number = failure?.rule?.invariant?.number;
+      const headline = number === undefined ? "The test fails" : `Invariant ${number} violated`;
       return `{fault:${headline}.} ${toSentence(keepFirstSentences(note))}`;
     }
     default:

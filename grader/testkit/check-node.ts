@@ -1,18 +1,39 @@
+import { defaultRuns } from "../runner/worker/settings.ts";
 import { assertThat } from "./assert.ts";
 import type { Choices } from "./choices.ts";
-import { checkProperty, type ModelEvent, type ModelOptions, runEvents } from "./generated.ts";
+import {
+  checkProperties,
+  checkProperty,
+  type GeneratedCheck,
+  type ModelEvent,
+  type ModelOptions,
+  runEvents,
+} from "./generated.ts";
 import { NodeDriver } from "./node-driver.ts";
 import { defaultFaultWeights, maxBatchMs, type NodeModel } from "./node-model.ts";
+import { createReplyFault, type ReplyFault } from "./reply-faults.ts";
 import { drawTime } from "./values.ts";
 
 const dayMs = 86_400_000;
+/** The most events in a run with reply faults, each of which brings several more with it. */
+const replyFaultSteps = 16;
+
+/** Options for {@link checkNode}. */
+export interface NodeCheckOptions extends ModelOptions {
+  /**
+   * Sets {@link NodeDriver.gradesMinorRules}. Use it only in a test under the heading "Costs and conventions".
+   *
+   * @default false
+   */
+  readonly gradesMinorRules?: boolean;
+}
 
 /**
  * Tests one node with generated sequences of events, and checks its contract after each one.
  *
  * `createModel` is called at the start of every run, and should draw the configuration as well. The model's own events
  * are mixed with the faults in {@link defaultFaultWeights}. Most events are followed by enough time for the node to
- * finish a batch, but some arrive in bursts.
+ * finish a batch, but some arrive in bursts. A few more runs withhold and delay each type of reply in turn.
  *
  * @example
  * test("the acceptor follows its contract", () =>
@@ -20,24 +41,44 @@ const dayMs = 86_400_000;
  */
 export function checkNode<Message>(
   createModel: (random: Choices, node: NodeDriver<Message>) => NodeModel<Message>,
-  options: ModelOptions = {},
+  options: NodeCheckOptions = {},
 ): void {
-  checkProperty((random, trace) => {
-    const node = new NodeDriver<Message>();
-    const model = createModel(random, node);
-    // A clock that starts at 0 has no room to jump back.
-    const clockMs = model.faultWeights?.clockJump === 0 ? 0 : drawTime(random);
-    node.start(model, { seed: random.int(1_000_000), clockMs }, trace);
-    const burstProbability = random.pickBias([0.01, 0.2, 0.7]);
-    runEvents(random, { ...model.events, ...createFaults(random, node, model) }, options, () => {
-      if (!random.chance(burstProbability)) node.settle();
-      model.check?.();
-    });
-    node.plannedCrash = undefined;
-    node.settle();
-    model.finish?.();
-    node.settle();
-  }, options);
+  const { runs = defaultRuns, steps, gradesMinorRules = false } = options;
+  const createCheck =
+    (replyFault?: ReplyFault): GeneratedCheck =>
+    (random, trace) => {
+      const node = new NodeDriver<Message>();
+      node.gradesMinorRules = gradesMinorRules;
+      const model = createModel(random, node);
+      const injectReplyFault = replyFault && createReplyFault(replyFault, random, node, model);
+      if (replyFault && !injectReplyFault) return;
+      // A clock that starts at 0 has no room to jump back.
+      const clockMs = model.faultWeights?.clockJump === 0 ? 0 : drawTime(random);
+      node.start(model, { seed: random.int(1_000_000), clockMs }, trace);
+      const burstProbability = random.pickBias([0.01, 0.2, 0.7]);
+      const events = injectReplyFault
+        ? model.events
+        : { ...model.events, ...createFaults(random, node, model) };
+      runEvents(
+        random,
+        events,
+        injectReplyFault ? { steps: Math.min(steps ?? replyFaultSteps, replyFaultSteps) } : options,
+        () => {
+          if (!random.chance(burstProbability)) node.settle();
+          model.check?.();
+          injectReplyFault?.();
+        },
+      );
+      node.plannedCrash = undefined;
+      node.settle();
+      model.finish?.();
+      node.settle();
+    };
+  const replyChecks = [
+    { property: createCheck("delay"), runs: runs / 10 },
+    { property: createCheck("withhold"), runs: runs / 40 },
+  ];
+  checkProperties([{ property: createCheck(), runs }, ...(steps === 0 ? [] : replyChecks)]);
 }
 
 /**
@@ -130,6 +171,7 @@ function runOutage<Message>(
   const silentMs = Math.min(ms, node.nowMs - node.lastSendMs);
   assertThat(
     silentMs <= retries.withinMs + maxBatchMs,
-    `${self} stopped retrying: it hasn't finished ${work}, but it sent nothing in the last ${silentMs} ms of a ${ms} ms outage. Expected a retry at least every ${retries.withinMs} ms (invariant ${retries.invariant})`,
+    retries.anomaly,
+    `${self} hasn't finished ${work}, but it sent nothing in the last ${silentMs} ms of a ${ms} ms outage. Expected a retry at least every ${retries.withinMs} ms`,
   );
 }

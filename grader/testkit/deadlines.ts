@@ -1,8 +1,11 @@
+import type { Anomaly } from "#lib/sim";
+
 /** Something that a node must do by a certain time. */
 export interface Deadline {
   readonly atMs: number;
   isMet(): boolean;
-  /** Returns the failure message. */
+  readonly anomaly: Anomaly;
+  /** Says what happened, if the deadline is missed. */
   describe(): string;
 }
 

@@ -1,5 +1,6 @@
 import { format } from "node:util";
 import { describeOutputMismatch } from "../course/doc-example.ts";
+import { commonAnomalies } from "../course/rules.ts";
 import { defineTask } from "../runner/task.ts";
 import { getLoadErrors } from "../runner/worker/module-loader.ts";
 import { AssertionFailure } from "./assert.ts";
@@ -18,7 +19,7 @@ export const exampleTask = defineTask<ExampleCheck, void>(
             check,
             captureOutput(() => runScript(check.script)),
           );
-    if (problem !== undefined) throw new AssertionFailure(problem);
+    if (problem !== undefined) throw new AssertionFailure(commonAnomalies.failedExample, problem);
   },
 );
 

@@ -8,11 +8,13 @@ import {
 } from "#lib/nemesis";
 import type { Failure } from "#lib/sim";
 import { pluralize, Trace } from "#lib/trace";
+import { commonAnomalies } from "../course/rules.ts";
 import { loadModuleInstances } from "../runner/worker/module-instances.ts";
 import { reportProgress } from "../runner/worker/progress.ts";
 import { defaultRuns, getRunSeed, getSettings } from "../runner/worker/settings.ts";
 import { addTestNote } from "../runner/worker/test-notes.ts";
 import { AssertionFailure } from "./assert.ts";
+import { WorstFailure } from "./worst-failure.ts";
 
 /** Options for {@link fuzz} and {@link runScenario}. */
 export interface FuzzOptions {
@@ -38,8 +40,8 @@ export interface FuzzResult {
 }
 
 /**
- * Runs a scenario on many seeds, and fails the test at the first run that violates an invariant. The base seed and the
- * number of runs come from the grader's `--seed` and `--runs` options.
+ * Runs a scenario on many seeds, and fails the test with the first run that violates safety, or else with the first that
+ * fails. The base seed and the number of runs come from the grader's `--seed` and `--runs` options.
  *
  * It also checks determinism. Every 50th run is repeated, and one run is repeated with a separate copy of the
  * submission's modules for each incarnation of each node. The repeated runs must have the same hashes.
@@ -63,18 +65,25 @@ export async function fuzz<Exercise extends object>(
   const { minCompleted = 1 } = options;
   let completed = 0;
   const maxRuns = Math.max(runs, defaultRuns);
+  const worst = new WorstFailure<RunResult>();
   for (let i = 0; i < maxRuns; i++) {
     // Even correct code completes few operations in some runs, so extend a short fuzz run before failing it for that.
-    if (i >= runs && completed >= i * minCompleted) break;
-    if (i % Math.ceil(runs / 50) === 0)
+    if (i >= runs && (worst.chosen || completed >= i * minCompleted)) break;
+    if (i % Math.ceil(runs / 50) === 0 && !worst.chosen)
       reportProgress(`${i} of ${i < runs ? runs : maxRuns} runs of ${scenario.name} were done`);
     const result = runUntilDecided(scenario, submission, getRunSeed(scenario.name, i + 1));
-    if (result.failure) throw toRunError(scenario, submission, result, result.failure);
+    const { failure } = result;
+    if (failure) {
+      const anomaly = failure.kind === "undecided" ? commonAnomalies.undecidedHistory : failure.anomaly;
+      if (worst.add(result, anomaly, failure.error)) break;
+    }
+    if (worst.chosen) continue;
     if (i % 50 === 0) assertDeterministic(scenario, submission, result);
     completed += result.completed;
     for (const kind of result.faultCounts.keys()) runsByFault.set(kind, (runsByFault.get(kind) ?? 0) + 1);
     hashes.push(result.hash);
   }
+  if (worst.chosen?.failure) throw toRunError(scenario, submission, worst.chosen, worst.chosen.failure);
   await assertNoSharedState(scenario, submission, getRunSeed(scenario.name, 1));
   const runCount = hashes.length;
   assertNotVacuous(scenario, runCount, completed, runsByFault, runCount * minCompleted);
@@ -114,6 +123,7 @@ export function runScenario<Exercise extends object>(
   const { minCompleted = 1 } = options;
   if (result.completed < minCompleted) {
     throw new AssertionFailure(
+      commonAnomalies.tooFewOperations,
       `Your code left requests unanswered in ${scenario.name}: expected at least ${pluralize(minCompleted, "completed operation")}, got ${result.completed}`,
       { replay: formatReplay(result) },
     );
@@ -157,12 +167,13 @@ function toRunError<Exercise extends object>(
   scenario: Scenario<Exercise>,
   submission: Exercise,
   result: RunResult,
-  { kind, invariant, message, error }: Failure,
+  original: Failure,
 ): Error {
-  if (kind === "undecided") {
+  if (original.kind === "undecided") {
     // No invariant was violated, so the failure must not cap the part, and there is nothing to shrink.
     return new AssertionFailure(
-      `The checker gave up on run ${formatReplay(result)}, even with a quarter of the operations, so the test can't pass. No violation was found. Does your code leave many operations unanswered, or answer them very late? ${message}`,
+      commonAnomalies.undecidedHistory,
+      `The checker gave up on run ${formatReplay(result)}, even with a quarter of the operations, so the test can't pass. No violation was found. Does your code leave many operations unanswered, or answer them very late? ${original.message}`,
     );
   }
   const { seed, injectedFaults } = result;
@@ -173,10 +184,7 @@ function toRunError<Exercise extends object>(
       seed,
       "The run failed the first time, but not the second time.",
     );
-  const assertion = new AssertionFailure(message, { invariant, replay: formatReplay(result) });
-  // If the submission threw, keep its stack so that the report can point to the learner's line.
-  if (error instanceof Error && error.stack) assertion.stack = error.stack;
-  return assertion;
+  return AssertionFailure.fromRun(original, formatReplay(result));
 }
 
 function assertDeterministic<Exercise extends object>(
@@ -201,9 +209,9 @@ async function assertNoSharedState<Exercise extends object>(
   const isolated = run(scenario, nextInstance, { seed, isFactory: true });
   if (isolated.hash === run(scenario, submission, { seed }).hash) return;
   throw new AssertionFailure(
+    commonAnomalies.sharedState,
     "A run diverged when each node had its own copy of your modules. Keep state in the node's fields or on its disk. Module-level variables and static fields are shared by all nodes and survive crashes",
     {
-      invariant: "nodes share nothing but messages",
       replay: formatReplay({ scenario: scenario.name, seed }),
     },
   );
@@ -211,8 +219,9 @@ async function assertNoSharedState<Exercise extends object>(
 
 function createNondeterminismFailure(scenario: string, seed: number, evidence: string): AssertionFailure {
   return new AssertionFailure(
+    commonAnomalies.nondeterminism,
     `${evidence} Your code depends on something other than the seed, such as a module-level variable that keeps its value between runs`,
-    { invariant: "the same seed gives the same run", replay: formatReplay({ scenario, seed }) },
+    { replay: formatReplay({ scenario, seed }) },
   );
 }
 
@@ -228,6 +237,7 @@ function assertNotVacuous<Exercise>(
 ): void {
   if (completed < minCompleted) {
     throw new AssertionFailure(
+      commonAnomalies.tooFewOperations,
       `Too few operations completed in ${runs} runs of ${scenario.name}: expected at least ${minCompleted}, got ${completed}`,
     );
   }

@@ -1,6 +1,6 @@
-import { app, type Node, type NodeId } from "#lib/sim";
+import { type Anomaly, app, type Node, type NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
-import { AssertionFailure } from "./assert.ts";
+import { fail } from "./assert.ts";
 import { NodeDriver } from "./node-driver.ts";
 
 /**
@@ -57,14 +57,14 @@ export class LargeRun<Message> extends NodeDriver<Message> {
   /**
    * Asserts that the application has had exactly one result for each `seq`, of the given type, and removes all results.
    *
-   * @param situation Says what happened, in full sentences.
+   * @param situation Says what happened, in full sentences. It follows the anomaly's name.
    * @returns The results, in the order of `seqs`.
    */
   takeResults<Type extends string>(
     seqs: readonly number[],
     type: Type,
     situation: string,
-    invariant: number,
+    anomaly: Anomaly,
   ): Extract<Message, { type: Type }>[] {
     const bySeq = new Map<unknown, Message[]>();
     for (const result of this.results.splice(0)) {
@@ -76,9 +76,7 @@ export class LargeRun<Message> extends NodeDriver<Message> {
       if (results.length === 1 && (results[0] as { type?: string }).type === type)
         return results[0] as Extract<Message, { type: Type }>;
       const actual = results.map((result) => formatMessage(result)).join(" and ") || "none";
-      throw new AssertionFailure(
-        `${situation} Expected one ${type} with seq ${seq}, got ${actual} (invariant ${invariant})`,
-      );
+      return fail(anomaly, `${situation} Expected one ${type} with seq ${seq}, got ${actual}`);
     });
   }
 }

@@ -6,6 +6,7 @@ import {
   type SearchProgress,
 } from "#lib/explore";
 import { pluralize } from "#lib/trace";
+import { commonAnomalies } from "../course/rules.ts";
 import { reportProgress } from "../runner/worker/progress.ts";
 import { addTestNote } from "../runner/worker/test-notes.ts";
 import { AssertionFailure } from "./assert.ts";
@@ -26,21 +27,10 @@ export function modelCheck<Exercise>(
   const onProgress = ({ states }: SearchProgress) =>
     reportProgress(`${pluralize(states, "state")} were visited`);
   const result = explore({ ...exploration.options(submission), onProgress });
-  if (result.violation) {
-    const { invariant, message, error } = result.violation;
-    const failure = new AssertionFailure(message, {
-      invariant,
-      replay: formatExplorationReplay(exploration.name),
-    });
-    // If the submission threw, keep its stack so that the report can point to the learner's line.
-    if (error instanceof Error && error.stack) failure.stack = error.stack;
-    throw failure;
-  }
-  if (result.stopped === "hidden state") {
-    throw new AssertionFailure(result.summary, {
-      invariant: "a node's behavior depends only on the events that it has received",
-    });
-  }
+  if (result.violation)
+    throw AssertionFailure.fromRun(result.violation, formatExplorationReplay(exploration.name));
+  if (result.stopped === "hidden state")
+    throw new AssertionFailure(commonAnomalies.sharedState, result.summary);
   const coverage = result.stopped === "complete" ? " (exhaustive)" : "";
   addTestNote(
     `${exploration.name}: ${pluralize(result.states, "state")}, ${pluralize(result.transitions, "transition")}${coverage}`,

@@ -1,6 +1,7 @@
-import { app, type Effect, MisuseError, NodeHarness, type NodeId } from "#lib/sim";
+import { type Anomaly, app, type Effect, MisuseError, NodeHarness, type NodeId } from "#lib/sim";
 import { formatMessage, pluralize, type Trace } from "#lib/trace";
-import { AssertionFailure } from "./assert.ts";
+import { commonAnomalies } from "../course/rules.ts";
+import { fail } from "./assert.ts";
 import { Deadlines } from "./deadlines.ts";
 import { type Envelope, ModelNetwork } from "./model-network.ts";
 import { maxBatchMs, type NodeModel } from "./node-model.ts";
@@ -35,6 +36,11 @@ export class NodeDriver<Message> {
   plannedCrash: PlannedCrash | undefined;
   /** The last time at which the node sent a message to another node. */
   lastSendMs = 0;
+  /**
+   * Whether the model should check its costs and conventions. They have a test of their own, and must not fail the
+   * others that share the model.
+   */
+  gradesMinorRules = false;
   readonly #deadlines = new Deadlines();
   #model!: NodeModel<Message>;
   #harness: NodeHarness<Message, unknown> | undefined;
@@ -90,12 +96,17 @@ export class NodeDriver<Message> {
     this.#recorder?.addNote(actor, text);
   }
 
+  /** Adds a line to the trace about a fault that affects the node, such as "receives no Ack for 500 ms". */
+  noteFault(text: string): void {
+    this.#recorder?.addEvent("fault", undefined, text);
+  }
+
   /**
    * Requires `isMet` to become true within `ms`, plus the allowance for batching. A crash cancels the requirement.
-   * `describe` returns the failure message.
+   * A missed deadline is reported as `anomaly`, with the text that `describe` returns.
    */
-  expectWithin(ms: number, isMet: () => boolean, describe: () => string): void {
-    this.#deadlines.add({ atMs: this.nowMs + ms + maxBatchMs, isMet, describe });
+  expectWithin(ms: number, isMet: () => boolean, anomaly: Anomaly, describe: () => string): void {
+    this.#deadlines.add({ atMs: this.nowMs + ms + maxBatchMs, isMet, anomaly, describe });
   }
 
   /** Lets time pass and fires timers. No message arrives, but those in flight stay in flight. */
@@ -128,7 +139,7 @@ export class NodeDriver<Message> {
 
   /** Cuts the node off from the network for `ms`. */
   runOutage(ms: number): void {
-    this.#recorder?.addEvent("fault", undefined, `is cut off from the network for ${ms} ms`);
+    this.noteFault(`is cut off from the network for ${ms} ms`);
     this.#isOutage = true;
     this.advance(ms);
     this.#isOutage = false;
@@ -139,7 +150,7 @@ export class NodeDriver<Message> {
     const jumpMs = Math.max(ms, -this.nowMs - this.harness.clockErrorMs);
     this.harness.clockErrorMs += jumpMs;
     const text = `clock jumps ${jumpMs < 0 ? "back" : "forward"} by ${Math.abs(jumpMs)} ms`;
-    if (jumpMs !== 0) this.#recorder?.addEvent("fault", undefined, text);
+    if (jumpMs !== 0) this.noteFault(text);
   }
 
   /** Crashes the node between handlers, and restarts it after `downMs`. By default, it loses all unsynced writes. */
@@ -172,7 +183,7 @@ export class NodeDriver<Message> {
     const nextMs = Math.min(untilMs, harness.nextTimerMs);
     const missed = this.#deadlines.findMissed(nextMs, harness.nextTimerMs > untilMs);
     harness.nowMs = Math.max(harness.nowMs, missed?.atMs ?? nextMs);
-    if (missed) throw new AssertionFailure(missed.describe());
+    if (missed) fail(missed.anomaly, missed.describe());
     const due = harness.takeTimer(untilMs);
     if (!due) return false;
     this.#progress.addTimer();
@@ -228,8 +239,9 @@ export class NodeDriver<Message> {
     const model = this.#model;
     this.#callHook(() => model.onSend(to, message));
     if (to === app && repeatedReply) {
-      throw new AssertionFailure(
-        `Duplicate reply: ${model.self} had already received ${formatMessage(repeatedReply.message)} from ${repeatedReply.from}. Expected the duplicate to change nothing, but ${model.self} sent its application ${formatMessage(message)}`,
+      fail(
+        commonAnomalies.duplicateReply.of(model.self, repeatedReply.from),
+        `${model.self} had already received ${formatMessage(repeatedReply.message)} from ${repeatedReply.from}. Expected the duplicate to change nothing, but ${model.self} sent its application ${formatMessage(message)}`,
       );
     }
     if (to === app) return;

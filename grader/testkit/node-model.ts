@@ -1,4 +1,4 @@
-import type { Effect, Node, NodeId } from "#lib/sim";
+import type { Anomaly, Effect, Node, NodeId } from "#lib/sim";
 import type { ModelEvent } from "./generated.ts";
 
 /** The longest that a node may postpone an action in order to batch it. "How a node works" states this bound. */
@@ -53,8 +53,8 @@ export interface NodeModel<Message> {
   readonly retries?: {
     /** The longest that the contract lets the node stay silent, in ms. */
     readonly withinMs: number;
-    /** The number of the invariant that giving up violates. */
-    readonly invariant: number;
+    /** The anomaly that giving up is. */
+    readonly anomaly: Anomaly;
     /** Returns what the node should be retrying, as a noun phrase such as "the write of x", or undefined. */
     describeWork(): string | undefined;
   };

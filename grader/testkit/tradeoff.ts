@@ -1,3 +1,4 @@
+import { commonAnomalies } from "../course/rules.ts";
 import { setTestPlot } from "../runner/worker/test-notes.ts";
 import {
   type CostBudget,
@@ -11,7 +12,7 @@ import { assertThat } from "./assert.ts";
  * Plots the submission's two costs next to those of the reference designs, and asserts that both are within budget. The
  * plot becomes part of the test's outcome whether the test passes or fails. Costs are rounded to two decimal places.
  *
- * @throws AssertionFailure if a cost is over budget. The message starts with "Over budget".
+ * @throws AssertionFailure if a cost is over budget. Its anomaly is "Over budget".
  * @throws Error if a cost is negative or not finite, or the test already has a plot. Both are bugs in the suite.
  * @example
  * checkTradeoff(
@@ -32,7 +33,7 @@ export function checkTradeoff(tradeoff: Tradeoff, costs: TradeoffPoint): void {
 /**
  * Asserts a budget that isn't an axis of the plot. Call it after {@link checkTradeoff}, so that a failure keeps the plot.
  *
- * @throws AssertionFailure if the cost is over budget. The message starts with "Over budget".
+ * @throws AssertionFailure if the cost is over budget. Its anomaly is "Over budget".
  * @example
  * assertWithinBudget({ label: "traffic per write", unit: "bytes", budget: 2000 }, byteCount / writeCount);
  */
@@ -41,7 +42,7 @@ export function assertWithinBudget(budget: CostBudget, cost: number): void {
 }
 
 function assertNoExcess(excesses: readonly string[]): void {
-  assertThat(excesses.length === 0, `Over budget on ${excesses.join(", and on ")}`);
+  assertThat(excesses.length === 0, commonAnomalies.overBudget, excesses.join("; "));
 }
 
 function describeExcess({ label, unit, budget }: CostBudget, cost: number): string[] {

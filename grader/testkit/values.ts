@@ -69,23 +69,16 @@ export function drawJson(random: Choices): Json {
 
 /** Keys that are prefixes of each other, sort differently as numbers or by locale, or contain a likely separator. */
 const awkwardKeys = ["a", "b", "ab", "B", "k9", "k10", "a/b", "a:b", "a,b", "a b", "é", "a-", "_a"];
-const inheritedNames = ["constructor", "__proto__", "toString"];
 
 /** Options for {@link drawKeys}. */
 export interface KeyOptions {
   /** Whether to include the empty string and strings of digits, which objects enumerate out of insertion order. */
   readonly allowUnusual?: boolean;
-  /** Whether to include names that every object inherits. Set it only if the stub warns about them. */
-  readonly allowInherited?: boolean;
 }
 
 /** Draws `count` distinct keys. Draw a few at the start of a run and pick among them, so that operations collide. */
 export function drawKeys(random: Choices, count: number, options: KeyOptions = {}): string[] {
-  const remaining = [
-    ...awkwardKeys.map(vary),
-    ...(options.allowUnusual ? ["", "9", "10"] : []),
-    ...(options.allowInherited ? inheritedNames : []),
-  ];
+  const remaining = [...awkwardKeys.map(vary), ...(options.allowUnusual ? ["", "9", "10"] : [])];
   return Array.from(
     { length: count },
     (_, i) => remaining.splice(random.int(remaining.length || 1), 1)[0] ?? vary(`key${i}`),

@@ -4,7 +4,7 @@
  * The wrong answers for part NN.P are in `grader/suites/NN-slug/wrong/P-name.md`. Each one is a section with:
  *
  * - a heading, "## name", or "## name on right/other" to patch an alternative solution instead;
- * - a block quote with a substring of the failure message that the grader must produce;
+ * - a block quote with the name of the anomaly that the grader must report;
  * - one fence, "```diff ring.ts", for each file that it changes.
  *
  * Fences use unified diff syntax without line numbers, and `@@` separates hunks. The context and removed lines of a
@@ -23,7 +23,7 @@ export interface VariantPatch {
   readonly location: string;
   /** The alternative solution to patch, such as "right/other", or undefined for the reference solution. */
   readonly base: string | undefined;
-  /** A substring of the expected failure message, or the description of an alternative solution. */
+  /** The name of the expected anomaly, or the description of an alternative solution. */
   readonly message: string;
   readonly edits: readonly FilePatch[];
 }
@@ -99,10 +99,7 @@ function parseSection([heading, ...lines]: readonly SourceLine[]): VariantPatch 
     );
   const messageText = message?.text.slice(1).trim() ?? "";
   if (messageText === "")
-    throw createAuthoringError(
-      location,
-      `${name} has no message. Add "> part of the expected failure message" below the heading.`,
-    );
+    throw createAuthoringError(location, `${name} has no message. Add "> Anomaly name" below the heading.`);
   if (fences.length === 0)
     throw createAuthoringError(location, `${name} changes no file. Add a fence "\`\`\`diff file.ts" below.`);
   const edits = mapCollectingErrors(fences, ({ head, lines, isOpen }): FilePatch => {

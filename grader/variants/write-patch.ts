@@ -93,24 +93,3 @@ function formatRegion(lines: readonly string[], { from, to, hunks }: Region): st
   addContextUpTo(to);
   return text;
 }
-
-const maxMessageLength = 60;
-
-/** Picks a short, distinctive substring of a failure message: the violated invariant or the expectation. */
-export function pickExpectedMessage(message: string): string {
-  const [first = "", second] = message.split("\n");
-  const sentences = first.replace(/ \([^()]*:\d+\)$/, "").split(/(?<=\.)\s+/);
-  const isExpectation = (text: string) => /\b(should|expected|must|allowed)\b/.test(text);
-  const sentence = sentences.find(isExpectation) ?? sentences[0] ?? "";
-  // The text before a colon usually describes the setup, which is less distinctive than the expectation.
-  const short =
-    sentence.length <= maxMessageLength
-      ? sentence
-      : (sentence.split(/(?<=[:;])\s+/).find(isExpectation) ?? sentence);
-  const excerpt = second === undefined ? short : first;
-  const truncated =
-    excerpt.length <= maxMessageLength
-      ? excerpt
-      : excerpt.slice(0, excerpt.lastIndexOf(" ", maxMessageLength));
-  return truncated.replace(/(,? (and|it|is|the|a|of))*[\s.,:;]*$/, "");
-}

@@ -1,4 +1,4 @@
-import type { Invariant } from "#lib/sim";
+import { type Anomaly, type Invariant, type Violation, violationOf } from "#lib/sim";
 import { ActionTracker, jsonEquals, type NodeAction } from "./node-actions.ts";
 
 /** A statement that an action makes permanently true, such as "n2 was the leader of term 3". */
@@ -47,12 +47,14 @@ export type KnownFacts = (key: Fact["key"]) => readonly Fact[];
  * Both methods must be pure. Most properties can be built with {@link agreement}, {@link precedence} or {@link never}.
  */
 export interface SafetyProperty<Message = unknown> {
-  /** The property as a statement, with its number in the chapter: "at most one leader in a term (invariant 1)". */
+  /** The property as a statement, such as "each term has at most one leader". */
   readonly name: string;
+  /** The anomaly that a violation is, for the properties that the grader checks. Leave it out of your own. */
+  readonly anomaly?: Anomaly;
   /** Returns the facts that `action` establishes, or undefined if it is irrelevant to this property. */
   deriveFacts(action: NodeAction<Message>): Fact | readonly Fact[] | undefined;
   /** Returns a failure message if `fact` violates the property, given the `known` facts, and undefined otherwise. */
-  check(fact: Fact, known: KnownFacts): string | undefined;
+  check(fact: Fact, known: KnownFacts): Violation | undefined;
 }
 
 /**
@@ -69,11 +71,11 @@ export interface SafetyProperty<Message = unknown> {
  * ```
  */
 export function agreement<Message = unknown>(
-  name: string,
+  name: string | Anomaly,
   deriveFacts: SafetyProperty<Message>["deriveFacts"],
 ): SafetyProperty<Message> {
   return {
-    name,
+    ...labelProperty(name),
     deriveFacts,
     check(fact, known) {
       for (const other of known(fact.key)) {
@@ -99,11 +101,11 @@ export function agreement<Message = unknown>(
  * ```
  */
 export function precedence<Message = unknown>(
-  name: string,
+  name: string | Anomaly,
   deriveFacts: (action: NodeAction<Message>) => DependentFact | readonly DependentFact[] | undefined,
 ): SafetyProperty<Message> {
   return {
-    name,
+    ...labelProperty(name),
     deriveFacts,
     check(fact: DependentFact, known) {
       const missing = fact.after?.filter((key) => known(key).length === 0) ?? [];
@@ -127,17 +129,27 @@ export function precedence<Message = unknown>(
  * ```
  */
 export function never<Message = unknown>(
-  name: string,
+  name: string | Anomaly,
   describeViolation: (action: NodeAction<Message>) => string | undefined,
 ): SafetyProperty<Message> {
   return {
-    name,
+    ...labelProperty(name),
     deriveFacts(action) {
       const text = describeViolation(action);
       return text === undefined ? undefined : { key: text, text };
     },
     check: describeFact,
   };
+}
+
+/** Returns the `name` and `anomaly` of a property, given either its statement or its anomaly. */
+export function labelProperty(label: string | Anomaly): Pick<SafetyProperty, "name" | "anomaly"> {
+  return typeof label === "string" ? { name: label } : { name: label.rule.statement, anomaly: label };
+}
+
+/** Returns the anomaly that a violation of a property is, unless the violation names another one. */
+export function getPropertyAnomaly({ name, anomaly }: Pick<SafetyProperty, "name" | "anomaly">): Anomaly {
+  return anomaly ?? violationOf(name);
 }
 
 const noFacts: readonly Fact[] = [];
@@ -169,27 +181,29 @@ export class PropertyMonitor {
   }
 
   /**
-   * Records the next action of the run. Returns a failure message if it violates the property, and undefined otherwise.
+   * Records the next action of the run. Returns the violation if it violates the property, and undefined otherwise.
    *
    * @param action The action to check.
    * @param eventIndex The index of the event that produced the action, for {@link PropertyMonitor.earlierEvents}.
    */
-  observe(action: NodeAction, eventIndex = 0): string | undefined {
+  observe(action: NodeAction, eventIndex = 0): Violation | undefined {
     const facts = this.#property.deriveFacts(action);
     if (!isList(facts)) return facts && this.#addFact(facts, eventIndex);
     for (const fact of facts) {
-      const text = this.#addFact(fact, eventIndex);
-      if (text !== undefined) return text;
+      const violation = this.#addFact(fact, eventIndex);
+      if (violation !== undefined) return violation;
     }
     return undefined;
   }
 
-  #addFact(fact: Fact, eventIndex: number): string | undefined {
-    const text = this.#property.check(fact, this.#known);
-    if (text !== undefined) {
+  #addFact(fact: Fact, eventIndex: number): Violation | undefined {
+    const violation = this.#property.check(fact, this.#known);
+    if (violation !== undefined) {
+      // A learner's property returns only a message, so this is the one way to tell which facts it relied on.
+      const text = typeof violation === "string" ? violation : violation.text;
       const quoted = this.#known(fact.key).filter((other) => text.includes(describeFact(other)));
       this.earlierEvents = quoted.map((other) => this.#eventIndexes.get(other) as number);
-      return text;
+      return violation;
     }
     const sameKey = this.#facts.get(fact.key);
     if (sameKey?.some(({ value }) => jsonEquals(value, fact.value))) return undefined;
@@ -215,11 +229,15 @@ export function toInvariants(
   return properties.map((property) => {
     const monitor = new PropertyMonitor(property);
     return {
-      name: property.name,
+      anomaly: getPropertyAnomaly(property),
       onEvent(event, sim) {
         for (const action of tracker.track(event, sim)) {
-          const text = monitor.observe(action, event.index);
-          if (text !== undefined) return { text, earlier: monitor.earlierEvents };
+          const violation = monitor.observe(action, event.index);
+          if (violation === undefined) continue;
+          return {
+            earlier: monitor.earlierEvents,
+            ...(typeof violation === "string" ? { text: violation } : violation),
+          };
         }
         return undefined;
       },

@@ -1,5 +1,5 @@
 import type { SafetyProperty } from "#lib/check";
-import type { AnyNode, DiskImage, NodeId } from "#lib/sim";
+import type { Anomaly, AnyNode, DiskImage, NodeId } from "#lib/sim";
 
 /** The system to check, the faults to allow, and the invariants that must hold. */
 export interface ExploreOptions {
@@ -54,6 +54,8 @@ export type EventBudget =
 export interface StateInvariant {
   /** The condition that must hold, in words, such as "at most one node is the leader". */
   readonly name: string;
+  /** The anomaly that a violation is, for the invariants that the grader checks. */
+  readonly anomaly?: Anomaly;
   /** Returns a message that describes the violation, or undefined if the invariant holds in this state. */
   check(view: GlobalStateView): string | undefined;
 }

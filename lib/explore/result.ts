@@ -1,5 +1,6 @@
-import { PropertyMonitor } from "#lib/check";
+import { getPropertyAnomaly, PropertyMonitor } from "#lib/check";
 import type { Failure, HandlerFailure, Recorder } from "#lib/sim";
+import { type Anomaly, resolveViolation } from "#lib/sim";
 import { formatBudgets } from "./budgets.ts";
 import { replayPath } from "./determinism-audit.ts";
 import type { HiddenStateError } from "./hidden-state.ts";
@@ -17,8 +18,8 @@ export interface Counterexample {
    * used the library incorrectly.
    */
   readonly kind: Failure["kind"];
-  /** The name of the violated invariant. */
-  readonly invariant: string;
+  /** The rule that was violated, and how. */
+  readonly anomaly: Anomaly;
   /** A sentence that describes the violation, with real values. */
   readonly message: string;
   /** The value that the handler threw, if it threw. */
@@ -94,7 +95,11 @@ export function buildResult(
     }
     case "violation": {
       const violation = buildCounterexample(search, ending.path);
-      return { stopped: "violation", summary: `Invariant violated: ${violation.invariant}.`, violation };
+      return {
+        stopped: "violation",
+        summary: `Invariant violated: ${violation.anomaly.rule.statement}.`,
+        violation,
+      };
     }
     default: {
       const limit = {
@@ -130,7 +135,7 @@ function buildCounterexample(search: FinishedSearch, found: readonly SearchMove[
   const { message } = cause;
   return {
     kind: "kind" in cause ? cause.kind : "invariant",
-    invariant: cause.invariant,
+    anomaly: cause.anomaly,
     message,
     ...("error" in cause && { error: cause.error }),
     steps: dropInitialStarts(steps),
@@ -166,8 +171,8 @@ function findViolation(
   for (const invariant of options.invariants ?? []) {
     const monitor = new PropertyMonitor(invariant);
     for (const action of actions) {
-      const message = monitor.observe(action);
-      if (message !== undefined) return { invariant: invariant.name, message };
+      const violation = monitor.observe(action);
+      if (violation !== undefined) return resolveViolation(violation, getPropertyAnomaly(invariant));
     }
   }
   const { nodeStates, facts, width } = space;

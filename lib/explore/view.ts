@@ -1,4 +1,5 @@
-import { app, type DiskImage, MisuseError, type NodeId } from "#lib/sim";
+import { getPropertyAnomaly } from "#lib/check";
+import { type Anomaly, app, type DiskImage, MisuseError, type NodeId, resolveViolation } from "#lib/sim";
 import type { NodeState } from "./node-state.ts";
 import type { GlobalStateView, StateInvariant } from "./options.ts";
 import type { StateSpace } from "./state-space.ts";
@@ -50,9 +51,9 @@ export class RowStateView implements GlobalStateView {
   }
 }
 
-/** The name of a violated invariant, and a message that describes the violation. */
+/** The anomaly of a violated invariant, and a message that describes it. */
 export interface InvariantViolation {
-  readonly invariant: string;
+  readonly anomaly: Anomaly;
   readonly message: string;
 }
 
@@ -65,7 +66,7 @@ export function checkStateInvariants(
   const view = new RowStateView(space, row);
   for (const invariant of invariants) {
     const message = invariant.check(view);
-    if (message !== undefined) return { invariant: invariant.name, message };
+    if (message !== undefined) return resolveViolation(message, getPropertyAnomaly(invariant));
   }
   return undefined;
 }

@@ -45,6 +45,7 @@ export { FaultDecisions, type FaultSampling, type InjectedFault, isSkip } from "
 export { Nemesis, windowMs } from "./nemesis.ts";
 export { formatReplay, parseReplay, type ReplaySpec } from "./replay.ts";
 export { type ImplementationSource, type RunOptions, type RunResult, run } from "./run.ts";
+export type { LivenessCondition } from "./scenario.ts";
 export { type Cluster, type Scenario, type ScenarioContext, scenario } from "./scenario.ts";
 export { type ShrinkOptions, type ShrinkResult, shrink } from "./shrink.ts";
 export { type FaultKind, faultKinds } from "./swarm.ts";

@@ -1,6 +1,15 @@
 import type { History } from "#lib/history";
 import type { Stream } from "#lib/random";
-import type { AnyApplication, AnyNode, Invariant, NodeId, SimEvent, Simulation } from "#lib/sim";
+import type {
+  Anomaly,
+  AnyApplication,
+  AnyNode,
+  Invariant,
+  NodeId,
+  SimEvent,
+  Simulation,
+  Violation,
+} from "#lib/sim";
 import type { FaultKind } from "./swarm.ts";
 
 /** The per-run inputs to {@link Scenario.build}. */
@@ -17,6 +26,14 @@ export interface ScenarioContext {
   shouldIssue(process: string, index: number): boolean;
 }
 
+/** A condition that must become true once the faults have ended. */
+export interface LivenessCondition {
+  /** The anomaly that it is if the condition never holds, unless the violation names another one. */
+  readonly anomaly: Anomaly;
+  /** Returns true, or says what is still missing. */
+  check(): true | Violation;
+}
+
 /** The nodes, clients and checks of one run. `Impl` is the type of the code under test. */
 export interface Cluster<Impl> {
   /** A factory for each node, which is called again after every crash. */
@@ -25,11 +42,8 @@ export interface Cluster<Impl> {
   readonly applications?: { readonly [id: NodeId]: AnyApplication };
   /** The invariants to check after every event. */
   readonly invariants?: readonly Invariant[];
-  /**
-   * The liveness conditions, keyed by description, that must hold by the end of the recovery phase. Each
-   * returns true, or a message that says what is still missing.
-   */
-  readonly eventually?: { readonly [invariant: string]: () => true | string };
+  /** The conditions that must hold by the end of the recovery phase. */
+  readonly eventually?: readonly LivenessCondition[];
   /** The clients' history, which the trace viewer displays. */
   readonly history?: History<unknown, unknown>;
   /** Returns the number of completed operations. A run that completes none demonstrates nothing. */

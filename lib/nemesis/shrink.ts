@@ -69,14 +69,14 @@ export function shrink<Impl>(
 }
 
 /**
- * Returns a string that is equal for failures that look like the same bug: same kind, invariant and throw
+ * Returns a string that is equal for failures that look like the same bug: same kind, anomaly and throw
  * site.
  */
-function getFailureSignature({ kind, invariant, error }: Failure): string {
+function getFailureSignature({ kind, anomaly, error }: Failure): string {
   const stack = String((error as { stack?: unknown } | undefined)?.stack ?? "");
   // Frames look like "at f (path:1:2)", or "f@path:1:2" in Firefox, and may follow a multi-line message.
   const [topFrame = ""] = stack.split("\n").filter((line) => /^\s+at |^\S*@.*:\d+:\d+$/.test(line));
-  return `${kind}/${invariant}/${topFrame.trim()}`;
+  return `${kind}/${anomaly.rule.id}/${anomaly.name}/${topFrame.trim()}`;
 }
 
 class Shrinker<Impl> {

@@ -1,6 +1,7 @@
 import type { EffectSource } from "./call-stack.ts";
 import type { DiskImage, DiskWrite } from "./disk.ts";
 import type { NodeId } from "./node.ts";
+import { type Anomaly, formatAnomaly } from "./rules.ts";
 import type { Simulation } from "./simulation.ts";
 
 /**
@@ -52,10 +53,10 @@ export interface SimEvent {
  * check incrementally, so create a new instance for each run.
  */
 export interface Invariant {
-  /**
-   * The condition in words, with its number in the chapter: "at most one owner serves a key (invariant 2)".
-   */
-  readonly name: string;
+  /** The anomaly that a violation is, unless it names another one. See also `violationOf`. */
+  readonly anomaly: Anomaly;
+  /** Marks an `onEnd` that needs no operation to have finished, so that it can also judge a run that is stuck. */
+  readonly allowsUnfinishedRun?: true;
   /** Checks the invariant after each event. Returns `undefined` if it holds. */
   onEvent?(event: SimEvent, sim: Simulation): Violation | undefined;
   /** Checks the invariant at the end of the run. Returns `undefined` if it holds. */
@@ -69,13 +70,12 @@ export interface Invariant {
 export type Violation =
   | string
   | {
-      /** The message, which says what happened, with actual values. */
+      /** Says what happened, with actual values. The failure's message is the anomaly's name followed by this. */
       readonly text: string;
-      /**
-       * The name of the violated invariant, for checkers that cover several. Defaults to the checker's
-       * `name`.
-       */
-      readonly invariant?: string;
+      /** The anomaly, with its subjects. Defaults to the invariant's. */
+      readonly anomaly?: Anomaly;
+      /** Whether `text` starts with a more specific name for the anomaly, as a history checker's witness does. */
+      readonly isNamed?: boolean;
       /**
        * The keys, numbers and names involved. The failure trace shows faults and the events that mention
        * these.
@@ -102,8 +102,8 @@ export interface Failure {
    * - `"undecided"`: a checker ran out of budget, which is not the implementation's fault.
    */
   readonly kind: "invariant" | "eventually" | "misuse" | "exception" | "flood" | "undecided";
-  /** The name of the violated invariant or liveness condition, or a description of the expected behavior. */
-  readonly invariant: string;
+  /** The rule that was violated, and how. */
+  readonly anomaly: Anomaly;
   /** A description of what happened, with actual values. */
   readonly message: string;
   /** The keys, numbers and names involved, if the {@link Violation} listed any. */
@@ -218,3 +218,20 @@ export type RowKind =
   | "log"
   | "fault"
   | "violation";
+
+/** Fills in a violation's anomaly if it has none, and returns the fields that it contributes to a {@link Failure}. */
+export function resolveViolation(
+  violation: Violation,
+  defaultAnomaly: Anomaly,
+): Pick<Failure, "anomaly" | "message" | "about" | "earlier" | "operations"> & {
+  readonly isUndecided: boolean;
+} {
+  const fields = typeof violation === "string" ? { text: violation } : violation;
+  const { text, anomaly = defaultAnomaly, isNamed, isUndecided = false, ...details } = fields;
+  return {
+    anomaly,
+    message: isNamed || isUndecided ? text : formatAnomaly(anomaly, text),
+    isUndecided,
+    ...details,
+  };
+}

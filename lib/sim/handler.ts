@@ -1,4 +1,4 @@
-import { resetStepBudget, takeRunawayLocation } from "#lib/exercise";
+import { RunawayLoop, resetStepBudget, takeRunawayLocation } from "#lib/exercise";
 import type { Actor } from "./actor.ts";
 import type { RecordingContext } from "./context.ts";
 import type { Effect, Failure } from "./events.ts";
@@ -7,9 +7,10 @@ import { getTypeName } from "./json.ts";
 import type { NodeId } from "./node.ts";
 import { setRunningNode, takeMisuse } from "./nondeterminism-traps.ts";
 import type { AnyNode, PendingEvent } from "./options.ts";
+import { simulatorAnomalies } from "./rules.ts";
 
 /** The reason a handler call failed. A failed handler ends the run. */
-export type HandlerFailure = Pick<Failure, "kind" | "invariant" | "message" | "error">;
+export type HandlerFailure = Pick<Failure, "kind" | "anomaly" | "message" | "error">;
 
 /** The result of a handler call: the effects it requested, or the reason it failed. */
 export type HandlerResult = { readonly effects: readonly Effect[] } | { readonly failure: HandlerFailure };
@@ -96,7 +97,7 @@ function asyncHandlerFailure(actor: Actor, pending: PendingEvent): HandlerFailur
 }
 
 function misuseFailure(message: string, error?: unknown): HandlerFailure {
-  return { kind: "misuse", invariant: "a node uses the library correctly", message, error };
+  return { kind: "misuse", anomaly: simulatorAnomalies.misuse, message, error };
 }
 
 function exceptionFailure(actor: Actor, pending: PendingEvent, error: unknown): HandlerFailure {
@@ -104,12 +105,17 @@ function exceptionFailure(actor: Actor, pending: PendingEvent, error: unknown): 
     pending.kind === "message" ? ` of ${getTypeName(pending.message)} from ${pending.from}` : "";
   const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   const message = `${getHandlerName(pending)}${trigger} on ${actor.name} threw ${text}`;
-  return { kind: "exception", invariant: `${actor.name} handles every event`, message, error };
+  return { kind: "exception", anomaly: simulatorAnomalies.exception, message, error };
 }
 
 function runawayFailure(actor: Actor, location: string): HandlerFailure {
   const message = `A loop at ${location} had to be stopped, on ${actor.name}`;
-  return { kind: "exception", invariant: `${actor.name} handles every event`, message, error: undefined };
+  return {
+    kind: "exception",
+    anomaly: simulatorAnomalies.exception,
+    message,
+    error: new RunawayLoop(location),
+  };
 }
 
 function getHandlerName(pending: PendingEvent): string {

@@ -55,6 +55,7 @@ export type {
   SimEvent,
   Violation,
 } from "./events.ts";
+export { resolveViolation } from "./events.ts";
 export { getCurrentRun, type HandlerFailure, type HandlerResult, runHandler } from "./handler.ts";
 export {
   type HandlerObserver,
@@ -74,4 +75,12 @@ export type {
 } from "./node-harness-types.ts";
 export { installTraps, reportMisuse, takeMisuse } from "./nondeterminism-traps.ts";
 export type { AnyApplication, AnyNode, Application, PendingEvent, SimulationOptions } from "./options.ts";
+export {
+  type Anomaly,
+  formatAnomaly,
+  type Rule,
+  type RuleClass,
+  simulatorAnomalies,
+  violationOf,
+} from "./rules.ts";
 export { Simulation } from "./simulation.ts";

@@ -6,11 +6,13 @@ import type { Clock } from "./clock.ts";
 import type { DiskImage } from "./disk.ts";
 import { createEvent, EventQueue, type MutableSimEvent, type QueueEntry } from "./event-queue.ts";
 import type { Annotation, Effect, Failure, Invariant, Violation } from "./events.ts";
+import { resolveViolation } from "./events.ts";
 import { runHandler } from "./handler.ts";
 import { Network } from "./network.ts";
 import type { NodeId } from "./node.ts";
 import { installTraps } from "./nondeterminism-traps.ts";
 import type { PendingEvent, SimulationOptions } from "./options.ts";
+import { type Anomaly, simulatorAnomalies } from "./rules.ts";
 import { RunHash } from "./run-hash.ts";
 import { describeFlood, describeLivelock } from "./runaway-messages.ts";
 
@@ -112,13 +114,14 @@ export class Simulation {
     if (!this.failure && this.now < ms) this.#queue.now = ms;
   }
 
-  /** Runs the invariants' end-of-run checks. */
-  finish(): void {
+  /** Runs the end-of-run checks of the given invariants, by default all of the simulation's. */
+  finish(invariants = this.#invariants): void {
     // A violation found now has no single event as its cause.
     this.#runHash.currentRow = -1;
-    for (const invariant of this.#invariants) {
+    for (const invariant of invariants) {
       if (this.failure) return;
-      this.#failOnViolation(invariant, invariant.onEnd?.(this));
+      const violation = invariant.onEnd?.(this);
+      if (violation !== undefined) this.reportViolation(invariant.anomaly, violation);
     }
   }
 
@@ -241,9 +244,10 @@ export class Simulation {
     this.#runHash.addRow("fault", this.now, node, -1, undefined, undefined, text);
   }
 
-  /** Fails the run with a violation of the named invariant. Does nothing if the run has already failed. */
-  reportViolation(invariant: string, message: string, kind: Failure["kind"] = "invariant"): void {
-    this.#fail({ kind, invariant, message });
+  /** Fails the run with a violation, whose default anomaly is given. Does nothing if the run has already failed. */
+  reportViolation(anomaly: Anomaly, violation: Violation, kind: Failure["kind"] = "invariant"): void {
+    const { isUndecided, ...failure } = resolveViolation(violation, anomaly);
+    this.#fail({ kind: isUndecided ? "undecided" : kind, ...failure });
   }
 
   /**
@@ -316,10 +320,14 @@ export class Simulation {
   }
 
   #perform(actor: Actor, effects: readonly Effect[], event?: MutableSimEvent): void {
-    const invariant = "a node does not flood the network";
     for (let i = 0; i < effects.length; i++) {
       const flood = this.#executor.perform(actor, effects[i] as Effect);
-      if (flood) this.#fail({ kind: "flood", invariant, message: describeFlood(flood, event) });
+      if (flood)
+        this.#fail({
+          kind: "flood",
+          anomaly: simulatorAnomalies.flood,
+          message: describeFlood(flood, event),
+        });
     }
   }
 
@@ -334,20 +342,14 @@ export class Simulation {
     event.index = this.eventCount++;
     for (const invariant of this.#invariants) {
       const violation = invariant.onEvent?.(event, this);
-      if (violation !== undefined) this.#failOnViolation(invariant, violation);
+      if (violation !== undefined) this.reportViolation(invariant.anomaly, violation);
       if (this.failure) return;
     }
     this.#options.script?.(this, event);
   }
 
-  #failOnViolation({ name }: Invariant, violation?: Violation): void {
-    if (violation === undefined) return;
-    const { text, isUndecided, ...details } = typeof violation === "string" ? { text: violation } : violation;
-    this.#fail({ kind: isUndecided ? "undecided" : "invariant", invariant: name, message: text, ...details });
-  }
-
   #failOnLivelock(entry: QueueEntry): undefined {
-    this.#fail({ kind: "flood", invariant: "virtual time advances", message: describeLivelock(entry) });
+    this.#fail({ kind: "flood", anomaly: simulatorAnomalies.flood, message: describeLivelock(entry) });
   }
 
   #fail(failure: Omit<Failure, "eventIndex" | "ms">): void {

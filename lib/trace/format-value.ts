@@ -1,3 +1,5 @@
+import type { Rule } from "#lib/sim";
+
 /**
  * Formats a message as its `type` followed by its other fields. Other values are formatted by {@link formatValue}.
  *
@@ -62,14 +64,17 @@ export function pluralize(count: number, singular: string, plural = `${singular}
   return `${digits} ${count === 1 ? singular : plural}`;
 }
 
+/** Returns the words that say which rule was violated, such as "Invariant 7 (durability) violated". */
+export function formatViolatedRule({ invariant }: Rule): string {
+  return invariant ? `Invariant ${invariant.number} (${invariant.name}) violated` : "Rule violated";
+}
+
 /**
- * Returns the headline for a violated invariant. A trailing "(invariant N)" in the description moves to the front.
+ * Returns the headline for a violated rule, or undefined if the rule goes without saying.
  *
  * @example
- * formatViolation("an acknowledged write is never lost (invariant 7)");
- * // "Invariant 7 violated: an acknowledged write is never lost."
+ * formatViolation(rule); // "Invariant 7 (durability) violated: an acknowledged write is never lost."
  */
-export function formatViolation(description: string): string {
-  const [, text = description, rest = ""] = /^(.*) \(invariant(s? \d[^)]*)\)$/s.exec(description) ?? [];
-  return `Invariant${rest} violated: ${text}.`;
+export function formatViolation(rule: Rule | undefined): string | undefined {
+  return rule && !rule.isImplicit ? `${formatViolatedRule(rule)}: ${rule.statement}.` : undefined;
 }

@@ -44,7 +44,13 @@
 export type { InterruptedHandler } from "./effect-sources.ts";
 export { buildFailureTrace, type FailureTrace, type FailureTraceOptions } from "./failure-trace.ts";
 export { type FormatTraceOptions, formatTrace, formatTraceLines, type TraceLine } from "./format-trace.ts";
-export { formatMessage, formatValue, formatViolation, pluralize } from "./format-value.ts";
+export {
+  formatMessage,
+  formatValue,
+  formatViolatedRule,
+  formatViolation,
+  pluralize,
+} from "./format-value.ts";
 export { applyChanges, type JsonChange } from "./json-changes.ts";
 export { formatEffect, formatSource, listLineRows } from "./lines.ts";
 export { buildRecording, type RecordingOptions, type RecordRunOptions, recordRun } from "./record.ts";

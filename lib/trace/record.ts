@@ -107,7 +107,7 @@ function describeFailure(
   const servers = actors.filter(({ kind }) => kind === "server");
   const culprit = servers.length === 1 ? servers[0]?.id : events[violation.cause ?? -1]?.actor;
   return {
-    ...(failure?.invariant !== undefined && { invariant: failure.invariant }),
+    ...(failure?.anomaly && !failure.anomaly.rule.isImplicit && { rule: failure.anomaly.rule }),
     message,
     ms: violation.ms,
     actors: named.length > 0 || !culprit ? named.map(({ id }) => id) : [culprit],

@@ -1,6 +1,6 @@
 import type { Operation } from "#lib/history";
 import type { InjectedFault } from "#lib/nemesis";
-import type { EffectSource, Failure, RowKind } from "#lib/sim";
+import type { EffectSource, Failure, RowKind, Rule } from "#lib/sim";
 import type { InterruptedHandler } from "./effect-sources.ts";
 import type { JsonChange } from "./json-changes.ts";
 
@@ -24,7 +24,8 @@ export interface Recording {
   readonly endMs: number;
   /** The reason that the run failed, if it did, with the actors that the failure concerns. */
   readonly failure?: Pick<Failure, "message" | "ms"> & {
-    readonly invariant?: string;
+    /** The rule that was violated, unless it goes without saying. */
+    readonly rule?: Rule;
     readonly actors: readonly string[];
   };
 }

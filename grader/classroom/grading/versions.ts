@@ -19,9 +19,12 @@ export function hashGrader(): string {
     ...[folders.lib, "grader/compiler", "grader/runner"].flatMap((folder) =>
       listSources(join(projectRoot, folder)),
     ),
-    ...["grader/build/bundle-cache.mjs", "grader/report/json.ts", "grader/course/rubric.ts"].map((file) =>
-      join(projectRoot, file),
-    ),
+    ...[
+      "grader/build/bundle-cache.mjs",
+      "grader/report/json.ts",
+      "grader/course/rubric.ts",
+      "grader/course/rules.ts",
+    ].map((file) => join(projectRoot, file)),
     join(import.meta.dirname, "job-main.ts"),
   ];
   return hashJson([hashSources(projectRoot, paths), compilerPackages.map((name) => dependencies[name])]);
@@ -33,11 +36,11 @@ export function hashGrader(): string {
  */
 export async function hashSuites(root: string, chapter: string): Promise<Map<string, string>> {
   const hashes = new Map<string, string>();
-  for (const { part, title, points, stretch, safetyInvariants } of (await loadRubric(root, chapter)).parts) {
+  for (const { part, title, points, stretch } of (await loadRubric(root, chapter)).parts) {
     // Sealed suites are a single file.
     const entry = findTestFile(root, chapter, part) ?? (await getSuitesScript(root, chapter));
     const paths = followImports([entry, exercisePath(root, chapter, "protocol.ts")]);
-    hashes.set(part, hashJson([hashSources(root, paths), title, points, stretch, safetyInvariants]));
+    hashes.set(part, hashJson([hashSources(root, paths), title, points, stretch]));
   }
   return hashes;
 }

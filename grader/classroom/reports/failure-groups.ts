@@ -1,7 +1,8 @@
+import { commonAnomalies } from "../../course/rules.ts";
 import type { PartReport, TestReport } from "../../report/json.ts";
 import type { Variant } from "../../variants/variants.ts";
 import { keepOnePerSubmitter, type StudentMark } from "./marks.ts";
-import { findClosestWrongAnswer } from "./match-known-mistake.ts";
+import { describeKnownMistake } from "./match-known-mistake.ts";
 
 /** One problem that some submissions have in common. */
 export interface FailureGroup {
@@ -13,16 +14,15 @@ export interface FailureGroup {
   readonly failures: readonly (StudentMark & { readonly message: string })[];
 }
 
-/** The compiler's and the module loader's messages start with the path of the file. Those of tests never do. */
-const loadError = /^(?:\S*[\\/])?([\w-]+\.ts)(?::\d+)? |^.* This happened while the file was loading\./;
+const isLoadError = ({ anomaly }: TestReport) => anomaly?.name === commonAnomalies.loadError.name;
 
 /** Groups the failed tests of a chapter, most common first. Unfinished code says nothing about difficulty, so it is left out. */
 export function groupFailures(marks: readonly StudentMark[]): FailureGroup[] {
   const byTest = collect(marks, ({ part, tests }) =>
-    tests.filter(isFailed).map(({ name, message }) => {
-      const [isLoadError, file = "A file"] = loadError.exec(message) ?? [];
-      return isLoadError
-        ? { part: "", title: `${file} doesn't load`, message }
+    tests.filter(isFailed).map((test) => {
+      const { name, message, anomaly } = test;
+      return isLoadError(test)
+        ? { part: "", title: `${anomaly?.subjects[0] ?? "A file"} doesn't load`, message }
         : { part, title: name, message };
     }),
   );
@@ -45,8 +45,8 @@ export function groupKnownMistakes(
   variants: readonly Variant[],
 ): FailureGroup[] {
   return collect(marks, ({ part, tests }) => {
-    const failed = tests.filter((test) => isFailed(test) && !loadError.test(test.message));
-    const title = findClosestWrongAnswer(
+    const failed = tests.filter((test) => isFailed(test) && !isLoadError(test));
+    const title = describeKnownMistake(
       failed,
       variants.filter(({ expect }) => expect?.part === part),
     );

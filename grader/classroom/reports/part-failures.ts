@@ -1,3 +1,4 @@
+import { formatViolation } from "#lib/trace";
 import type { FailureExplanation } from "../../replay/explain-submission.ts";
 import type { PartReport } from "../../report/json.ts";
 import { wrapOutput } from "../../report/wrap.ts";
@@ -34,9 +35,9 @@ export function listFailures(
 /** Shrinking changes the run, so a trace must come with the message of the shrunk run instead of the original one. */
 export function formatMessage({ message, explanation }: ShownFailure): string {
   if (!explanation) return message;
-  const { invariant, message: shrunk, where } = explanation;
-  const heading = invariant === undefined || shrunk.includes(invariant) ? "" : `${invariant}\n`;
-  return `${heading}${shrunk}${where === undefined ? "" : ` (${where})`}`;
+  const { anomaly, message: shrunk, where } = explanation;
+  const headline = formatViolation(anomaly?.rule);
+  return `${headline ? `${headline}\n` : ""}${shrunk}${where === undefined ? "" : ` (${where})`}`;
 }
 
 /** Formats a part's failures as plain text. It is empty if the part passed. */

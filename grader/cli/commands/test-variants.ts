@@ -12,6 +12,7 @@ import {
   checkFailureHints,
   checkVariant,
   findFirstFailure,
+  findLuckySeeds,
   type VariantResult,
 } from "../../dev/check-variant.ts";
 import { readFailingTests, writeFailingTests } from "../../dev/failing-tests.ts";
@@ -25,7 +26,6 @@ import {
   rewriteQuotation,
   type Variant,
 } from "../../variants/variants.ts";
-import { pickExpectedMessage } from "../../variants/write-patch.ts";
 import { parseArguments, parseInteger } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 import { saveWrongAnswer } from "../save-wrong-answer.ts";
@@ -36,8 +36,8 @@ const options = {
     description: "save the unstaged changes in solutions/ as a wrong answer",
   },
   expect: {
-    placeholder: "TEXT",
-    description: "with --save: the expected failure message, even if no test produces it yet",
+    placeholder: "ANOMALY",
+    description: "with --save: the name of the expected anomaly, even if no test reports it yet",
   },
   update: {
     description: "rewrite the quotations that no longer match, failing-tests.tsv and the snippets",
@@ -50,6 +50,9 @@ const options = {
     placeholder: "N",
     description: "the number of base seeds for alternative solutions, or 0 to skip them (default: 3)",
   },
+  luck: {
+    description: "also check that every safety violation is caught under nine more base seeds",
+  },
   runs: {
     placeholder: "N",
     description: "the number of runs per fuzz test (default: 200)",
@@ -57,7 +60,7 @@ const options = {
 } as const;
 
 /**
- * Checks that each wrong answer fails its part with the expected message, and that each alternative solution passes
+ * Checks that each wrong answer fails its part with the expected anomaly, and that each alternative solution passes
  * under several base seeds. For a whole chapter, it also checks the solution, the hints and the snippets in the text.
  */
 export async function command(args: string[]): Promise<number> {
@@ -75,12 +78,12 @@ export async function command(args: string[]): Promise<number> {
       );
     const saveOptions = {
       name: values.save,
-      expectedMessage: values.expect?.replace(/\s+/g, " "),
+      expectedAnomaly: values.expect?.replace(/\s+/g, " "),
       seed,
       runs,
     };
-    if (values.update || values.seeds !== undefined)
-      throw new UsageError("--save can't be combined with --update or --seeds.");
+    if (values.update || values.luck || values.seeds !== undefined)
+      throw new UsageError("--save can't be combined with --update, --luck or --seeds.");
     return await withGrader(async (grader) => {
       for (const line of await saveWrongAnswer(grader, target, saveOptions)) console.log(line);
       return 0;
@@ -93,7 +96,13 @@ export async function command(args: string[]): Promise<number> {
   const update = values.update === true;
   if (update && (seed !== defaultSeed || runs !== defaultRuns))
     throw new UsageError("--update records the default run, so it can't be combined with --seed or --runs.");
-  const request = { seed, seedCount: parseInteger("seeds", values.seeds, 0, 3), runs, update };
+  const request = {
+    seed,
+    seedCount: parseInteger("seeds", values.seeds, 0, 3),
+    runs,
+    update,
+    luck: values.luck === true,
+  };
   const isWholeChapter = names.length === 0 && target?.parts === undefined;
   let problemCount = 0;
   for (const slug of new Set(variants.map((variant) => variant.slug))) {
@@ -133,6 +142,7 @@ interface ChapterCheck {
   readonly seedCount: number;
   readonly runs: number;
   readonly update: boolean;
+  readonly luck: boolean;
   readonly isWholeChapter: boolean;
 }
 
@@ -142,7 +152,7 @@ async function checkChapter(
   pool: CachingPool,
   slug: string,
   variants: readonly Variant[],
-  { seed, seedCount, runs, update, isWholeChapter }: ChapterCheck,
+  { seed, seedCount, runs, update, luck, isWholeChapter }: ChapterCheck,
 ): Promise<number> {
   const results: VariantResult[] = [];
   const problems: string[] = [];
@@ -155,6 +165,7 @@ async function checkChapter(
     report(update ? updateQuotation(result) : result, seed);
   }
   if (update) updateFailingTests(slug, results);
+  if (luck) problems.push(...(await checkLuck(grader, results, seed)));
   if (isWholeChapter && seed === defaultSeed)
     problems.push(...(await checkFailureHints(chaptersRoot, slug, results)));
   for (let baseSeed = seed; baseSeed < seed + seedCount; baseSeed++) {
@@ -177,12 +188,30 @@ async function checkChapter(
   return unexpectedCount + problems.length;
 }
 
-/** Requotes a wrong answer that is caught with a different message. One that isn't caught remains a problem. */
+/** Regrades the wrong answers that violate safety under the next nine base seeds, and returns the problems. */
+async function checkLuck(grader: Grader, results: readonly VariantResult[], seed: number): Promise<string[]> {
+  const seeds = Array.from({ length: 9 }, (_, i) => seed + 1 + i);
+  const unsafe = results.filter(({ ruleClass }) => ruleClass === "safety");
+  const problems: string[] = [];
+  for (const result of unsafe) {
+    const lucky = await findLuckySeeds(grader, result, seeds);
+    if (lucky.length > 0)
+      problems.push(
+        `wrong/${result.variant.name} escapes the safety cap under base seeds ${lucky.join(", ")}.`,
+      );
+  }
+  console.log(
+    `\n${unsafe.length - problems.length} of ${pluralize(unsafe.length, "safety violation")} caught under all ten base seeds.`,
+  );
+  return problems;
+}
+
+/** Requotes a wrong answer that is caught with a different anomaly. One that isn't caught remains a problem. */
 function updateQuotation(result: VariantResult): VariantResult {
-  if (result.isAsExpected || !result.isCaught) return result;
-  const quotation = pickExpectedMessage(result.message);
-  rewriteQuotation(chaptersRoot, result.variant, quotation);
-  return { ...result, isAsExpected: true, problem: `its quotation is now "${quotation}"` };
+  const { variant, isCaught, anomalyName } = result;
+  if (!isCaught || anomalyName === variant.expect?.anomalyName) return result;
+  rewriteQuotation(chaptersRoot, variant, anomalyName);
+  return { ...result, isAsExpected: true, problem: `it was quoted as "${variant.expect?.anomalyName}"` };
 }
 
 function updateFailingTests(slug: string, results: readonly VariantResult[]): void {
@@ -230,7 +259,7 @@ function selectVariants(target: ChapterTarget | undefined, names: readonly strin
 }
 
 function formatResult(
-  { variant, isAsExpected, problem, message, failedTest }: VariantResult,
+  { variant, isAsExpected, problem, message, failedTest, ruleClass }: VariantResult,
   seed: number,
 ): string[] {
   const { kind, slug, name, expect } = variant;
@@ -241,7 +270,7 @@ function formatResult(
         ? `passes under base seed ${seed}`
         : `under base seed ${seed}`
       : failedTest
-        ? `fails ${expect?.part}`
+        ? `fails ${expect?.part} (${ruleClass ?? "no result"})`
         : "";
   const lines = [
     `${sign} ${slug.slice(0, 2)} ${kind}/${name} ${[outcome, problem].filter(Boolean).join("; ")}`,

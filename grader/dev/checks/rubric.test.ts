@@ -4,7 +4,7 @@ import { createVitest, type TestModule, type Vitest } from "vitest/node";
 import { readChapterText } from "../../course/chapter-text.ts";
 import { findTestFile, listChapters, loadRubric } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { buildChecklist } from "../../course/rubric.ts";
+import { buildChecklist, minorTestsHeading } from "../../course/rubric.ts";
 import { parseMarkdown } from "../../docgen/parse-markdown.ts";
 
 let vitest: Vitest;
@@ -79,7 +79,14 @@ test.each(listChapters(projectRoot))("every test of %s is an item of its part's 
   for (const rubric of (await loadRubric(projectRoot, slug)).parts) {
     const sections = buildChecklist(rubric);
     expect(sections.flatMap(({ tests }) => tests).sort()).toEqual(rubric.tests.toSorted());
-    expect(sections.length, `the headings of ${rubric.part}`).toBeLessThanOrEqual(4);
+    const topics = sections.filter(({ heading }) => heading !== minorTestsHeading);
+    expect(topics.length, `the headings of ${rubric.part}`).toBeLessThanOrEqual(4);
+    // A verdict leads with the first failure, which should be one that does harm.
+    const firstMinor = rubric.headings?.indexOf(minorTestsHeading) ?? -1;
+    expect(
+      firstMinor < 0 || rubric.headings?.slice(firstMinor).every((heading) => heading === minorTestsHeading),
+      `"${minorTestsHeading}" must be the last heading of ${rubric.part}`,
+    ).toBe(true);
     for (const { heading, tests } of sections)
       expect(heading, `"${tests[0]}" needs a short "// # Heading" line above it`).toMatch(/^.{1,28}$/);
     for (const title of rubric.tests)

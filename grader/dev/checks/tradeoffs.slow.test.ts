@@ -6,6 +6,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { listChapters, loadRubric } from "../../course/chapters.ts";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
+import { commonAnomalies } from "../../course/rules.ts";
 import { Grader } from "../../runner/grader.ts";
 import type { TradeoffReference } from "../../runner/worker/tradeoff-plot.ts";
 import { buildVariantOverlay } from "../../variants/variants.ts";
@@ -36,7 +37,9 @@ async function gradeDesign(chapter: string, part: string, variant: string) {
     expect.fail(
       `Exactly one test of ${part} must reach checkTradeoff for ${variant}.\n${failures.join("\n")}`,
     );
-  const isCorrect = failures.every((message) => message.startsWith("Over budget"));
+  const isCorrect = tests.every(
+    ({ status, outcome }) => status === "passed" || outcome.anomaly?.name === commonAnomalies.overBudget.name,
+  );
   const kind: TradeoffReference["kind"] =
     failures.length === 0 ? "correct" : isCorrect ? "over-budget" : "wrong";
   return { plot, kind, failures };

@@ -1,6 +1,6 @@
 import { ActionTracker, PropertyMonitor, type SafetyProperty, toInvariants } from "#lib/check";
 import { run, type Scenario, shrink } from "#lib/nemesis";
-import type { Invariant } from "#lib/sim";
+import { type Invariant, violationOf } from "#lib/sim";
 import { buildFailureTrace, Trace } from "#lib/trace";
 import { reportProgress } from "../../runner/worker/progress.ts";
 import type { PropertyResult } from "./result.ts";
@@ -81,14 +81,14 @@ function findViolations(
   const tracker = new ActionTracker();
   const monitors = new Map(properties.map((property) => [property, new PropertyMonitor(property)]));
   const invariant: Invariant = {
-    name: "the properties",
+    anomaly: violationOf("the properties"),
     onEvent(event, sim) {
       for (const action of tracker.track(event, sim)) {
         for (const [property, monitor] of monitors) {
-          const text = monitor.observe(action, event.index);
-          if (text === undefined) continue;
+          const violation = monitor.observe(action, event.index);
+          if (violation === undefined) continue;
           monitors.delete(property);
-          violations.set(property, text);
+          violations.set(property, typeof violation === "string" ? violation : violation.text);
         }
       }
       return monitors.size === 0 ? "Every property was violated." : undefined;
@@ -139,23 +139,26 @@ function replaceInvariants(scenario: Scenario<unknown>, createInvariant: () => I
           invariant.onEvent?.(event, sim);
           return undefined;
         };
-        return { name: invariant.name, onEvent };
+        return { anomaly: invariant.anomaly, onEvent };
       });
       const invariant = createInvariant();
       const counted: Invariant = {
-        name: invariant.name,
+        anomaly: invariant.anomaly,
         onEvent(event, sim) {
           events = event.index;
           return invariant.onEvent?.(event, sim);
         },
       };
-      const isOver = () => Object.values(cluster.eventually ?? {}).every((holds) => holds() === true);
+      const isOver = () => (cluster.eventually ?? []).every((condition) => condition.check() === true);
       return {
         ...cluster,
         invariants: [counted, ...observers],
-        eventually: {
-          "the run ends": () => events > maxEventsPerRun || isOver() || "The run is still in progress.",
-        },
+        eventually: [
+          {
+            anomaly: violationOf("the run ends"),
+            check: () => events > maxEventsPerRun || isOver() || "The run is still in progress.",
+          },
+        ],
       };
     },
   };

@@ -168,9 +168,7 @@ function reportFailure(failure: HandlerFailure, response: MutableResponse): void
   if (failure.error !== undefined) response.thrown = serializeError(failure.error, failure);
   else if (failure.kind === "misuse") response.isPromise = true;
   // The simulator has already taken the runaway location, so recover it from the failure.
-  const [, where] = /\bloop at (.+) had to be stopped/.exec(failure.message) ?? [];
-  const runaway = failure.error instanceof exercise.RunawayLoop ? failure.error.where : where;
-  if (runaway !== undefined) response.runaway = runaway;
+  if (failure.error instanceof exercise.RunawayLoop) response.runaway = failure.error.where;
 }
 
 function serializeError(error: unknown, failure?: HandlerFailure): NonNullable<SandboxResponse["thrown"]> {

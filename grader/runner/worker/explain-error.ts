@@ -1,5 +1,6 @@
-import { RunawayLoop } from "#lib/exercise";
-import type { TestOutcome } from "./journal.ts";
+import type { Anomaly } from "#lib/sim";
+import { commonAnomalies } from "../../course/rules.ts";
+import type { Mismatch, TestOutcome } from "./journal.ts";
 import { toSubmissionLocation } from "./module-loader.ts";
 
 /** An error, or a plain-object copy of one that came from another process. */
@@ -7,8 +8,13 @@ export interface SerializedError {
   readonly name?: string | undefined;
   readonly message?: string | undefined;
   readonly stack?: string | undefined;
-  readonly invariant?: unknown;
-  readonly replay?: unknown;
+  /** The fields of the testkit's `AssertionFailure`. */
+  readonly anomaly?: Anomaly;
+  readonly details?: {
+    readonly replay?: string | undefined;
+    readonly mismatch?: Mismatch | undefined;
+    readonly thrown?: Cause | undefined;
+  };
   readonly seeds?: TestOutcome["seeds"];
   readonly error?: unknown;
   readonly cause?: unknown;
@@ -16,8 +22,15 @@ export interface SerializedError {
 
 /** A message can quote any value that the submission returned, and the grader's own process has to hold it. */
 const maxMessageLength = 20_000;
+const maxSubjects = 20;
+const maxSubjectLength = 200;
 
-const selfExplanatoryErrors = new Set(["ModuleLoadError", "MisuseError", "RunawayLoop"]);
+/** The errors whose own message says everything, by name. */
+const selfExplanatoryErrors = new Map<string, Anomaly>([
+  ["ModuleLoadError", commonAnomalies.loadError],
+  ["MisuseError", commonAnomalies.misuse],
+  ["RunawayLoop", commonAnomalies.runawayLoop],
+]);
 
 /**
  * Converts an error to a test outcome with a message for the learner and, if possible, a line in the submission. The
@@ -26,43 +39,53 @@ const selfExplanatoryErrors = new Set(["ModuleLoadError", "MisuseError", "Runawa
 export function explainError(thrown: SerializedError): TestOutcome {
   const name = thrown.name ?? "Error";
   const message = (thrown.message ?? String(thrown)).slice(0, maxMessageLength).trim();
-  const cause = name === "AssertionFailure" ? parseRunFailure(message) : { name, message };
+  // A submission can give its own errors any name, but it can't give them an anomaly from inside a sandbox.
+  const asserted = name === "AssertionFailure" && thrown.anomaly?.rule ? thrown.anomaly : undefined;
+  const { replay, mismatch, thrown: thrownInRun } = (asserted && thrown.details) ?? {};
+  const cause = asserted ? thrownInRun : { name, message };
   // After a stack overflow, the top frame points at the start of the function. The second points at the recursive call.
   const where = findErrorLocation(thrown, isStackOverflow(cause) ? 1 : 0);
-  const failed = (text: string): TestOutcome => ({
-    status: "failed",
-    kind: name,
-    message: text,
-    ...getLocationField(text, where),
-    // A load error occurs in every run, so there is nothing to replay.
-    ...(typeof thrown.seeds?.run === "number" && name !== "ModuleLoadError" ? { seeds: thrown.seeds } : {}),
-  });
-
   if (name === "NotImplemented")
     return { status: "not-started", kind: name, message, ...getLocationField(message, where) };
-  const explanation = cause && explainKnownCause(cause);
-  if (name === "AssertionFailure") {
-    // A load error occurs in every run, so leave out the replay string: a trace would add nothing.
-    if (cause?.name === "ModuleLoadError") return { ...failed(cause.message), kind: cause.name };
-    return {
-      ...failed(explanation ?? message),
-      ...(typeof thrown.invariant === "string" ? { invariant: thrown.invariant } : {}),
-      ...(typeof thrown.replay === "string" ? { replay: thrown.replay } : {}),
-    };
-  }
-  if (explanation !== undefined) return failed(explanation);
-  const calledExit = /process\.exit unexpectedly called/.test(message);
-  if (calledExit)
-    return failed(
-      "Your code called process.exit, which would also terminate the grader. Return from the function instead.",
-    );
+
+  const known = cause && explainKnownCause(cause);
+  const text =
+    known?.message?.slice(0, maxMessageLength) ??
+    (asserted ? message : explainException(name, message, where));
+  const {
+    name: anomalyName,
+    rule,
+    subjects,
+  } = known?.anomaly ?? asserted ?? commonAnomalies.uncaughtException;
+  const outcome: TestOutcome = {
+    status: "failed",
+    kind: name,
+    anomaly: { name: anomalyName, rule, subjects: subjects.slice(0, maxSubjects).map(truncateSubject) },
+    message: text,
+    ...getLocationField(text, where),
+  };
+  // A load error occurs in every run, so there is nothing to replay.
+  if (cause?.name === "ModuleLoadError") return { ...outcome, kind: cause.name };
+  return {
+    ...outcome,
+    ...(mismatch && message.length < maxMessageLength && { mismatch }),
+    ...(replay !== undefined && { replay }),
+    ...(typeof thrown.seeds?.run === "number" && { seeds: thrown.seeds }),
+  };
+}
+
+function truncateSubject(subject: string): string {
+  return subject.slice(0, maxSubjectLength);
+}
+
+function explainException(name: string, message: string, where: string | undefined): string {
+  if (/process\.exit unexpectedly called/.test(message))
+    return "Your code called process.exit, which would also terminate the grader. Return from the function instead.";
   if (/timed out in/.test(message))
-    return failed("The test timed out while waiting for something that never happened.");
-  if (name === "AssertionError") return failed(message.split("\n")[0] ?? message);
-  if (where) return failed(`Your code threw ${name}: ${message}`);
-  return failed(
-    `The test could not use a value that your code returned (${message}): does every function return what protocol.ts says?`,
-  );
+    return "The test timed out while waiting for something that never happened.";
+  if (name === "AssertionError") return message.split("\n")[0] ?? message;
+  if (where) return `Your code threw ${name}: ${message}`;
+  return `The test could not use a value that your code returned (${message}): does every function return what protocol.ts says?`;
 }
 
 interface Cause {
@@ -70,24 +93,33 @@ interface Cause {
   readonly message: string;
 }
 
-/** Recovers the original exception from the failure message of a simulated run, if it mentions one. */
-function parseRunFailure(text: string): Cause | undefined {
-  const [, name, message] = /^on(?:Start|Message|Timer)\b.*? threw (\w+): (.*)$/s.exec(text) ?? [];
-  if (name !== undefined && message !== undefined) return { name, message };
-  const [, location] = /^A loop at (.+) had to be stopped, on \S+$/.exec(text) ?? [];
-  return location === undefined ? undefined : new RunawayLoop(location);
+/**
+ * Classifies a common error, which is the same whether a unit test or a simulated run hit it. The result has a message
+ * if it replaces the usual one.
+ */
+function explainKnownCause(cause: Cause): { anomaly: Anomaly; message?: string } | undefined {
+  const anomaly = selfExplanatoryErrors.get(cause.name);
+  if (anomaly) return { anomaly, message: cause.message };
+  if (isStackOverflow(cause))
+    return {
+      anomaly: commonAnomalies.stackOverflow,
+      message:
+        "Infinite recursion: the call stack overflowed. Does the recursive function have a base case, and is it ever reached? A large input can also overflow it, if you recurse once per element or spread an array into a call, as in Math.max(...values).",
+    };
+  if (cause.name !== "TypeError") return undefined;
+  // The error doesn't reliably say whether the value is an array or an object, or how deeply it is nested.
+  if (frozenValueMessage.test(cause.message))
+    return {
+      anomaly: commonAnomalies.frozenValue,
+      message:
+        "Messages and values read from disk are frozen, including everything inside them. Modify a copy instead: `{ ...record }`, `[...items]`, or `structuredClone(value)` for a deep copy.",
+    };
+  return missingValueMessage.test(cause.message) ? { anomaly: commonAnomalies.missingValue } : undefined;
 }
 
-/** Returns the message for a common error, which is the same whether a unit test or a simulated run hit it. */
-function explainKnownCause(cause: Cause): string | undefined {
-  if (selfExplanatoryErrors.has(cause.name)) return cause.message;
-  if (isStackOverflow(cause))
-    return "Infinite recursion: the call stack overflowed. Does the recursive function have a base case, and is it ever reached? A large input can also overflow it, if you recurse once per element or spread an array into a call, as in Math.max(...values).";
-  // The error doesn't reliably say whether the value is an array or an object, or how deeply it is nested.
-  if (cause.name === "TypeError" && frozenValueMessage.test(cause.message))
-    return "Messages and values read from disk are frozen, including everything inside them. Modify a copy instead: `{ ...record }`, `[...items]`, or `structuredClone(value)` for a deep copy.";
-  return undefined;
-}
+/** Matches V8's and Firefox's errors for using a property of undefined or null. */
+const missingValueMessage =
+  /^Cannot (read properties of|set properties of|destructure)| is (undefined|null)$/;
 
 /**
  * Matches the errors for modifying a frozen object or array. The first line is V8's wording, and the others are

@@ -1,5 +1,6 @@
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
+import type { Anomaly } from "#lib/sim";
 import type { TradeoffPlot } from "./tradeoff-plot.ts";
 
 /** The outcome of one test, worded for the learner. */
@@ -10,8 +11,10 @@ export interface TestOutcome {
   readonly message: string;
   /** The name of the error that was thrown, or "Died" if the worker hung or crashed. */
   readonly kind?: string;
-  /** The description of the invariant that was violated. */
-  readonly invariant?: string;
+  /** The rule that a failed test violated, and how. Points and hints depend on this, and never on the message. */
+  readonly anomaly?: Anomaly;
+  /** The values that `message` compares, if it compares two. */
+  readonly mismatch?: Mismatch | undefined;
   /** A description of each injected fault in the minimized run. */
   readonly faults?: readonly string[];
   /** The lines of the failure trace. */
@@ -30,6 +33,18 @@ export interface TestOutcome {
   readonly viewer?: string;
   /** The costs that the test measured, next to those of the reference designs. */
   readonly plot?: TradeoffPlot;
+}
+
+/** The parts of a failure message of the form "subject: expected X, got Y", each formatted for display. */
+export interface Mismatch {
+  /** The name of the anomaly, followed by `label`. */
+  readonly subject: string;
+  /** Names the value that was checked. */
+  readonly label: string;
+  readonly expected: string;
+  readonly actual: string;
+  /** A sentence that says where long values first differ, or an empty string. */
+  readonly note: string;
 }
 
 /** The decisions of a shrunk generated run, with which it can be repeated without shrinking it again. */

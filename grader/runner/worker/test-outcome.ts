@@ -6,6 +6,7 @@ import {
   resetStepBudget,
   takeRunawayLocation,
 } from "#lib/exercise";
+import { commonAnomalies } from "../../course/rules.ts";
 import { explainError, type SerializedError } from "./explain-error.ts";
 import type { TestOutcome } from "./journal.ts";
 import { takeTestNotes, takeTestPlot } from "./test-notes.ts";
@@ -48,9 +49,11 @@ function decideOutcome(
 ): TestOutcome {
   if (todo !== undefined) return explainError(new NotImplemented(todo));
   const first = errors.find((error) => error.name === "AssertionFailure") ?? errors[0];
-  if (runaway !== undefined && !first?.message?.includes(runaway))
+  const outcome = first && explainError(first);
+  // The error's own outcome is better if it is the same loop, because it may identify the run.
+  if (runaway !== undefined && outcome?.anomaly?.name !== commonAnomalies.runawayLoop.name)
     return explainError(new RunawayLoop(runaway));
-  return first === undefined ? { status: "passed", message: takeTestNotes() } : explainError(first);
+  return outcome ?? { status: "passed", message: takeTestNotes() };
 }
 
 /** Runs a test from beginning to end, and returns its outcome. */

@@ -50,7 +50,7 @@ test("an Add that would make a counter negative is rejected and changes nothing"
 
 // # Durability
 
-test("an acknowledged write survives a crash (invariant 2)", () => {
+test("an acknowledged write survives a crash", () => {
   const s1 = new ServerHarness(createServer);
   // With this many counters, a crash also falls at every point in the cycle of a periodic checkpoint.
   const counters = Array.from({ length: 150 }, (_, i) => `${s1.seats}${i || ""}`);
@@ -72,7 +72,7 @@ test("an acknowledged write survives a crash (invariant 2)", () => {
   [...counters, ...more].forEach(check);
 });
 
-test("a write is durable before it is acknowledged (invariant 2)", () => {
+test("a write is durable before it is acknowledged", () => {
   for (const amount of [2, -5]) {
     for (const { harness: s1, reply, crash } of crashEverywhere(createStockedServer, (server) =>
       server.add("c1", 2, amount),

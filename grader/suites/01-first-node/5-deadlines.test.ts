@@ -40,7 +40,7 @@ function checkProxy(options: ProxyModelOptions, runs: number): void {
 
 // # Deadlines
 
-test("a Request is forwarded with its budget, and the response is relayed (invariant 8)", () => {
+test("a Request is forwarded with its budget, and the response is relayed", () => {
   const { f1, request, sent } = startRequest();
   assertEqual(
     sent,
@@ -55,7 +55,7 @@ test("a Request is forwarded with its budget, and the response is relayed (invar
   );
 });
 
-test("the proxy responds unknown when the budget runs out (invariants 4 and 5)", () => {
+test("the proxy responds unknown when the budget runs out", () => {
   const { f1 } = startRequest();
   const early = f1.advance(249 - f1.nowMs).filter(({ to }) => to === "c1");
   assertEqual(early, [], "f1's messages to c1 before the budget of 250 ms ran out");
@@ -85,7 +85,7 @@ test("hundreds of pending requests don't interfere with each other", () => {
   checkProxy({ hasFaults: false, maxBurst: 400 }, 2);
 });
 
-test("any number of requests may be pending (invariant 5)", () => {
+test("any number of requests may be pending", () => {
   const { f1, request } = startRequest();
   const [timeoutMs, ids] = [2000, createMany((i) => 100 + i)];
   for (const requestId of ids) f1.receive("c1", { ...request, requestId, timeoutMs });

@@ -91,7 +91,7 @@ test("hasQuorumAfterLoss assumes the worst failures, and doesn't mutate its argu
 
 // # Versions and replies
 
-test("versions are ordered by counter, then by node ID (invariant 5)", () =>
+test("versions are ordered by counter, then by node ID", () =>
   checkProperty(
     (random) => {
       const drawVersion = createVersionSource(random);
@@ -107,7 +107,7 @@ test("versions are ordered by counter, then by node ID (invariant 5)", () =>
     { runs: 600 },
   ));
 
-test("the newest row wins, regardless of its position and of how many rows are older (invariant 5)", () =>
+test("the newest row wins, regardless of its position and of how many rows are older", () =>
   checkProperty((random) => {
     const rows = drawResponses(random).map(({ row }) => row);
     const [expected, actual] = [findNewest(rows), newest([...rows])];
@@ -117,7 +117,7 @@ test("the newest row wins, regardless of its position and of how many rows are o
     );
   }));
 
-test("a quorum counts distinct members, and needs no more than its size (invariant 1)", () =>
+test("a quorum counts distinct members, and needs no more than its size", () =>
   checkProperty(
     (random) => {
       const memberCount = random.size(1, 40);

@@ -46,7 +46,7 @@ test("a replica stores any string as a key", () => {
 
 // # Coordinator
 
-test("hundreds of concurrent operations don't queue or interfere (invariant 8)", () => {
+test("hundreds of concurrent operations don't queue or interfere", () => {
   const n1 = new ReplicaHarness(Replica, baseConfig);
   const entries = Array.from({ length: 150 }, (_, i) => ({
     key: trickyKeys[i] ?? vary(`user:${i}`),
@@ -72,7 +72,7 @@ test("hundreds of concurrent operations don't queue or interfere (invariant 8)",
   );
 });
 
-test("a write counts only acks for its own key and version (invariant 3)", () => {
+test("a write counts only acks for its own key and version", () => {
   const [x, y] = [vary("x"), vary("y")];
   const n1 = new ReplicaHarness(Replica, baseConfig);
   const id = n1.submit("Put", x, "a");
@@ -96,7 +96,7 @@ test("a write counts only acks for its own key and version (invariant 3)", () =>
 });
 
 // A response can arrive arbitrarily late, even after many restarts.
-test("an opId is never reused (invariant 4)", () => {
+test("an opId is never reused", () => {
   const n6 = new ReplicaHarness(Replica, baseConfig, "n6");
   for (let incarnation = 1; incarnation <= 30; incarnation++) {
     // The key identifies the operation, so that we can tell a retry from a reused ID.
@@ -125,18 +125,18 @@ test("an opId is never reused (invariant 4)", () => {
 
 // # Replica
 
-test("a replica keeps the newest row that it has acknowledged, even across crashes (invariants 2 and 6)", () =>
+test("a replica keeps the newest row that it has acknowledged, even across crashes", () =>
   checkReplica(exercise, { role: "replica", faults: "all" }));
 
 // # Coordinator
 
-test("a coordinator waits for its quorums, and chooses valid versions (invariants 1 to 8)", () =>
+test("a coordinator waits for its quorums, and chooses valid versions", () =>
   checkReplica(exercise, { role: "coordinator", faults: "none" }, 20));
 
-test("a coordinator copes with lost, duplicated and delayed messages (invariants 1 to 8)", () =>
+test("a coordinator copes with lost, duplicated and delayed messages", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network" }));
 
-test("a coordinator copes with crashes at any point (invariants 1 to 8)", () =>
+test("a coordinator copes with crashes at any point", () =>
   checkReplica(exercise, { role: "coordinator", faults: "all" }, 60));
 
 // # In a cluster
@@ -145,10 +145,10 @@ test("without faults, every operation succeeds", () => {
   runScenario(scenarios.faultFree, work, { minCompleted: 16 });
 });
 
-test("an acknowledged write survives the loss of any W - 1 disks (invariant 3)", () => {
+test("an acknowledged write survives the loss of any W - 1 disks", () => {
   for (const diskLoss of diskLossScenarios) runScenario(diskLoss, work, { minCompleted: 4 });
 });
 
-test("reads see every acknowledged write under random faults (invariants 1 to 8)", async () => {
+test("reads see every acknowledged write under random faults", async () => {
   await fuzz(scenarios.quorum, work, { minCompleted: 13 });
 });

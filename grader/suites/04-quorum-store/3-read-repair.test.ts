@@ -12,7 +12,7 @@ const exercise: Exercise = work;
 
 // # Repairs
 
-test("planRepairs sends the newest row, unchanged, to exactly the stale replicas (invariants 5 and 9)", () =>
+test("planRepairs sends the newest row, unchanged, to exactly the stale replicas", () =>
   checkProperty((random) => {
     const responses = drawResponses(random);
     const expected = findNewest(responses.map(({ row }) => row));
@@ -36,21 +36,21 @@ test("planRepairs sends the newest row, unchanged, to exactly the stale replicas
     }
   }));
 
-test("a read repairs the stale replicas that it finds, even after replying (invariant 9)", () =>
+test("a read repairs the stale replicas that it finds, even after replying", () =>
   checkReplica(exercise, { role: "coordinator", faults: "none", readRepair: 1 }));
 
 test("a read sends each repair once, and only before its timeout, on an unreliable network", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", readRepair: 0.85 }, 60));
 
-test("read repair copes with crashes at any point (invariants 1 to 9)", () =>
+test("read repair copes with crashes at any point", () =>
   checkReplica(exercise, { role: "coordinator", faults: "all", readRepair: 0.85 }));
 
 // # In a cluster
 
-test("a read brings a replica that missed a write up to date (invariant 9)", () => {
+test("a read brings a replica that missed a write up to date", () => {
   runScenario(scenarios.missed, exercise, { minCompleted: 3 });
 });
 
-test("once random faults stop, the replicas that respond to a read converge (invariants 1 to 9)", async () => {
+test("once random faults stop, the replicas that respond to a read converge", async () => {
   await fuzz(scenarios.repair, exercise, { minCompleted: 10 });
 });

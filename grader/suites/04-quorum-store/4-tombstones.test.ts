@@ -32,25 +32,25 @@ test("a purge removes only a tombstone, and does so even if graceMs is 0", () =>
   );
 });
 
-test("a delete writes a tombstone, and retries until every replica has it (invariants 1 to 8 and 10)", () =>
+test("a delete writes a tombstone, and retries until every replica has it", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", deletes: 1 }, 20));
 
-test("a replica keeps a tombstone for exactly its grace period, or longer after a crash (invariant 10)", () =>
+test("a replica keeps a tombstone for exactly its grace period, or longer after a crash", () =>
   checkReplica(exercise, { role: "replica", faults: "all", deletes: 1, purging: 0.9 }, 60));
 
-test("a delete orders a purge once every replica has acknowledged it, and no sooner (invariant 10)", () =>
+test("a delete orders a purge once every replica has acknowledged it, and no sooner", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", deletes: 1, purging: 1 }));
 
 // # Crashes
 
-test("a tombstone's counter survives its purge, and a crash at any point (invariant 5)", () =>
+test("a tombstone's counter survives its purge, and a crash at any point", () =>
   checkReplica(
     exercise,
     { role: "coordinator", faults: "all", deletes: 1, purging: 1, focus: "remoteDelete" },
     60,
   ));
 
-test("deletes and purges cope with read repair and with crashes at any point (invariants 1 to 10)", () =>
+test("deletes and purges cope with read repair and with crashes at any point", () =>
   checkReplica(
     exercise,
     { role: "coordinator", faults: "all", deletes: 1, purging: 1, readRepair: 0.4 },
@@ -59,10 +59,10 @@ test("deletes and purges cope with read repair and with crashes at any point (in
 
 // # In a cluster
 
-test("a replica that missed the delete doesn't resurrect the value (invariant 10)", () => {
+test("a replica that missed the delete doesn't resurrect the value", () => {
   runScenario(scenarios.resurrection, exercise, { minCompleted: 5 });
 });
 
-test("deleted values stay deleted under random faults (invariants 1 to 10)", async () => {
+test("deleted values stay deleted under random faults", async () => {
   await fuzz(scenarios.deletes, exercise, { minCompleted: 15 });
 });

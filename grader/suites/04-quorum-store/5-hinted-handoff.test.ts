@@ -22,7 +22,7 @@ const config = { ...baseConfig, fallbacks: ["n4"], sloppy: true };
 
 // # Fallback node
 
-test("a fallback node serves and hands off each of hundreds of hints, whatever its key (invariant 11)", () => {
+test("a fallback node serves and hands off each of hundreds of hints, whatever its key", () => {
   const n4 = new ReplicaHarness(exercise.Replica, config, "n4");
   const rows = Array.from({ length: 150 }, (_, i) =>
     makeRow(trickyKeys[i] ?? vary(`user:${i}`), 200 - i, "n1", vary(`v${i}`)),
@@ -46,7 +46,7 @@ test("a fallback node serves and hands off each of hundreds of hints, whatever i
   }
 });
 
-test("a fallback node never gives up on a hint (invariant 11)", () => {
+test("a fallback node never gives up on a hint", () => {
   const n4 = new ReplicaHarness(exercise.Replica, config, "n4");
   n4.receive("n1", { type: "Hint", ...makeRow(vary("x"), 4, "n1", "a"), intendedReplica: "n3" });
   const outageMs = 1200 * config.handoffMs;
@@ -62,7 +62,7 @@ test("a fallback node never gives up on a hint (invariant 11)", () => {
 // # Coordinator
 
 // n6 coordinates, with W = 3. The only fallback node, n4, stands in first for one replica and then for another.
-test("a fallback node counts once toward a sloppy quorum, even with hints for two replicas (invariant 1)", () => {
+test("a fallback node counts once toward a sloppy quorum, even with hints for two replicas", () => {
   const { retryMs } = config;
   const n6 = new ReplicaHarness(exercise.Replica, { ...config, w: 3, r: 1, timeoutMs: 20 * retryMs }, "n6");
   const id = n6.submit("Put", vary("x"), "a");
@@ -106,18 +106,18 @@ test("each unresponsive replica gets its own fallback node, until there are none
 
 // # Fallback node
 
-test("a fallback node keeps each hint until its replica acknowledges it, even across crashes (invariant 11)", () =>
+test("a fallback node keeps each hint until its replica acknowledges it, even across crashes", () =>
   checkReplica(exercise, { role: "fallback", faults: "all", hints: 1, sloppy: 0.7, deletes: 0.7 }, 60));
 
 // # Coordinator
 
-test("a put leaves hints for unresponsive replicas, which don't count toward a strict quorum (invariants 3 and 11)", () =>
+test("a put leaves hints for unresponsive replicas, which don't count toward a strict quorum", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", hints: 1 }, 20));
 
-test("a sloppy quorum counts distinct nodes of either kind (invariants 1 and 3)", () =>
+test("a sloppy quorum counts distinct nodes of either kind", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", hints: 1, sloppy: 1 }));
 
-test("hints cope with read repair, deletes and crashes (invariants 1 to 11)", () =>
+test("hints cope with read repair, deletes and crashes", () =>
   checkReplica(exercise, {
     role: "coordinator",
     faults: "all",
@@ -130,15 +130,15 @@ test("hints cope with read repair, deletes and crashes (invariants 1 to 11)", ()
 
 // # In a cluster
 
-test("a sloppy write succeeds with two of three replicas partitioned, and reaches them afterward (invariant 11)", () => {
+test("a sloppy write succeeds with two of three replicas partitioned, and reaches them afterward", () => {
   runScenario(scenarios.twoPartitioned, exercise, { minCompleted: 4 });
 });
 
-test("hints don't resurrect a deleted value (invariant 10)", () => {
+test("hints don't resurrect a deleted value", () => {
   runScenario(scenarios.hintedResurrection, exercise, { minCompleted: 5 });
   runScenario(scenarios.oldHint, exercise, { minCompleted: 3 });
 });
 
-test("every hint is delivered under random faults (invariants 3, 5 and 11)", async () => {
+test("every hint is delivered under random faults", async () => {
   await fuzz(scenarios.sloppy, exercise, { minCompleted: 9 });
 });

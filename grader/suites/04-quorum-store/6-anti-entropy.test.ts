@@ -34,7 +34,7 @@ function listSimilarRows(key: string): Row[] {
 
 // # Merkle trees
 
-test("any difference between two sets of rows changes the root hash (invariant 12)", () => {
+test("any difference between two sets of rows changes the root hash", () => {
   for (const [sharedCount, variantCount] of [
     [0, 672],
     [20, 72],
@@ -79,7 +79,7 @@ test("a row affects only the hashes on its path to the root, and the order of th
 
 // # Rounds
 
-test("anti-entropy traffic grows with the difference, not with the data (invariant 12)", () => {
+test("anti-entropy traffic grows with the difference, not with the data", () => {
   for (const [count, differing] of [
     [0, 0],
     [10, 0],
@@ -129,10 +129,10 @@ test("a replica keeps starting rounds with every other replica", () => {
   assertThat(alone.listSent("MerkleHashes").length === 0, "n1 is the only replica, but it sent MerkleHashes");
 });
 
-test("two replicas converge, durably, once each has started a round (invariant 12)", () =>
+test("two replicas converge, durably, once each has started a round", () =>
   checkModel((random) => createPairModel(exercise, random), { runs: 40, steps: 8 }));
 
-test("anti-entropy transfers rows of any size (invariant 12)", () => {
+test("anti-entropy transfers rows of any size", () => {
   const rows = [
     makeRow(vary("x"), 1, "n1", "a".repeat(70_000)),
     makeRow(vary("y").padEnd(5_000, "y"), 2, "n1", "b"),
@@ -162,10 +162,10 @@ test("a replica keeps invariants 1 to 10 during anti-entropy, deletes and purges
 
 // # In a cluster
 
-test("without faults, all replicas converge (invariant 12)", () => {
+test("without faults, all replicas converge", () => {
   runScenario(scenarios.faultFreeAntiEntropy, exercise, { minCompleted: 15 });
 });
 
-test("once random faults stop, all replicas converge, even on keys that nobody reads (invariants 1 to 12)", async () => {
+test("once random faults stop, all replicas converge, even on keys that nobody reads", async () => {
   await fuzz(scenarios.antiEntropy, exercise, { minCompleted: 12 });
 });

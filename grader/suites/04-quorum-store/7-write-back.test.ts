@@ -12,7 +12,7 @@ const exercise: Exercise = work;
 
 // # Write-back
 
-test("the newest row is written back unless W replicas are known to have it (invariant 13)", () =>
+test("the newest row is written back unless W replicas are known to have it", () =>
   checkProperty((random) => {
     const distinct = drawResponses(random);
     const responses = [...distinct, ...distinct.filter(() => random.chance(0.15))];
@@ -26,16 +26,16 @@ test("the newest row is written back unless W replicas are known to have it (inv
     );
   }));
 
-test("a read doesn't return a row until it is durable on W replicas (invariant 13)", () =>
+test("a read doesn't return a row until it is durable on W replicas", () =>
   checkReplica(exercise, { role: "coordinator", faults: "none", writeBack: 1 }));
 
-test("a write-back retries, counts only its own acks, and respects the read's timeout (invariants 8 and 13)", () =>
+test("a write-back retries, counts only its own acks, and respects the read's timeout", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", writeBack: 1 }, 60));
 
-test("each read of a key completes its own write-back, whatever earlier reads found (invariant 13)", () =>
+test("each read of a key completes its own write-back, whatever earlier reads found", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", writeBack: 1, focus: "sequence" }));
 
-test("write-back copes with read repair, deletes and crashes (invariants 1 to 10 and 13)", () =>
+test("write-back copes with read repair, deletes and crashes", () =>
   checkReplica(
     exercise,
     { role: "coordinator", faults: "all", writeBack: 1, readRepair: 0.6, deletes: 0.8, purging: 0.7 },
@@ -44,14 +44,14 @@ test("write-back copes with read repair, deletes and crashes (invariants 1 to 10
 
 // # In a cluster
 
-test("write-back prevents a new/old inversion (invariant 13)", () => {
+test("write-back prevents a new/old inversion", () => {
   runScenario(scenarios.writtenBack, exercise, { minCompleted: 3 });
 });
 
-test("the store is linearizable under random faults (invariants 1 to 8 and 13)", async () => {
+test("the store is linearizable under random faults", async () => {
   await fuzz(scenarios.linearizable, exercise, { minCompleted: 13 });
 });
 
-test("the store stays linearizable with read repair and purges (invariants 1 to 10 and 13)", async () => {
+test("the store stays linearizable with read repair and purges", async () => {
   await fuzz(scenarios.everything, exercise, { minCompleted: 13 });
 });

@@ -59,17 +59,17 @@ function checkPruning(
 
 // # One condition
 
-test("equality on the shard key leaves one shard (invariants 1 and 13)", () =>
+test("equality on the shard key leaves one shard", () =>
   checkPruning((random, schema) => [drawCondition(random, schema, schema.table.shardKey, "=")]));
 
-test("conditions on other columns prune nothing (invariant 1)", () =>
+test("conditions on other columns prune nothing", () =>
   checkPruning((random, schema) =>
     random
       .list(0, 3, () => drawCondition(random, schema))
       .filter(({ column }) => column !== schema.table.shardKey),
   ));
 
-test("range conditions on the shard key are pruned correctly (invariant 1)", () =>
+test("range conditions on the shard key are pruned correctly", () =>
   checkPruning((random, schema) =>
     random.list(1, 2, () =>
       drawCondition(random, schema, schema.table.shardKey, random.pick(["<", ">="] as const)),
@@ -85,14 +85,14 @@ function createLongList({ table, shards }: Schema): Condition {
   return { column: table.shardKey, is: "in", to };
 }
 
-test("an IN list leaves the shards that own its keys (invariants 1 and 13)", () => {
+test("an IN list leaves the shards that own its keys", () => {
   checkPruning((random, schema) => [drawCondition(random, schema, schema.table.shardKey, "in")], 100);
   checkPruning((_random, schema) => [createLongList(schema)], 1, 3);
 });
 
 // # Several conditions
 
-test("every condition of a conjunction is used for pruning (invariants 1 and 13)", () =>
+test("every condition of a conjunction is used for pruning", () =>
   checkPruning(
     (random, schema) =>
       random.list(2, 5, () =>

@@ -33,20 +33,20 @@ function checkResults(features: QueryFeatures, runs: number): void {
 
 // # Merging
 
-test("rows from several shards are merged in sort order (invariant 2)", () => checkResults({}, 60));
+test("rows from several shards are merged in sort order", () => checkResults({}, 60));
 
-test("LIMIT and OFFSET select the right page (invariant 2)", () => checkResults({ maxPage: 6 }, 200));
+test("LIMIT and OFFSET select the right page", () => checkResults({ maxPage: 6 }, 200));
 
-test("a page without ORDER BY has the right number of matching rows (invariant 2)", () =>
+test("a page without ORDER BY has the right number of matching rows", () =>
   checkResults({ maxPage: 6, isUnordered: true }, 60));
 
-test("a shard ships no more rows than the page could need (invariant 3)", () =>
+test("a shard ships no more rows than the page could need", () =>
   checkProperty((random) => {
     const data = drawTable(random, 0, 24);
     assertPushedDown(exercise, data, drawQuery(random, data, { maxPage: 4 }));
   }));
 
-test("deep pages of a large table are correct (invariants 2 and 3)", () =>
+test("deep pages of a large table are correct", () =>
   checkProperty(
     (random) => {
       const data = drawTable(random, 1_100, 1_600);
@@ -62,19 +62,19 @@ test("deep pages of a large table are correct (invariants 2 and 3)", () =>
 
 // # Router
 
-test("the router replies once every shard has replied (invariants 2 and 4)", () =>
+test("the router replies once every shard has replied", () =>
   checkNode<RouterMessage>((random, node) => new RouterModel(exercise, random, node, { maxPage: 4 }), {
     runs: 10,
     steps: 25,
   }));
 
-test("the router retries silent shards, and fails a query at its deadline (invariants 2 and 4)", () =>
+test("the router retries silent shards, and fails a query at its deadline", () =>
   checkNode<RouterMessage>(
     (random, node) => new RouterModel(exercise, random, node, { maxPage: 4, faults: true }),
     { runs: 70 },
   ));
 
-test("the router handles any number of queries, shards and retries (invariants 2 and 4)", () => {
+test("the router handles any number of queries, shards and retries", () => {
   const [retryMs, table] = [50, { name: vary("orders"), shardKey: "id" }];
   const shards = createMany((i) => `s${i + 1}`, 300);
   const r1 = new LargeRun<RouterMessage>({
@@ -112,6 +112,6 @@ test("the router handles any number of queries, shards and retries (invariants 2
   check([largeCount + 1], 1, largeCount);
 });
 
-test("results are never partial under random faults (invariants 2 and 4)", async () => {
+test("results are never partial under random faults", async () => {
   await fuzz(scenarios.scatter, work, { minCompleted: 15 });
 });

@@ -35,7 +35,7 @@ function checkPushdown(groupsByShardKey: boolean): void {
 
 // # Results
 
-test("the best seller is found even if no shard ranks it first (invariant 2)", () =>
+test("the best seller is found even if no shard ranks it first", () =>
   checkProperty(
     (random) => {
       const rows = saleRows.map((row) => ({ ...row, item: vary(String(row.item)) }));
@@ -49,28 +49,28 @@ test("the best seller is found even if no shard ranks it first (invariant 2)", (
     { runs: 1 },
   ));
 
-test("COUNT, SUM, MIN and MAX cover all shards (invariant 2)", () =>
+test("COUNT, SUM, MIN and MAX cover all shards", () =>
   checkResults({ takes: ["count", "sum", "min", "max"] }, 60));
 
-test("AVG weights every row equally (invariant 2)", () =>
+test("AVG weights every row equally", () =>
   checkResults({ takes: ["avg", "avg", "sum", "count"] }, 50, [4, 12, 30, 200]));
 
-test("COUNT(DISTINCT) and the median cover all shards (invariant 2)", () =>
+test("COUNT(DISTINCT) and the median cover all shards", () =>
   checkResults({ takes: ["count distinct", "median", ...allTakes] }, 70, [4, 12, 12, 30, 150]));
 
-test("aggregates over no rows follow SQL's rules (invariant 2)", () =>
+test("aggregates over no rows follow SQL's rules", () =>
   checkResults(
     { takes: ["count", "avg", ...allTakes], prunedChance: 0.5, groupsByShardKey: false },
     150,
     [0, 2],
   ));
 
-test("LIMIT and OFFSET select finished groups, with or without ORDER BY (invariant 2)", () => {
+test("LIMIT and OFFSET select finished groups, with or without ORDER BY", () => {
   checkResults({ takes: allTakes, maxPage: 4 }, 120);
   checkResults({ takes: allTakes, maxPage: 2, isUnordered: true, groupsByShardKey: false }, 100, [30]);
 });
 
-test("a shard may have any number of groups and distinct values (invariant 2)", () =>
+test("a shard may have any number of groups and distinct values", () =>
   checkProperty(
     (random) => {
       const [table, owners] = [{ name: vary("orders"), shardKey: "id" }, ["s1", "s2"]];
@@ -95,16 +95,16 @@ test("a shard may have any number of groups and distinct values (invariant 2)", 
 
 // # Pushdown
 
-test("a shard ships summaries instead of rows (invariant 3)", () => checkPushdown(false));
+test("a shard ships summaries instead of rows", () => checkPushdown(false));
 
-test("grouping by the shard key is pushed down entirely (invariant 3)", () => {
+test("grouping by the shard key is pushed down entirely", () => {
   checkPushdown(true);
   checkResults({ takes: allTakes, maxPage: 3, groupsByShardKey: true }, 60);
 });
 
 // # Router
 
-test("the router runs aggregate queries, even if every shard is pruned (invariants 2 and 4)", () =>
+test("the router runs aggregate queries, even if every shard is pruned", () =>
   checkNode<RouterMessage>(
     (random, node) => new RouterModel(exercise, random, node, { takes: allTakes, prunedChance: 0.5 }),
     { runs: 15, steps: 15 },

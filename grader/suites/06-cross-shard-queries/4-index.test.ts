@@ -29,29 +29,29 @@ const everything = { saves: true, finds: true, rivals: true, faults: true };
 
 // # Saves and Finds
 
-test("a Save indexes the new email and deletes the old entry (invariants 5 to 8)", () =>
+test("a Save indexes the new email and deletes the old entry", () =>
   checkIndexer({ saves: true }, 12, 20));
 
-test("a Find checks index entries against the rows (invariants 6 to 8)", () =>
+test("a Find checks index entries against the rows", () =>
   checkIndexer({ finds: true }, 10, 20));
 
-test("two indexers can update one user concurrently (invariants 5 to 8)", () =>
+test("two indexers can update one user concurrently", () =>
   checkIndexer({ saves: true, finds: true, rivals: true }, 10));
 
 // # Under faults
 
-test("a Save survives lost requests and replies to its earlier attempts (invariants 5 to 8)", () =>
+test("a Save survives lost requests and replies to its earlier attempts", () =>
   checkIndexer({ saves: true, rivals: true, faults: true }, 50));
 
-test("a Find survives lost and duplicated messages while rows change (invariants 5 to 8)", () =>
+test("a Find survives lost and duplicated messages while rows change", () =>
   checkIndexer(everything, 50));
 
 // # At scale
 
-test("many users can share an email, and a Save outlasts many conflicts (invariants 5 to 8)", () =>
+test("many users can share an email, and a Save outlasts many conflicts", () =>
   checkIndexer({ ...everything, isLarge: true }, 2, 8));
 
-test("the indexer handles any number of requests, conflicts and retries (invariants 6 and 8)", () => {
+test("the indexer handles any number of requests, conflicts and retries", () => {
   const [retryMs, shards, email] = [50, ["s1", "s2"], vary("a@x")];
   const store = new Store(shards);
   let conflictCount = 0;
@@ -109,6 +109,6 @@ test("the indexer handles any number of requests, conflicts and retries (invaria
 
 // # Under faults
 
-test("Finds are correct under random faults (invariants 5, 6 and 8)", async () => {
+test("Finds are correct under random faults", async () => {
   await fuzz(scenarios.index, work, { minCompleted: 25 });
 });

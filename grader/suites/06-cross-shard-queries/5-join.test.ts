@@ -51,15 +51,15 @@ function checkHashJoin(drawDomain: (random: Choices) => readonly Cell[]): void {
 
 // # Hash join
 
-test("hashJoin returns each matching pair once (invariant 9)", () =>
+test("hashJoin returns each matching pair once", () =>
   checkHashJoin((random) =>
     random.chance(0.3) ? [1, 0, -1, 10, 2 ** 32] : drawKeys(random, random.between(2, 12)),
   ));
 
-test("null matches nothing, but other empty values do (invariant 9)", () =>
+test("null matches nothing, but other empty values do", () =>
   checkHashJoin((random) => (random.chance(0.3) ? [null, 0, 1] : [null, "null", "", "0"])));
 
-test("hashJoin accepts any number of keys, and of rows per key (invariant 9)", () => {
+test("hashJoin accepts any number of keys, and of rows per key", () => {
   const createRows = (key: string, other: string) =>
     createMany(
       (i) => ({ [key]: vary(`item ${Math.max(0, i - largeCount)}`), [other]: i }),
@@ -176,13 +176,13 @@ const isClose = (a: number, b: number) => Math.abs(a - b) <= 1e-6 + 1e-12 * b;
 
 // # Distributed join
 
-test("the plan brings each matching pair together on exactly one shard (invariant 9)", () =>
+test("the plan brings each matching pair together on exactly one shard", () =>
   checkPlans((input, plan) => {
     const error = findPlanError(input, plan);
     return error && `is incorrect, because ${error} (invariant 9)`;
   }, 200));
 
-test("the plan moves as few rows as possible (invariant 10)", () =>
+test("the plan moves as few rows as possible", () =>
   checkPlans((input, plan) => {
     const candidates = movements.flatMap((left) => movements.map((right) => ({ left, right })));
     const costs = candidates
@@ -196,6 +196,6 @@ test("the plan moves as few rows as possible (invariant 10)", () =>
       : `moves ${moved} rows, but its rowsMoved is ${plan.rowsMoved}`;
   }, 400));
 
-test("four shards execute the plan correctly (invariant 9)", () => {
+test("four shards execute the plan correctly", () => {
   runScenario(scenarios.join, work, { minCompleted: 4 });
 });

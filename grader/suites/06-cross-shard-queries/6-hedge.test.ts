@@ -17,19 +17,19 @@ function checkHedger(features: HedgerFeatures, runs: number, steps: number): voi
 
 // # Hedging
 
-test("a slow Fetch is hedged after the delay, and the first reply wins (invariants 11 and 12)", () =>
+test("a slow Fetch is hedged after the delay, and the first reply wins", () =>
   checkHedger({ maxFastCount: 12 }, 6, 20));
 
-test("unused budget accumulates (invariants 11 and 12)", () =>
+test("unused budget accumulates", () =>
   checkHedger({ maxFastCount: 12, savings: true }, 1, 10));
 
-test("hedging tolerates lost and duplicated replies, and clock jumps (invariants 11 and 12)", () =>
+test("hedging tolerates lost and duplicated replies, and clock jumps", () =>
   checkHedger({ maxFastCount: 12, faults: true }, 12, 25));
 
-test("a retried Fetch starts over with its new replica order (invariants 11 and 12)", () =>
+test("a retried Fetch starts over with its new replica order", () =>
   checkHedger({ maxFastCount: 6, faults: true, retries: true }, 20, 15));
 
-test("any number of Fetches may be pending, for any length of time (invariant 11)", () => {
+test("any number of Fetches may be pending, for any length of time", () => {
   const replicas = ["s1a", "s1b"] as const;
   const r1 = new LargeRun<HedgerMessage>({
     self: "r1",
@@ -51,10 +51,10 @@ test("any number of Fetches may be pending, for any length of time (invariant 11
 
 // # In a cluster
 
-test("a straggler doesn't hold up a query (invariant 11)", () => {
+test("a straggler doesn't hold up a query", () => {
   runScenario(scenarios.slowReplica, work, { minCompleted: 3 });
 });
 
-test("hedging stays correct and within budget under random faults (invariants 11 and 12)", async () => {
+test("hedging stays correct and within budget under random faults", async () => {
   await fuzz(scenarios.hedge, work, { minCompleted: 10 });
 });

@@ -14,30 +14,30 @@ function checkRegister(features: CpFeatures, runs: number): void {
 
 // # Requests
 
-test("a request needs a majority, is retransmitted, and ends by its deadline (invariants 1 to 4)", () =>
+test("a request needs a majority, is retransmitted, and ends by its deadline", () =>
   checkRegister({}, 60));
 
-test("a read writes back the newest value in its quorum, and a write supersedes it (invariant 1)", () =>
+test("a read writes back the newest value in its quorum, and a write supersedes it", () =>
   checkRegister({ otherCoordinators: true }, 150));
 
 // # Crashes
 
-test("versions and opIds are never reused after a crash (invariant 1)", () =>
+test("versions and opIds are never reused after a crash", () =>
   checkRegister({ crashes: true }, 50));
 
-test("a replica keeps the newest version that it has acknowledged, even through a crash (invariant 1)", () =>
+test("a replica keeps the newest version that it has acknowledged, even through a crash", () =>
   checkRegister({ otherCoordinators: true, crashes: true }, 120));
 
 // # In a cluster
 
-test("no request succeeds while no side of a partition has a majority (invariant 4)", () => {
+test("no request succeeds while no side of a partition has a majority", () => {
   runScenario(scenarios.islands, work, { minCompleted: 10 });
 });
 
-test("the majority side stays available as the partition changes (invariants 1 and 4)", () => {
+test("the majority side stays available as the partition changes", () => {
   runScenario(scenarios.movingPartition, work, { minCompleted: 20 });
 });
 
-test("the register is linearizable under random faults (invariants 1 to 4)", async () => {
+test("the register is linearizable under random faults", async () => {
   await fuzz(scenarios.cpFuzz, work, { minCompleted: 12 });
 });

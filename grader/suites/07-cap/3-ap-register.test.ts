@@ -6,10 +6,10 @@ import { scenarios } from "./scenarios.ts";
 
 // # Updates
 
-test("an update gets a new dot, and replaces only the siblings that its client has seen (invariants 2, 5 and 6)", () =>
+test("an update gets a new dot, and replaces only the siblings that its client has seen", () =>
   checkModel((random, trace) => new ApRegisterModel(work, random, trace, "none"), { runs: 30 }));
 
-test("an update can replace a few of many siblings (invariants 5 and 6)", () =>
+test("an update can replace a few of many siblings", () =>
   checkModel((random, trace) => new ApRegisterModel(work, random, trace, "none").addManySiblings(), {
     runs: 50,
     steps: 12,
@@ -17,16 +17,16 @@ test("an update can replace a few of many siblings (invariants 5 and 6)", () =>
 
 // # Gossip and crashes
 
-test("replicas converge although gossip is lost, duplicated and reordered (invariants 5 to 7)", () =>
+test("replicas converge although gossip is lost, duplicated and reordered", () =>
   checkModel((random, trace) => new ApRegisterModel(work, random, trace, "network"), { runs: 40 }));
 
-test("replicas converge however long a partition has lasted (invariant 7)", () =>
+test("replicas converge however long a partition has lasted", () =>
   checkModel((random, trace) => new ApRegisterModel(work, random, trace, "none").addLongPartition(), {
     runs: 1,
     steps: 4,
   }));
 
-test("whatever a node has revealed survives a crash (invariants 5 and 6)", () =>
+test("whatever a node has revealed survives a crash", () =>
   checkModel((random, trace) => new ApRegisterModel(work, random, trace, "crashes"), {
     runs: 80,
     steps: 50,
@@ -34,10 +34,10 @@ test("whatever a node has revealed survives a crash (invariants 5 and 6)", () =>
 
 // # In a cluster
 
-test("writes on both sides of a partition survive it (invariants 5 to 7)", () => {
+test("writes on both sides of a partition survive it", () => {
   runScenario(scenarios.cupAndTea, work, { minCompleted: 4 });
 });
 
-test("replicas converge without losing writes under random faults (invariants 2 and 5 to 7)", async () => {
+test("replicas converge without losing writes under random faults", async () => {
   await fuzz(scenarios.apFuzz, work, { minCompleted: 15 });
 });

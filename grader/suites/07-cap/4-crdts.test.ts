@@ -9,7 +9,7 @@ const exercise: Exercise = work;
 
 // # Counters
 
-test("a PN-Counter counts up and down (invariant 9)", () => {
+test("a PN-Counter counts up and down", () => {
   const { emptyPnCounter, increment, counterValue } = exercise;
   assertEqual(counterValue(freeze(emptyPnCounter())), 0, "The value of a new counter");
   let counter = freeze(emptyPnCounter());
@@ -39,7 +39,7 @@ function counterSpec({
   };
 }
 
-test("merged counters count every update exactly once (invariants 8 and 9)", () =>
+test("merged counters count every update exactly once", () =>
   checkCrdt(counterSpec(exercise), 14, 200));
 
 const [cup, cups, tea] = [vary("cup"), vary("cups"), vary("tea")];
@@ -50,7 +50,7 @@ const oddItems = ["cup", "Cup", "cup: n1/2, n2|3 #4 > 5 - 6.7_8"];
 
 // # Sets
 
-test("an OR-Set contains the items that were added and not removed (invariant 9)", () => {
+test("an OR-Set contains the items that were added and not removed", () => {
   const { emptyOrSet, addItem, removeItem, itemsOf } = exercise;
   assertEqual(itemsOf(freeze(emptyOrSet())), [], "The items of a new set");
   let set = freeze(emptyOrSet());
@@ -78,7 +78,7 @@ test("an OR-Set contains the items that were added and not removed (invariant 9)
     );
 });
 
-test("a remove cancels only the adds that it has observed (invariant 9)", () => {
+test("a remove cancels only the adds that it has observed", () => {
   const { emptyOrSet, addItem, removeItem, itemsOf, mergeOrSets } = exercise;
   const assertMerge = (a: Json, b: Json, message: string, expected: readonly string[]) => {
     for (const merged of [mergeOrSets(a, b), mergeOrSets(b, a)])
@@ -125,7 +125,7 @@ function setSpec({ emptyOrSet, addItem, removeItem, itemsOf, mergeOrSets }: Exer
   };
 }
 
-test("merging sets is commutative, associative and idempotent (invariants 8 and 9)", () => {
+test("merging sets is commutative, associative and idempotent", () => {
   checkCrdt(setSpec(exercise), 14, 500);
   // In long histories, counters pass 9, where numbers and strings sort differently.
   checkCrdt(setSpec(exercise), 120, 20);

@@ -74,13 +74,13 @@ function drawCase(random: Choices, kind: Deployment["kind"]): LatencyCase {
 
 // # Latency
 
-test("a write waits for the leader and its synchronous followers (invariant 10)", () =>
+test("a write waits for the leader and its synchronous followers", () =>
   checkProperty((random) => assertLatency(exercise, drawCase(random, "leader"), "writeMs"), { runs: 80 }));
 
-test("a read takes one round trip to the replica that serves it (invariant 10)", () =>
+test("a read takes one round trip to the replica that serves it", () =>
   checkProperty((random) => assertLatency(exercise, drawCase(random, "leader"), "readMs"), { runs: 80 }));
 
-test("with quorums, the nearest replica coordinates and waits for w or r replies (invariant 10)", () =>
+test("with quorums, the nearest replica coordinates and waits for w or r replies", () =>
   checkProperty(
     (random) => {
       const testCase = drawCase(random, "quorum");

@@ -24,7 +24,7 @@ function assertSold({ ok }: Customer, setup: string): void {
 
 // # Sales and transfers
 
-test("an office sells its own tickets immediately, even when isolated (invariant 2)", () => {
+test("an office sells its own tickets immediately, even when isolated", () => {
   const offices = createOffices({ n1: 2, n2: 1 });
   assertEqual(
     ["n1", "n2", "n1"].map((office) => offices.sell(office).ok ?? "no reply"),
@@ -61,7 +61,7 @@ test("a transfer serves every waiting customer that it can", () => {
   );
 });
 
-test("a ticket is never lost in transit (invariant 11)", () => {
+test("a ticket is never lost in transit", () => {
   const lost = createOffices({ n1: 1 });
   const customer = lost.sell("n2");
   run(lost, 2 * retryMs, ["n1"]);
@@ -106,18 +106,18 @@ test("an office that has passed its tickets on gets more", () => {
 
 // # Under faults
 
-test("lost, duplicated and reordered messages never cause overselling (invariants 2 and 11)", () =>
+test("lost, duplicated and reordered messages never cause overselling", () =>
   checkTicketOffices(work, false, 50));
 
-test("a crash during a sale or a transfer never causes overselling (invariant 11)", () =>
+test("a crash during a sale or a transfer never causes overselling", () =>
   checkTicketOffices(work, true, 80));
 
 // # In a cluster
 
-test("the last ticket can be sold at any office (invariant 11)", () => {
+test("the last ticket can be sold at any office", () => {
   runScenario(scenarios.lastTicket, work, { minCompleted: 5 });
 });
 
-test("every ticket is sold exactly once under random faults (invariants 2 and 11)", async () => {
+test("every ticket is sold exactly once under random faults", async () => {
   await fuzz(scenarios.tickets, work, { minCompleted: 10 });
 });

@@ -119,43 +119,43 @@ function assertRecovers(axis: "x" | "y"): void {
 
 // # Correctness
 
-test("every unit can be sold anywhere, and each request counts once (invariants 12 to 15)", () =>
+test("every unit can be sold anywhere, and each request counts once", () =>
   checkProperty(checkRequests, { runs: 120 }));
 
-test("SoldOut is justified, even when messages are late or lost (invariants 14 and 15)", () => {
+test("SoldOut is justified, even when messages are late or lost", () => {
   runSeeds(scenarios.closeRace, 30);
   runSeeds(scenarios.staleNews, 40);
   runSeeds(scenarios.overtakenNews, 4);
   runSeeds(scenarios.lostTransfer, 15);
 });
 
-test("neither a long sale nor a long partition makes a region forget or give up (invariants 13 and 15)", () => {
+test("neither a long sale nor a long partition makes a region forget or give up", () => {
   runSeeds(scenarios.longSale, 1);
   runSeeds(scenarios.longOutage, 2);
 });
 
-test("a region can crash between any two effects (invariants 12 to 15)", () => {
+test("a region can crash between any two effects", () => {
   for (let seed = 1; seed <= 4; seed++) {
     checkCrashPoints(scenarios.crashAndRush, seed);
     checkCrashPoints(scenarios.scarceSale, seed);
   }
 });
 
-test("the inventory is correct under random faults (invariants 12 to 15)", async () => {
+test("the inventory is correct under random faults", async () => {
   await fuzz(scenarios.faultySale, work, { minCompleted: 15 });
 });
 
 // # Budgets
 
-test("purchases rarely wait, and regions send few messages (invariant 16)", () =>
+test("purchases rarely wait, and regions send few messages", () =>
   checkTradeoff(inventoryTradeoff, measureCosts(scenarios.busySale, 6, 0)));
 
-test("purchases stop waiting soon after a crash and a partition (invariant 16)", () => assertRecovers("y"));
+test("purchases stop waiting soon after a crash and a partition", () => assertRecovers("y"));
 
-test("traffic returns to normal soon after a crash and a partition (invariant 16)", () =>
+test("traffic returns to normal soon after a crash and a partition", () =>
   assertRecovers("x"));
 
-test("idle regions are quiet, even when little stock is left (invariant 16)", () => {
+test("idle regions are quiet, even when little stock is left", () => {
   for (let seed = 1; seed <= 8; seed++) {
     let [lastAnswerMs, messages] = [0, 0];
     const observed = observeScenario(scenarios.idleRegions, (event) => {

@@ -40,16 +40,16 @@ const options = { runs: 20 };
 
 // # The four guarantees
 
-test("read your writes: a read waits for the session's write set (invariants 1 and 5)", () =>
+test("read your writes: a read waits for the session's write set", () =>
   checkProperty((random) => checkSession(random, ["read your writes"]), options));
 
-test("monotonic reads: a read waits for the session's read set (invariants 2 and 5)", () =>
+test("monotonic reads: a read waits for the session's read set", () =>
   checkProperty((random) => checkSession(random, ["monotonic reads"]), options));
 
-test("monotonic writes: a write waits for the session's write set (invariants 3 and 5)", () =>
+test("monotonic writes: a write waits for the session's write set", () =>
   checkProperty((random) => checkSession(random, ["monotonic writes"]), options));
 
-test("writes follow reads: a write waits for the session's read set (invariants 4 and 5)", () =>
+test("writes follow reads: a write waits for the session's read set", () =>
   checkProperty((random) => checkSession(random, ["writes follow reads"]), options));
 
 // # Gateway
@@ -70,7 +70,7 @@ test("a token doesn't grow with the number of requests", () => {
 });
 
 // The IDs g1 and g11, with counters up to 12, catch parts that are concatenated without a separator.
-test("opIds are unique across gateways and crashes (invariant 6)", () => {
+test("opIds are unique across gateways and crashes", () => {
   const [config, usedBy] = [createConfig(guarantees), new Map<string, string>()];
   for (const self of ["g1", "g11", "g2"]) {
     const gateway = startGateway(work, config, self);
@@ -98,19 +98,19 @@ test("opIds are unique across gateways and crashes (invariant 6)", () => {
   }
 });
 
-test("concurrent sessions have independent tokens, retries and deadlines (invariants 1 to 7)", () =>
+test("concurrent sessions have independent tokens, retries and deadlines", () =>
   checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, false), {
     runs: 100,
     steps: 50,
   }));
 
-test("a gateway keeps the guarantees across crashes (invariants 1 to 7)", () =>
+test("a gateway keeps the guarantees across crashes", () =>
   checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, true), {
     runs: 80,
     steps: 50,
   }));
 
-test("any number of requests may be in flight at once (invariant 7)", () => {
+test("any number of requests may be in flight at once", () => {
   const gateway = startGateway(work, createConfig(guarantees), "g1");
   const ids = Array.from({ length: 1100 }, (_, i) => i + 1);
   for (const id of ids) {
@@ -140,14 +140,14 @@ test("any number of requests may be in flight at once (invariant 7)", () => {
 
 // # In a cluster
 
-test("a user who reloads the page sees her own comment (invariant 1)", () => {
+test("a user who reloads the page sees her own comment", () => {
   runScenario(scenarios.reload, work, { minCompleted: 10 });
 });
 
-test("without faults, every request succeeds (invariants 1 to 7)", () => {
+test("without faults, every request succeeds", () => {
   runScenario(scenarios.faultFree, work, { minCompleted: 20 });
 });
 
-test("the enabled guarantees hold under random faults (invariants 1 to 7)", async () => {
+test("the enabled guarantees hold under random faults", async () => {
   await fuzz(scenarios.sessions, work, { minCompleted: 18 });
 });

@@ -12,22 +12,22 @@ function checkReplica(features: ReplicaFeatures, runs: number): void {
 
 // # Delivery
 
-test("a replica serves its own users, and gossips their posts until they are acknowledged (invariants 9 and 10)", () =>
+test("a replica serves its own users, and gossips their posts until they are acknowledged", () =>
   checkReplica({}, 40));
 
-test("posts are delivered in causal order, and have the same winner in any order of arrival (invariants 8 and 9)", () =>
+test("posts are delivered in causal order, and have the same winner in any order of arrival", () =>
   checkReplica({ peerPosts: true }, 100));
 
 // # Recovery
 
-test("a replica's own posts survive a crash at any point (invariants 8 and 9)", () =>
+test("a replica's own posts survive a crash at any point", () =>
   checkReplica({ crashes: true }, 40));
 
-test("every exposed post survives a crash at any point (invariants 8 and 9)", () =>
+test("every exposed post survives a crash at any point", () =>
   checkReplica({ peerPosts: true, crashes: true }, 120));
 
 // The backlog is longer than most batches, and neither author's posts can be delivered without the other's.
-test("a replica catches up after a long partition (invariant 9)", () => {
+test("a replica catches up after a long partition", () => {
   const replicas = ["n1", "n2", "n3"];
   const rounds = new GossipRounds(work, replicas);
   // Short bursts keep the test cheap for a design that pushes all its unacknowledged posts after every write.
@@ -47,10 +47,10 @@ test("a replica catches up after a long partition (invariant 9)", () => {
 
 // # In a cluster
 
-test("a conversation stays causally consistent under random faults (invariants 8 to 10)", async () => {
+test("a conversation stays causally consistent under random faults", async () => {
   await fuzz(scenarios.conversation, work, { minCompleted: 50 });
 });
 
-test("two contended keys converge despite random faults (invariants 8 to 10)", async () => {
+test("two contended keys converge despite random faults", async () => {
   await fuzz(scenarios.twoKeys, work, { minCompleted: 25 });
 });

@@ -95,7 +95,7 @@ const [a, b] = [vary("a"), vary("b")];
 
 // # Verdicts
 
-test("a read must return the latest preceding write (invariant 11)", () => {
+test("a read must return the latest preceding write", () => {
   assertVerdict([], true);
   assertVerdict([createRead(7, null, 0, 10)], true);
   assertVerdict([createWrite(1, a, 0, 10), createRead(2, a, 20, 30)], true);
@@ -105,7 +105,7 @@ test("a read must return the latest preceding write (invariant 11)", () => {
   assertVerdict([createWrite(1, [a], 0, 10), createRead(2, [a], 20, 30)], true);
 });
 
-test("concurrent operations may be linearized in either order (invariant 11)", () => {
+test("concurrent operations may be linearized in either order", () => {
   const write = createWrite(1, a, 0, 100);
   assertVerdict([write, createRead(2, null, 10, 20), createRead(3, a, 30, 40)], true);
   assertVerdict([write, createRead(2, a, 10, 20), createRead(3, null, 30, 40)], false);
@@ -122,7 +122,7 @@ test("concurrent operations may be linearized in either order (invariant 11)", (
   assertVerdict([createWrite(1, a, 0, 9), createRead(2, null, 10, 20)], false);
 });
 
-test("an incomplete write may take effect late, or never (invariant 11)", () => {
+test("an incomplete write may take effect late, or never", () => {
   const incomplete = createWrite(1, a, 0, null);
   assertVerdict([incomplete, createRead(2, null, 10, 20)], true);
   assertVerdict([incomplete, createRead(2, null, 10, 20), createRead(3, a, 5_000, 5_010)], true);
@@ -209,7 +209,7 @@ function checkHistories(minLength: number, maxLength: number, runs: number): voi
   );
 }
 
-test("the verdict is right for random histories (invariant 11)", () => checkHistories(2, 12, 1200));
+test("the verdict is right for random histories", () => checkHistories(2, 12, 1200));
 
 const maxSteps = 700_000;
 
@@ -235,7 +235,7 @@ async function checkSearchCost(writeCount: number, endMs: number): Promise<void>
   );
 }
 
-test("the search never explores a configuration twice (invariant 12)", async () => {
+test("the search never explores a configuration twice", async () => {
   const endMs = varyNumber(100, 20, 180);
   // With nine writes, a search without memoization would hit the time limit on a slow machine, and miss this diagnosis.
   for (const writeCount of [8, 9]) await checkSearchCost(writeCount, endMs);

@@ -1,8 +1,8 @@
 import { test } from "vitest";
 import type { CommittedTransaction, Exercise, Step, TransactionHistory } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
-import { type Choices, checkProperty, drawKeys, vary } from "../../testkit/index.ts";
-import { fail } from "./model/shared.ts";
+import { type Choices, checkProperty, drawKeys, fail, vary } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 
 const { findSerialOrder }: Exercise = work;
 
@@ -50,26 +50,36 @@ function runSubmission(history: TransactionHistory): string[] | null {
   const snapshot = JSON.stringify(history);
   const order: unknown = findSerialOrder(history);
   if (JSON.stringify(history) !== snapshot)
-    fail(`findSerialOrder modified its argument. ${describeHistory(history)}`);
+    fail(anomalies.modifiedInput, `findSerialOrder modified its argument. ${describeHistory(history)}`);
   if (order !== null && !Array.isArray(order))
-    fail(`The result of findSerialOrder: expected an array of names or null, got ${JSON.stringify(order)}`);
+    fail(
+      anomalies.invalidOrder,
+      `the result of findSerialOrder: expected an array of names or null, got ${JSON.stringify(order)}`,
+    );
   return order as string[] | null;
 }
 
 function assertSerializable(history: TransactionHistory): void {
   const order = runSubmission(history);
   if (order === null)
-    fail(`This history is serializable: expected an order, got null. ${describeHistory(history)}`);
+    fail(
+      anomalies.missedOrder,
+      `this history is serializable: expected an order, got null. ${describeHistory(history)}`,
+    );
   const mismatch = findMismatch(history, order);
   if (mismatch !== undefined)
-    fail(`The order ${order.join(", ")} is wrong, because ${mismatch}. ${describeHistory(history)}`);
+    fail(
+      anomalies.invalidOrder,
+      `the order ${order.join(", ")} is wrong, because ${mismatch}. ${describeHistory(history)}`,
+    );
 }
 
-function assertNotSerializable(history: TransactionHistory, anomaly: string): void {
+function assertNotSerializable(history: TransactionHistory, reason: string): void {
   const order = runSubmission(history);
   if (order !== null)
     fail(
-      `${anomaly}, so this history isn't serializable: expected null, got ${order.join(", ")}, where ${findMismatch(history, order)}. ${describeHistory(history)}`,
+      anomalies.invalidOrder,
+      `${reason}, so this history isn't serializable: expected null, got ${order.join(", ")}, where ${findMismatch(history, order)}. ${describeHistory(history)}`,
     );
 }
 
@@ -78,16 +88,16 @@ function assertNotSerializable(history: TransactionHistory, anomaly: string): vo
 test("lost updates, read skew and write skew aren't serializable", () => {
   assertNotSerializable(
     buildHistory(txn("t1", r(x, 100), w(x, 90)), txn("t2", r(x, 100), w(x, 80))),
-    `Lost update: t1 and t2 both read ${x} = 100 and overwrote it`,
+    `t1 and t2 both read ${x} = 100 and overwrote it (lost update)`,
   );
   const transfer = txn("t1", r(x, 100), w(x, 60), r(y, 100), w(y, 140));
   assertNotSerializable(
     buildHistory(transfer, txn("audit", r(x, 60), r(y, 100))),
-    `Read skew: the audit saw t1's write to ${x} but not its write to ${y}`,
+    `the audit saw t1's write to ${x} but not its write to ${y} (read skew)`,
   );
   assertNotSerializable(
     buildHistory(txn("t1", r(x, 100), r(y, 100), w(x, -50)), txn("t2", r(x, 100), r(y, 100), w(y, -50))),
-    "Write skew: t1 and t2 each missed the other's write",
+    "t1 and t2 each missed the other's write (write skew)",
   );
   assertSerializable(buildHistory(transfer, txn("audit", r(x, 100), r(y, 100))));
 });
@@ -108,7 +118,7 @@ test("a history with altered reads gets the same verdict as an exhaustive search
   checkProperty((random) => {
     const history = drawHistory(random, random.pick([0.1, 0.3]));
     if (isSerializable(history)) assertSerializable(history);
-    else assertNotSerializable(history, "An exhaustive search found no equivalent order");
+    else assertNotSerializable(history, "an exhaustive search found no equivalent order");
   }));
 
 /** Extends orders one transaction at a time, and abandons those in which some read already doesn't match. */

@@ -4,6 +4,7 @@ import * as work from "#work/10-two-phase-commit";
 import { assertEqual, type Choices, type NodeDriver, vary } from "../../testkit/index.ts";
 import { checkParticipant, type ParticipantModel } from "./model/participant.ts";
 import { planCrash } from "./model/shared.ts";
+import { anomalies } from "./rules.ts";
 import { SyncCountingHarness } from "./unit/sync-counting-harness.ts";
 
 const withCrashes = { faults: "crashes", asks: "nobody" } as const;
@@ -29,30 +30,6 @@ function crashOneTransaction(
   p1.sendStaleAbort(txn);
 }
 
-// # Cost and scale
-
-test("neither an abort nor a no vote takes a sync", () => {
-  const account = vary("ann");
-  const config = { accounts: { [account]: 100 }, retryMs: 200, cooperativeTermination: false };
-  const p1 = new SyncCountingHarness<ParticipantMessage>(() => new work.Participant(config), "p1", ["c"]);
-  const prepare = (id: string, amount: number, expected: string) => {
-    const actions = [{ op: "add", account, amount, ref: id }] as const;
-    const sent = p1.receiveAndSettle("c", { type: "Prepare", id, work: actions, participants: ["p1"] });
-    const [vote = "none"] = sent.flatMap(({ message }) =>
-      message.type === "Vote" ? [message.yes ? "yes" : "no"] : [],
-    );
-    assertEqual(vote, expected, `${account} holds 100. The vote on ${id} (add ${amount} to ${account})`);
-  };
-  prepare("c-1", 1, "yes");
-  const abort = () => p1.receiveAndSettle("c", { type: "Abort", id: "c-1" });
-  assertEqual(p1.countSyncs(abort), 0, "Syncs for an Abort (invariant 11)");
-  assertEqual(
-    p1.countSyncs(() => prepare("c-2", -101, "no")),
-    0,
-    "Syncs for a no vote (invariant 11)",
-  );
-});
-
 // # Votes and locks
 
 test("the participant votes, locks, commits and aborts correctly without faults", () =>
@@ -64,10 +41,7 @@ test("the participant tolerates lost, delayed and duplicate messages", () =>
 // # Crashes
 
 test("a vote and an acknowledged commit survive a crash at any point", () =>
-  checkParticipant(work, { ...withCrashes, allowsRepeatedReports: true }, 80, crashOneTransaction));
-
-test("a commit is reported only once, wherever a crash falls", () =>
-  checkParticipant(work, withCrashes, 50, crashOneTransaction));
+  checkParticipant(work, withCrashes, 80, crashOneTransaction));
 
 // # Votes and locks
 
@@ -104,7 +78,7 @@ test("an account is unlocked only when no in-doubt transaction uses it", () =>
 
 test("votes, locks and outcomes stay correct across crashes", () => checkParticipant(work, withCrashes, 60));
 
-// # Cost and scale
+// # Scale
 
 test("many concurrent transactions have independent outcomes", () =>
   checkParticipant(work, { ...withCrashes, accountCount: 120 }, 1, (p1, random, node) => {
@@ -121,3 +95,38 @@ test("a commit is remembered forever", () =>
   checkParticipant(work, { ...withCrashes, accountCount: 1 }, 1, (p1) => {
     for (let i = 1; i <= 1100; i++) p1.runTransaction([deposit(p1.accounts[0] as string, `r${i}`)], "commit");
   }));
+
+// # Costs and conventions
+
+test("neither an abort nor a no vote takes a sync", () => {
+  const account = vary("ann");
+  const config = { accounts: { [account]: 100 }, retryMs: 200, cooperativeTermination: false };
+  const p1 = new SyncCountingHarness<ParticipantMessage>(() => new work.Participant(config), "p1", ["c"]);
+  const prepare = (id: string, amount: number, expected: string) => {
+    const actions = [{ op: "add", account, amount, ref: id }] as const;
+    const sent = p1.receiveAndSettle("c", { type: "Prepare", id, work: actions, participants: ["p1"] });
+    const [vote = "none"] = sent.flatMap(({ message }) =>
+      message.type === "Vote" ? [message.yes ? "yes" : "no"] : [],
+    );
+    assertEqual(
+      vote,
+      expected,
+      anomalies.missingVote.of(id),
+      `${account} holds 100. The vote on ${id} (add ${amount} to ${account})`,
+    );
+  };
+  prepare("c-1", 1, "yes");
+  const abort = () => p1.receiveAndSettle("c", { type: "Abort", id: "c-1" });
+  assertEqual(p1.countSyncs(abort), 0, anomalies.extraSync, "syncs for an Abort");
+  assertEqual(
+    p1.countSyncs(() => prepare("c-2", -101, "no")),
+    0,
+    anomalies.extraSync,
+    "syncs for a no vote",
+  );
+});
+
+test("an outcome is reported only once, and a timer runs until it is known", () => {
+  checkParticipant(work, { ...withCrashes, gradesMinorRules: true }, 50, crashOneTransaction);
+  checkParticipant(work, { ...withCrashes, gradesMinorRules: true }, 20);
+});

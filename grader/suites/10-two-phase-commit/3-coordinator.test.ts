@@ -1,6 +1,6 @@
 import { test } from "vitest";
 import * as work from "#work/10-two-phase-commit";
-import { assertEqual, assertThat } from "../../testkit/index.ts";
+import { assertEqual, assertThat, fail } from "../../testkit/index.ts";
 import { checkCoordinator } from "./model/coordinator.ts";
 import {
   checkCommitPoint,
@@ -8,7 +8,7 @@ import {
   checkManyTransactions,
   checkUnanimity,
 } from "./model/coordinator-scripts.ts";
-import { fail } from "./model/shared.ts";
+import { anomalies } from "./rules.ts";
 import { CoordinatorHarness, peers, timeouts } from "./unit/coordinator-harness.ts";
 
 // # Begin
@@ -25,7 +25,10 @@ test("transaction IDs are unique across coordinators and crashes", () => {
       for (let i = 1; i <= count; i++) {
         const id = c.submit(["p1"]);
         if (issuers.has(id))
-          fail(`Reused ID: ${issuer} issued ${id}, which ${issuers.get(id)} had already used (invariant 9)`);
+          fail(
+            anomalies.reusedId.of(id),
+            `${issuer} issued ${id}, which ${issuers.get(id)} had already used`,
+          );
         issuers.set(id, issuer);
         c.vote(id, "p1", false);
       }
@@ -59,6 +62,8 @@ test("every Commit is retransmitted until it is acknowledged, however many there
 
 test("a Commit is retransmitted for as long as it takes", () => checkLongOutage(work));
 
+// # Costs and conventions
+
 test("a commit record is deleted after the last Ack, and an abort leaves none", () => {
   const c = new CoordinatorHarness(work);
   const measureDisk = () => JSON.stringify([[...c.node.disk.records], c.node.disk.entries]).length;
@@ -68,7 +73,8 @@ test("a commit record is deleted after the last Ack, and an abort leaves none", 
     c.ackAll(c.commit()); // This sync makes all earlier writes durable too.
     assertThat(
       measureDisk() <= sizeBefore + 400,
-      `Leaked records: 60 ${transactions} grew c's disk from ${sizeBefore} to ${measureDisk()} characters. Expected them to leave nothing behind`,
+      anomalies.leakedRecords,
+      `60 ${transactions} grew c's disk from ${sizeBefore} to ${measureDisk()} characters. Expected them to leave nothing behind`,
     );
   };
   c.ackAll(c.commit());
@@ -84,35 +90,40 @@ test("a commit record is deleted after the last Ack, and an abort leaves none", 
   const resent = new Set(sent.flatMap(({ message }) => (message.type === "Commit" ? [message.id] : [])));
   assertThat(
     resent.size <= 2,
-    `Every commit was fully acknowledged. Commits retransmitted after a restart: expected at most 2, got ${resent.size}`,
+    anomalies.extraMessage,
+    `every commit was fully acknowledged. Commits retransmitted after a restart: expected at most 2, got ${resent.size}`,
   );
 });
 
 test("the coordinator spends no more syncs and messages than it needs", () => {
+  checkCoordinator(work, { faults: "network", hasInquiries: false, gradesMinorRules: true }, 20);
   const c = new CoordinatorHarness(work);
   const assertSyncs = (max: number, transactions: string, run: () => unknown) => {
     const count = c.countSyncs(() => Array.from({ length: 20 }, run));
     assertThat(
       count <= max,
-      `Syncs for 20 ${transactions} (invariant 11): expected at most ${max}, got ${count}`,
+      anomalies.extraSync,
+      `syncs for 20 ${transactions}: expected at most ${max}, got ${count}`,
     );
   };
   assertSyncs(2, "aborted transactions", () =>
     assertEqual(
       c.abort(),
       ["p1", "p2"],
+      anomalies.extraMessage,
       "p1 voted yes, p2 hasn't voted, and p3 voted no. Recipients of Abort",
     ),
   );
   assertSyncs(2, "transactions that timed out", () => c.timeOut());
   assertSyncs(22, "committed transactions", () => c.ackAll(c.commit()));
   const startSyncs = c.countSyncs(() => c.crashAndRestart());
-  assertThat(startSyncs <= 1, `Syncs in onStart (invariant 11): expected at most 1, got ${startSyncs}`);
+  assertThat(startSyncs <= 1, anomalies.extraSync, `syncs in onStart: expected at most 1, got ${startSyncs}`);
   const id = c.commit();
   const sent = c.node.advance(20 * timeouts.retryMs);
   const count = sent.filter(({ message }) => message.type === "Commit" && message.id === id).length;
   assertThat(
     count <= 30 * peers.length,
+    anomalies.extraMessage,
     `Commits retransmitted to ${peers.length} participants in 20 periods of retryMs: expected about ${20 * peers.length}, got ${count}`,
   );
 });

@@ -4,6 +4,7 @@ import { assertThat, fuzz } from "../../testkit/index.ts";
 import { checkCoordinator } from "./model/coordinator.ts";
 import { checkCommitPoint, checkManyTransactions } from "./model/coordinator-scripts.ts";
 import { checkParticipant } from "./model/participant.ts";
+import { anomalies } from "./rules.ts";
 import { explorations, scenarios } from "./scenarios.ts";
 import { exploreModel } from "./unit/model-check.ts";
 
@@ -11,15 +12,8 @@ import { exploreModel } from "./unit/model-check.ts";
 
 test("an in-doubt participant inquires every retryMs, for as long as it takes", () =>
   checkParticipant(work, { faults: "network", asks: "coordinator" }, 1, (p1, _, node) => {
-    const { retryMs } = p1.config;
     p1.prepare(p1.create([{ op: "read", account: p1.accounts[0] as string }]));
-    node.advance(20 * retryMs);
-    const count = node.network.inFlight.filter(({ message }) => message.type === "Inquire").length;
-    assertThat(
-      count <= 30,
-      `Inquiries about one transaction in 20 periods of retryMs: expected about 20, got ${count}`,
-    );
-    node.runOutage(1200 * retryMs);
+    node.runOutage(1200 * p1.config.retryMs);
   }));
 
 test("a participant recovers every in-doubt transaction by asking its coordinator", () =>
@@ -63,4 +57,21 @@ test("model checking: two participants agree despite two crashes", () => {
 
 test("once the faults stop, every transaction commits or aborts", async () => {
   await fuzz(scenarios.recovery, work, { minCompleted: 4 });
+});
+
+// # Costs and conventions
+
+test("a participant inquires only while it is in doubt, and only once per retryMs", () => {
+  checkParticipant(work, { faults: "network", asks: "coordinator", gradesMinorRules: true }, 20);
+  checkParticipant(work, { faults: "network", asks: "coordinator" }, 1, (p1, _, node) => {
+    const { retryMs } = p1.config;
+    p1.prepare(p1.create([{ op: "read", account: p1.accounts[0] as string }]));
+    node.advance(20 * retryMs);
+    const count = node.network.inFlight.filter(({ message }) => message.type === "Inquire").length;
+    assertThat(
+      count <= 30,
+      anomalies.extraMessage,
+      `inquiries about one transaction in 20 periods of retryMs: expected about 20, got ${count}`,
+    );
+  });
 });

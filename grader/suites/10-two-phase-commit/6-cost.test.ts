@@ -15,6 +15,7 @@ import {
   vary,
   varyNumber,
 } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { measureCost } from "./unit/cost.ts";
 
@@ -51,6 +52,7 @@ test("a transfer is split by participant", () =>
       assertEqual(
         transferWork(placement, postings, ref),
         groupActions(placement, actions),
+        anomalies.wrongWork,
         `transferWork(${formatValue(placement)}, ${formatValue(postings)}, ${formatValue(ref)})`,
       );
     },
@@ -66,6 +68,7 @@ test("an audit reads every account, and sumBalances adds up its results", () =>
       assertEqual(
         sortActions(auditWork(placement)),
         sortActions(expected),
+        anomalies.wrongWork,
         `auditWork(${formatValue(placement)})`,
       );
       let sum = 0;
@@ -78,7 +81,7 @@ test("an audit reads every account, and sumBalances adds up its results", () =>
         Object.entries(expected).map(([id, actions]) => [id, actions.map(read)]),
       );
       if (random.chance(0.2)) results.p0 = [];
-      assertEqual(sumBalances(results), sum, `sumBalances(${formatValue(results)})`);
+      assertEqual(sumBalances(results), sum, anomalies.wrongResult, `sumBalances(${formatValue(results)})`);
     },
     { runs: 60 },
   ));
@@ -116,8 +119,18 @@ test("commitCost and abortCost give the costs of presumed abort", () =>
       const n = random.size(2, 1000);
       for (const field of fields) {
         const label = `.${field}, the number of ${labels[field]}`;
-        assertEqual(commitCost(n)?.[field], computeMinCost("commit", n)[field], `commitCost(${n})${label}`);
-        assertEqual(abortCost(n)?.[field], computeMinCost("abort", n)[field], `abortCost(${n})${label}`);
+        assertEqual(
+          commitCost(n)?.[field],
+          computeMinCost("commit", n)[field],
+          anomalies.wrongCost,
+          `commitCost(${n})${label}`,
+        );
+        assertEqual(
+          abortCost(n)?.[field],
+          computeMinCost("abort", n)[field],
+          anomalies.wrongCost,
+          `abortCost(${n})${label}`,
+        );
       }
     },
     { runs: 30 },
@@ -127,12 +140,17 @@ function checkMeasuredCost(outcome: Outcome): void {
   for (const n of [1, 3, 5]) {
     const actual = measureCost(work, n, outcome, varyNumber(1, 1, 500));
     const budget = computeMinCost(outcome, n);
-    const run = `In a fault-free ${outcome} with ${n} ${n === 1 ? "participant" : "participants"}`;
-    assertThat(Number.isFinite(actual.delaysToDecision), `${run}, the application was never told ${outcome}`);
+    const run = `in a fault-free ${outcome} with ${n} ${n === 1 ? "participant" : "participants"}`;
+    assertThat(
+      Number.isFinite(actual.delaysToDecision),
+      anomalies.missingDecision,
+      `${run}, the application was never told ${outcome}`,
+    );
     for (const field of fields) {
       assertThat(
         actual[field] <= budget[field],
-        `${run}, there were too many ${labels[field]} (invariant 11): expected at most ${budget[field]}, got ${actual[field]}${field === "forcedWrites" ? ` (${actual.syncsByNode})` : ""}`,
+        anomalies.costlyRun,
+        `${run}, there were too many ${labels[field]}: expected at most ${budget[field]}, got ${actual[field]}${field === "forcedWrites" ? ` (${actual.syncsByNode})` : ""}`,
       );
     }
   }

@@ -1,9 +1,10 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "10-two-phase-commit",
   title: "Two-phase commit",
-  safetyInvariants: [1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 13, 14],
+  rules,
   parts: [
     {
       part: "10.1",
@@ -95,6 +96,7 @@ export default rubric({
       points: 14,
       file: "bank.ts",
       spreads: true,
+      teaches: ["cost"],
       hints: [
         "Follow one participant through a commit. Which messages does it receive and send, and before which of them does it sync? What does the coordinator add?",
         "A commit takes two round trips, with a forced write before every message that must stay true after a crash. See “Messages, forced writes and delays”.",

@@ -13,6 +13,7 @@ import {
 import { figureScenarios } from "./cluster/figure-scenarios.ts";
 import { type Message, pastTense } from "./cluster/invariants.ts";
 import { sagaScenarios } from "./cluster/saga-scenarios.ts";
+import { anomalies } from "./rules.ts";
 
 /** Returns a client that moves 60 from ann at p1, and divides it between cat at p2 and eve at p3. */
 function transferClient(setting: ScenarioContext): ClientSpec {
@@ -46,7 +47,7 @@ function afterSending(
 function blocksWhileDown(coordinator: NodeId): Invariant {
   let isDown = false;
   return {
-    name: "in-doubt participants block while the coordinator is down (invariants 4 and 6)",
+    anomaly: anomalies.unilateralDecision,
     onEvent(event) {
       if (event.node === coordinator && event.kind === "crash") isDown = true;
       if (event.node === coordinator && event.kind === "restart") isDown = false;
@@ -55,11 +56,14 @@ function blocksWhileDown(coordinator: NodeId): Invariant {
         if (effect.effect !== "send") continue;
         const message = effect.message as Message;
         if (effect.to === app && message.type === "Decided") {
-          const text = `Unilateral decision: ${event.node} told its application that ${message.id} ${pastTense[message.outcome]} while ${coordinator} was down. Everyone had voted yes, so ${coordinator} could have decided either way.`;
+          const text = `${event.node} told its application that ${message.id} ${pastTense[message.outcome]} while ${coordinator} was down. Everyone had voted yes, so ${coordinator} could have decided either way.`;
           return { text, about: [message.id] };
         }
         if (message.type === "Vote" && message.yes && effect.to === "d") {
-          return `Missing lock: ${event.node} let d read an account while in doubt about ${coordinator}'s transaction.`;
+          return {
+            anomaly: anomalies.missingLock.of(event.node),
+            text: `${event.node} let d read an account while in doubt about ${coordinator}'s transaction.`,
+          };
         }
       }
       return undefined;
@@ -123,7 +127,7 @@ function terminationScenario(
       });
       const decided = new Map<NodeId, string>();
       const observer: Invariant = {
-        name: "cooperative termination finds any outcome that a peer can supply (invariant 10)",
+        anomaly: anomalies.stuckTransaction,
         onEvent(event) {
           for (const effect of event.inApp ? [] : event.effects) {
             if (effect.effect !== "send" || effect.to !== app) continue;
@@ -136,16 +140,19 @@ function terminationScenario(
       return {
         ...cluster,
         invariants: [...(cluster.invariants ?? []), observer],
-        eventually: {
-          "cooperative termination finds any outcome that a peer can supply (invariant 10)": () => {
-            const stuck = script.inDoubt.find((id) => decided.get(id) !== outcome);
+        eventually: [
+          {
+            anomaly: anomalies.stuckTransaction,
+            check() {
+              const stuck = script.inDoubt.find((id) => decided.get(id) !== outcome);
 
-            return (
-              stuck === undefined ||
-              `c crashed permanently, but the participants can work out the outcome. The outcome at ${stuck}: expected ${outcome}, got ${decided.get(stuck) ?? "none"}.`
-            );
+              return (
+                stuck === undefined ||
+                `c crashed permanently, but the participants can work out the outcome. The outcome at ${stuck}: expected ${outcome}, got ${decided.get(stuck) ?? "none"}.`
+              );
+            },
           },
-        },
+        ],
         completed: () => decided.size,
         script: afterSending(script.type, script.n, (sim) => sim.crash("c")),
         shouldDrop: (from, to, message) => script.shouldDrop(from, to, (message as Message).type),
@@ -168,7 +175,7 @@ export const scenarios = {
       return {
         ...cluster,
         // The chapter opens with this run, so it has to continue until an audit notices the loss.
-        invariants: (cluster.invariants ?? []).filter(({ name }) => name.startsWith("every audit")),
+        invariants: (cluster.invariants ?? []).filter(({ anomaly }) => anomaly === anomalies.wrongTotal),
         shouldDrop: (_from, to, message, n) =>
           to === "p2" && n === 0 && (message as Message).type === "Prepare",
       };

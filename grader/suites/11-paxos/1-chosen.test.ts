@@ -102,7 +102,7 @@ test("a value is chosen once a majority has accepted it", () =>
     { runs: 600 },
   ));
 
-test("a proposer adopts the value of the highest-ballot proposal reported (invariant 1)", () =>
+test("a proposer adopts the value of the highest-ballot proposal reported", () =>
   checkProperty((random) => {
     const [slot, ownValue] = [random.pick([1, 10]), drawJson(random)];
     const proposals = drawBallots(random, 4).map((proposed) => ({

@@ -12,7 +12,7 @@ const { Acceptor }: Exercise = work;
 // # Promises
 
 // An Accept may reach an acceptor that never saw its Prepare.
-test("accepting a proposal also promises its ballot (invariant 4)", () => {
+test("accepting a proposal also promises its ballot", () => {
   const a1 = new NodeHarness(new Acceptor(), { self: "a1", peers: ["p1", "p2"] });
   const accept = (from: string, round: number) =>
     receiveAndSettle(a1, from, {
@@ -35,23 +35,23 @@ test("accepting a proposal also promises its ballot (invariant 4)", () => {
   );
 });
 
-test("an acceptor keeps its promises and reports its proposals (invariants 1 and 4)", () =>
+test("an acceptor keeps its promises and reports its proposals", () =>
   checkNode<AcceptorMessage>((random, node) => new AcceptorModel(work, random, node, "none"), { runs: 60 }));
 
 // # Crashes and scale
 
-test("promises and acceptances survive a crash (invariants 4 and 5)", () =>
+test("promises and acceptances survive a crash", () =>
   checkNode<AcceptorMessage>((random, node) => new AcceptorModel(work, random, node, "between handlers"), {
     runs: 80,
     steps: 25,
   }));
 
-test("a crash partway through a handler corrupts nothing (invariants 4 and 5)", () =>
+test("a crash partway through a handler corrupts nothing", () =>
   checkNode<AcceptorMessage>((random, node) => new AcceptorModel(work, random, node, "anywhere"), {
     steps: 25,
   }));
 
-test("a promise reports every slot of a long log (invariant 5)", () => {
+test("a promise reports every slot of a long log", () => {
   const a1 = new NodeHarness(new Acceptor(), { self: "a1", peers: ["p1", "p2"] });
   const slots = listSlots();
   for (const slot of slots)

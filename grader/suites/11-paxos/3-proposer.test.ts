@@ -27,17 +27,17 @@ function checkProposer(features: ModelFeatures, runs: number): void {
 
 // # Proposer
 
-test("a proposer gets its value chosen by a quorum, over an unreliable network (invariants 1, 2 and 8)", () =>
+test("a proposer gets its value chosen by a quorum, over an unreliable network", () =>
   checkProposer({}, 60));
 
-test("a proposer adopts a rival's value, and counts a reply only toward its own ballot (invariants 1 to 3 and 8)", () =>
+test("a proposer adopts a rival's value, and counts a reply only toward its own ballot", () =>
   checkProposer({ rivals: true }, 200));
 
-test("a ballot is never reused after a crash (invariant 3)", () =>
+test("a ballot is never reused after a crash", () =>
   checkProposer({ rivals: true, crashes: true }, 100));
 
 // A rival preempts every ballot, and the application repeats its Propose each time.
-test("a proposer backs off for a random time after each Nack (invariant 8)", () => {
+test("a proposer backs off for a random time after each Nack", () => {
   const [acceptors, retryMs] = [["a1", "a2", "a3"], varyNumber(100, 100, 200)];
   const proposer = new Proposer({ acceptors, phase1Quorum: 2, phase2Quorum: 2, retryMs });
   const p1 = new NodeHarness(proposer, { self: "p1", peers: acceptors, seed: retryMs });
@@ -73,10 +73,10 @@ test("a proposer backs off for a random time after each Nack (invariant 8)", () 
 
 // # In a cluster
 
-test("two proposers learn the same value in a fault-free run (invariants 1 and 8)", () => {
+test("two proposers learn the same value in a fault-free run", () => {
   runScenario(scenarios.faultFree, work, { minCompleted: 2 });
 });
 
-test("exactly one value is chosen under random faults (invariants 1 to 4 and 8)", async () => {
+test("exactly one value is chosen under random faults", async () => {
   await fuzz(scenarios.synod, work, { minCompleted: 2 });
 });

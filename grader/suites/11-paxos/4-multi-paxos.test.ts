@@ -9,21 +9,21 @@ import { getCommand, listSlots, startLeader } from "./unit/long-log.ts";
 
 // # Leading
 
-test("one Prepare covers all commands, which are pipelined and retransmitted (invariants 1, 3 and 8)", () =>
+test("one Prepare covers all commands, which are pipelined and retransmitted", () =>
   checkLeader(work, {}, 40));
 
-test("a new leader re-proposes accepted values, fills gaps, and steps down after a Nack (invariants 1 and 8)", () =>
+test("a new leader re-proposes accepted values, fills gaps, and steps down after a Nack", () =>
   checkLeader(work, { rivals: true }, 120));
 
 // # Crashes and scale
 
-test("a leader never reuses a ballot after a crash (invariant 3)", () =>
+test("a leader never reuses a ballot after a crash", () =>
   checkLeader(work, { crashes: true }, 40));
 
-test("a leader stays safe through rivals, crashes and stale replies together (invariants 1, 3 and 8)", () =>
+test("a leader stays safe through rivals, crashes and stale replies together", () =>
   checkLeader(work, { rivals: true, crashes: true }, 80));
 
-test("a new leader recovers a long log with a long gap (invariants 1 and 8)", () => {
+test("a new leader recovers a long log with a long gap", () => {
   const l1 = startLeader(work, ["l1"]);
   const prepare = receiveAndSettle(l1, app, { type: "BecomeLeader" })
     .map(({ message }) => message)

@@ -7,16 +7,16 @@ import { getCommand, listSlots, startLeader } from "./unit/long-log.ts";
 
 // # Learner
 
-test("a chosen command is applied in order, and announced to the other leaders (invariants 2, 7 and 8)", () =>
+test("a chosen command is applied in order, and announced to the other leaders", () =>
   checkLeader(work, { learning: true }, 30));
 
-test("a learner catches up on the slots that other leaders have filled (invariants 1, 7 and 8)", () =>
+test("a learner catches up on the slots that other leaders have filled", () =>
   checkLeader(work, { learning: true, rivals: true }, 90));
 
-test("after a crash, the log is applied again from slot 1 (invariant 7)", () =>
+test("after a crash, the log is applied again from slot 1", () =>
   checkLeader(work, { learning: true, rivals: true, crashes: true }, 50));
 
-test("a learner applies a long log, and passes all of it on (invariants 7 and 8)", () => {
+test("a learner applies a long log, and passes all of it on", () => {
   const l1 = startLeader(work, ["l1", "l2", "l3"]);
   const slots = listSlots();
   const sent = [...slots.slice(1), 1].flatMap((slot) =>
@@ -39,6 +39,6 @@ test("a learner applies a long log, and passes all of it on (invariants 7 and 8)
 
 // # In a cluster
 
-test("all learners apply the same log under random faults (invariants 1 to 4, 7 and 8)", async () => {
+test("all learners apply the same log under random faults", async () => {
   await fuzz(scenarios.log, work, { minCompleted: 8 });
 });

@@ -22,16 +22,16 @@ test("every phase 1 quorum intersects every phase 2 quorum", () =>
     );
   }));
 
-test("a leader uses each phase's own quorum size (invariants 1 and 2)", () =>
+test("a leader uses each phase's own quorum size", () =>
   checkLeader(work, { learning: true, rivals: true, flexibleQuorums: true }, 60));
 
-test("a proposer uses each phase's own quorum size (invariants 1 and 2)", () => {
+test("a proposer uses each phase's own quorum size", () => {
   const features = { rivals: true, flexibleQuorums: true };
   checkNode<LeaderMessage>((random, node) => new ProposerModel(work, random, node, features), { runs: 60 });
 });
 
 // # In a cluster
 
-test("any intersecting quorum sizes keep the log consistent under random faults (invariants 1 to 4, 7 and 8)", async () => {
+test("any intersecting quorum sizes keep the log consistent under random faults", async () => {
   await fuzz(scenarios.quorums, work, { minCompleted: 5 });
 });

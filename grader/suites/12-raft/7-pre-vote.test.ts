@@ -93,16 +93,16 @@ test("an isolated server keeps asking for pre-votes, however many rounds it lose
 
 // # In a cluster
 
-test("a server that rejoins after a partition doesn't disrupt the leader (invariant 10)", () => {
+test("a server that rejoins after a partition doesn't disrupt the leader", () => {
   runScenario(preVoteScenarios.cameBack, work);
 });
 
-test("a leader that can't receive replies makes way for a new one (invariant 10)", () => {
+test("a leader that can't receive replies makes way for a new one", () => {
   runScenario(preVoteScenarios.deafLeader, work);
   runScenario(preVoteScenarios.cutOffLeader, work);
 });
 
-test("commands are committed as long as some server can exchange messages with a majority (invariant 10)", () => {
+test("commands are committed as long as some server can exchange messages with a majority", () => {
   runScenario(preVoteScenarios.chain, work);
   runScenario(preVoteScenarios.oneWay, work);
   runScenario(preVoteScenarios.hub, work);

@@ -5,7 +5,7 @@ import { StoreModel } from "./model/store.ts";
 
 // # Commands
 
-test("a cas ignores the order of fields, but not the order of elements (invariant 1)", () => {
+test("a cas ignores the order of fields, but not the order of elements", () => {
   const [store, key, a, b] = [work.newStore(), vary("x"), vary("a"), vary("b")];
   const stored = { list: [{ a, b }, 2] };
   store.apply({ type: "Command", client: "c1", seq: 1, operation: { op: "put", key, value: stored } });
@@ -24,10 +24,10 @@ test("a cas ignores the order of fields, but not the order of elements (invarian
   );
 });
 
-test("a store executes gets, puts, deletes and compare-and-swaps (invariant 1)", () =>
+test("a store executes gets, puts, deletes and compare-and-swaps", () =>
   checkModel((random) => new StoreModel(work, random, {}), { runs: 100 }));
 
 // # Snapshots
 
-test("a store can be restored from a snapshot (invariant 3)", () =>
+test("a store can be restored from a snapshot", () =>
   checkModel((random) => new StoreModel(work, random, { snapshots: true }), { runs: 40 }));

@@ -6,17 +6,17 @@ import { scenarios } from "./scenarios.ts";
 
 // # Server
 
-test("the leader replies when the client's command is applied (invariants 1 and 7)", () =>
+test("the leader replies when the client's command is applied", () =>
   checkServer(work, {}, 8));
 
-test("a server redirects clients and proposes retries as leaders change (invariants 1 and 7)", () =>
+test("a server redirects clients and proposes retries as leaders change", () =>
   checkServer(work, { elections: true }, 30));
 
-test("a server takes and restores snapshots (invariants 1, 3 and 7)", () =>
+test("a server takes and restores snapshots", () =>
   checkServer(work, { elections: true, snapshots: true }, 50));
 
 // # In a cluster
 
-test("the store is linearizable in a fault-free run (invariants 1 and 7)", () => {
+test("the store is linearizable in a fault-free run", () => {
   runScenario(scenarios.faultFree, work, { minCompleted: 24 });
 });

@@ -8,7 +8,7 @@ import { scenarios } from "./scenarios.ts";
 // # Sessions
 
 // Catches IDs and numbers treated as strings: c1's request 11 isn't c11's request 1, and 11 follows 9.
-test("each client has its own session (invariants 1 and 2)", () => {
+test("each client has its own session", () => {
   const [store, key] = [work.newStore(), vary("x")];
   for (const client of ["c1", "c11"])
     for (let seq = 1; seq <= 11; seq++) {
@@ -22,24 +22,24 @@ test("each client has its own session (invariants 1 and 2)", () => {
     }
 });
 
-test("a duplicate command changes nothing and returns the original result (invariant 2)", () =>
+test("a duplicate command changes nothing and returns the original result", () =>
   checkModel((random) => new StoreModel(work, random, { duplicates: true }), { runs: 35 }));
 
-test("a snapshot includes the sessions (invariants 2 and 3)", () =>
+test("a snapshot includes the sessions", () =>
   checkModel((random) => new StoreModel(work, random, { duplicates: true, snapshots: true }), {
     runs: 50,
     steps: 60,
   }));
 
-test("a server answers retries across leader changes and snapshots (invariants 1 to 3 and 7)", () =>
+test("a server answers retries across leader changes and snapshots", () =>
   checkServer(work, allFaults, 20));
 
 // # In a cluster
 
-test("a retry doesn't undo a later write (invariants 1 and 2)", () => {
+test("a retry doesn't undo a later write", () => {
   runScenario(scenarios.lostReply, work, { minCompleted: 7 });
 });
 
-test("the store is linearizable under random faults (invariants 1 to 3 and 7)", async () => {
+test("the store is linearizable under random faults", async () => {
   await fuzz(scenarios.log, work, { minCompleted: 40 });
 });

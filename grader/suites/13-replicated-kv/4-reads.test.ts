@@ -6,26 +6,26 @@ import { scenarios } from "./scenarios.ts";
 
 // # ReadIndex
 
-test("a get bypasses the log, and waits for its own read index (invariants 1, 4 and 7)", () =>
+test("a get bypasses the log, and waits for its own read index", () =>
   checkServer(work, { reads: ["index"], duplicates: true }, 15));
 
-test("ReadIndex reads survive leader changes and snapshots (invariants 1, 4 and 7)", () =>
+test("ReadIndex reads survive leader changes and snapshots", () =>
   checkServer(work, { reads: ["index"], ...allFaults }, 60));
 
 // # Leases
 
-test("a lease runs from its request, and allows for clocks that drift or jump (invariants 1 and 4)", () =>
+test("a lease runs from its request, and allows for clocks that drift or jump", () =>
   checkServer(work, { reads: ["lease"], duplicates: true }, 35));
 
-test("lease reads survive leader changes and snapshots (invariants 1, 4 and 7)", () =>
+test("lease reads survive leader changes and snapshots", () =>
   checkServer(work, { reads: ["lease"], ...allFaults }, 70));
 
 // # In a cluster
 
-test("ReadIndex reads are linearizable under random faults (invariants 1 to 4 and 7)", async () => {
+test("ReadIndex reads are linearizable under random faults", async () => {
   await fuzz(scenarios.index, work, { minCompleted: 50 });
 });
 
-test("lease reads are linearizable under random faults (invariants 1 to 4 and 7)", async () => {
+test("lease reads are linearizable under random faults", async () => {
   await fuzz(scenarios.lease, work, { minCompleted: 50 });
 });

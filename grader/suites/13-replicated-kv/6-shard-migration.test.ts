@@ -11,32 +11,32 @@ function checkShards(features: ShardFeatures, runs: number): void {
 
 // # Moving a shard
 
-test("a group serves only its own shards (invariant 8)", () => checkShards({}, 5));
+test("a group serves only its own shards", () => checkShards({}, 5));
 
-test("a shard moves with its values, and leaves the other shards behind (invariants 8 and 9)", () =>
+test("a shard moves with its values, and leaves the other shards behind", () =>
   checkShards({ moves: true }, 8));
 
-test("duplicate requests and entries change nothing, even after a move (invariants 2, 8 and 9)", () =>
+test("duplicate requests and entries change nothing, even after a move", () =>
   checkShards({ moves: true, duplicates: true }, 30));
 
 // # Recovery
 
-test("a new leader resumes a move (invariants 3, 8 and 9)", () =>
+test("a new leader resumes a move", () =>
   checkShards({ moves: true, duplicates: true, failovers: true }, 10));
 
-test("a snapshot includes the shards and the state of their moves (invariants 3, 8 and 9)", () =>
+test("a snapshot includes the shards and the state of their moves", () =>
   checkShards({ moves: true, duplicates: true, failovers: true, snapshots: true }, 40));
 
 // # In a cluster
 
-test("a retry at the target group gets the source group's result (invariants 1, 2 and 8)", () => {
+test("a retry at the target group gets the source group's result", () => {
   runScenario(scenarios.moveThenRetry, work, { minCompleted: 2 });
 });
 
-test("the store is linearizable while shards move in a fault-free run (invariants 1 and 7 to 9)", () => {
+test("the store is linearizable while shards move in a fault-free run", () => {
   runScenario(scenarios.moveUnderLoad, work, { minCompleted: 72 });
 });
 
-test("the store is linearizable while shards move under random faults (invariants 1 to 3 and 7 to 9)", async () => {
+test("the store is linearizable while shards move under random faults", async () => {
   await fuzz(scenarios.shards, work, { minCompleted: 25 });
 });

@@ -28,13 +28,13 @@ const worker = (hasCrashes: boolean) => (random: Choices, node: Driver) =>
 
 // # The store
 
-test("the store serves current tokens and refuses stale ones (invariant 10)", () =>
+test("the store serves current tokens and refuses stale ones", () =>
   checkNode(store(false), { runs: 30 }));
 
-test("the store's replies still hold after a crash (invariant 10)", () =>
+test("the store's replies still hold after a crash", () =>
   checkNode(store(true), { runs: 100 }));
 
-test("the store fences any number of keys (invariant 10)", () =>
+test("the store fences any number of keys", () =>
   checkScriptedRun(store(true), (model, node) => {
     const keys = createMany((i) => vary(`key${i}`));
     for (const key of keys) node.deliver("w2", { type: "Write", key, token: 2, items: [key] });
@@ -47,13 +47,13 @@ test("the store fences any number of keys (invariant 10)", () =>
 
 // # The lock service
 
-test("a lock has one holder until it is released or its lease ends (invariants 10 and 11)", () =>
+test("a lock has one holder until it is released or its lease ends", () =>
   checkNode(service(false), { runs: 80 }));
 
-test("tokens and leases survive a crash of the service (invariants 10 and 11)", () =>
+test("tokens and leases survive a crash of the service", () =>
   checkNode(service(true), { runs: 120 }));
 
-test("the service handles any number of locks, renewals and grants (invariants 10 and 11)", () => {
+test("the service handles any number of locks, renewals and grants", () => {
   const key = vary("x");
   checkScriptedRun(service(true), (model, node) => {
     const keys = createMany((i) => vary(`key${i}`));
@@ -81,7 +81,7 @@ test("the service handles any number of locks, renewals and grants (invariants 1
 
 // # The worker
 
-test("the worker appends each item once, whoever takes its lock (invariants 10 and 11)", () => {
+test("the worker appends each item once, whoever takes its lock", () => {
   checkNode(worker(false), { runs: 80, steps: 60 });
   // Each Append's Write is lost, and duplicates of all earlier WriteOks arrive instead. Some key must repeat.
   checkScriptedRun(worker(false), (model, node) => {
@@ -105,10 +105,10 @@ test("the worker appends each item once, whoever takes its lock (invariants 10 a
   });
 });
 
-test("the worker is safe across its own crashes (invariants 10 and 11)", () =>
+test("the worker is safe across its own crashes", () =>
   checkNode(worker(true), { runs: 80, steps: 60 }));
 
-test("the worker never gives up (invariant 11)", () =>
+test("the worker never gives up", () =>
   checkScriptedRun(worker(false), (model, node) => {
     const { retryMs } = model.config;
     const runUntilSent = (type: LockMessage["type"]) =>
@@ -131,11 +131,11 @@ test("the worker never gives up (invariant 11)", () =>
 
 // # In a cluster
 
-test("a holder that pauses past its lease can't corrupt the store (invariant 10)", () => {
+test("a holder that pauses past its lease can't corrupt the store", () => {
   for (const scenario of [scenarios.pausedHolder, scenarios.lateWrite, scenarios.storeRestart])
     runScenario(scenario, work, { minCompleted: 2 });
 });
 
-test("every append takes effect once under random faults (invariants 10 and 11)", async () => {
+test("every append takes effect once under random faults", async () => {
   await fuzz(scenarios.locks, work, { minCompleted: 5 });
 });

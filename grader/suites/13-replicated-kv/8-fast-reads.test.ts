@@ -19,11 +19,11 @@ import { scenarios } from "./scenarios.ts";
 
 // # Linearizability
 
-test("a read-heavy workload is linearizable without faults (invariants 12 and 14)", () => {
+test("a read-heavy workload is linearizable without faults", () => {
   runScenario(scenarios.readHeavy, work);
 });
 
-test("reads and writes are linearizable under random faults (invariants 12 and 14)", async () => {
+test("reads and writes are linearizable under random faults", async () => {
   await fuzz(scenarios.regions, work, { minCompleted: 3 });
   for (const seed of selectCaseRuns(scenarios.soleAck, soleAckCaseCount)) {
     const { unsyncedCrashes } = runScenario(scenarios.soleAck, work, { seed }).history as RegionHistory;
@@ -33,7 +33,7 @@ test("reads and writes are linearizable under random faults (invariants 12 and 1
   }
 });
 
-test("a server that is out of touch serves no stale reads, despite restarts and bad clocks (invariants 12 and 14)", async () => {
+test("a server that is out of touch serves no stale reads, despite restarts and bad clocks", async () => {
   await fuzz(scenarios.outOfTouch, work, { minCompleted: 3 });
   for (const seed of selectCaseRuns(scenarios.slowClocks, slowClocksCaseCount))
     runScenario(scenarios.slowClocks, work, { seed });
@@ -41,7 +41,7 @@ test("a server that is out of touch serves no stale reads, despite restarts and 
     runScenario(scenarios.lostCatchUp, work, { seed });
 });
 
-test("a read returns the last value written in any region, even if values repeat (invariants 12 to 14)", () =>
+test("a read returns the last value written in any region, even if values repeat", () =>
   checkProperty(
     (random) => {
       const requests = random.list(1, 10, () => ({
@@ -69,11 +69,11 @@ test("a read returns the last value written in any region, even if values repeat
 
 // # Availability
 
-test("two regions keep serving requests while the third has an outage (invariants 12 to 14)", () => {
+test("two regions keep serving requests while the third has an outage", () => {
   for (let seed = 1; seed <= 12; seed++) runScenario(scenarios.outages, work, { seed });
 });
 
-test("a region recovers from a long outage in which it missed many writes (invariants 12 and 14)", () => {
+test("a region recovers from a long outage in which it missed many writes", () => {
   runScenario(scenarios.longOutage, work);
 });
 

@@ -12,14 +12,14 @@ function checkShard(features: ShardFeatures, runs: number): void {
 
 // # Snapshots
 
-test("Get returns the version in the reader's snapshot (invariant 5)", () => checkShard({}, 15));
+test("Get returns the version in the reader's snapshot", () => checkShard({}, 15));
 
-test("a shard never discards a version (invariant 5)", () => checkShard({ burstSize: 130 }, 3));
+test("a shard never discards a version", () => checkShard({ burstSize: 130 }, 3));
 
 // # Locks
 
-test("intents block readers and writers, and the first committer wins (invariants 2 and 5)", () =>
+test("intents block readers and writers, and the first committer wins", () =>
   checkShard({ overlaps: true }, 40));
 
-test("a read lock excludes other transactions and leaves the row unchanged (invariant 2)", () =>
+test("a read lock excludes other transactions and leaves the row unchanged", () =>
   checkShard({ overlaps: true, readLocks: true }, 150));

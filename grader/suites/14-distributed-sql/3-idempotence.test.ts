@@ -28,7 +28,7 @@ function createReplicaPair(): Shard {
 
 // # Outcomes
 
-test("a commit is final, whatever arrives afterward (invariant 3)", () => {
+test("a commit is final, whatever arrives afterward", () => {
   const [shard, contract] = [exercise.newShard(), new ShardContract()];
   const [key, startTs] = [vary("accounts/A"), varyNumber(5, 1, 500)];
   const prewrite = {
@@ -45,13 +45,13 @@ test("a commit is final, whatever arrives afterward (invariant 3)", () => {
     contract.check(command, shard.apply(command));
 });
 
-test("late and duplicate commands get the transaction's first outcome (invariant 3)", () =>
+test("late and duplicate commands get the transaction's first outcome", () =>
   checkShard(allFeatures, 150));
 
-test("outcomes outlast any number of later transactions (invariant 3)", () =>
+test("outcomes outlast any number of later transactions", () =>
   checkShard({ ...allFeatures, burstSize: 1200 }, 3));
 
 // # Replicas
 
-test("replicas that apply the same log give the same replies (invariant 6)", () =>
+test("replicas that apply the same log give the same replies", () =>
   checkModel((random) => new ShardModel(createReplicaPair(), random, allFeatures), { runs: 15 }));

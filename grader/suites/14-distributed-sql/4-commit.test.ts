@@ -10,21 +10,21 @@ const exercise: Exercise = work;
 
 // # Committing
 
-test("a transaction reads, locks, commits and is acknowledged, in that order (invariants 2 to 4)", () =>
+test("a transaction reads, locks, commits and is acknowledged, in that order", () =>
   checkGateway(exercise, {}, 8, 30));
 
-test("a conflict or an abort makes the transaction retry on a fresh snapshot (invariants 2 and 7)", () =>
+test("a conflict or an abort makes the transaction retry on a fresh snapshot", () =>
   checkGateway(exercise, { conflicts: true }, 25));
 
 // # Under faults
 
-test("concurrent transactions survive lost, duplicate and stale messages (invariants 2 to 4 and 7)", () =>
+test("concurrent transactions survive lost, duplicate and stale messages", () =>
   checkGateway(exercise, { conflicts: true, faults: true }, 50, 80));
 
-test("a delayed Get's WriteConflict doesn't rerun a transaction that has committed (invariant 2)", () =>
+test("a delayed Get's WriteConflict doesn't rerun a transaction that has committed", () =>
   checkLateConflict(exercise, false));
 
-test("a gateway never gives up, however large the transaction or long the trouble (invariant 7)", () =>
+test("a gateway never gives up, however large the transaction or long the trouble", () =>
   checkGateway(exercise, { endurance: true }, 1, 0));
 
 // # In a cluster
@@ -33,6 +33,6 @@ test("the chapter's SQL runs exactly as printed", () => {
   runScenario(scenarios.asPrinted, work, { minCompleted: 4 });
 });
 
-test("a series of transfers and audits conserves money (invariants 1 and 2)", () => {
+test("a series of transfers and audits conserves money", () => {
   runScenario(scenarios.sequential, work, { minCompleted: 24 });
 });

@@ -13,22 +13,22 @@ const exercise: Exercise = work;
 test("an older transaction's lock expires after the TTL, and no sooner", () =>
   checkMayAbort(exercise, false));
 
-test("an expired lock is rolled forward or back to match its primary (invariants 3, 7 and 8)", () =>
+test("an expired lock is rolled forward or back to match its primary", () =>
   checkGateway(exercise, { conflicts: true, locks: "ttl" }, 20));
 
-test("locks are resolved despite lost, duplicate and stale messages (invariants 3, 7 and 8)", () =>
+test("locks are resolved despite lost, duplicate and stale messages", () =>
   checkGateway(exercise, { conflicts: true, faults: true, locks: "ttl" }, 30, 70));
 
 // # In a cluster
 
-test("if a gateway dies after the commit point, the next reader rolls the transaction forward (invariants 1 and 7)", () => {
+test("if a gateway dies after the commit point, the next reader rolls the transaction forward", () => {
   runScenario(scenarios.deadAfterCommit, work);
 });
 
-test("if a gateway dies before the commit point, the next reader rolls the transaction back (invariants 1 and 7)", () => {
+test("if a gateway dies before the commit point, the next reader rolls the transaction back", () => {
   runScenario(scenarios.deadBeforeCommit, work);
 });
 
-test("the bank conserves money under random faults (invariants 1 to 3 and 7)", async () => {
+test("the bank conserves money under random faults", async () => {
   await fuzz(scenarios.bank, work, { minCompleted: 12 });
 });

@@ -18,10 +18,10 @@ const exercise: Exercise = work;
 
 // # Priorities
 
-test("an older transaction wounds a younger one, and a younger one waits (invariant 8)", () =>
+test("an older transaction wounds a younger one, and a younger one waits", () =>
   checkMayAbort(exercise, true));
 
-test("the gateway wounds at once, by the priority of its first attempt (invariant 8)", () =>
+test("the gateway wounds at once, by the priority of its first attempt", () =>
   checkGateway(exercise, { conflicts: true, faults: true, locks: "wound-wait" }, 35, 70));
 
 const units: { readonly [field in keyof Cost]: string } = {
@@ -55,7 +55,7 @@ test("commitCost counts messages, log entries and message delays", () =>
     { runs: 60 },
   ));
 
-test("a fault-free commit stays within that cost (invariant 9)", () => {
+test("a fault-free commit stays within that cost", () => {
   for (const rowCount of [1, 2, varyNumber(40, 35, 60)]) {
     const measured = measureCost(exercise, rowCount);
     const subject = `A fault-free transaction that updates ${rowCount === 1 ? "one row" : `${rowCount} rows`}`;
@@ -72,10 +72,10 @@ test("a fault-free commit stays within that cost (invariant 9)", () => {
 
 // # In a cluster
 
-test("a large transaction isn't starved by a stream of small ones (invariant 8)", () => {
+test("a large transaction isn't starved by a stream of small ones", () => {
   for (const seed of [1, 2, 3, 4, 5]) runScenario(scenarios.starved, work, { seed, minCompleted: 2 });
 });
 
-test("the bank conserves money under contention and random faults (invariants 1 to 3 and 7)", async () => {
+test("the bank conserves money under contention and random faults", async () => {
   await fuzz(scenarios.contended, work, { minCompleted: 12 });
 });

@@ -27,19 +27,19 @@ function checkHistories(hasScans: boolean): void {
 
 // # Steps
 
-test("a step runs at its transaction's snapshot, and takes no locks unless it writes (invariant 2)", () =>
+test("a step runs at its transaction's snapshot, and takes no locks unless it writes", () =>
   checkGateway(exercise, { levels: ["serializable"] }, 8, 40));
 
-test("a step that can't commit at its snapshot fails and releases its locks (invariants 2 and 7)", () =>
+test("a step that can't commit at its snapshot fails and releases its locks", () =>
   checkGateway(exercise, { levels: ["serializable"], conflicts: true }, 20));
 
-test("a delayed Get's WriteConflict doesn't fail a step that has committed (invariant 2)", () =>
+test("a delayed Get's WriteConflict doesn't fail a step that has committed", () =>
   checkLateConflict(exercise, true));
 
 test("at snapshot isolation, a step locks only what it writes", () =>
   checkGateway(exercise, { levels: ["snapshot"], conflicts: true }, 12));
 
-test("steps keep their priority, and survive locks, crashes and stale messages (invariants 2 to 4, 7 and 8)", () =>
+test("steps keep their priority, and survive locks, crashes and stale messages", () =>
   checkGateway(
     exercise,
     { levels: ["serializable", "snapshot"], conflicts: true, faults: true, locks: "wound-wait" },
@@ -53,11 +53,11 @@ test("snapshot isolation lets both halves of a write skew commit", () => {
   runScenario(scenarios.writeSkew, work, { minCompleted: 2 });
 });
 
-test("serializable transactions are strictly serializable under random faults (invariants 1 to 3 and 7)", async () => {
+test("serializable transactions are strictly serializable under random faults", async () => {
   await fuzz(scenarios.serializable, work, { minCompleted: 2 });
 });
 
-test("snapshot transactions have no lost updates or read skew under random faults (invariants 1 to 3, 7 and 10)", async () => {
+test("snapshot transactions have no lost updates or read skew under random faults", async () => {
   await fuzz(scenarios.snapshotIsolation, work, { minCompleted: 2 });
 });
 

@@ -17,16 +17,16 @@ function checkOracle(features: { bursts?: boolean; crashes?: boolean }, runs: nu
 
 // # Timestamps
 
-test("a timestamp is revealed only once every other clock can follow it (invariant 10)", () =>
+test("a timestamp is revealed only once every other clock can follow it", () =>
   checkOracle({}, 20));
 
-test("concurrent and retransmitted requests get unique timestamps in time (invariants 2, 7 and 10)", () =>
+test("concurrent and retransmitted requests get unique timestamps in time", () =>
   checkOracle({ bursts: true }, 30));
 
-test("timestamps stay unique across crashes and clock steps (invariants 2 and 10)", () =>
+test("timestamps stay unique across crashes and clock steps", () =>
   checkOracle({ bursts: true, crashes: true }, 30));
 
-test("the shard keeps snapshots stable and fresh under clock skew (invariants 2, 5 and 10)", () => {
+test("the shard keeps snapshots stable and fresh under clock skew", () => {
   // With commit wait, the shard is already finished, so it earns nothing until the oracle works too.
   askSlowOracle(exercise, 1000, 40);
   const restartsReads = usesReadRestarts(exercise);
@@ -47,10 +47,10 @@ test("the shard keeps snapshots stable and fresh under clock skew (invariants 2,
 
 // # In a cluster
 
-test("Bob sees Ann's transfer after her phone call (invariant 10)", () => {
+test("Bob sees Ann's transfer after her phone call", () => {
   runScenario(scenarios.phone, work, { minCompleted: 2 });
 });
 
-test("the bank conserves money under clock skew and random faults (invariants 1 to 3, 7 and 10)", async () => {
+test("the bank conserves money under clock skew and random faults", async () => {
   await fuzz(scenarios.clocks, work, { minCompleted: 8 });
 });

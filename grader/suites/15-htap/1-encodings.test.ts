@@ -33,7 +33,7 @@ function checkSmallest(cells: readonly Cell[]): void {
 
 // # Decoding
 
-test("decode expands a run-length encoded column (invariant 1)", () => {
+test("decode expands a run-length encoded column", () => {
   const city = vary("Bern");
   const runs = [
     [city, 2],
@@ -44,7 +44,7 @@ test("decode expands a run-length encoded column (invariant 1)", () => {
   assertDecodes({ encoding: "rle", runs }, [city, city, null, city, 0, 0, 0]);
 });
 
-test("decode handles all four encodings (invariant 1)", () =>
+test("decode handles all four encodings", () =>
   checkProperty(
     (random) => {
       const cells = drawCells(random, "any");
@@ -55,7 +55,7 @@ test("decode handles all four encodings (invariant 1)", () =>
 
 // # Encoding
 
-test("encode keeps cells that look alike apart (invariant 1)", () => {
+test("encode keeps cells that look alike apart", () => {
   const cells = [1, "1", null, "null", "", 0, "0", "__proto__", "constructor", vary("Bern"), vary("bern")];
   // Repeating the cells favors a dictionary, and repeating each one favors runs.
   encodeLosslessly(Array.from({ length: 20 }, () => cells).flat());
@@ -63,13 +63,13 @@ test("encode keeps cells that look alike apart (invariant 1)", () => {
   encodeLosslessly([]);
 });
 
-test("encode chooses the smallest encoding of numbers (invariants 1 and 11)", () =>
+test("encode chooses the smallest encoding of numbers", () =>
   checkProperty((random) => checkSmallest(drawCells(random, "numbers")), { runs: 150 }));
 
-test("encode chooses the smallest encoding of any cells (invariants 1 and 11)", () =>
+test("encode chooses the smallest encoding of any cells", () =>
   checkProperty((random) => checkSmallest(drawCells(random, "any"))));
 
-test("a column may have any number of cells and distinct values (invariants 1 and 11)", () => {
+test("a column may have any number of cells and distinct values", () => {
   const cities = createMany((i) => vary(`city number ${i}`));
   const counters = createMany((i) => varyNumber(5_000, 1_000, 9_000) + i);
   const run = new Array<Cell>(largeCount).fill(vary("Bern"));

@@ -27,7 +27,7 @@ const exercise: Exercise = work;
 
 // # Zone maps and columns
 
-test("a zone map holds the minimum and maximum non-null cell (invariants 2 and 3)", () =>
+test("a zone map holds the minimum and maximum non-null cell", () =>
   checkProperty(
     (random) => {
       const domain = random.pick(Object.values(drawDomains(random)));
@@ -44,7 +44,7 @@ test("a zone map holds the minimum and maximum non-null cell (invariants 2 and 3
     { runs: 150 },
   ));
 
-test("a query requires exactly the table columns that it uses (invariants 3 and 4)", () =>
+test("a query requires exactly the table columns that it uses", () =>
   checkProperty((random) => {
     const domains = drawDomains(random);
     const query = drawQuery(random, domains);
@@ -82,13 +82,13 @@ function checkPruning(random: Choices, minConditions: number, maxConditions: num
 
 // # Pruning
 
-test("a row group is pruned exactly when its zone map rules out a match (invariants 2 and 3)", () =>
+test("a row group is pruned exactly when its zone map rules out a match", () =>
   checkProperty((random) => checkPruning(random, 1, 1), { runs: 150 }));
 
-test("any one condition is enough to prune a row group (invariants 2 and 3)", () =>
+test("any one condition is enough to prune a row group", () =>
   checkProperty((random) => checkPruning(random, 0, 3), { runs: 100 }));
 
-test("there may be any number of cells, row groups and values in an `in` list (invariants 2 and 3)", () => {
+test("there may be any number of cells, row groups and values in an `in` list", () => {
   const max = varyNumber(100, 101, 9_000);
   for (const cells of [
     [...new Array<number>(largeCount).fill(7), 0, max],

@@ -16,7 +16,7 @@ const exercise: Exercise = work;
 // # Following the log
 
 // This catches a new row group whose name collides with another's.
-test("rewriting one row group many times leaves the others intact (invariant 4)", () => {
+test("rewriting one row group many times leaves the others intact", () => {
   const col = new StoreHarness(exercise, { mergeThreshold: 1, rowGroupSize: 2 });
   const id = vary("n10");
   col.commit(...Array.from({ length: 40 }, (_, i) => account(vary(`n${10 + i}`), "Bern", i)));
@@ -28,40 +28,40 @@ test("rewriting one row group many times leaves the others intact (invariant 4)"
   );
 });
 
-test("the column store follows the log and serves Selects from its delta store (invariants 4 to 7)", () =>
+test("the column store follows the log and serves Selects from its delta store", () =>
   checkStore(exercise, {}, 20));
 
-test("updates and deletes supersede the rows in the row groups (invariants 4 to 7)", () =>
+test("updates and deletes supersede the rows in the row groups", () =>
   checkStore(exercise, { merges: true }, 25));
 
 // # Crashes and scale
 
-test("acknowledged entries survive crashes (invariants 4 to 7)", () =>
+test("acknowledged entries survive crashes", () =>
   checkStore(exercise, { merges: true, crashes: true }, 30));
 
-test("a crash at any point of a merge loses nothing (invariants 4 and 5)", () =>
+test("a crash at any point of a merge loses nothing", () =>
   checkProperty((random) => checkMergeCrashes(exercise, random), { runs: 4 }));
 
-test("the store handles any number of entries, rows, waiting Selects and retries (invariants 4, 5 and 7)", () => {
+test("the store handles any number of entries, rows, waiting Selects and retries", () => {
   checkLargeStore(exercise, false);
   checkLongWait(exercise);
 });
 
 // # Cost
 
-test("a query reads only the columns and row groups that it needs (invariant 3)", () =>
+test("a query reads only the columns and row groups that it needs", () =>
   checkProperty((random) => checkLocality(exercise, random, "reads"), { runs: 20 }));
 
-test("merges wait for the threshold and rewrite only the affected row groups (invariant 8)", () =>
+test("merges wait for the threshold and rewrite only the affected row groups", () =>
   checkProperty((random) => checkLocality(exercise, random, "writes"), { runs: 12 }));
 
-test("the shop's orders stay within the I/O budgets (invariants 3 and 8)", () => assertShopBudgets(exercise));
+test("the shop's orders stay within the I/O budgets", () => assertShopBudgets(exercise));
 
-test("a merge frees the merged entries and the replaced row groups (invariant 8)", () =>
+test("a merge frees the merged entries and the replaced row groups", () =>
   assertDeltaTruncated(exercise));
 
 // # In a cluster
 
-test("column stores match the row store despite crashes and network faults (invariants 4 to 7)", async () => {
+test("column stores match the row store despite crashes and network faults", async () => {
   await fuzz(scenarios.replicas, work, { minCompleted: 18 });
 });

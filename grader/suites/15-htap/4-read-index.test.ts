@@ -17,21 +17,21 @@ function checkReader(features: ReaderFeatures, runs: number, steps = 40): void {
 
 // # Queries
 
-test("a query for the row store needs no ReadIndex (invariants 4 and 7)", () =>
+test("a query for the row store needs no ReadIndex", () =>
   checkReader({ engines: ["rows"] }, 10));
 
-test("a query for a column store gets a read index of its own (invariants 4, 6 and 7)", () =>
+test("a query for a column store gets a read index of its own", () =>
   checkReader({ engines: ["columns"] }, 40, 50));
 
 // # Faults and scale
 
-test("each query gets exactly one result, despite late replies and crashes (invariants 4, 6 and 7)", () =>
+test("each query gets exactly one result, despite late replies and crashes", () =>
   checkReader({ engines: ["columns", "rows"], crashes: true }, 40, 50));
 
-test("the reader keeps retrying through a long outage (invariant 7)", () =>
+test("the reader keeps retrying through a long outage", () =>
   checkReader({ engines: ["columns", "rows"], longOutage: true }, 1));
 
-test("any number of queries may be pending (invariant 7)", () => {
+test("any number of queries may be pending", () => {
   const retryMs = 50;
   const r1 = new LargeRun<ReaderMessage>({
     self: "r1",
@@ -54,6 +54,6 @@ test("any number of queries may be pending (invariant 7)", () => {
 
 // # In a cluster
 
-test("reads from either engine are never stale, despite crashes and network faults (invariants 4 to 7)", async () => {
+test("reads from either engine are never stale, despite crashes and network faults", async () => {
   await fuzz(scenarios.fresh, work, { minCompleted: 18 });
 });

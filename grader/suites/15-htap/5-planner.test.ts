@@ -73,18 +73,18 @@ function checkPlan(
 
 // # Costs
 
-test("the column store's cost reflects projection and pruning (invariant 9)", () => {
+test("the column store's cost reflects projection and pruning", () => {
   checkProperty((random) => checkPlan(random, {}), { runs: 80 });
   checkProperty((random) => checkPlan(random, { isLarge: true }), { runs: 3 });
 });
 
-test("the row store's cost reflects its most selective index (invariant 9)", () =>
+test("the row store's cost reflects its most selective index", () =>
   checkProperty((random) => checkPlan(random, { indexes: true })));
 
-test("rows in the delta store add to the column store's cost (invariant 9)", () =>
+test("rows in the delta store add to the column store's cost", () =>
   checkProperty((random) => checkPlan(random, { delta: true }), { runs: 80 }));
 
 // # Choosing an engine
 
-test("the planner weighs indexes against the delta store (invariant 9)", () =>
+test("the planner weighs indexes against the delta store", () =>
   checkProperty((random) => checkPlan(random, { indexes: true, delta: true })));

@@ -47,7 +47,7 @@ function checkPatch(random: Choices): void {
 
 // # Merging
 
-test("patch returns exactly the columns in which a cell changed (invariant 10)", () =>
+test("patch returns exactly the columns in which a cell changed", () =>
   checkProperty(checkPatch, { runs: 100 }));
 
 const nameLength = 20_000;
@@ -70,12 +70,12 @@ function checkOneUpdate(): StoreHarness {
   );
 }
 
-test("a column-wise merge writes only the columns that changed (invariant 10)", () => {
+test("a column-wise merge writes only the columns that changed", () => {
   checkOneUpdate();
   checkProperty((random) => checkLocality(exercise, random, "writes", true), { runs: 20 });
 });
 
-test("a column-wise merge frees the merged entries and narrows the zone maps (invariants 3 and 8)", () => {
+test("a column-wise merge frees the merged entries and narrows the zone maps", () => {
   const where = [{ column: "balance", is: ">=", to: 50 }] as const;
   const read = checkOneUpdate().measureReads(setup, { ...allAccounts, columns: ["id", "city"], where });
   if (bytesOf([...read.values()]) >= nameLength)
@@ -85,7 +85,7 @@ test("a column-wise merge frees the merged entries and narrows the zone maps (in
   assertDeltaTruncated(exercise, { byColumn: true });
 });
 
-test("a column-wise merge applies every change and updates the zone maps (invariants 4 to 7)", () => {
+test("a column-wise merge applies every change and updates the zone maps", () => {
   checkOneUpdate();
   checkStore(exercise, { merges: true, crashes: true, byColumn: true }, 30);
   checkLargeStore(exercise, true);
@@ -93,12 +93,12 @@ test("a column-wise merge applies every change and updates the zone maps (invari
 
 // # Under faults
 
-test("a crash at any point of a column-wise merge loses nothing (invariants 4 and 5)", () => {
+test("a crash at any point of a column-wise merge loses nothing", () => {
   checkOneUpdate();
   checkProperty((random) => checkMergeCrashes(exercise, random, { byColumn: true }), { runs: 5 });
 });
 
-test("column-wise merges keep the stores consistent despite crashes and network faults (invariants 4 to 7)", async () => {
+test("column-wise merges keep the stores consistent despite crashes and network faults", async () => {
   checkOneUpdate();
   await fuzz(scenarios.byColumn, work, { minCompleted: 12 });
 });

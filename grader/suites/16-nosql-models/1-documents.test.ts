@@ -37,7 +37,7 @@ function checkQueries(operators: readonly Condition["is"][]): void {
 
 // # Matching
 
-test("conditions may match different elements, unless they are in one elemMatch (invariant 13)", () => {
+test("conditions may match different elements, unless they are in one elemMatch", () => {
   const [tea, cup] = [vary("tea"), vary("cup")];
   const items = [
     { name: tea, price: 5 },
@@ -59,17 +59,17 @@ test("conditions may match different elements, unless they are in one elemMatch 
     checkQuery({ ratings: [1, high] }, [{ path: "ratings", is: "elemMatch", where: range }]);
 });
 
-test("equality and existence conditions follow paths through objects and arrays (invariant 13)", () =>
+test("equality and existence conditions follow paths through objects and arrays", () =>
   checkQueries(["=", "exists"]));
 
-test("range conditions only match values of the same type (invariant 13)", () => checkQueries(["<", ">="]));
+test("range conditions only match values of the same type", () => checkQueries(["<", ">="]));
 
-test("elemMatch tests one value at a time (invariant 13)", () =>
+test("elemMatch tests one value at a time", () =>
   checkQueries([...allOperators, "elemMatch"]));
 
 // # Indexes and shards
 
-test("a multikey index lists a document once under each of its values (invariant 1)", () =>
+test("a multikey index lists a document once under each of its values", () =>
   checkProperty((random) => {
     const generator = new DocumentGenerator(random);
     const document = generator.drawDocument();
@@ -83,7 +83,7 @@ test("a multikey index lists a document once under each of its values (invariant
     }
   }));
 
-test("an array may be any length, and a path may be long (invariants 1 and 13)", () => {
+test("an array may be any length, and a path may be long", () => {
   const tags = createMany((i) => vary(`tag${i}`));
   const items = tags.map((tag) => ({ tag }));
   const where: Condition[] = [{ path: "tag", is: "=", to: tags.at(-1) as string }];
@@ -109,7 +109,7 @@ function fixesValue(where: readonly Condition[], shardKey: string, prefix = ""):
   });
 }
 
-test("a query targets one shard only if no other shard can hold a match (invariant 2)", () =>
+test("a query targets one shard only if no other shard can hold a match", () =>
   checkProperty((random) => {
     const generator = new DocumentGenerator(random);
     const where = random.list(0, 6, () => generator.drawCondition([...allOperators, "=", "elemMatch"]));

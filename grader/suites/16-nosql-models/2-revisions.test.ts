@@ -48,10 +48,10 @@ function checkWinner(random: Choices, deleteProbability: number): void {
 
 // # The winner
 
-test("the highest generation wins, whatever the order of the leaves (invariant 3)", () =>
+test("the highest generation wins, whatever the order of the leaves", () =>
   checkProperty((random) => checkWinner(random, 0), { runs: 100 }));
 
-test("a live leaf beats a deleted one (invariant 3)", () =>
+test("a live leaf beats a deleted one", () =>
   checkProperty((random) => checkWinner(random, random.pick([0.5, 0.9])), { runs: 100 }));
 
 /** Merges the revisions in order, and checks the leaves after each one. */
@@ -82,15 +82,15 @@ function checkMerges(revisions: readonly Revision[]): void {
 
 // # Adding revisions
 
-test("a new revision replaces exactly the leaves that it descends from (invariant 4)", () =>
+test("a new revision replaces exactly the leaves that it descends from", () =>
   checkProperty((random) => checkMerges(drawTree(random, 6, 0.3)), { runs: 80 }));
 
-test("concurrent revisions are all kept as leaves (invariant 4)", () =>
+test("concurrent revisions are all kept as leaves", () =>
   checkProperty((random) => checkMerges(findLeaves(drawTree(random, random.pick([6, 6, 40]), 0.3))), {
     runs: 30,
   }));
 
-test("revisions may arrive late, or more than once (invariant 4)", () =>
+test("revisions may arrive late, or more than once", () =>
   checkProperty(
     (random) => {
       const revisions = drawTree(random, 6, 0.3);
@@ -99,7 +99,7 @@ test("revisions may arrive late, or more than once (invariant 4)", () =>
     { runs: 80 },
   ));
 
-test("a tree may have any depth and any number of leaves (invariants 3 and 4)", () => {
+test("a tree may have any depth and any number of leaves", () => {
   const createRevision = (history: string[]) => ({ history, isDeleted: false, body: vary("x") });
   const ids = createMany((i) => `${largeCount - i}-${vary("a")}`);
   const [root, deep] = [createRevision(ids.slice(-1)), createRevision(ids)];

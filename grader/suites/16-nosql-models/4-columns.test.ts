@@ -100,21 +100,21 @@ function checkSlices(features: readonly Feature[], runs: number): void {
 
 // # Slices
 
-test("a slice returns a range of columns from one row (invariant 8)", () => checkSlices([], 80));
+test("a slice returns a range of columns from one row", () => checkSlices([], 80));
 
-test("a slice returns the newest versions of each column (invariant 8)", () => checkSlices(["versions"], 80));
+test("a slice returns the newest versions of each column", () => checkSlices(["versions"], 80));
 
 // # Tombstones
 
-test("a tombstone hides cells with the same or a lower timestamp (invariant 8)", () =>
+test("a tombstone hides cells with the same or a lower timestamp", () =>
   checkSlices(["versions", "column tombstones"], 120));
 
-test("a family tombstone applies to every column in the family (invariant 8)", () =>
+test("a family tombstone applies to every column in the family", () =>
   checkSlices(["versions", "column tombstones", "family tombstones"], 250));
 
 // # Slices
 
-test("a slice may have any number of columns and versions (invariant 8)", () => {
+test("a slice may have any number of columns and versions", () => {
   const row = vary("r1");
   const versions = createMany((i) => ({ row, column: "a:0", timestamp: largeCount - i, value: "v" }));
   const columns = createMany((i) => ({ row, column: `a:${10_000 + i}`, timestamp: 1, value: "v" }));

@@ -41,7 +41,7 @@ function checkStore(focus: StoreFocus, runs: number, isLarge = false): void {
 
 // # Reads and writes
 
-test("the memtable is flushed only when it is full (invariant 10)", () => {
+test("the memtable is flushed only when it is full", () => {
   const n1 = new StoreHarness(LsmStore, { memtableSize: 4, maxSSTables });
   for (let i = 0; i < 80; i++) n1.put(vary(`k${i}`), makeMarker(i));
   const writeCount = n1.written.filter((write) => write.includes("«")).length;
@@ -51,25 +51,25 @@ test("the memtable is flushed only when it is full (invariant 10)", () => {
   );
 });
 
-test("a Get returns the latest write, and a tombstone hides older values (invariant 9)", () =>
+test("a Get returns the latest write, and a tombstone hides older values", () =>
   checkStore("replies", 20));
 
-test("each value is written twice, and recovery reads no SSTables (invariants 10 and 11)", () =>
+test("each value is written twice, and recovery reads no SSTables", () =>
   checkStore("layout", 20));
 
 // # Crashes
 
-test("an acknowledged write survives a crash at any point (invariant 9)", () => {
+test("an acknowledged write survives a crash at any point", () => {
   checkProperty((random) => sweepCrashes(random, drawSetup(random)), { runs: 4 });
   checkStore("crashes", 30);
 });
 
 // # At scale
 
-test("a store with hundreds of SSTables recovers them in order (invariant 9)", () =>
+test("a store with hundreds of SSTables recovers them in order", () =>
   checkStore("layout", 3, true));
 
-test("a store may have any number of SSTables, of any size (invariant 9)", () => {
+test("a store may have any number of SSTables, of any size", () => {
   checkManyKeys(LsmStore, { memtableSize: 1, maxSSTables }, largeCount);
   // This leaves one full SSTable, and a memtable that is almost full.
   checkManyKeys(LsmStore, { memtableSize: largeCount, maxSSTables }, 2 * largeCount - 1);
@@ -77,6 +77,6 @@ test("a store may have any number of SSTables, of any size (invariant 9)", () =>
 
 // # Crashes
 
-test("a Get returns the latest write despite random crashes (invariant 9)", async () => {
+test("a Get returns the latest write despite random crashes", async () => {
   await fuzz(scenarios.sstables, work, { minCompleted: 30 });
 });

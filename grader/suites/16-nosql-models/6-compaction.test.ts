@@ -29,7 +29,7 @@ const { LsmStore, compact }: Exercise = work;
 
 // # Merging
 
-test("compaction keeps only the newest entry for each key (invariants 9 and 10)", () =>
+test("compaction keeps only the newest entry for each key", () =>
   checkProperty(
     (random) => {
       const keys = drawKeys(random, random.size(1, 120), { allowUnusual: true, allowInherited: true }).sort();
@@ -52,7 +52,7 @@ test("compaction keeps only the newest entry for each key (invariants 9 and 10)"
     { runs: 100 },
   ));
 
-test("compaction accepts any number of SSTables, of any size (invariant 9)", () => {
+test("compaction accepts any number of SSTables, of any size", () => {
   const entries = createMany((i): Entry => [vary(`k${10_000 + i}`), `v${i}`]);
   assertEqual(
     compact([entries], false),
@@ -85,14 +85,14 @@ function checkStore(focus: StoreFocus, runs: number, isLarge = false): void {
   });
 }
 
-test("compaction limits the number of SSTables (invariants 9 and 10)", () => checkStore("layout", 40));
+test("compaction limits the number of SSTables", () => checkStore("layout", 40));
 
-test("large SSTables keep their tombstones and their order (invariant 9)", () =>
+test("large SSTables keep their tombstones and their order", () =>
   checkStore("layout", 2, true));
 
 // # Crashes
 
-test("a crash during compaction loses nothing (invariant 9)", () => {
+test("a crash during compaction loses nothing", () => {
   checkProperty((random) => sweepCrashes(random, drawSetup(random)), { runs: 25 });
   checkStore("crashes", 20);
 });
@@ -118,7 +118,7 @@ function expectPurged(n1: StoreHarness, text: string): void {
 // # Merging
 
 // With a limit of one SSTable, every flush is a major compaction, which must leave no garbage.
-test("a major compaction leaves no trace of a deleted key (invariant 10)", () => {
+test("a major compaction leaves no trace of a deleted key", () => {
   const config = { memtableSize: 2, maxSSTables: 1 };
   const text = "The store has maxSSTables = 1 and memtableSize = 2";
   expectPurged(new StoreHarness(LsmStore, config), text);
@@ -158,12 +158,12 @@ function expectLowWriteAmplification(n1: StoreHarness, text: string): void {
 
 // # Cost
 
-test("write amplification is bounded (invariant 10)", () => {
+test("write amplification is bounded", () => {
   expectLowWriteAmplification(fillStore(LsmStore), "");
   expectLowWriteAmplification(fillStore(LsmStore, 40), ", restarting after every 40 keys");
 });
 
-test("a Get skips SSTables that can't contain the key (invariant 11)", () => {
+test("a Get skips SSTables that can't contain the key", () => {
   const n1 = fillStore(LsmStore);
   for (const text of ["", ", and the store restarted"]) {
     let [presentReads, absentReads] = [0, 0];
@@ -191,6 +191,6 @@ test("a Get skips SSTables that can't contain the key (invariant 11)", () => {
 
 // # Crashes
 
-test("a Get returns the latest write despite compactions and random crashes (invariant 9)", async () => {
+test("a Get returns the latest write despite compactions and random crashes", async () => {
   await fuzz(scenarios.compaction, work, { minCompleted: 35 });
 });

@@ -46,14 +46,14 @@ function checkStore(focus: StoreFocus, runs: number, isLarge = false): void {
 
 // # Levels
 
-test("the leveled store handles writes, deletes and restarts, with small SSTables (invariants 9 and 12)", () => {
+test("the leveled store handles writes, deletes and restarts, with small SSTables", () => {
   checkStore("layout", 18);
 });
 
-test("a store with more than ten levels searches them in order (invariant 9)", () =>
+test("a store with more than ten levels searches them in order", () =>
   checkStore("layout", 2, true));
 
-test("the memtable and the SSTables may be any size (invariant 9)", () =>
+test("the memtable and the SSTables may be any size", () =>
   checkManyKeys(
     withSizeRatio(exercise, sizeRatio),
     { ...config, memtableSize: largeCount },
@@ -62,7 +62,7 @@ test("the memtable and the SSTables may be any size (invariant 9)", () =>
 
 // # Crashes
 
-test("a crash during leveled compaction loses nothing (invariant 9)", () => {
+test("a crash during leveled compaction loses nothing", () => {
   checkProperty((random) => sweepCrashes(random, drawSetup(random)), { runs: 10 });
   checkStore("crashes", 15);
 });
@@ -70,7 +70,7 @@ test("a crash during leveled compaction loses nothing (invariant 9)", () => {
 // # Cost
 
 // Every memtable spans all earlier keys, so a flush rewrites all of level 1. What it leaves alone must be deeper.
-test("level 1 doesn't outgrow its capacity (invariant 12)", () => {
+test("level 1 doesn't outgrow its capacity", () => {
   const n1 = new StoreHarness(withSizeRatio(exercise, 8), config);
   let keyCount = 0;
   for (let flush = 0; flush < 24; flush++) {
@@ -114,7 +114,7 @@ function expectSizeRatioRespected(work: Exercise): void {
   );
 }
 
-test("a Get reads at most one SSTable per level (invariant 12)", () => {
+test("a Get reads at most one SSTable per level", () => {
   const { n1 } = fillStore(withSizeRatio(exercise, sizeRatio), config, 500, 500, vary("k"));
   for (const context of [
     `500 keys were written ${configText}`,
@@ -139,7 +139,7 @@ test("a Get reads at most one SSTable per level (invariant 12)", () => {
   expectSizeRatioRespected(exercise);
 });
 
-test("no single Put rewrites more than a few SSTables (invariant 12)", () => {
+test("no single Put rewrites more than a few SSTables", () => {
   const { counts } = fillStore(withSizeRatio(exercise, sizeRatio), config, 500, 500, vary("k"));
   assertEqual(
     counts.slice(0, 3),
@@ -153,7 +153,7 @@ test("no single Put rewrites more than a few SSTables (invariant 12)", () => {
   );
 });
 
-test("write amplification is bounded (invariant 10)", () => {
+test("write amplification is bounded", () => {
   const { counts } = fillStore(withSizeRatio(exercise, sizeRatio), config, 100, 1_000, vary("k"));
   const average = counts.reduce((a, b) => a + b, 0) / counts.length;
   assertThat(
@@ -162,7 +162,7 @@ test("write amplification is bounded (invariant 10)", () => {
   );
 });
 
-test("most deleted keys are purged from the disk (invariant 10)", () => {
+test("most deleted keys are purged from the disk", () => {
   const n1 = new StoreHarness(withSizeRatio(exercise, sizeRatio), config);
   for (let i = 0; i < 500; i += 10)
     for (const value of [makeMarker(i), null])
@@ -176,6 +176,6 @@ test("most deleted keys are purged from the disk (invariant 10)", () => {
 
 // # Crashes
 
-test("a Get returns the latest write despite leveled compactions and random crashes (invariant 9)", async () => {
+test("a Get returns the latest write despite leveled compactions and random crashes", async () => {
   await fuzz(scenarios.leveled, work, { minCompleted: 35 });
 });

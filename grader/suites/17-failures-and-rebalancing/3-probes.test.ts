@@ -44,7 +44,7 @@ test("targets and relays are chosen at random, and no sequence number is reused"
 test("a member keeps probing through an outage of any length, in a cluster of any size", () =>
   checkManyProbes(exercise, {}));
 
-test("a member relays any number of probes at once (invariant 1)", () => {
+test("a member relays any number of probes at once", () => {
   const [self, target, seq] = [vary("n1"), vary("n2"), varyNumber(7, 0, 1_000)];
   // A member has only one probe in progress, so each request needs an origin of its own.
   const origins = createMany((i) => vary(`n${i + 3}`));
@@ -70,14 +70,14 @@ test("a member relays any number of probes at once (invariant 1)", () => {
 
 // # In a cluster
 
-test("one broken link causes no failed probes (invariant 1)", () => {
+test("one broken link causes no failed probes", () => {
   runScenario(scenarios.oneLink, exercise, { minCompleted: 50 });
 });
 
-test("a member sends two messages per period, whatever the size of the cluster (invariant 2)", () => {
+test("a member sends two messages per period, whatever the size of the cluster", () => {
   runScenario(scenarios.faultFree, exercise, { minCompleted: 100 });
 });
 
-test("once the faults stop, only probes of dead members fail (invariants 1 and 3)", async () => {
+test("once the faults stop, only probes of dead members fail", async () => {
   await fuzz(scenarios.probes, exercise, { minCompleted: 40 });
 });

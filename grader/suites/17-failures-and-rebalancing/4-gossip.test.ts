@@ -26,7 +26,7 @@ function checkMember(features: MemberFeatures, runs: number): void {
 
 // # The membership list
 
-test("the higher incarnation wins, and on a tie the worse status does (invariant 5)", () =>
+test("the higher incarnation wins, and on a tie the worse status does", () =>
   checkProperty((random) => {
     const known = drawUpdate(random, vary("n3"), random.pick([0, 9, 99]));
     const update = drawUpdate(random, known.node, known.incarnation);
@@ -67,14 +67,14 @@ test("a member keeps probing and gossiping through an outage of any length, in a
 
 // # In a cluster
 
-test("a member that was declared dead during a pause rejoins (invariant 3)", () => {
+test("a member that was declared dead during a pause rejoins", () => {
   runScenario(scenarios.obituary, exercise, { minCompleted: 20 });
 });
 
-test("the two sides of a partition merge after it heals (invariant 3)", () => {
+test("the two sides of a partition merge after it heals", () => {
   runScenario(scenarios.twoHalves, exercise, { minCompleted: 20 });
 });
 
-test("once the faults stop, every live member knows exactly which members are dead (invariant 3)", async () => {
+test("once the faults stop, every live member knows exactly which members are dead", async () => {
   await fuzz(scenarios.members, exercise, { minCompleted: 40 });
 });

@@ -45,7 +45,7 @@ function assertTransfers(
 
 // # The target
 
-test("any placement leads to a balanced, fully replicated target (invariant 9)", () =>
+test("any placement leads to a balanced, fully replicated target", () =>
   checkProperty(
     (random) => {
       const { nodes, placement, factor } = drawCluster(random, 1, 70);
@@ -54,7 +54,7 @@ test("any placement leads to a balanced, fully replicated target (invariant 9)",
     { runs: 80 },
   ));
 
-test("a balanced cluster stays as it is, and a new node receives only its share (invariant 10)", () =>
+test("a balanced cluster stays as it is, and a new node receives only its share", () =>
   checkProperty(
     (random) => {
       const nodes = drawNodeIds(random, random.between(2, 12), vary("n"));
@@ -68,7 +68,7 @@ test("a balanced cluster stays as it is, and a new node receives only its share 
     { runs: 50 },
   ));
 
-test("few replicas move when a node dies or comes back (invariant 10)", () => {
+test("few replicas move when a node dies or comes back", () => {
   const names = nodeNames(8).map(vary);
   let [lostCount, transferCount] = [0, 0];
   // The limit applies to an average, so these clusters have the same shapes under every seed.
@@ -119,7 +119,7 @@ test("nextActions starts every transfer that it can, most urgent first, and drop
 test("nextActions accounts for the transfers in flight", () =>
   checkProperty((random) => void checkActions(exercise, drawState(random, 6))));
 
-test("a cluster may have any number of shards, nodes and transfers (invariants 7 to 9)", () => {
+test("a cluster may have any number of shards, nodes and transfers", () => {
   const names = nodeNames(40).map(vary);
   const [old, added] = [names.slice(0, 2), names.slice(2, 4)];
   const placeAll = (replicas: NodeId[], count = largeCount) => createMany(() => replicas, count);
@@ -187,5 +187,5 @@ function createClusterModel(random: Choices): ObjectModel {
   };
 }
 
-test("rebalancing is safe and completes while nodes join, die and come back (invariants 7 to 9)", () =>
+test("rebalancing is safe and completes while nodes join, die and come back", () =>
   checkModel(createClusterModel, { runs: 25, steps: 20 }));

@@ -31,10 +31,10 @@ test("health checks continue through an outage of any length, in a cluster of an
 
 // # In a cluster
 
-test("an isolated member doesn't accuse the others (invariant 11)", () => {
+test("an isolated member doesn't accuse the others", () => {
   runScenario(scenarios.cutOff, exercise, { minCompleted: 20 });
 });
 
-test("with local health, once the faults stop, only probes of dead members fail (invariants 3 and 11)", async () => {
+test("with local health, once the faults stop, only probes of dead members fail", async () => {
   await fuzz(scenarios.localHealth, exercise, { minCompleted: 40 });
 });

@@ -26,36 +26,36 @@ function measureCosts(lossPercent: number): BroadcastCosts {
 
 // # Delivery
 
-test("without faults, every node delivers every value once, in a cluster of any size (invariants 12 and 13)", () =>
+test("without faults, every node delivers every value once, in a cluster of any size", () =>
   checkPlans(exercise, 30, drawFaultFree));
 
-test("nodes catch up after partitions, one-way outages and clock jumps (invariant 13)", () => {
+test("nodes catch up after partitions, one-way outages and clock jumps", () => {
   runScenario(scenarios.briefOutage, exercise);
   checkPlans(exercise, 40, drawOutages);
 });
 
-test("nodes catch up after a partition of any length, with a backlog of thousands (invariant 13)", () => {
+test("nodes catch up after a partition of any length, with a backlog of thousands", () => {
   runScenario(scenarios.longPartition, exercise);
   runScenario(scenarios.backlog, exercise);
 });
 
 // # Crashes
 
-test("the survivors keep delivering, whichever nodes crash (invariant 13)", () => {
+test("the survivors keep delivering, whichever nodes crash", () => {
   checkPlans(exercise, 15, drawHubCrashes);
   checkPlans(exercise, 2, drawNeighborCrashes);
 });
 
-test("a value from a node that crashes reaches all of the survivors or none (invariant 14)", () =>
+test("a value from a node that crashes reaches all of the survivors or none", () =>
   checkPlans(exercise, 50, drawLastWords));
 
 // # All faults together
 
-test("small clusters uphold the guarantees under random faults (invariants 12 to 14)", async () => {
+test("small clusters uphold the guarantees under random faults", async () => {
   await fuzz(scenarios.smallBroadcast, exercise, { minCompleted: 10 });
 });
 
-test("25 nodes uphold the guarantees under random faults (invariants 12 to 14)", () => {
+test("25 nodes uphold the guarantees under random faults", () => {
   for (let seed = 1; seed <= 6; seed++)
     runScenario(scenarios.largeBroadcast, exercise, { seed, minCompleted: 0 });
 });

@@ -39,7 +39,7 @@ function assertOutage(log: Log, reason = "an outage has a waiting client and no 
 
 // # Outages
 
-test("an outage lasts from a request until the next success (invariant 1)", () => {
+test("an outage lasts from a request until the next success", () => {
   assertOutage([], "there were no requests");
   assertOutage([read(0, 30), read(60_000, 60_040)], "no client was waiting between 30 and 60000");
   assertOutage([read(400, 420), read(200, 201, "fail")], "the quick failure at 201 doesn't end the outage");
@@ -47,7 +47,7 @@ test("an outage lasts from a request until the next success (invariant 1)", () =
   checkProperty((random) => assertOutage(drawLog(random, 6)), { runs: 250 });
 });
 
-test("the longest outage is found in longer logs (invariant 1)", () => {
+test("the longest outage is found in longer logs", () => {
   checkProperty((random) => assertOutage(drawLog(random, 60)), { runs: 10 });
   // The log is as long as the stub allows, and its longest outage comes last.
   assertOutage(
@@ -72,7 +72,7 @@ function assertImpact(incident: Incident, field: keyof FailureImpact, reason: st
 
 // # Data loss
 
-test("a write is lost unless it or a later write explains the recovered value (invariant 2)", () => {
+test("a write is lost unless it or a later write explains the recovered value", () => {
   const assertLost = (log: Log, value: string | null, reason: string) =>
     assertImpact(
       { log, failedMs: 1_000, recovered: [{ key: "x", version: 7, value }] },
@@ -94,17 +94,17 @@ test("a write is lost unless it or a later write explains the recovered value (i
   checkProperty((random) => assertImpact(drawIncident(random), "lostWrites", reason), { runs: 150 });
 });
 
-test("the data loss reaches back to the earliest lost write (invariant 2)", () => {
+test("the data loss reaches back to the earliest lost write", () => {
   const reason = "it runs from the earliest acknowledgment of a lost write to the failure";
   checkProperty((random) => assertImpact(drawIncident(random), "dataLossMs", reason), { runs: 150 });
 });
 
-test("the database has recovered when it acknowledges a new write (invariant 2)", () => {
+test("the database has recovered when it acknowledges a new write", () => {
   const reason = "recovery ends with the first acknowledgment of a write sent after the failure";
   checkProperty((random) => assertImpact(drawIncident(random), "recoveryMs", reason), { runs: 100 });
 });
 
-test("the impact is measured over the whole of a long log (invariant 2)", () => {
+test("the impact is measured over the whole of a long log", () => {
   // The first write to x survives, and the other keys vanish. The database recovers with the last request.
   const log = createMany(
     (i) => ({ ...write(vary(`v${i}`), 10 * i, 10 * i + 5), key: i % 2 === 0 ? "x" : `k${i}` }),

@@ -62,12 +62,12 @@ function checkDrawnCost(random: Choices, hasOnlyMachines: boolean): void {
 
 // # Cost
 
-test("machines are billed whole (invariant 3)", () => {
+test("machines are billed whole", () => {
   assertCost({ ...selfHosted, staffHours: 0, minMachines: 0 }, 0, "this plan needs no machine when idle");
   checkProperty((random) => checkDrawnCost(random, true), { runs: 100 });
 });
 
-test("the cost includes staff time and requests (invariant 3)", () => {
+test("the cost includes staff time and requests", () => {
   assertCost({ ...serverless, staffHours: 0 }, 1, "a month has 2,592,000 seconds");
   checkProperty((random) => checkDrawnCost(random, false), { runs: 100 });
 });
@@ -117,14 +117,14 @@ function drawComparison(random: Choices, maxOps: number): Comparison {
 
 // # Choosing a plan
 
-test("the chosen plan is the cheapest at every load (invariant 4)", () => {
+test("the chosen plan is the cheapest at every load", () => {
   // Here the second range consists of `maxOps` alone.
   assertRanges({ plans: [serverless, selfHosted], perHour: 80, maxOps: 1_405 });
   assertRanges({ plans: [selfHosted, { ...selfHosted, name: "identical" }], perHour: 50, maxOps: 100 });
   checkProperty((random) => assertRanges(drawComparison(random, 40)), { runs: 100 });
 });
 
-test("a plan can be the cheapest in several ranges (invariant 4)", () => {
+test("a plan can be the cheapest in several ranges", () => {
   assertRanges({
     plans: [selfHosted, { ...managed, minMachines: 3 }, serverless],
     perHour: 60,

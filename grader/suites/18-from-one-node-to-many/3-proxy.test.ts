@@ -15,7 +15,7 @@ function sendPuts(harness: GatewayHarness, boot: number): SentRequest[] {
 
 // # Gateway
 
-test("request IDs are unique across gateways and crashes (invariant 6)", () => {
+test("request IDs are unique across gateways and crashes", () => {
   const firstUses = new Map<
     string,
     { readonly self: string; readonly boot: number; readonly sent: SentRequest }
@@ -62,23 +62,23 @@ function checkLongOutage(): void {
   }
 }
 
-test("each request goes to the old store, and completes with its own reply (invariants 5 and 10)", () => {
+test("each request goes to the old store, and completes with its own reply", () => {
   checkGateway(work, {}, 12);
   const harness = new GatewayHarness(work);
   for (let i = 0; i < largeCount; i++) harness.put(vary(`k${i}`), vary("a"));
   harness.finishRequests(`${largeCount} Puts were in flight at once`);
 });
 
-test("a request is retransmitted until it gets a reply, and duplicates are ignored (invariants 6 and 8)", () => {
+test("a request is retransmitted until it gets a reply, and duplicates are ignored", () => {
   checkGateway(work, { faults: true }, 20);
   checkLongOutage();
 });
 
-test("nothing from before a crash is mistaken for a new request or its reply (invariants 5 and 6)", () =>
+test("nothing from before a crash is mistaken for a new request or its reply", () =>
   checkGateway(work, { faults: true, crashes: true }, 30));
 
 // # In a cluster
 
-test("the gateways are linearizable despite crashes and message loss (invariants 5, 6 and 8)", async () => {
+test("the gateways are linearizable despite crashes and message loss", async () => {
   await fuzz(scenarios.oneStore, work, { minCompleted: 40 });
 });

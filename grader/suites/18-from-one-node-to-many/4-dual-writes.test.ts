@@ -7,10 +7,10 @@ import { checkCrashPoints, checkSlowDrain } from "./unit/gateway-harness.ts";
 
 // # Phases
 
-test("each request follows the rules of its phase, and drains before the next (invariants 5, 7 and 10)", () =>
+test("each request follows the rules of its phase, and drains before the next", () =>
   checkGateway(work, { phases: true }, 50));
 
-test("phases change safely despite lost and duplicated messages (invariants 5 to 8)", () => {
+test("phases change safely despite lost and duplicated messages", () => {
   checkGateway(work, { phases: true, faults: true }, 20);
   checkSlowDrain(work, "Put", ["dualWrite", "old"]);
   checkSlowDrain(work, "Get", ["dualWrite", "new"]);
@@ -18,16 +18,16 @@ test("phases change safely despite lost and duplicated messages (invariants 5 to
 
 // # Crashes
 
-test("an acknowledged phase survives a crash at any point (invariant 7)", () => {
+test("an acknowledged phase survives a crash at any point", () => {
   const phases = ["dualWrite", "new", "dualWrite", "old"] as const;
   for (let count = 1; count <= phases.length; count++) checkCrashPoints(work, phases.slice(0, count));
 });
 
-test("phases change safely despite crashes and stale steps (invariants 5 to 8)", () =>
+test("phases change safely despite crashes and stale steps", () =>
   checkGateway(work, { phases: true, faults: true, crashes: true }, 40));
 
 // # In a cluster
 
-test("the gateways stay linearizable while they change phases (invariants 5 to 8)", async () => {
+test("the gateways stay linearizable while they change phases", async () => {
   await fuzz(scenarios.phases, work, { minCompleted: 40 });
 });

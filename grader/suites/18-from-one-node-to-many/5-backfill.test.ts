@@ -35,7 +35,7 @@ function runBackfill(harness: GatewayHarness, step: number): SentRequest[] {
 
 // # Copying
 
-test("every row is copied once, unchanged (invariants 9 and 10)", () => {
+test("every row is copied once, unchanged", () => {
   const step = varyNumber(2, 2, 50);
   for (const count of [0, 1, 6, 9, 10, 11, 20, largeCount]) {
     const rows = createRows(count);
@@ -61,17 +61,17 @@ test("every row is copied once, unchanged (invariants 9 and 10)", () => {
   }
 });
 
-test("each backfill is acknowledged once the new store has every row, while clients carry on (invariants 8 to 10)", () =>
+test("each backfill is acknowledged once the new store has every row, while clients carry on", () =>
   checkGateway(work, { backfill: true }, 30));
 
-test("backfills survive lost messages, stale steps and crashes (invariants 8 and 9)", () =>
+test("backfills survive lost messages, stale steps and crashes", () =>
   checkGateway(work, { backfill: true, faults: true, crashes: true }, 20));
 
-test("a backfill works in every phase (invariants 5 to 10)", () =>
+test("a backfill works in every phase", () =>
   checkGateway(work, { backfill: true, phases: true, faults: true }, 10));
 
 // # In a cluster
 
-test("a live migration is invisible to clients (invariants 5 to 9)", async () => {
+test("a live migration is invisible to clients", async () => {
   await fuzz(scenarios.backfill, work, { minCompleted: 40 });
 });

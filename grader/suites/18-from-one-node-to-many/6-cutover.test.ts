@@ -22,22 +22,22 @@ function checkLongFreeze(): void {
 
 // # Cutover
 
-test("Puts drain, wait out the freeze, and then go to the new store (invariants 7, 8 and 11)", () => {
+test("Puts drain, wait out the freeze, and then go to the new store", () => {
   checkGateway(work, { phases: true, cutover: true, faults: true }, 35);
   checkSlowDrain(work, "Put", ["dualWrite", "new", "freeze"]);
   checkLongFreeze();
 });
 
-test("an acknowledged stage survives a crash at any point (invariant 7)", () => {
+test("an acknowledged stage survives a crash at any point", () => {
   checkCrashPoints(work, ["dualWrite", "new", "freeze"]);
   checkCrashPoints(work, ["dualWrite", "new", "freeze", "newOnly"]);
 });
 
-test("a whole migration is safe despite crashes and stale steps (invariants 5 to 11)", () =>
+test("a whole migration is safe despite crashes and stale steps", () =>
   checkGateway(work, { phases: true, backfill: true, cutover: true, faults: true, crashes: true }, 25));
 
 // # In a cluster
 
-test("clients notice nothing of the cutover but a delay (invariants 5 to 8, and 11)", async () => {
+test("clients notice nothing of the cutover but a delay", async () => {
   await fuzz(scenarios.cutover, work, { minCompleted: 20 });
 });

@@ -43,10 +43,10 @@ function runRoundTrip(model: LogWriterModel, node: NodeDriver<LogMessage>): void
 
 // # Appending
 
-test("records are written in order, in batches, and acknowledged with their offsets (invariants 12 to 16)", () =>
+test("records are written in order, in batches, and acknowledged with their offsets", () =>
   checkWriter({}));
 
-test("without faults, each segment takes one request (invariant 16)", () =>
+test("without faults, each segment takes one request", () =>
   checkScript({ config: { maxRecords: 4, batchMs: 30 } }, (model, node) => {
     model.drain();
     node.runHealthy(500);
@@ -65,7 +65,7 @@ test("without faults, each segment takes one request (invariant 16)", () =>
 
 // # Recovery and fencing
 
-test("a long log is recovered within the budgets for requests and round trips (invariants 14 and 16)", () =>
+test("a long log is recovered within the budgets for requests and round trips", () =>
   checkScript({ segmentCount: largeCount }, (model, node) => {
     const [maxRoundTrips, maxRequests] = [largeCount / 5 + 20, 1.5 * largeCount + 50];
     for (let i = 0; i < maxRoundTrips && model.contract?.unfinished; i++) runRoundTrip(model, node);
@@ -81,10 +81,10 @@ test("a long log is recovered within the budgets for requests and round trips (i
     model.finish();
   }));
 
-test("a writer takes over from older writers, and gives way to newer ones (invariants 12 to 15)", () =>
+test("a writer takes over from older writers, and gives way to newer ones", () =>
   checkWriter({ rivals: true }));
 
-test("a writer keeps trying to fence an older one that wins race after race (invariants 14 and 15)", () =>
+test("a writer keeps trying to fence an older one that wins race after race", () =>
   checkScript({}, (model, node) => {
     // A writer may reread the whole log after every conflict, so largeCount would take too long.
     const raceCount = 150;
@@ -95,7 +95,7 @@ test("a writer keeps trying to fence an older one that wins race after race (inv
     model.finish();
   }));
 
-test("a writer that is fenced during recovery stops reading the log (invariants 14 and 16)", () =>
+test("a writer that is fenced during recovery stops reading the log", () =>
   checkScript({ segmentCount: 3 }, (model, node) => {
     model.addNewerSegments(600);
     model.append(1);
@@ -105,10 +105,10 @@ test("a writer that is fenced during recovery stops reading the log (invariants 
 
 // # Lost replies and crashes
 
-test("every answer is true despite lost and duplicate messages (invariants 12 to 15)", () =>
+test("every answer is true despite lost and duplicate messages", () =>
   checkWriter({ rivals: true, faults: true }));
 
-test("a restarted writer isn't misled by its predecessor's messages (invariants 12 to 15)", () => {
+test("a restarted writer isn't misled by its predecessor's messages", () => {
   checkWriter({ rivals: true, faults: true, crashes: true });
   checkScript({ config: { maxRecords: 1 } }, (model) => {
     // IDs that run an epoch and a counter together collide: request 32 of epoch 3 is request 2 of epoch 33.
@@ -122,7 +122,7 @@ test("a restarted writer isn't misled by its predecessor's messages (invariants 
   });
 });
 
-test("a long outage delays Appends, but loses none (invariants 13 and 15)", () =>
+test("a long outage delays Appends, but loses none", () =>
   checkScript({ config: { maxRecords: 200, retryMs: 60 } }, (model, node) => {
     model.drain();
     model.append(largeCount);
@@ -132,7 +132,7 @@ test("a long outage delays Appends, but loses none (invariants 13 and 15)", () =
 
 // # In a cluster
 
-test("no acknowledged record is lost while writers replace each other (invariants 12 to 15)", async () => {
+test("no acknowledged record is lost while writers replace each other", async () => {
   runScenario(scenarios.replacedWriter, work, { minCompleted: 2 });
   await fuzz(scenarios.takeovers, work, { minCompleted: 3 });
 });

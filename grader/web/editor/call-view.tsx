@@ -1,22 +1,4 @@
-/** The parts of a failure message of the form "what: expected X, got Y". */
-export interface Mismatch {
-  readonly subject: string;
-  readonly expected: string;
-  readonly actual: string;
-  /** Any sentences that follow. */
-  readonly rest: string;
-}
-
-/** Splits a message into its expected and actual values, or returns undefined if it doesn't compare two. */
-export function parseMismatch(message: string): Mismatch | undefined {
-  const match =
-    /^(.*?)(?:[:,;] e|\. E)xpected (.+?), (?:but )?got (.+?)(?:\. ([A-Z].*)| (\(invariants? [^)]*\)))?$/s.exec(
-      message,
-    );
-  if (!match) return undefined;
-  const [, subject = "", expected = "", actual = "", rest = "", citation] = match;
-  return { subject: citation ? `${subject} ${citation}` : subject, expected, actual, rest };
-}
+import type { Mismatch } from "../../runner/worker/journal.ts";
 
 /** Renders the failure of a test that involves no node: the calls that it made, and what it expected of the last one. */
 export function CallView({ calls, mismatch }: { calls: readonly string[]; mismatch: Mismatch | undefined }) {

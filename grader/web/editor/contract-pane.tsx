@@ -114,9 +114,9 @@ function ChecklistItem({
 
 const hasFailed = ({ status }: TestVerdict) => status === "failed" || status === "error";
 
-/** Renders a title as a sentence. Its citation of invariants or of a paper is left to the failure and to a tooltip. */
+/** Renders a title as a sentence. Its citation of a paper is left to a tooltip. */
 function ItemText({ title, index }: { title: string; index: string }) {
-  const [, rule = title, citation] = /^(.*) \(((?:invariants? \d|§|thesis|Figure)[^)]*)\)$/.exec(title) ?? [];
+  const [, rule = title, citation] = /^(.*) \(((?:§|thesis|Figure)[^)]*)\)$/.exec(title) ?? [];
   const [first = ""] = rule.split(/\W/);
   const isFunction = /^[a-z]+$/.test(first) && new RegExp(`[{,]\\s+${first}\\s*[,}]`).test(index);
   const marked = isFunction ? `\`${first}\`${rule.slice(first.length)}` : rule;

@@ -2,7 +2,7 @@ import MarkdownIt from "markdown-it";
 import { useState } from "preact/hooks";
 import { listHints } from "../../course/hints.ts";
 import type { PartRubric } from "../../course/rubric.ts";
-import { formatTestMessage, type TestVerdict } from "../../runner/score.ts";
+import type { TestVerdict } from "../../runner/score.ts";
 import { readStoredJson, writeStored } from "../client/storage.ts";
 
 const markdown = new MarkdownIt();
@@ -12,7 +12,7 @@ export function Hints({ part, test }: { part: PartRubric; test: TestVerdict }) {
   const key = `hints/${part.part}`;
   const readRevealed = () => Object.values(readStoredJson<string[]>(key) ?? []);
   const [revealed, setRevealed] = useState(readRevealed);
-  const hints = listHints(part, formatTestMessage(test), revealed);
+  const hints = listHints(part, test.outcome.anomaly?.name, revealed);
   const [next, ...later] = hints.filter(({ isRevealed }) => !isRevealed);
   const reveal = (text: string) => {
     // Another tab may have revealed hints in the meantime.

@@ -3,11 +3,11 @@ import { useState } from "preact/hooks";
 import { formatViolation, pluralize } from "#lib/trace";
 import type { PartRubric } from "../../course/rubric.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
-import { formatTestHeading, type PartVerdict, type TestVerdict } from "../../runner/score.ts";
+import type { PartVerdict, TestVerdict } from "../../runner/score.ts";
 import { Check, Drawing, Server } from "../../stage/cast.tsx";
 import { TradeoffChart } from "../../stage/tradeoff-chart.tsx";
 import { isLocalServer } from "../client/local-api.ts";
-import { CallView, parseMismatch } from "./call-view.tsx";
+import { CallView } from "./call-view.tsx";
 import type { LineDiagnostic } from "./code-mirror.ts";
 import { takeCrashedTests } from "./crash-marker.ts";
 import type { FinishedGrading, GradingState } from "./hooks.ts";
@@ -105,23 +105,16 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
   const { workspace, onGoTo } = link;
   const report: FailureReport | undefined = state.result.reports[test.id];
   const printed = state.result.printed[test.id] ?? [];
-  const { message, invariant, where, plot } = test.outcome;
+  const { message, anomaly, where, plot } = test.outcome;
   const run = report?.viewerData;
-  const mismatch = report && !run ? parseMismatch(message) : undefined;
-  const heading = formatTestHeading(test).replace(
-    /^[a-z]+\b/,
-    (word) => word.charAt(0).toUpperCase() + word.slice(1),
-  );
+  const mismatch = report && !run ? test.outcome.mismatch : undefined;
+  const heading = test.name.replace(/^[a-z]+\b/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
   const title = isLoadError(test)
     ? "Your code couldn't be loaded"
-    : invariant
-      ? formatViolation(invariant)
-      : heading;
-  // A subject that is just the call would repeat the input below it.
-  const isCall = report?.trace.at(-1)?.includes(`  ${mismatch?.subject} = `);
-  const text = mismatch
-    ? `${isCall ? "" : `${mismatch.subject}${/\. For [^.]*$/.test(mismatch.subject) ? ":" : "."} `}${mismatch.rest}`
-    : message;
+    : (formatViolation(anomaly?.rule) ?? heading);
+  // A label that is just the call would repeat the input below it.
+  const isCall = report?.trace.at(-1)?.includes(`  ${mismatch?.label} = `);
+  const text = mismatch ? `${isCall ? anomaly?.name : mismatch.subject}. ${mismatch.note}` : message;
   const sharedRun = {
     texts: workspace.changed,
     part: `${part.rubric.part} ${part.rubric.title}`,

@@ -1,5 +1,5 @@
 import { useRef, useState } from "preact/hooks";
-import { formatViolation, pluralize } from "#lib/trace";
+import { formatViolatedRule, pluralize } from "#lib/trace";
 import { toVisibleText } from "../../../stage/visible-text.ts";
 import type { ViewerData } from "../data.ts";
 
@@ -8,9 +8,8 @@ const maxListedFaults = 2;
 
 /** Renders the violated invariant or else the failed test, the injected faults and the replay command. */
 export function FailureHeader({ data: { part, test, recording, faults } }: { data: ViewerData }) {
-  const { invariant, message = "" } = recording.failure ?? {};
-  const headline = invariant === undefined ? `Test failed: ${test}` : formatViolation(invariant);
-  const colon = headline.indexOf(":") + 1;
+  const { rule, message = "" } = recording.failure ?? {};
+  const [verdict, detail] = rule ? [formatViolatedRule(rule), `${rule.statement}.`] : ["Test failed", test];
   const isFaultFree = recording.events.every(
     ({ kind }) => kind !== "crash" && kind !== "lost" && kind !== "cut",
   );
@@ -20,11 +19,11 @@ export function FailureHeader({ data: { part, test, recording, faults } }: { dat
     <header class="summary">
       <div class="failure">
         <p class="place">
-          <b>{toVisibleText(part)}</b> {invariant !== undefined && toVisibleText(test)}
+          <b>{toVisibleText(part)}</b> {rule && toVisibleText(test)}
         </p>
         <h1>
-          <span class="event-fault">✗ {headline.slice(0, colon)}</span>
-          {toVisibleText(headline.slice(colon))}
+          <span class="event-fault">✗ {toVisibleText(verdict)}:</span>
+          {toVisibleText(` ${detail}`)}
         </h1>
         <p>{toVisibleText(message)}</p>
       </div>

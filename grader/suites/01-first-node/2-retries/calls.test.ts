@@ -38,7 +38,7 @@ function findBlockEnds(): number[] {
 
 // # Calls
 
-test("a retry has the same ID as the first attempt (invariant 3)", () => {
+test("a retry has the same ID as the first attempt", () => {
   const c1 = new ClientHarness(exercise.Client);
   const requestId = c1.call(2000);
   c1.advance(1000);
@@ -70,7 +70,7 @@ test("Ok completes its call as ok, and Rejected as fail", () => {
   );
 });
 
-test("a call that times out completes as unknown (invariants 4 and 5)", () => {
+test("a call that times out completes as unknown", () => {
   const c1 = new ClientHarness(exercise.Client);
   c1.call(700);
   c1.advance(699 - c1.node.nowMs);
@@ -113,7 +113,7 @@ test("hundreds of concurrent calls don't interfere with each other", () => {
   checkClient({ hasCrashes: true, maxBurst: 300 }, 3);
 });
 
-test("any number of calls may be in flight, for any length of time (invariants 3 and 5)", () => {
+test("any number of calls may be in flight, for any length of time", () => {
   const [capMs, ids] = [50, new Set<number>()];
   const c1 = new LargeRun<ClientMessage>({
     self: "c1",

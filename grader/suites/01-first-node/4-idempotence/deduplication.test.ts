@@ -14,7 +14,7 @@ function createStockedServer(): ServerHarness {
 
 // # Duplicates
 
-test("a duplicate changes nothing and gets the original reply (invariant 6)", () => {
+test("a duplicate changes nothing and gets the original reply", () => {
   const s1 = createStockedServer();
   assertReply(
     s1.add("c11", 1, 10),
@@ -36,7 +36,7 @@ test("a duplicate changes nothing and gets the original reply (invariant 6)", ()
   );
 });
 
-test("a rejected Add stays rejected (invariants 4 and 6)", () => {
+test("a rejected Add stays rejected", () => {
   const s1 = createStockedServer();
   assertReply(s1.add("c1", 12, -8), "Rejected", `c1 added -8 to ${s1.seats}, which was 5.`, 11);
   s1.add("c2", 1, 10);
@@ -45,7 +45,7 @@ test("a rejected Add stays rejected (invariants 4 and 6)", () => {
   assertReply(s1.add("c1", 12, -8), "Rejected", situation, 6);
 });
 
-test("a request below the low-water mark is ignored, and the mark never moves backward (invariant 6)", () => {
+test("a request below the low-water mark is ignored, and the mark never moves backward", () => {
   const s1 = createStockedServer();
   for (const [requestId, firstIncomplete] of [
     [12, 12],
@@ -62,7 +62,7 @@ test("a request below the low-water mark is ignored, and the mark never moves ba
   }
 });
 
-test("an update, its saved reply and the low-water mark survive a crash together (invariants 2 and 6)", () => {
+test("an update, its saved reply and the low-water mark survive a crash together", () => {
   const sell = (s1: ServerHarness) => s1.add("c1", 12, -2);
   for (const { harness: s1, reply, crash } of crashEverywhere(createStockedServer, sell)) {
     const history = `c1 sold 2 of 5 seats and got ${reply}; ${crash}.`;

@@ -10,7 +10,7 @@ const createHarness = () => new ServerHarness(() => new exercise.IdempotentServe
 
 // # Garbage collection
 
-test("replies that are still needed are kept, however old or numerous they are (invariant 7)", () => {
+test("replies that are still needed are kept, however old or numerous they are", () => {
   const s1 = createHarness();
   const requests = [
     ...createMany((i) => ({ from: "c1", requestId: i + 1 })),
@@ -41,7 +41,7 @@ test("replies that are still needed are kept, however old or numerous they are (
   );
 });
 
-test("replies below the low-water mark are discarded (invariant 7)", () => {
+test("replies below the low-water mark are discarded", () => {
   const workloads = [
     { text: "one at a time", idStep: 1, batchSize: 1, amount: 1 },
     { text: "that were all rejected", idStep: 1, batchSize: 1, amount: -1 },

@@ -72,7 +72,7 @@ export class BankClients implements Application<Message, ClientTimer> {
     if (!plan) return undefined;
     if (!plan.retriesUntilCommit) return `${plan.name} never got through all of its transactions.`;
     const attempts = this.#index[i] as number;
-    return `After the faults stopped, the final audit never committed (attempts: ${attempts}).`;
+    return `after the faults stopped, the final audit never committed (attempts: ${attempts}).`;
   }
 
   onStart(ctx: Context<Message, ClientTimer>): void {
@@ -208,5 +208,5 @@ function describeWrongTotal(
   expected: number,
 ): string {
   const balances = reads.map(({ account, balance }) => `${account} = ${balance}`).join(", ");
-  return `Audit ${ref} counted ${total}, but the bank should hold ${expected}. It read ${balances}.`;
+  return `audit ${ref} counted ${total}, but the bank should hold ${expected}. It read ${balances}.`;
 }

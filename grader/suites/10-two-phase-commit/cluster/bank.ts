@@ -4,6 +4,7 @@ import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { Invariant, NodeId, SimEvent } from "#lib/sim";
 import type { Exercise, Placement } from "#protocol/10-two-phase-commit";
+import { anomalies } from "../rules.ts";
 import {
   BankClients,
   type BankHistory,
@@ -73,16 +74,21 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
       conservation(clients),
       completeResults(clients),
       exactlyOnce(clients),
-      historyInvariant("the committed transactions are serializable (invariant 1)", () =>
+      historyInvariant(anomalies.unserializable, () =>
         registerTransactions(history.operations, "serializable"),
       ),
     ],
-    eventually: {
-      "once the faults stop, no transaction stays in doubt (invariant 10)": () => {
-        const missing = clients.map((group) => group.describeUnfinished()).find((text) => text !== undefined);
-        return missing === undefined || `${missing} ${noVotes.last ?? "No participant has voted no."}`;
+    eventually: [
+      {
+        anomaly: anomalies.stuckTransaction,
+        check() {
+          const missing = clients
+            .map((group) => group.describeUnfinished())
+            .find((text) => text !== undefined);
+          return missing === undefined || `${missing} ${noVotes.last ?? "No participant has voted no."}`;
+        },
       },
-    },
+    ],
     completed: () => clients.reduce((sum, { committed }) => sum + committed, 0),
   };
 }
@@ -90,7 +96,7 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
 /** Makes the trace of a violation show the transactions that the offending event sent messages about. */
 function focusOnTransaction(invariant: Invariant): Invariant {
   return {
-    name: invariant.name,
+    anomaly: invariant.anomaly,
     onEvent(event, sim) {
       const violation = invariant.onEvent?.(event, sim);
       if (!violation) return undefined;
@@ -105,7 +111,7 @@ function focusOnTransaction(invariant: Invariant): Invariant {
 
 /** Never fails. It remembers the last no vote, to help explain a run that gets stuck. */
 class NoVoteTracker implements Invariant {
-  readonly name = "the last no vote is recorded";
+  readonly anomaly = anomalies.stuckTransaction;
   last: string | undefined;
 
   onEvent(event: SimEvent): undefined {
@@ -124,14 +130,14 @@ export const silentApplication = { onMessage: () => {} };
 /** Checks that every committed audit of all the accounts finds all the money. */
 function conservation(clients: readonly BankClients[]): Invariant {
   return {
-    name: "every audit finds all the money (invariant 1)",
+    anomaly: anomalies.wrongTotal,
     onEvent: () => clients.find(({ wrongTotal }) => wrongTotal !== undefined)?.wrongTotal,
   };
 }
 
 function completeResults(clients: readonly BankClients[]): Invariant {
   return {
-    name: "a commit reports the result of every action",
+    anomaly: anomalies.wrongResult,
     onEvent: () => clients.find(({ missingResult }) => missingResult !== undefined)?.missingResult,
   };
 }
@@ -139,7 +145,7 @@ function completeResults(clients: readonly BankClients[]): Invariant {
 /** Checks that each balance equals the one that its writer read, plus the amount that it added. */
 function exactlyOnce(clients: readonly BankClients[]): Invariant {
   return {
-    name: "a commit changes each account exactly once (invariant 8)",
+    anomaly: anomalies.wrongBalance,
     onEnd() {
       const all = clients.flatMap(({ observations }) => observations);
       const writes = new Map(
@@ -154,6 +160,7 @@ function exactlyOnce(clients: readonly BankClients[]): Invariant {
         if (expected === undefined || expected === read.balance) continue;
         return {
           text: describeWrongBalance(read, writer, expected),
+          anomaly: anomalies.wrongBalance.of(read.account),
           about: [read.account],
           operations: [read.operation.id],
         };

@@ -3,6 +3,7 @@ import {
   type DependentFact,
   describeFact,
   type Fact,
+  labelProperty,
   type NodeAction,
   precedence,
   type SafetyProperty,
@@ -16,6 +17,7 @@ import type {
   Vote,
   WorkResult,
 } from "#protocol/10-two-phase-commit";
+import { anomalies } from "../rules.ts";
 
 export type Message = CoordinatorMessage | ParticipantMessage;
 
@@ -26,7 +28,7 @@ const describeYesVote = (node: NodeId, id: TransactionId) => `${node} had voted 
 
 /** Checks that every node reports the same outcome to its application, every time. */
 export function atomicity(): SafetyProperty {
-  return agreement<Message>("a transaction has one outcome, which never changes (invariant 2)", (action) => {
+  return agreement<Message>(anomalies.conflictingOutcomes, (action) => {
     if (action.kind !== "notify") return undefined;
     const { node, message } = action;
     if (message.type !== "SubmitResult" && message.type !== "Decided") return undefined;
@@ -38,46 +40,40 @@ export function atomicity(): SafetyProperty {
 
 /** Checks that every participant listed in a commit's results has voted yes. */
 export function unanimityPerResult(): SafetyProperty {
-  return precedence<Message>(
-    "a transaction commits only if every participant has voted yes (invariant 3)",
-    (action) => {
-      if (action.kind !== "send" && action.kind !== "notify") return undefined;
-      const { node, message } = action;
+  return precedence<Message>(anomalies.prematureCommit, (action) => {
+    if (action.kind !== "send" && action.kind !== "notify") return undefined;
+    const { node, message } = action;
 
-      if (message.type === "Vote" && message.yes) {
-        const text = describeYesVote(node, message.id);
-        return { key: text, text };
-      }
-      if (message.type === "SubmitResult" && message.outcome === "commit") {
-        const after = Object.keys(message.results ?? {}).map((other) => describeYesVote(other, message.id));
-        return {
-          key: `commit of ${message.id}`,
-          text: `${node} told its application that ${message.id} committed`,
-          after,
-        };
-      }
-      return undefined;
-    },
-  ) as SafetyProperty;
+    if (message.type === "Vote" && message.yes) {
+      const text = describeYesVote(node, message.id);
+      return { key: text, text };
+    }
+    if (message.type === "SubmitResult" && message.outcome === "commit") {
+      const after = Object.keys(message.results ?? {}).map((other) => describeYesVote(other, message.id));
+      return {
+        key: `commit of ${message.id}`,
+        text: `${node} told its application that ${message.id} committed`,
+        after,
+      };
+    }
+    return undefined;
+  }) as SafetyProperty;
 }
 
 /** Checks that no node announces a commit until all of the given participants have voted yes. */
 export function unanimity(participants: readonly NodeId[]): SafetyProperty {
-  return precedence<Message>(
-    "a transaction commits only if every participant has voted yes (invariant 3)",
-    (action): DependentFact | undefined => {
-      if (action.kind !== "send" && action.kind !== "notify") return undefined;
-      const { node, message } = action;
-      if (message.type === "Vote" && message.yes) {
-        const text = describeYesVote(node, message.id);
-        return { key: text, text };
-      }
-      const text = describeCommitAnnouncement(action as NodeAction<Message>);
-      if (text === undefined) return undefined;
-      const { id } = message as { id: TransactionId };
-      return { key: text, text, after: participants.map((other) => describeYesVote(other, id)) };
-    },
-  ) as SafetyProperty;
+  return precedence<Message>(anomalies.prematureCommit, (action): DependentFact | undefined => {
+    if (action.kind !== "send" && action.kind !== "notify") return undefined;
+    const { node, message } = action;
+    if (message.type === "Vote" && message.yes) {
+      const text = describeYesVote(node, message.id);
+      return { key: text, text };
+    }
+    const text = describeCommitAnnouncement(action as NodeAction<Message>);
+    if (text === undefined) return undefined;
+    const { id } = message as { id: TransactionId };
+    return { key: text, text, after: participants.map((other) => describeYesVote(other, id)) };
+  }) as SafetyProperty;
 }
 
 function describeCommitAnnouncement(action: NodeAction<Message>): string | undefined {
@@ -107,7 +103,7 @@ export interface Reader {
 /** Checks that the reader is refused while the other transaction is in doubt, and otherwise sees its outcome. */
 export function readerIsolation({ by, id, at, before, after, ref }: Reader): SafetyProperty {
   return {
-    name: `${by} reads only the latest committed balance at ${at}`,
+    ...labelProperty(anomalies.wrongResult),
     deriveFacts(action): Fact | undefined {
       if (action.kind === "request") return undefined;
       if (action.kind === "notify") return deriveOutcomeFact(action as NodeAction<Message>, id);
@@ -132,16 +128,28 @@ export function readerIsolation({ by, id, at, before, after, ref }: Reader): Saf
       if (!read) return `${at} voted yes on ${by}'s read, but returned no result.`;
       const leak = `${at} let ${by} read a balance of ${read.balance}`;
       if (known("yes").length > 0 && known("sent").length === 0) {
-        return `Missing lock: ${leak} while it should have been in doubt. Locks must survive a crash (invariant 6).`;
+        return {
+          anomaly: anomalies.missingLock.of(at),
+          text: `${leak} while it should have been in doubt. Locks must survive a crash.`,
+        };
       }
       if (commit && read.ref !== ref) {
-        return `Lost commit: ${describeFact(commit)}, but ${leak}, from before the commit. Its prepare record or its commit record wasn't durable (invariant 4).`;
+        return {
+          anomaly: anomalies.lostVote.of(at),
+          text: `${describeFact(commit)}, but ${leak}, from before the commit. Its prepare record or its commit record wasn't durable.`,
+        };
       }
       if (abort && read.ref === ref)
-        return `Dirty read: ${describeFact(abort)}, but ${leak}, which that transaction wrote (invariant 2).`;
+        return {
+          anomaly: anomalies.dirtyRead.of(at),
+          text: `${describeFact(abort)}, but ${leak}, which that transaction wrote.`,
+        };
       const expected = read.ref === ref ? after : before;
       if (read.balance === expected) return undefined;
-      return `Wrong balance: ${leak} instead of ${expected}. A commit changes each account exactly once (invariant 8).`;
+      return {
+        anomaly: anomalies.wrongBalance.of(at),
+        text: `${leak} instead of ${expected}. A commit changes each account exactly once.`,
+      };
     },
   };
 }

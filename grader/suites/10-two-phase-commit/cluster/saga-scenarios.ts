@@ -3,6 +3,7 @@
 import { type Cluster, faultKinds, type ScenarioContext, scenario } from "#lib/nemesis";
 import { type Application, type Context, canonical, type Invariant, type NodeId } from "#lib/sim";
 import type { Exercise, SagaResult, SagaStep, ServiceMessage } from "#protocol/10-two-phase-commit";
+import { anomalies } from "../rules.ts";
 
 const owners: { readonly [account: string]: NodeId } = { ann: "p1", cat: "p2", eve: "p3" };
 const openingBalance = 100;
@@ -70,13 +71,13 @@ class SagaLedger {
     if (this.balances.size < accounts.length) return undefined;
     const total = [...this.balances.values()].reduce((sum, balance) => sum + balance, 0);
     if (total !== accounts.length * openingBalance)
-      return `The accounts hold ${total} in all, but they opened with ${accounts.length * openingBalance}.`;
+      return `the accounts hold ${total} in all, but they opened with ${accounts.length * openingBalance}.`;
     const completed = this.sagas.filter(({ sagaId }) => this.outcomes.get(sagaId) === "completed");
     for (const [account, balance] of this.outcomes.size < this.sagas.length ? [] : this.balances) {
       const steps = completed.flatMap((saga) => saga.steps).filter((step) => step.account === account);
       const expected = steps.reduce((sum, { amount }) => sum + amount, openingBalance);
       if (balance !== expected)
-        return `Wrong balance for ${account}, given the sagas that completed: expected ${expected}, got ${balance}.`;
+        return `the balance of ${account}, given the sagas that completed: expected ${expected}, got ${balance}.`;
     }
     return undefined;
   }
@@ -86,7 +87,7 @@ class SagaLedger {
 function stableNumbers(): Invariant {
   const published = new Map<string, string>();
   return {
-    name: "an event is durable before it is sent, and keeps its number (invariant 12)",
+    anomaly: anomalies.reusedNumber,
     onEvent({ node, effects }) {
       for (const effect of effects) {
         if (effect.effect !== "send") continue;
@@ -95,7 +96,7 @@ function stableNumbers(): Invariant {
         const key = canonical([node, effect.to, message.seq]);
         const [earlier, contents] = [published.get(key), `${message.action} ${message.sagaId}`];
         if (earlier !== undefined && earlier !== contents)
-          return `Reused number: event ${message.seq} from ${node} to ${effect.to} was ${earlier}, and is now ${contents}.`;
+          return `event ${message.seq} from ${node} to ${effect.to} was ${earlier}, and is now ${contents}.`;
         published.set(key, contents);
       }
       return undefined;
@@ -121,17 +122,20 @@ function sagaCluster(
     invariants: [
       stableNumbers(),
       {
-        name: "a saga runs every step or compensates those that ran (invariant 14)",
+        anomaly: anomalies.brokenSaga,
         onEvent: () => ledger.audit(accounts),
       },
     ],
-    eventually: {
-      "once the faults stop, every saga finishes (invariant 15)": () => {
-        const stuck = sagas.find(({ sagaId }) => !ledger.outcomes.has(sagaId));
-        if (stuck) return `Saga ${stuck.sagaId} never finished, although its application kept asking.`;
-        return ledger.balances.size === accounts.length || "A service didn't answer GetBalance.";
+    eventually: [
+      {
+        anomaly: anomalies.stuckSaga,
+        check() {
+          const stuck = sagas.find(({ sagaId }) => !ledger.outcomes.has(sagaId));
+          if (stuck) return `saga ${stuck.sagaId} never finished, although its application kept asking.`;
+          return ledger.balances.size === accounts.length || "a service didn't answer GetBalance.";
+        },
       },
-    },
+    ],
     completed: () => ledger.outcomes.size,
   };
 }

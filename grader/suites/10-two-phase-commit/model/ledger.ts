@@ -7,9 +7,9 @@ import type {
   TransactionId,
   WorkResult,
 } from "#protocol/10-two-phase-commit";
-import { assertEqual, type NodeDriver } from "../../../testkit/index.ts";
+import { assertEqual, fail, type NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import type { ParticipantTransaction } from "./participant-state.ts";
-import { fail } from "./shared.ts";
 
 /** The balances and locks that the participant p1 should have, and the votes that they allow. */
 export class Ledger {
@@ -36,7 +36,8 @@ export class Ledger {
       return assertEqual(
         result,
         txn.firstYes.result,
-        `p1 is in doubt about ${txn.id}. The result in its repeated vote (invariant 4)`,
+        anomalies.retractedVote.of(txn.id),
+        `p1 is in doubt about ${txn.id}. The result in its repeated vote`,
       );
     for (const holder of this.transactions.values()) {
       // A crash can undo an abort, which leaves two transactions holding the same lock.
@@ -45,14 +46,15 @@ export class Ledger {
       if (account === undefined) continue;
       const restart = holder.firstYes?.incarnation === this.#node.incarnation ? "" : ", has restarted,";
       fail(
-        `Missing lock on ${formatValue(account)}: p1 voted yes on ${holder.describe()}${restart} and should be in doubt about it. For ${txn.describe()}, expected a no vote, got a yes (invariant 6)`,
+        anomalies.missingLock.of(account, holder.id, txn.id),
+        `p1 voted yes on ${holder.describe()}${restart} and should still hold ${formatValue(account)} for it. For ${txn.describe()}, expected a no vote, got a yes`,
       );
     }
     const unknown = txn.work.find(({ account }) => !this.accounts.has(account))?.account;
     if (unknown !== undefined) {
-      const hint = unknown in {} ? `. Every object inherits ${unknown}, so check with Object.hasOwn` : "";
       fail(
-        `p1 has no account ${formatValue(unknown)}. For ${txn.describe()}, expected a no vote, got a yes${hint}`,
+        anomalies.unknownAccount.of(unknown, txn.id),
+        `p1 has no account ${formatValue(unknown)}. For ${txn.describe()}, expected a no vote, got a yes`,
       );
     }
     const expected = txn.work.map(({ account }) => ({ account, ...(this.accounts.get(account) as Account) }));
@@ -66,26 +68,33 @@ export class Ledger {
       );
       if (lost)
         fail(
-          `p1 voted yes on ${lost.describe()}, and crashed while committing it. For ${txn.describe()}, expected a no vote or the result ${formatValue(expected)}, got ${formatValue(result)}. Votes and locks must survive a crash, and a commit must be atomic (invariants 4, 6 and 8)`,
+          anomalies.lostVote.of(lost.id, txn.id),
+          `p1 voted yes on ${lost.describe()}, and crashed while committing it. For ${txn.describe()}, expected a no vote or the result ${formatValue(expected)}, got ${formatValue(result)}. Votes and locks must survive a crash, and a commit must be atomic`,
         );
       const isWellFormed =
         Array.isArray(result) && expected.every(({ account }, i) => result[i]?.account === account);
-      const rule = isWellFormed ? "exactly the commits so far (invariant 8)" : "each action, in order";
-      assertEqual(result, expected, `Wrong result: p1's yes vote on ${txn.describe()} must reflect ${rule}`);
+      const rule = isWellFormed ? "exactly the commits so far" : "each action, in order";
+      assertEqual(
+        result,
+        expected,
+        (isWellFormed ? anomalies.wrongBalance : anomalies.wrongResult).of(txn.id),
+        `p1's yes vote on ${txn.describe()} must reflect ${rule}`,
+      );
     }
     const overdrawn = this.#findOverdrawn(txn);
     if (overdrawn !== undefined)
       fail(
-        `Overdraft: ${this.#describeBalance(overdrawn)}. For ${txn.describe()}, expected a no vote, got a yes`,
+        anomalies.overdraft.of(overdrawn, txn.id),
+        `${this.#describeBalance(overdrawn)}. For ${txn.describe()}, expected a no vote, got a yes`,
       );
   }
 
-  checkNo(txn: ParticipantTransaction, askedMs: number, result: WorkResult | null): void {
+  checkNo(txn: ParticipantTransaction, askedMs: number): void {
     if (txn.doubt === "yes")
       fail(
-        `Retracted vote: p1 voted yes on ${txn.describe()}, and hasn't learned the outcome. For a duplicate Prepare, expected a yes vote, got a no (invariant 4)`,
+        anomalies.retractedVote.of(txn.id),
+        `p1 voted yes on ${txn.describe()}, and hasn't learned the outcome. For a duplicate Prepare, expected a yes vote, got a no`,
       );
-    if (result !== null) assertEqual(result, null, `The result in p1's no vote on ${txn.id}`);
     const mayHaveAborted = txn.hasVotedNo || txn.hasReceivedAbort || txn.answerCounts.size > 0;
     txn.hasVotedNo = true;
     const hasUnknownAccount = txn.work.some(({ account }) => !this.accounts.has(account));
@@ -101,7 +110,8 @@ export class Ledger {
     });
     const history = histories.length > 0 ? ` (${histories.join(", ")})` : "";
     fail(
-      `Needless no vote: ${balances.join(", ") || "the work is empty"}, and no in-doubt transaction should hold a lock${history}. For ${txn.describe()}, expected a yes vote, got a no`,
+      anomalies.needlessNoVote.of(txn.id),
+      `${balances.join(", ") || "the work is empty"}, and no in-doubt transaction should hold a lock${history}. For ${txn.describe()}, expected a yes vote, got a no`,
     );
   }
 

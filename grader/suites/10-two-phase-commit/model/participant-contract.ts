@@ -7,10 +7,11 @@ import type {
   Vote,
   WorkResult,
 } from "#protocol/10-two-phase-commit";
-import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { Ledger } from "./ledger.ts";
 import type { ParticipantTransaction } from "./participant-state.ts";
-import { fail } from "./shared.ts";
+import { hasTraceOnDisk } from "./shared.ts";
 
 /** A participant may try its coordinator alone for a few rounds before it asks the others. */
 export const maxRoundsWithoutPeers = 6;
@@ -18,8 +19,6 @@ export const maxRoundsWithoutPeers = 6;
 /** Judges every message of the participant p1, and sets the deadlines for those that it owes. */
 export class ParticipantContract {
   readonly ledger: Ledger;
-  /** Lets a run continue past a duplicate Decided, so that it can show the damage that the same bug does to data. */
-  allowsRepeatedReports = false;
   readonly #config: ParticipantConfig;
   readonly #node: NodeDriver<ParticipantMessage>;
 
@@ -43,6 +42,7 @@ export class ParticipantContract {
     this.#node.expectWithin(
       0,
       () => txn.voteCount > voteCount || txn.hasReceivedCommit || (txn.hasReceivedAbort && !txn.isRefused),
+      anomalies.missingVote.of(txn.id),
       () => `p1 received a Prepare for ${txn.describe()}. Expected a vote, got no reply`,
     );
   }
@@ -52,11 +52,14 @@ export class ParticipantContract {
     const type = outcome === "commit" ? "Commit" : "Abort";
     if (txn.doubt === "yes") {
       const hasRestarted = txn.firstYes?.incarnation !== this.#node.incarnation;
+      // The disk tells a vote that was lost from an outcome that merely isn't reported. The test fails either way.
+      const isLost = hasRestarted && !hasTraceOnDisk(this.#node, txn.id);
       this.#node.expectWithin(
         0,
         () => txn.reportCounts[outcome] > reportCount,
+        (isLost ? anomalies.lostVote : anomalies.missingDecided).of(txn.id),
         () =>
-          `p1 voted yes on ${txn.describe()}${hasRestarted ? ", restarted," : ""} and received ${type} from ${from}. Expected it to send Decided to its application, got nothing${hasRestarted ? ". A yes vote must survive a crash (invariant 4)" : ""}`,
+          `p1 voted yes on ${txn.describe()}${hasRestarted ? ", restarted," : ""} and received ${type} from ${from}. Expected it to send Decided to its application, got nothing`,
       );
     }
     txn.doubt = "no";
@@ -70,6 +73,7 @@ export class ParticipantContract {
     this.#node.expectWithin(
       0,
       () => txn.ackCount > ackCount || from !== txn.coordinator,
+      anomalies.missingAck.of(txn.id, from),
       () => `p1 received ${message} for ${txn.id} from its coordinator, ${from}. Expected an Ack, got none`,
     );
   }
@@ -81,14 +85,19 @@ export class ParticipantContract {
     this.#node.expectWithin(
       0,
       () => txn.answerCounts.get(from) !== answerCount || txn.prepareTimes.length > prepareCount,
+      anomalies.unansweredInquiry.of(txn.id, from),
       () =>
-        `${from} inquired about ${txn.id}, and p1 isn't in doubt about it. Expected ${txn.hasReceivedCommit ? "Commit" : "Abort"}, got no reply (invariant 10)`,
+        `${from} inquired about ${txn.id}, and p1 isn't in doubt about it. Expected ${txn.hasReceivedCommit ? "Commit" : "Abort"}, got no reply`,
     );
   }
 
   onSend(to: NodeId, message: ParticipantMessage): void {
     const txn = this.ledger.transactions.get(message?.id);
-    if (!txn) fail(`p1 sent ${to} ${formatMessage(message)}, but no transaction has that ID`);
+    if (!txn)
+      fail(
+        anomalies.malformedMessage.of(to),
+        `p1 sent ${to} ${formatMessage(message)}, but no transaction has that ID`,
+      );
     const isToCoordinator = to === txn.coordinator;
     const isToPeer = this.#config.cooperativeTermination && txn.others.includes(to);
     const { type } = message;
@@ -102,7 +111,8 @@ export class ParticipantContract {
         ? `its other participants are ${formatValue(txn.others)}`
         : "cooperative termination is off";
       fail(
-        `Misdirected message: p1 sent ${type} for ${txn.id} to ${to}. Its coordinator is ${txn.coordinator}, and ${reason}`,
+        anomalies.misdirectedMessage.of(txn.id, to),
+        `p1 sent ${type} for ${txn.id} to ${to}. Its coordinator is ${txn.coordinator}, and ${reason}`,
       );
     }
   }
@@ -115,10 +125,11 @@ export class ParticipantContract {
     if (txn.hasReceivedCommit) return;
     const askedMs =
       txn.prepareTimes.find((ms) => ms >= nowMs - maxBatchMs) ?? (txn.prepareTimes.at(-1) as number);
-    if (!yes) return this.ledger.checkNo(txn, askedMs, result);
+    if (!yes) return this.ledger.checkNo(txn, askedMs);
     if (txn.isRefused)
       fail(
-        `Reversed decision: p1 had told another participant to abort ${txn.id}, and then received its Prepare. Expected a no vote, got a yes (invariant 2)`,
+        anomalies.reversedAbort.of(txn.id),
+        `p1 had told another participant to abort ${txn.id}, and then received its Prepare. Expected a no vote, got a yes`,
       );
     if (!txn.hasReceivedAbort) this.ledger.checkYes(txn, result);
     txn.firstYes ??= { result, incarnation };
@@ -132,17 +143,27 @@ export class ParticipantContract {
   #checkDecided(txn: ParticipantTransaction, outcome: Outcome): void {
     if (outcome !== "commit" && outcome !== "abort")
       fail(
-        `The outcome in p1's Decided for ${txn.id}: expected commit or abort, got ${formatValue(outcome)}`,
+        anomalies.malformedMessage.of(txn.id),
+        `the outcome in p1's Decided for ${txn.id}: expected commit or abort, got ${formatValue(outcome)}`,
       );
     const report = `reported ${outcome} to its application`;
-    if (!txn.firstYes && !txn.mayHavePrepareRecord && txn.unansweredPrepares === 0)
-      fail(`p1 never voted yes on ${txn.id}, but ${report}. Expected no Decided`);
+    const hasVoted = txn.firstYes || txn.mayHavePrepareRecord || txn.unansweredPrepares > 0;
+    if (!hasVoted && this.#node.gradesMinorRules)
+      fail(
+        anomalies.strayDecided.of(txn.id),
+        `p1 never voted yes on ${txn.id}, but ${report}. Expected no Decided`,
+      );
+    if (!hasVoted && outcome === "abort" && !txn.hasReceivedCommit) return;
     if (outcome === "abort" && txn.hasReceivedCommit)
       fail(
-        `Reversed commit: p1 had received Commit for ${txn.describe()}${this.#describeAck(txn)}, but ${report} (invariant 2)`,
+        anomalies.reversedCommit.of(txn.id),
+        `p1 had received Commit for ${txn.describe()}${this.#describeAck(txn)}, but ${report}`,
       );
     if (!(outcome === "commit" ? txn.hasReceivedCommit : txn.hasReceivedAbort))
-      fail(`Unilateral decision: nobody has told p1 to ${outcome} ${txn.id}, but it ${report} (invariant 4)`);
+      fail(
+        anomalies.unilateralDecision.of(txn.id),
+        `nobody has told p1 to ${outcome} ${txn.id}, but it ${report}`,
+      );
     const isRepeat =
       outcome === "commit" ? txn.reportCounts.commit > 0 : txn.abortReportsLeft + txn.unansweredPrepares <= 0;
     if (isRepeat) this.#checkRepeatedReport(txn, outcome);
@@ -155,11 +176,13 @@ export class ParticipantContract {
     const hasWritten = this.#node.harness.effects.some(({ effect }) => effect === "write");
     if (txn.ackCount > 0 && hasWritten)
       fail(
-        `Repeated commit: p1 had committed ${history}, but has committed it again. Expected a commit to be durable before the Ack, and remembered forever (invariant 8)`,
+        anomalies.repeatedCommit.of(txn.id),
+        `p1 had committed ${history}, but has committed it again. Expected a commit to be durable before the Ack, and remembered forever`,
       );
-    if (!this.allowsRepeatedReports)
+    if (this.#node.gradesMinorRules)
       fail(
-        `Duplicate Decided: p1 had already reported the ${outcome} of ${history}, but reported it again. Expected one report${outcome === "commit" ? ", after the commit is durable" : ""}`,
+        anomalies.strayDecided.of(txn.id),
+        `p1 had already reported the ${outcome} of ${history}, but reported it again. Expected one report${outcome === "commit" ? ", after the commit is durable" : ""}`,
       );
   }
 
@@ -171,21 +194,28 @@ export class ParticipantContract {
   }
 
   #checkAck(txn: ParticipantTransaction, to: NodeId): void {
-    if (!txn.hasReceivedCommit)
+    if (!txn.hasReceivedCommit) {
+      // Acknowledging an Abort wastes a message, but any other Ack could make the coordinator forget a commit.
+      if (txn.hasReceivedAbort && !this.#node.gradesMinorRules) return;
       fail(
+        (txn.hasReceivedAbort ? anomalies.extraMessage : anomalies.prematureAck).of(txn.id, to),
         `p1 sent ${to} an Ack for ${txn.id}, but has received no Commit for it. Only a Commit is acknowledged`,
       );
+    }
     txn.ackCount++;
     txn.ackedBy ??= this.#node.incarnation;
   }
 
   #checkInquire(txn: ParticipantTransaction, to: NodeId): void {
     const { nowMs } = this.#node;
-    if (txn.doubt === "no" && nowMs > txn.busyUntilMs + maxBatchMs) {
+    if (this.#node.gradesMinorRules && txn.doubt === "no" && nowMs > txn.busyUntilMs + maxBatchMs) {
       const history = txn.firstYes
         ? `learned the outcome of ${txn.id}${this.#describeAck(txn)}`
         : `never voted yes on ${txn.id}`;
-      fail(`p1 ${history}, but sent ${to} an Inquire about it. Expected inquiries only while it is in doubt`);
+      fail(
+        anomalies.extraMessage.of(txn.id, to),
+        `p1 ${history}, but sent ${to} an Inquire about it. Expected inquiries only while it is in doubt`,
+      );
     }
     this.#checkInquiryGap(txn, to);
     txn.lastInquiryMs.set(to, nowMs);
@@ -195,11 +225,13 @@ export class ParticipantContract {
     const answer = `it sent ${to} ${type}`;
     if (txn.firstYes && !txn.hasReceivedCommit && !txn.hasReceivedAbort)
       fail(
-        `Unilateral decision: p1 voted yes on ${txn.id} and hasn't learned the outcome, but ${answer}. Expected no reply (invariant 4)`,
+        anomalies.unilateralDecision.of(txn.id),
+        `p1 voted yes on ${txn.id} and hasn't learned the outcome, but ${answer}. Expected no reply`,
       );
     if (txn.hasReceivedCommit !== (type === "Commit"))
       fail(
-        `Conflicting outcomes: p1 has ${txn.hasReceivedCommit ? "" : "never "}received Commit for ${txn.id}, but ${answer} (invariant 2)`,
+        anomalies.conflictingOutcomes.of(txn.id, to),
+        `p1 has ${txn.hasReceivedCommit ? "" : "never "}received Commit for ${txn.id}, but ${answer}`,
       );
     txn.answerCounts.set(to, (txn.answerCounts.get(to) ?? 0) + 1);
     if (type === "Commit") return;
@@ -224,7 +256,8 @@ export class ParticipantContract {
     const restart = txn.firstYes?.incarnation === this.#node.incarnation ? "" : ", restarted,";
     const role = to === txn.coordinator ? "its coordinator" : "the participant";
     fail(
-      `p1 voted yes on ${txn.id}${restart} and hasn't learned the outcome, but sent ${role} ${to} no Inquire for ${silentMs} ms. Expected one every ${retryMs} ms (invariant 10)`,
+      anomalies.missingInquiry.of(txn.id, to),
+      `p1 voted yes on ${txn.id}${restart} and hasn't learned the outcome, but sent ${role} ${to} no Inquire for ${silentMs} ms. Expected one every ${retryMs} ms`,
     );
   }
 }

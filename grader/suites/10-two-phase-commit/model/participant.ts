@@ -10,22 +10,22 @@ import type {
 import {
   type Choices,
   drawKeys,
+  fail,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { maxRoundsWithoutPeers, ParticipantContract } from "./participant-contract.ts";
 import { ParticipantTransaction } from "./participant-state.ts";
-import { defineCheck, type FaultLevel, fail, faultWeights, planCrash } from "./shared.ts";
+import { defineCheck, type FaultLevel, faultWeights, planCrash } from "./shared.ts";
 
 export interface ParticipantOptions {
   readonly faults: FaultLevel;
   /** Whom an in-doubt participant must ask: nobody yet (10.2), its coordinator (10.4), or everyone (10.5). */
   readonly asks: "nobody" | "coordinator" | "everyone";
   readonly accountCount?: number;
-  /** See {@link ParticipantContract.allowsRepeatedReports}. */
-  readonly allowsRepeatedReports?: boolean;
 }
 
 const coordinators = ["c", "d"];
@@ -59,8 +59,7 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
     node: NodeDriver<ParticipantMessage>,
   ) {
     [this.#work, this.#options, this.#random, this.#node] = [work, options, random, node];
-    const names = drawKeys(random, options.accountCount ?? random.between(1, 4), { allowUnusual: true });
-    this.accounts = random.chance(0.15) ? ["constructor", ...names.slice(1)] : names;
+    this.accounts = drawKeys(random, options.accountCount ?? random.between(1, 4), { allowUnusual: true });
     this.timeScaleMs = random.pick([200, 70, 1000, 5000]);
     this.config = {
       accounts: Object.fromEntries(this.accounts.map((name) => [name, random.pick([100, 0, 7, 2 ** 33])])),
@@ -68,7 +67,6 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
       cooperativeTermination: options.asks === "everyone",
     };
     this.#contract = new ParticipantContract(this.config, node);
-    this.#contract.allowsRepeatedReports = options.allowsRepeatedReports ?? false;
     this.faultWeights = { ...faultWeights[options.faults], deliver: 60 };
     const isEnabled = () => this.#transactions.length > 0;
     this.events = {
@@ -103,7 +101,7 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
   #drawWork(): Work {
     const random = this.#random;
     const accounts = random.shuffle(this.accounts).slice(0, random.pick([1, 1, 1, 2, 2, 3, 4, 0]));
-    const unknown = random.chance(0.08) ? random.pick([vary("nobody"), "toString"]) : undefined;
+    const unknown = random.chance(0.08) ? vary("nobody") : undefined;
     if (unknown) accounts.splice(random.int(accounts.length + 1), 0, unknown);
     return accounts.map((account): Action => {
       if (random.chance(0.35)) return { op: "read", account };
@@ -200,14 +198,11 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
 
   check(): void {
     if (this.#options.asks !== "nobody") return this.#contract.checkInquiries();
+    if (!this.#node.gradesMinorRules) return;
     const inDoubt = this.#transactions.find(({ doubt }) => doubt === "yes");
     if (!inDoubt || this.#node.harness.nextTimerMs !== Number.POSITIVE_INFINITY) return;
-    // A probe tells a missing timer from a missing prepare record, which is the worse bug.
-    for (const { account } of inDoubt.work) this.probe([account]);
-    this.sendOutcome(inDoubt, "commit");
-    this.#node.settle();
-
     fail(
+      anomalies.missingTimer.of(inDoubt.id),
       `p1 voted yes on ${inDoubt.id} and hasn't learned the outcome. Expected it to have a timer of retryMs pending, got none`,
     );
   }

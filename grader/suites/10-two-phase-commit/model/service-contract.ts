@@ -1,7 +1,9 @@
 import { app, canonical, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type { Balance, SagaEvent, SagaResult, ServiceMessage } from "#protocol/10-two-phase-commit";
-import { AssertionFailure, assertThat, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { assertThat, fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { type BalanceRead, describeInput, type ServiceInput } from "./service-history.ts";
 
 /** Both directions between the service and one peer. */
@@ -86,6 +88,7 @@ export class ServiceContract {
       this.#node.expectWithin(
         0,
         () => read.until < Infinity,
+        anomalies.missingResult.of(read.account),
         () => `${this.#self} got GetBalance for ${formatValue(read.account)}. Expected a Balance, got none`,
       );
     }
@@ -113,8 +116,9 @@ export class ServiceContract {
     this.#node.expectWithin(
       0,
       () => link.acks.slice(ackCount).some((acked) => acked >= seq),
+      anomalies.missingEventAck.of(peer, seq),
       () =>
-        `Missing acknowledgment: ${this.#self} got event ${seq} from ${peer}, which is ${kind}. Expected an EventAck for at least ${seq}, got ${formatValue(link.acks.slice(ackCount))} (invariant 15)`,
+        `${this.#self} got event ${seq} from ${peer}, which is ${kind}. Expected an EventAck for at least ${seq}, got ${formatValue(link.acks.slice(ackCount))}`,
     );
   }
 
@@ -134,8 +138,9 @@ export class ServiceContract {
       0,
       // Another input in the same batch may get ahead of this one in the outbox.
       () => input.output !== undefined || this.#openedCount > openedCount,
+      anomalies.missingOutput.of(input.sagaId),
       () =>
-        `No output: ${this.#self} got ${describeInput(input)}, with no earlier event to wait for. Expected ${describeAllowed(input)} right away, got nothing (invariant 15)`,
+        `${this.#self} got ${describeInput(input)}, with no earlier event to wait for. Expected ${describeAllowed(input)} right away, got nothing`,
     );
   }
 
@@ -144,7 +149,8 @@ export class ServiceContract {
     this.#node.expectWithin(
       0,
       () => this.#resultCounts.get(sagaId) !== count,
-      () => `Missing result: ${situation}. Expected a SagaResult, got none (invariant 15)`,
+      anomalies.missingResult.of(sagaId),
+      () => `${situation}. Expected a SagaResult, got none`,
     );
   }
 
@@ -155,8 +161,9 @@ export class ServiceContract {
     this.#node.expectWithin(
       this.#retryMs,
       () => link.relayVersion !== version,
+      anomalies.stalledRelay.of(peer, oldest),
       () =>
-        `Stalled relay: ${peer} hasn't acknowledged event ${oldest}. Expected ${this.#self} to resend it within ${this.#retryMs} ms, but it didn't (invariant 15)`,
+        `${peer} hasn't acknowledged event ${oldest}. Expected ${this.#self} to resend it within ${this.#retryMs} ms, but it didn't`,
     );
   }
 
@@ -167,7 +174,8 @@ export class ServiceContract {
     else if (to === app && message.type === "SagaResult") this.#onResult(message);
     else if (to === app && message.type === "Balance") this.#onBalance(message);
     else
-      throw new AssertionFailure(
+      fail(
+        anomalies.misdirectedMessage.of(to),
         `${this.#self} sent ${to} ${formatMessage(message)}. Expected SagaEvent and EventAck to go to other services, and SagaResult and Balance to app`,
       );
   }
@@ -181,15 +189,17 @@ export class ServiceContract {
     if (!cause) {
       const early = this.listInputs(sagaId).find(({ allowed }) => allowed.some(matches));
       const last = inputs.at(-1);
-      throw new AssertionFailure(
+      fail(
+        (early ? anomalies.outOfOrder : anomalies.wrongOutput).of(sagaId, to),
         early
-          ? `Out of order: ${summary()}. Expected ${describeInput(early)} to wait until it and all earlier events had arrived (invariant 13)`
-          : `Wrong output: ${summary()}. Expected ${last ? `${describeAllowed(last)}, after ${describeInput(last)}` : "nothing for that saga"} (invariant 14)`,
+          ? `${summary()}. Expected ${describeInput(early)} to wait until it and all earlier events had arrived`
+          : `${summary()}. Expected ${last ? `${describeAllowed(last)}, after ${describeInput(last)}` : "nothing for that saga"}`,
       );
     }
     if (cause.output && !matches(cause.output)) {
-      throw new AssertionFailure(
-        `Changed decision: ${summary()}, but it had already answered ${describeInput(cause)} with ${cause.output.action}. Expected one transaction with one output (invariant 13)`,
+      fail(
+        anomalies.repeatedInput.of(sagaId),
+        `${summary()}, but it had already answered ${describeInput(cause)} with ${cause.output.action}. Expected one transaction with one output`,
       );
     }
     cause.output ??= cause.allowed.find(matches) as NonNullable<ServiceInput["output"]>;
@@ -199,30 +209,31 @@ export class ServiceContract {
 
   #onPublish(peer: NodeId, link: PeerLink, { seq, action, sagaId, steps }: SagaEvent): void {
     const cause = this.#findCause(peer, action, sagaId);
-    const fail = (label: string, rest: string) => {
+    const reject = (anomaly: DeclaredAnomaly, rest: string) => {
       const summary = `${this.#self} sent ${peer} ${action} for ${formatValue(sagaId)} as event ${seq}`;
-      throw new AssertionFailure(`${label}: ${summary}${rest}`);
+      fail(anomaly.of(sagaId, peer), `${summary}${rest}`);
     };
-    if (!Number.isInteger(seq) || seq < 1) fail("Invalid number", ". Expected numbers to start at 1");
+    if (!Number.isInteger(seq) || seq < 1)
+      reject(anomalies.malformedMessage, ". Expected numbers to start at 1");
     if (canonical(steps) !== canonical(cause.steps))
-      fail("Changed steps", `. Expected ${formatValue(cause.steps)}, got ${formatValue(steps)}`);
+      reject(anomalies.wrongOutput, `. Expected ${formatValue(cause.steps)}, got ${formatValue(steps)}`);
     const earlier = link.published.get(seq) ?? cause;
     if (earlier !== cause)
-      fail(
-        "Reused number",
-        `, which was its number for ${formatValue(earlier.sagaId)}. Expected a new number, since ${peer} would discard this as a duplicate (invariant 12)`,
+      reject(
+        anomalies.reusedNumber,
+        `, which was its number for ${formatValue(earlier.sagaId)}. Expected a new number, since ${peer} would discard this as a duplicate`,
       );
     if ((cause.outputSeq ?? seq) !== seq)
-      fail(
-        "Published twice",
-        `, and earlier as event ${cause.outputSeq}. Expected one event for ${describeInput(cause)}, since ${peer} would apply both (invariant 13)`,
+      reject(
+        anomalies.repeatedInput,
+        `, and earlier as event ${cause.outputSeq}. Expected one event for ${describeInput(cause)}, since ${peer} would apply both`,
       );
     // The acknowledgment may wait for one batch, and a message that was already queued for another.
     const ackedAtMs = link.ackedAtMs[seq - 1] ?? Infinity;
-    if (this.#node.nowMs > ackedAtMs + 2 * maxBatchMs)
-      fail(
-        "Resent after its acknowledgment",
-        `, ${this.#node.nowMs - ackedAtMs} ms after an EventAck that covered it. Expected it to have left the outbox (invariant 16)`,
+    if (this.#node.gradesMinorRules && this.#node.nowMs > ackedAtMs + 2 * maxBatchMs)
+      reject(
+        anomalies.leftoverEvent,
+        `, ${this.#node.nowMs - ackedAtMs} ms after an EventAck that covered it. Expected it to have left the outbox`,
       );
     cause.outputSeq = seq;
     link.published.set(seq, cause);
@@ -232,7 +243,8 @@ export class ServiceContract {
   #onAcknowledge(peer: NodeId, link: PeerLink, seq: number): void {
     assertThat(
       Number.isInteger(seq) && seq <= link.deliveredCount,
-      `Premature acknowledgment: ${this.#self} sent ${peer} an EventAck for ${seq}, but event ${link.deliveredCount + 1} hasn't arrived. Expected at most ${link.deliveredCount}, since ${peer} will delete everything up to that number (invariant 13)`,
+      anomalies.prematureEventAck.of(peer, seq),
+      `${this.#self} sent ${peer} an EventAck for ${seq}, but event ${link.deliveredCount + 1} hasn't arrived. Expected at most ${link.deliveredCount}, since ${peer} will delete everything up to that number`,
     );
     link.acks.push(seq);
     while (link.appliedCount < seq) {
@@ -253,6 +265,7 @@ export class ServiceContract {
     const read = this.#openReads.find((other) => other.account === account && other.until === Infinity);
     assertThat(
       read !== undefined,
+      anomalies.strayResult.of(account),
       `${this.#self} sent a Balance for ${formatValue(account)}. Expected exactly one for each GetBalance`,
     );
     this.reads.push(Object.assign(read, { balance, until: ++this.#tick }));

@@ -3,7 +3,8 @@
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { SagaEvent, SagaResult, SagaStep } from "#protocol/10-two-phase-commit";
-import { assertThat } from "../../../testkit/index.ts";
+import { assertThat, fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 
 /** A period in which something took effect, in ticks of a counter. An end that isn't known yet is infinite. */
 export interface Period {
@@ -114,12 +115,13 @@ export function checkAccount(account: string, opening: number, operations: reado
   const explanation = `${formatValue(account)} opened with ${opening}, and the service's messages imply the changes ${formatValue(changes)}`;
   assertThat(
     "step" in blocked,
-    `Wrong balance: ${explanation}. Expected ${balance}, got ${(blocked as BalanceRead).balance} (invariant 13)`,
+    anomalies.wrongServiceBalance.of(account),
+    `${explanation}. Expected ${balance}, got ${(blocked as BalanceRead).balance}`,
   );
   const { step } = blocked as ServiceInput;
   const verdict = getChange(blocked) === 0 ? "it to run, but it was refused" : "a refusal, but it ran";
-  assertThat(
-    false,
-    `Wrong decision: ${explanation}, which leaves ${balance}. Then ${describeInput(blocked as ServiceInput)} adds ${step.amount}. Expected ${verdict} (invariant 14)`,
+  fail(
+    anomalies.wrongDecision.of(account),
+    `${explanation}, which leaves ${balance}. Then ${describeInput(blocked as ServiceInput)} adds ${step.amount}. Expected ${verdict}`,
   );
 }

@@ -1,6 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import { AssertionFailure, assertThat } from "../../../testkit/index.ts";
+import { assertThat, fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { describeAllowed, type ServiceContract } from "./service-contract.ts";
 import { describeInput, precedes } from "./service-history.ts";
 
@@ -8,13 +9,15 @@ import { describeInput, precedes } from "./service-history.ts";
 export function checkOutputs(self: NodeId, contract: ServiceContract, missingAccount: string): void {
   for (const input of contract.inputs) {
     if (!input.output)
-      throw new AssertionFailure(
-        `Lost event: ${self} got ${describeInput(input)}, and the faults have stopped. Expected ${describeAllowed(input)}, got nothing (invariant 12)`,
+      fail(
+        anomalies.lostEvent.of(input.sagaId),
+        `${self} got ${describeInput(input)}, and the faults have stopped. Expected ${describeAllowed(input)}, got nothing`,
       );
     if (input.step.account === missingAccount && input.action === "execute")
       assertThat(
         input.output === input.allowed[1],
-        `Unknown account: ${self} doesn't have ${formatValue(input.step.account)}. Expected it to refuse ${describeInput(input)}, but the step ran (invariant 14)`,
+        anomalies.wrongDecision.of(input.sagaId, missingAccount),
+        `${self} doesn't have ${formatValue(input.step.account)}. Expected it to refuse ${describeInput(input)}, but the step ran`,
       );
   }
   for (const [peer, { published }] of contract.links) {
@@ -22,13 +25,15 @@ export function checkOutputs(self: NodeId, contract: ServiceContract, missingAcc
     const gap = numbers.findIndex((seq, i) => seq !== i + 1);
     assertThat(
       gap < 0,
-      `Gap in the numbers: ${self} sent ${peer} event ${numbers[gap]}. Expected event ${gap + 1} too, which ${peer} will wait for forever (invariant 12)`,
+      anomalies.skippedNumber.of(peer),
+      `${self} sent ${peer} event ${numbers[gap]}. Expected event ${gap + 1} too, which ${peer} will wait for forever`,
     );
     for (const [seq, input] of published) {
       const next = published.get(seq + 1);
       if (next && precedes(next, input))
-        throw new AssertionFailure(
-          `Numbered out of order: ${describeInput(next)} comes before ${describeInput(input)}. Expected their outputs to ${peer} in that order, got ${seq + 1} and ${seq} (invariant 13)`,
+        fail(
+          anomalies.outOfOrder.of(input.sagaId, next.sagaId),
+          `${describeInput(next)} comes before ${describeInput(input)}. Expected their outputs to ${peer} in that order, got ${seq + 1} and ${seq}`,
         );
     }
   }

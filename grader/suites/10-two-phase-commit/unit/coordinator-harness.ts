@@ -2,6 +2,7 @@ import { Stream } from "#lib/random";
 import { app, type NodeId, type SentMessage } from "#lib/sim";
 import type { CoordinatorMessage, Exercise, TransactionId } from "#protocol/10-two-phase-commit";
 import { assertEqual, assertThat, vary } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { SyncCountingHarness } from "./sync-counting-harness.ts";
 
 export const timeouts = { retryMs: 200, voteTimeoutMs: 500 };
@@ -18,7 +19,11 @@ export class CoordinatorHarness extends SyncCountingHarness<CoordinatorMessage> 
     const work = Object.fromEntries(participants.map((peer) => [peer, vary("work")]));
     const sent = this.receiveAndSettle(app, { type: "Submit", requestId: vary("r1"), work });
     const prepare = sent.map(({ message }) => message).findLast((message) => message.type === "Prepare");
-    assertThat(prepare !== undefined, `${this.node.self} received a Submit. Expected a Prepare, got none`);
+    assertThat(
+      prepare !== undefined,
+      anomalies.missingPrepare,
+      `${this.node.self} received a Submit. Expected a Prepare, got none`,
+    );
     return prepare.id;
   }
 
@@ -30,7 +35,12 @@ export class CoordinatorHarness extends SyncCountingHarness<CoordinatorMessage> 
   commit(): TransactionId {
     const id = this.submit();
     const sent = peers.flatMap((peer) => this.vote(id, peer, true));
-    assertEqual(listRecipients(sent, "Commit"), peers, `Everyone voted yes on ${id}. Recipients of Commit`);
+    assertEqual(
+      listRecipients(sent, "Commit"),
+      peers,
+      anomalies.missingDecision.of(id),
+      `everyone voted yes on ${id}. The recipients of Commit`,
+    );
     return id;
   }
 
@@ -41,7 +51,8 @@ export class CoordinatorHarness extends SyncCountingHarness<CoordinatorMessage> 
     assertEqual(
       listRecipients(sent, "Commit"),
       [],
-      `Nobody voted on ${id}. Recipients of Commit (invariant 3)`,
+      anomalies.prematureCommit.of(id),
+      `nobody voted on ${id}. The recipients of Commit`,
     );
   }
 

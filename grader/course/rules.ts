@@ -1,0 +1,162 @@
+/*
+ * Declares the rules that code is graded on. Each chapter lists its own in `rules.ts`, and its suite reports a failure by
+ * naming one of their anomalies. Points, hints and wrong answers depend on that name, and never on the message.
+ */
+import type { Anomaly, Rule, RuleClass } from "#lib/sim";
+
+/** An anomaly as it is declared, which has no subjects yet. */
+export interface DeclaredAnomaly extends Anomaly {
+  /** Returns the anomaly with the keys, IDs and nodes that it happened to. Missing ones are left out. */
+  of(...subjects: readonly (string | number | undefined)[]): Anomaly;
+}
+
+/** A rule as its author writes it. */
+export interface RuleDefinition {
+  readonly class: RuleClass;
+  /** The number and name of the rule in the chapter's list of invariants. Omit it for a rule that only a stub states. */
+  readonly invariant?: readonly [number: number, name: string];
+  /** The requirement as a clause, without a period. */
+  readonly statement: string;
+  /** The names of the ways of violating the rule, such as `{ lostCommit: "Lost commit" }`. */
+  readonly anomalies: { readonly [id: string]: string };
+}
+
+/** A rule with the names of its anomalies, as a rubric lists it. */
+export interface ListedRule extends Rule {
+  readonly anomalyNames: readonly string[];
+}
+
+type RuleDefinitions = { readonly [id: string]: RuleDefinition };
+
+type AnomalyId<Definitions extends RuleDefinitions> = {
+  [Id in keyof Definitions]: keyof Definitions[Id]["anomalies"];
+}[keyof Definitions];
+
+/** The rules of a chapter, and the anomalies of all of them by identifier. */
+export interface DeclaredRules<Definitions extends RuleDefinitions> {
+  readonly rules: readonly ListedRule[];
+  readonly anomalies: { readonly [Id in AnomalyId<Definitions>]: DeclaredAnomaly };
+}
+
+/**
+ * Declares a chapter's rules.
+ *
+ * @throws Error if two rules have the same number, or two anomalies the same identifier or name.
+ * @example
+ * export const { rules, anomalies } = defineRules({
+ *   uniqueIds: {
+ *     class: "safety",
+ *     invariant: [9, "unique IDs"],
+ *     statement: "no two transactions have the same ID",
+ *     anomalies: { reusedId: "Reused ID" },
+ *   },
+ * });
+ */
+export function defineRules<Definitions extends RuleDefinitions>(
+  definitions: Definitions,
+  { isImplicit = false } = {},
+): DeclaredRules<Definitions> {
+  const rules: ListedRule[] = [];
+  const anomalies: [string, DeclaredAnomaly][] = [];
+  for (const [id, { invariant, anomalies: names, ...fields }] of Object.entries(definitions)) {
+    const rule: Rule = {
+      id,
+      ...fields,
+      ...(invariant && { invariant: { number: invariant[0], name: invariant[1] } }),
+      ...(isImplicit && { isImplicit }),
+    };
+    rules.push({ ...rule, anomalyNames: Object.values(names) });
+    for (const [key, name] of Object.entries(names)) anomalies.push([key, declareAnomaly(name, rule)]);
+  }
+  assertDistinct(
+    "invariant number",
+    rules.flatMap(({ invariant }) => invariant?.number ?? []),
+  );
+  assertDistinct(
+    "anomaly identifier",
+    anomalies.map(([key]) => key),
+  );
+  assertDistinct(
+    "anomaly name",
+    anomalies.map(([, { name }]) => name),
+  );
+  return { rules, anomalies: Object.fromEntries(anomalies) as DeclaredRules<Definitions>["anomalies"] };
+}
+
+function declareAnomaly(name: string, rule: Rule): DeclaredAnomaly {
+  // A subject may come from a submission's message, so it can have any type.
+  const isPresent = (subject: unknown) => typeof subject === "string" || typeof subject === "number";
+  const of: DeclaredAnomaly["of"] = (...subjects) => ({
+    name,
+    rule,
+    subjects: subjects.filter(isPresent).map(String),
+  });
+  // An anomaly is copied between threads, which fails for an enumerable function.
+  return Object.defineProperty({ name, rule, subjects: [] }, "of", {
+    value: of,
+  }) as unknown as DeclaredAnomaly;
+}
+
+function assertDistinct(what: string, values: readonly (string | number)[]): void {
+  const repeated = values.find((value, i) => values.indexOf(value) < i);
+  if (repeated !== undefined) throw new Error(`The ${what} ${repeated} is declared twice.`);
+}
+
+/** Returns whether a rule is a cost or a convention, whose violation does no harm to a client's data or progress. */
+export function isMinorRule(rule: Rule): boolean {
+  return rule.class === "cost" || rule.class === "convention";
+}
+
+/** The rules that the runner and the testkit check in every chapter. */
+export const { rules: commonRules, anomalies: commonAnomalies } = defineRules(
+  {
+    noExceptions: {
+      class: "progress",
+      statement: "code doesn't throw or run forever",
+      anomalies: {
+        uncaughtException: "Uncaught exception",
+        missingValue: "Missing value",
+        frozenValue: "Modified frozen value",
+        runawayLoop: "Runaway loop",
+        stackOverflow: "Stack overflow",
+        loadError: "Load error",
+      },
+    },
+    correctUse: {
+      class: "progress",
+      statement: "a node uses the library correctly",
+      anomalies: { misuse: "API misuse" },
+    },
+    noFlood: {
+      class: "progress",
+      statement: "a node doesn't flood the network or its timers",
+      anomalies: { flood: "Flood" },
+    },
+    determinism: {
+      class: "progress",
+      statement: "a node's behavior depends only on the events that it has received",
+      anomalies: { nondeterminism: "Nondeterminism", sharedState: "Shared state" },
+    },
+    completion: {
+      class: "progress",
+      statement: "a run completes enough operations to be judged",
+      anomalies: { tooFewOperations: "Too few operations", undecidedHistory: "Undecided history" },
+    },
+    examples: {
+      class: "progress",
+      statement: "the examples in the text print what the text says",
+      anomalies: { failedExample: "Failed example" },
+    },
+    oneResult: {
+      class: "safety",
+      statement: "a duplicate of a reply tells the application nothing new",
+      anomalies: { duplicateReply: "Duplicate reply" },
+    },
+    budget: {
+      class: "cost",
+      statement: "a design stays within the budget of its challenge",
+      anomalies: { overBudget: "Over budget" },
+    },
+  },
+  { isImplicit: true },
+);
