@@ -82,8 +82,10 @@ export function describeEvent(
     case "message":
       if (event.isDuplicate) return `${actor} receives a {fault:duplicate} of ${what} from ${peer}.`;
       return `${act("receive")} ${what} from ${peers}.`;
-    case "lost":
-      return `${what} from ${peers} to ${actors} is {fault:lost}${/^lost/.test(note) || !note ? "" : `, because ${note}`}.`;
+    case "lost": {
+      const isExplained = event.reason === "blockedLink" || event.reason === "receiverDown";
+      return `${what} from ${peers} to ${actors} is {fault:lost}${isExplained ? `, because ${note}` : ""}.`;
+    }
     case "timer":
       return `The ${what} timer fires on ${actors}.`;
     case "write":
@@ -120,7 +122,7 @@ function describeTurningPoint(event: SceneEvent, { failure }: Recording): string
       return `${actor} resumes, unaware that any time has passed.`;
     case "fault":
       // The simulator announces the end of the fault phase even if there were no faults.
-      if (/^(no random faults|the faults end)/.test(note)) return undefined;
+      if (event.reason === "noFaults" || event.reason === "faultsEnd") return undefined;
       return `{fault:Fault:} ${toSentence(note.includes(actor) ? note : `${actor} ${note}`)}`;
     case "violation": {
       // A caption has no room for the invariant's name.

@@ -86,11 +86,11 @@ class Narrator {
   }
 
   #isNoteworthy(event: SceneEvent, isUnclaimed: boolean): boolean {
-    const { kind, index, cause = -1, note, now, before } = event;
+    const { kind, index, cause = -1, reason, now, before } = event;
     const pill = this.#getPill(event);
     const hasLabel = Boolean(pill?.text);
     // The reader must see the network drop or duplicate a message, whatever the scene thinks.
-    if (event.isDuplicate || (kind === "lost" && note === "lost by the network")) return hasLabel;
+    if (event.isDuplicate || reason === "drop") return hasLabel;
     if (!isUnclaimed) return false;
     if (kind === "lost") return hasLabel;
     if (kind === "send" && !this.#animation.actors.some(({ id }) => id === event.actor)) return false;

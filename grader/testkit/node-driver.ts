@@ -98,7 +98,7 @@ export class NodeDriver<Message> {
 
   /** Adds a line to the trace about a fault that affects the node, such as "receives no Ack for 500 ms". */
   noteFault(text: string): void {
-    this.#recorder?.addEvent("fault", undefined, text);
+    this.#recorder?.addFault(text);
   }
 
   /**
@@ -150,7 +150,8 @@ export class NodeDriver<Message> {
     const jumpMs = Math.max(ms, -this.nowMs - this.harness.clockErrorMs);
     this.harness.clockErrorMs += jumpMs;
     const text = `clock jumps ${jumpMs < 0 ? "back" : "forward"} by ${Math.abs(jumpMs)} ms`;
-    if (jumpMs !== 0) this.noteFault(text);
+    if (jumpMs !== 0)
+      this.#recorder?.addFault(text, { reason: "jump", summary: `${this.#model.self}'s ${text}` });
   }
 
   /** Crashes the node between handlers, and restarts it after `downMs`. By default, it loses all unsynced writes. */

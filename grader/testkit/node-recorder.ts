@@ -1,4 +1,11 @@
-import { app, type DiskImage, type Effect, type NodeId, type ObservedHarness } from "#lib/sim";
+import {
+  app,
+  type DiskImage,
+  type Effect,
+  type NodeId,
+  type ObservedHarness,
+  type RowDetail,
+} from "#lib/sim";
 import type { Trace } from "#lib/trace";
 
 /** Writes the events of a single node to a trace, in the same form as a simulation does. */
@@ -16,8 +23,22 @@ export class NodeRecorder {
   }
 
   /** Records an event that involves no other node. */
-  addEvent(kind: "start" | "restart" | "timer" | "crash" | "fault", payload?: unknown, note?: string): void {
+  addEvent(kind: "start" | "restart" | "timer" | "crash", payload?: unknown, note?: string): void {
     this.#eventRow = this.#trace.add(kind, this.#getNowMs(), this.#self, -1, undefined, payload, note);
+  }
+
+  /** Records a fault that affects the node. */
+  addFault(note: string, detail?: RowDetail): void {
+    this.#eventRow = this.#trace.add(
+      "fault",
+      this.#getNowMs(),
+      this.#self,
+      -1,
+      undefined,
+      undefined,
+      note,
+      detail,
+    );
   }
 
   /** Records something that happened out of the node's sight. */
@@ -58,7 +79,8 @@ export class NodeRecorder {
     if (effect.effect !== "send") return;
     const to = this.#formatName(effect.to);
     const sendRow = trace.add("send", ms, self, cause, to, effect.message);
-    if (isOutage && effect.to !== app) trace.add("lost", ms, to, sendRow, self, effect.message, "lost");
+    if (isOutage && effect.to !== app)
+      trace.add("lost", ms, to, sendRow, self, effect.message, "lost", { reason: "outage" });
     else trace.add("message", ms, to, sendRow, self, effect.message);
   }
 

@@ -2,7 +2,7 @@ import type { Stream } from "#lib/random";
 import type { Adversary, MessageFate, NodeId, Simulation } from "#lib/sim";
 import type { FaultDecisions } from "./decisions.ts";
 import { drawSwarm, type FaultKind, type Swarm } from "./swarm.ts";
-import { TimedFaults } from "./timed-faults.ts";
+import { noteFault, TimedFaults } from "./timed-faults.ts";
 
 /**
  * The length of a fault window, in ms. Partitions, pauses, slowdowns and clock jumps are decided once per
@@ -152,11 +152,15 @@ export class Nemesis implements Adversary {
       sim.restart(id);
     }
     const nodes = sim.nodeIds.some((id) => sim.isDestroyed(id)) ? "surviving nodes" : "nodes";
-    const note =
-      this.#untilMs > 0
-        ? `the faults end: all ${nodes} are up and reachable`
-        : "no random faults: all partitions and crashes are scripted by the scenario";
-    sim.note("", note);
+    if (this.#untilMs > 0)
+      noteFault(sim, "", "faultsEnd", `the faults end: all ${nodes} are up and reachable`);
+    else
+      noteFault(
+        sim,
+        "",
+        "noFaults",
+        "no random faults: all partitions and crashes are scripted by the scenario",
+      );
   }
 
   #injectClockFaults(sim: Simulation, id: NodeId): void {
@@ -172,7 +176,7 @@ export class Nemesis implements Adversary {
     if (skewMs !== 0) {
       this.#countFault("skew");
       sim.clock(id).jump(0, skewMs);
-      sim.note(id, `the clock of ${id} is ${skewMs} ms off`);
+      noteFault(sim, id, "skew", `the clock of ${id} is ${skewMs} ms off`);
     }
     // Drift is in parts per thousand. That is far more than in real clocks, because runs last only seconds.
     const drift = decisions.decide(
@@ -185,7 +189,12 @@ export class Nemesis implements Adversary {
     if (drift !== 0) {
       this.#countFault("drift");
       sim.clock(id).drift(0, 1 + drift / 1000);
-      sim.note(id, `the clock of ${id} runs ${Math.abs(drift)} ‰ too ${drift > 0 ? "fast" : "slow"}`);
+      noteFault(
+        sim,
+        id,
+        "drift",
+        `the clock of ${id} runs ${Math.abs(drift)} ‰ too ${drift > 0 ? "fast" : "slow"}`,
+      );
     }
   }
 
@@ -235,7 +244,14 @@ export class Nemesis implements Adversary {
     for (const a of inside) {
       for (const b of outside) this.#blockLinks(sim, [a, b], [b, a]);
     }
-    sim.note("", `a partition: ${inside.join(", ")} | ${outside.join(", ")}, for ${windowMs} ms`);
+    const sides = `${inside.join(", ")} | ${outside.join(", ")}`;
+    noteFault(
+      sim,
+      "",
+      "partition",
+      `a partition: ${sides}, for ${windowMs} ms`,
+      `${sides} cannot reach each other`,
+    );
   }
 
   /** Blocks the link with index `pair` among all ordered pairs of IDs, in one direction or both. */
@@ -250,7 +266,7 @@ export class Nemesis implements Adversary {
     if (kind === "partial") this.#blockLinks(sim, [to, from]);
     const description =
       kind === "partial" ? `${from} and ${to} cannot reach each other` : `${from} cannot reach ${to}`;
-    sim.note("", `${description}, for ${windowMs} ms`);
+    noteFault(sim, "", kind, `${description}, for ${windowMs} ms`, description);
   }
 
   #blockLinks(sim: Simulation, ...links: readonly (readonly [NodeId, NodeId])[]): void {
@@ -264,15 +280,16 @@ export class Nemesis implements Adversary {
     this.#countFault(kind);
     if (kind === "jump") {
       sim.clock(id).jump(sim.now, value);
-      sim.note(id, `the clock of ${id} jumps by ${value} ms`);
+      noteFault(sim, id, kind, `the clock of ${id} jumps by ${value} ms`);
     } else if (kind === "slow") {
       sim.slowDown(id, value);
       this.#undo.push(() => sim.slowDown(id, 0));
-      sim.note(id, `messages to ${id} take ${value} ms longer, for ${windowMs} ms`);
+      const summary = `messages to ${id} take ${value} ms longer`;
+      noteFault(sim, id, kind, `${summary}, for ${windowMs} ms`, summary);
     } else {
       sim.pause(id);
       sim.at(sim.now + value, () => sim.resume(id));
-      sim.note(id, `${id} is paused for ${value} ms`);
+      noteFault(sim, id, kind, `${id} is paused for ${value} ms`);
     }
   }
 

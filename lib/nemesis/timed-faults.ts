@@ -1,4 +1,4 @@
-import type { NodeId, Simulation } from "#lib/sim";
+import type { FaultReason, NodeId, Simulation } from "#lib/sim";
 import type { FaultDecisions } from "./decisions.ts";
 
 /**
@@ -47,10 +47,21 @@ export class TimedFaults {
   }
 }
 
+/** Adds a row for a fault to the trace. See `RowDetail` for `reason` and `summary`. */
+export function noteFault(
+  sim: Simulation,
+  node: NodeId,
+  reason: FaultReason,
+  text: string,
+  summary = text,
+): void {
+  sim.note(node, text, { reason, summary });
+}
+
 /** Crashes a node, and returns a function that restarts it. */
 function stopNode(sim: Simulation, id: NodeId, durationMs: number): () => void {
   sim.crash(id);
-  sim.note(id, `${id} is down for ${durationMs} ms`);
+  noteFault(sim, id, "stop", `${id} is down for ${durationMs} ms`);
   return () => sim.restart(id);
 }
 
@@ -64,8 +75,10 @@ function partition(sim: Simulation, entity: string, durationMs: number): () => v
   const others = other === undefined ? sim.ids.filter((id) => !group.includes(id)) : [other];
   const links = group.flatMap((a) => others.flatMap((b) => [[a, b] as const, [b, a] as const]));
   for (const [from, to] of links) sim.blockLink(from, to);
-  sim.note(
+  noteFault(
+    sim,
     "",
+    "cut",
     `${group.join(", ")} and ${other ?? "the others"} cannot reach each other for ${durationMs} ms`,
   );
   return () => {

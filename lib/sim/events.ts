@@ -162,6 +162,7 @@ export interface Recorder {
    * @param peer - The other end of a message.
    * @param payload - The message, timer or disk write.
    * @param note - Free text, such as a log line or the reason a message was lost.
+   * @param detail - The meaning of the note of a `"lost"` or `"fault"` row.
    */
   add(
     kind: RowKind,
@@ -171,6 +172,7 @@ export interface Recorder {
     peer?: string,
     payload?: unknown,
     note?: string,
+    detail?: RowDetail,
   ): number;
   /** Receives all the effects that the handler of the event in `row` requested, before their rows are added. */
   effects?(row: number, effects: readonly Effect[], appliedCount: number): void;
@@ -218,6 +220,34 @@ export type RowKind =
   | "log"
   | "fault"
   | "violation";
+
+/** What the note of a row means. Notes are for people, so code reads this instead. */
+export interface RowDetail {
+  readonly reason: LossReason | FaultReason;
+  /** Describes a fault as a clause of its own, and leaves out the length of a fault window. */
+  readonly summary?: string;
+}
+
+/**
+ * Why a message was lost: the network dropped it, its link was blocked, its receiver was down, it was inside a machine
+ * that crashed, or a test had cut its sender off.
+ */
+export type LossReason = "drop" | "blockedLink" | "receiverDown" | "hostCrashed" | "outage";
+
+/** What a `"fault"` row announces: the kind of an injected fault, the end of the fault phase, or that there is none. */
+export type FaultReason =
+  | "partition"
+  | "one-way"
+  | "partial"
+  | "cut"
+  | "stop"
+  | "pause"
+  | "slow"
+  | "skew"
+  | "drift"
+  | "jump"
+  | "faultsEnd"
+  | "noFaults";
 
 /** Fills in a violation's anomaly if it has none, and returns the fields that it contributes to a {@link Failure}. */
 export function resolveViolation(

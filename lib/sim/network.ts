@@ -1,6 +1,7 @@
 import { type Actor, getHostNode, getLink } from "./actor.ts";
 import type { ActorRegistry } from "./actor-registry.ts";
 import type { EventQueue, QueueEntry } from "./event-queue.ts";
+import type { LossReason } from "./events.ts";
 import { getTypeName } from "./json.ts";
 import { app, type NodeId } from "./node.ts";
 import type { SimulationOptions } from "./options.ts";
@@ -47,15 +48,11 @@ export class Network {
       return `${from.name} sent 10,000 messages within one second of virtual time, most recently ${getTypeName(message)} to ${target.name}`;
     }
     const { adversary, shouldDrop } = this.#options;
-    const dropReason =
-      link.blockCount > 0
-        ? describeBlockedLink(from, target)
-        : shouldDrop?.(from.id, to, message, n)
-          ? networkLossReason
-          : undefined;
-    const fate = dropReason ? undefined : adversary?.decideFate(from.id, to, n, now);
-    if (dropReason || fate?.lost) {
-      runHash.addRow("lost", now, to, cause, from.id, message, dropReason ?? networkLossReason);
+    const isBlocked = link.blockCount > 0;
+    const isDropped = isBlocked || shouldDrop?.(from.id, to, message, n);
+    const fate = isDropped ? undefined : adversary?.decideFate(from.id, to, n, now);
+    if (isDropped || fate?.lost) {
+      this.#recordLoss(isBlocked ? "blockedLink" : "drop", from, target, cause, message);
       return undefined;
     }
     const delayMs = typeof this.#delayMs === "number" ? this.#delayMs : this.#delayMs(from.id, to);
@@ -71,23 +68,30 @@ export class Network {
   checkDelivery(entry: QueueEntry): boolean {
     const to = entry.actor as Actor;
     const from = entry.from as Actor;
-    let dropReason: string | undefined;
-    if (!to.isUp) dropReason = `${to.name} is down`;
-    else if (entry.incarnation < 0)
-      dropReason = getLink(from, to).blockCount > 0 ? describeBlockedLink(from, to) : undefined;
+    let reason: NetworkLoss | undefined;
+    if (!to.isUp) reason = "receiverDown";
+    else if (entry.incarnation < 0) reason = getLink(from, to).blockCount > 0 ? "blockedLink" : undefined;
     else if (!getHostNode(to).isUp || getHostNode(to).incarnation !== entry.incarnation)
-      dropReason = "lost in the crash";
-    if (dropReason === undefined) return true;
-    this.#runHash.addRow("lost", this.#queue.now, to.name, entry.cause, from.name, entry.value, dropReason);
+      reason = "hostCrashed";
+    if (reason === undefined) return true;
+    this.#recordLoss(reason, from, to, entry.cause, entry.value);
     return false;
+  }
+
+  #recordLoss(reason: NetworkLoss, from: Actor, to: Actor, cause: number, message: unknown): void {
+    const { recorder } = this.#runHash;
+    if (!recorder) return;
+    const note = {
+      drop: "lost by the network",
+      blockedLink: `${from.name} cannot reach ${to.name}`,
+      receiverDown: `${to.name} is down`,
+      hostCrashed: "lost in the crash",
+    }[reason];
+    recorder.add("lost", this.#queue.now, to.name, cause, from.name, message, note, { reason });
   }
 }
 
-const networkLossReason = "lost by the network";
-
-function describeBlockedLink(from: Actor, to: Actor): string {
-  return `${from.name} cannot reach ${to.name}`;
-}
+type NetworkLoss = Exclude<LossReason, "outage">;
 
 function exceedsSendLimit(from: Actor, second: number): boolean {
   if (from.currentSecond !== second) {

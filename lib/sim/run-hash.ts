@@ -1,5 +1,5 @@
 import type { Actor } from "./actor.ts";
-import type { Recorder, RowKind } from "./events.ts";
+import type { Recorder, RowDetail, RowKind } from "./events.ts";
 import { handlerObserver } from "./handler-observer.ts";
 
 /** Maintains a rolling 64-bit hash of a run, and forwards trace rows to the recorder if there is one. */
@@ -35,8 +35,9 @@ export class RunHash {
     peer?: string,
     payload?: unknown,
     note?: string,
+    detail?: RowDetail,
   ): number {
-    return this.recorder === undefined ? -1 : this.recorder.add(kind, ms, actor, cause, peer, payload, note);
+    return this.recorder?.add(kind, ms, actor, cause, peer, payload, note, detail) ?? -1;
   }
 
   /** Appends a trace row that has only a note, and was caused by the current event. Returns its number, or -1. */

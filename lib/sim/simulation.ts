@@ -5,7 +5,7 @@ import { EffectExecutor } from "./apply-effects.ts";
 import type { Clock } from "./clock.ts";
 import type { DiskImage } from "./disk.ts";
 import { createEvent, EventQueue, type MutableSimEvent, type QueueEntry } from "./event-queue.ts";
-import type { Annotation, Effect, Failure, Invariant, Violation } from "./events.ts";
+import type { Annotation, Effect, Failure, Invariant, RowDetail, Violation } from "./events.ts";
 import { resolveViolation } from "./events.ts";
 import { runHandler } from "./handler.ts";
 import { Network } from "./network.ts";
@@ -240,8 +240,8 @@ export class Simulation {
   /**
    * Adds a description of a fault to the trace. Pass `""` as `node` if the fault isn't specific to one node.
    */
-  note(node: NodeId, text: string): void {
-    this.#runHash.addRow("fault", this.now, node, -1, undefined, undefined, text);
+  note(node: NodeId, text: string, detail?: RowDetail): void {
+    this.#runHash.addRow("fault", this.now, node, -1, undefined, undefined, text, detail);
   }
 
   /** Fails the run with a violation, whose default anomaly is given. Does nothing if the run has already failed. */

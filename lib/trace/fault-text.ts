@@ -131,13 +131,14 @@ function describeCrash(
   const handler = index.handlers(entity)[count];
   const crash = handler && index.findCrash(entity, handler.number);
   if (!handler || !crash) return { text: `${entity} crashes`, row: index.length, rows: [] };
-  const [, effectCount] = /of the (\d+) effects/.exec(crash.note ?? "") ?? [];
+  const { interrupted } = crash;
+  const effectCount = interrupted && interrupted.applied.length + interrupted.skipped.length;
   const event = describeEvent(handler);
   const parts = [`${entity} crashes at ${crash.ms} ms`];
   if (effectCount === undefined) parts.push(`right after ${event}`);
   else if (value === 0) {
     parts.push(
-      `before ${effectCount === "1" ? "the only effect" : `any of the ${effectCount} effects`} of ${event}`,
+      `before ${effectCount === 1 ? "the only effect" : `any of the ${effectCount} effects`} of ${event}`,
     );
   } else {
     parts.push(`after ${value} of the ${effectCount} effects of ${event}`);
@@ -194,14 +195,8 @@ function describePartition(
   group: readonly InjectedFault[],
 ): FaultDescription {
   const counts = group.map(({ count }) => count);
-  const notes = counts.flatMap((count) =>
-    index.notes(count * windowMs, "").filter(({ note }) => classifyPartitionNote(note) === kind),
-  );
-  const [first] = notes;
-  const who = stripDuration(first?.note ?? "some nodes are partitioned").replace(
-    /^a partition: (.*)$/,
-    "$1 cannot reach each other",
-  );
+  const [first] = counts.flatMap((count) => index.findFault(kind, count * windowMs, "") ?? []);
+  const who = first?.detail?.summary ?? "some nodes are partitioned";
   const [fromMs, toMs] = [Math.min(...counts) * windowMs, (Math.max(...counts) + 1) * windowMs];
   return {
     text: `${who} ${index.formatSpan(fromMs, toMs)}`,
@@ -210,46 +205,24 @@ function describePartition(
   };
 }
 
-function classifyPartitionNote(note = ""): string | undefined {
-  if (note.startsWith("a partition: ")) return "partition";
-  if (/^\S+ and \S+ cannot reach each other/.test(note)) return "partial";
-  return /^\S+ cannot reach \S+,/.test(note) ? "one-way" : undefined;
-}
-
-/** For each kind of fault, a substring that identifies the note that the nemesis wrote into the trace. */
-const noteMarkers: { readonly [kind: string]: string } = {
-  skew: " ms off",
-  drift: " too ",
-  jump: " jumps by ",
-  slow: " ms longer",
-  pause: " is paused ",
-  stop: " is down ",
-  cut: " cannot reach ",
-};
 /** The fault kinds whose `count` is a time in milliseconds rather than the index of a window. */
 const timedKinds: ReadonlySet<string> = new Set(["stop", "cut"]);
 
-/** Describes a fault that affects one node, such as a pause or clock skew, by quoting the nemesis's note. */
+/** Describes a fault that affects one node, such as a pause or clock skew, by quoting the nemesis's summary. */
 function describeNodeFault(index: TraceIndex, { kind, entity, count }: InjectedFault): FaultDescription {
   const isFromStart = kind === "skew" || kind === "drift";
   const atMs = isFromStart ? 0 : timedKinds.has(kind) ? count : count * windowMs;
-  const note = index
-    .notes(atMs, kind === "cut" ? "" : entity)
-    .find((row) => row.note?.includes(noteMarkers[kind] ?? kind));
+  const note = index.findFault(kind, atMs, kind === "cut" ? "" : entity);
   const when = isFromStart
     ? ""
     : kind === "slow"
       ? ` ${index.formatSpan(atMs, atMs + windowMs)}`
       : `, at ${atMs} ms`;
   return {
-    text: stripDuration(note?.note ?? `${entity} has a fault`) + when,
+    text: (note?.detail?.summary ?? `${entity} has a fault`) + when,
     row: note?.number ?? index.length,
     rows: note ? [note.number] : [],
   };
-}
-
-function stripDuration(note: string): string {
-  return note.replace(/, for \d+ ms$/, "");
 }
 
 /** Formats a number as an English ordinal: 1st, 2nd, 3rd, 11th. */

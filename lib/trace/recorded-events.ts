@@ -34,7 +34,8 @@ class EventList {
     return this.events[this.#indexes[row] ?? -1];
   }
 
-  addRow({ number: row, kind, ms, actor, peer, cause, payload, note, source, interrupted }: TraceRow): void {
+  addRow({ number: row, kind, ms, actor, peer, cause, payload, ...rest }: TraceRow): void {
+    const { note, detail, source, interrupted } = rest;
     const send = kind === "message" || kind === "lost" ? this.findByRow(cause) : undefined;
     const number = this.#numbers.get(row) ?? (kind === "send" ? undefined : this.#numbers.get(cause));
     if (send && number !== undefined) send.number ??= number;
@@ -48,6 +49,7 @@ class EventList {
       cause: this.#indexes[cause],
       payload: send ? undefined : payload,
       note,
+      reason: detail?.reason,
       source,
       interrupted,
     });

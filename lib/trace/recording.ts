@@ -1,6 +1,6 @@
 import type { Operation } from "#lib/history";
 import type { InjectedFault } from "#lib/nemesis";
-import type { EffectSource, Failure, RowKind, Rule } from "#lib/sim";
+import type { EffectSource, Failure, RowDetail, RowKind, Rule } from "#lib/sim";
 import type { InterruptedHandler } from "./effect-sources.ts";
 import type { JsonChange } from "./json-changes.ts";
 
@@ -61,6 +61,8 @@ export interface RecordedEvent {
   readonly payload?: unknown;
   /** Free text: a log line, a description of a fault, or the reason that a message was lost. */
   readonly note?: string;
+  /** Why a message was lost, or what a fault announces. A fault that a scenario scripts has none. */
+  readonly reason?: RowDetail["reason"];
   /** The virtual time at which a timer that was set will fire, in ms. */
   readonly dueMs?: number;
   /** The one-way links that are cut or healed. */

@@ -24,7 +24,7 @@ export class TraceIndex {
       endMs = row.ms;
     }
     this.#endMs = endMs;
-    this.#healMs = this.#notes.find(({ note }) => note?.startsWith("the faults end"))?.ms;
+    this.#healMs = this.#notes.find(({ detail }) => detail?.reason === "faultsEnd")?.ms;
   }
 
   /** Formats an interval as "from 250 to 500 ms", or as "from 250 ms on" if the run ended during it. */
@@ -93,9 +93,9 @@ export class TraceIndex {
     return before.slice(lastFlush + 1);
   }
 
-  /** Returns the fault notes recorded for `node` at time `ms`. Pass "" for notes about the whole network. */
-  notes(ms: number, node: string): readonly TraceRow[] {
-    return this.#notes.filter((row) => row.ms === ms && row.actor === node);
+  /** Returns the row that announces a fault of this kind at time `ms`. Pass "" as `node` for the whole network. */
+  findFault(kind: string, ms: number, node: string): TraceRow | undefined {
+    return this.#notes.find((row) => row.detail?.reason === kind && row.ms === ms && row.actor === node);
   }
 }
 

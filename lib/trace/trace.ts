@@ -1,4 +1,4 @@
-import type { Annotation, DiskImage, Effect, EffectSource, Recorder, RowKind } from "#lib/sim";
+import type { Annotation, DiskImage, Effect, EffectSource, Recorder, RowDetail, RowKind } from "#lib/sim";
 import { EffectSources, type InterruptedHandler } from "./effect-sources.ts";
 import { type StateChange, StateTracker } from "./states.ts";
 
@@ -23,6 +23,8 @@ export interface TraceRow {
   readonly payload: unknown;
   /** Free text, such as a log line, a description of a fault, or the reason that a message was lost. */
   readonly note: string | undefined;
+  /** The meaning of the note of a loss or an injected fault. */
+  readonly detail?: RowDetail | undefined;
   /** The statement of the submission that requested an effect. Only code that was compiled for a replay has one. */
   readonly source?: EffectSource | undefined;
   /** The handler that a crash interrupted, if it did. */
@@ -70,6 +72,7 @@ export class Trace implements Recorder {
   #cause = new Int32Array(1024);
   readonly #payloads: unknown[] = [];
   readonly #notes = new Map<number, string>();
+  readonly #details = new Map<number, RowDetail>();
   readonly #names: string[] = [""];
   readonly #nameIds = new Map<string, number>([["", 0]]);
   readonly #effects = new EffectSources();
@@ -99,6 +102,7 @@ export class Trace implements Recorder {
     peer?: string,
     payload?: unknown,
     note?: string,
+    detail?: RowDetail,
   ): number {
     const row = this.length++;
     if (row === this.#kind.length) this.#grow();
@@ -109,6 +113,7 @@ export class Trace implements Recorder {
     this.#cause[row] = cause;
     this.#payloads.push(payload);
     if (note) this.#notes.set(row, note);
+    if (detail) this.#details.set(row, detail);
     this.#effects.addRow(row, kind, cause);
     return row;
   }
@@ -141,6 +146,7 @@ export class Trace implements Recorder {
       cause: this.#cause[number] as number,
       payload: this.#payloads[number],
       note: this.#notes.get(number),
+      detail: this.#details.get(number),
       source: this.#effects.sources.get(number),
       interrupted: this.#effects.interruptions.get(number),
     };

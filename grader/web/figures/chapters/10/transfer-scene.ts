@@ -132,7 +132,8 @@ export const transferScene: Scene = {
       return "{fault:Atomicity is violated:} T1 has committed on one node and aborted on another.";
     if (kind === "lost")
       return (
-        event.note === "c is down" &&
+        event.reason === "receiverDown" &&
+        actor === "c" &&
         message.type === "Inquire" &&
         "{fault:Nobody answers.} Whoever is in doubt is blocked, and its account stays locked."
       );
