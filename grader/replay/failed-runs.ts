@@ -1,3 +1,4 @@
+import { commonAnomalies } from "../course/rules.ts";
 import type { PartVerdict, TestVerdict } from "../runner/score.ts";
 import { formatWholeTestReplay } from "../runner/test-replay.ts";
 
@@ -33,7 +34,7 @@ export function listScriptedFailures(parts: readonly PartVerdict[], seed: number
     const test = part.tests.find(({ status }) => status === "failed");
     const isScripted = test && canRerun(test) && test.outcome.replay === undefined;
     // A cost is a total over many runs, so the last events of one of them explain nothing.
-    if (test?.outcome.message.startsWith("Over budget on ")) return [];
+    if (test?.outcome.anomaly?.name === commonAnomalies.overBudget.name) return [];
     return isScripted ? [{ part, test, replay: formatWholeTestReplay(test.id, seed) }] : [];
   });
 }

@@ -227,10 +227,10 @@ function formatTestList(tests: readonly TestVerdict[]): string[] {
 
 /** Explains why a part counts as not started if its tests stopped at another part's `todo`. */
 function formatBlockedNote({ rubric, tests }: PartVerdict): string[] {
-  const other = tests.find((test) => !test.outcome.message.includes(`"${rubric.part}"`));
-  const [todo, part] = /todo\("(\d\d\.\d+)"\)/.exec(other?.outcome.message ?? "") ?? [];
-  if (part !== undefined) return wrap(`write ${part} first: this part reached its ${todo}`, 6);
-  return other ? wrap(other.outcome.message, 6) : [];
+  const other = tests.find(({ outcome }) => outcome.todo !== rubric.part);
+  if (!other) return [];
+  const { todo, message } = other.outcome;
+  return wrap(todo === undefined ? message : `write ${todo} first: this part reached its todo("${todo}")`, 6);
 }
 
 /** Returns the type errors of all parts and other files. Parts that share a file also share its errors. */

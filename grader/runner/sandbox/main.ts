@@ -13,7 +13,7 @@ import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { countOmittedLines, resetOutput, setOutputListener, submissionConsole } from "../worker/console.ts";
 import { pauseMeter, setMeterEnabled } from "../worker/cost-meter.ts";
 import { installMeteredBuiltIns } from "../worker/metered-built-ins.ts";
-import { setLoadingListener } from "../worker/module-loader.ts";
+import { ModuleLoadError, setLoadingListener } from "../worker/module-loader.ts";
 import { canShareProcess } from "../worker/process-sharing.ts";
 import type {
   EncodedEffect,
@@ -174,7 +174,14 @@ function reportFailure(failure: HandlerFailure, response: MutableResponse): void
 function serializeError(error: unknown, failure?: HandlerFailure): NonNullable<SandboxResponse["thrown"]> {
   const kind = failure?.kind === "misuse" ? { kind: "misuse" as const } : {};
   if (!(error instanceof Error)) return { name: "", message: String(error), stack: "", ...kind };
-  return { name: String(error.name), message: String(error.message), stack: String(error.stack), ...kind };
+  const file = error instanceof ModuleLoadError ? { file: String(error.file) } : {};
+  return {
+    name: String(error.name),
+    message: String(error.message),
+    stack: String(error.stack),
+    ...kind,
+    ...file,
+  };
 }
 
 function inspectNode(id: number, response: MutableResponse): void {

@@ -16,6 +16,9 @@ export interface SerializedError {
     readonly thrown?: Cause | undefined;
   };
   readonly seeds?: TestOutcome["seeds"];
+  /** The file of a `ModuleLoadError`, and the part of a `NotImplemented`. A submission can forge both. */
+  readonly file?: unknown;
+  readonly part?: unknown;
   readonly error?: unknown;
   readonly cause?: unknown;
 }
@@ -27,7 +30,6 @@ const maxSubjectLength = 200;
 
 /** The errors whose own message says everything, by name. */
 const selfExplanatoryErrors = new Map<string, Anomaly>([
-  ["ModuleLoadError", commonAnomalies.loadError],
   ["MisuseError", commonAnomalies.misuse],
   ["RunawayLoop", commonAnomalies.runawayLoop],
 ]);
@@ -42,11 +44,14 @@ export function explainError(thrown: SerializedError): TestOutcome {
   // A submission can give its own errors any name, but it can't give them an anomaly from inside a sandbox.
   const asserted = name === "AssertionFailure" && thrown.anomaly?.rule ? thrown.anomaly : undefined;
   const { replay, mismatch, thrown: thrownInRun } = (asserted && thrown.details) ?? {};
-  const cause = asserted ? thrownInRun : { name, message };
+  const cause = asserted ? thrownInRun : { name, message, file: thrown.file };
   // After a stack overflow, the top frame points at the start of the function. The second points at the recursive call.
   const where = findErrorLocation(thrown, isStackOverflow(cause) ? 1 : 0);
-  if (name === "NotImplemented")
-    return { status: "not-started", kind: name, message, ...getLocationField(message, where) };
+  if (name === "NotImplemented") {
+    const { part } = thrown;
+    const todo = typeof part === "string" && /^\d\d\.\d{1,3}$/.test(part) && { todo: part };
+    return { status: "not-started", kind: name, message, ...todo, ...getLocationField(message, where) };
+  }
 
   const known = cause && explainKnownCause(cause);
   const text =
@@ -91,6 +96,7 @@ function explainException(name: string, message: string, where: string | undefin
 interface Cause {
   readonly name: string;
   readonly message: string;
+  readonly file?: unknown;
 }
 
 /**
@@ -98,6 +104,11 @@ interface Cause {
  * if it replaces the usual one.
  */
 function explainKnownCause(cause: Cause): { anomaly: Anomaly; message?: string } | undefined {
+  if (cause.name === "ModuleLoadError") {
+    const { file, message } = cause;
+    const files = typeof file === "string" && /^[\w.-]{1,100}$/.test(file) ? [file] : [];
+    return { anomaly: commonAnomalies.loadError.of(...files), message };
+  }
   const anomaly = selfExplanatoryErrors.get(cause.name);
   if (anomaly) return { anomaly, message: cause.message };
   if (isStackOverflow(cause))

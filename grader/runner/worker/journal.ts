@@ -13,6 +13,8 @@ export interface TestOutcome {
   readonly kind?: string;
   /** The rule that a failed test violated, and how. Points and hints depend on this, and never on the message. */
   readonly anomaly?: Anomaly;
+  /** The part whose `todo` the test reached, such as "05.2", if its status is "not-started". */
+  readonly todo?: string;
   /** The values that `message` compares, if it compares two. */
   readonly mismatch?: Mismatch | undefined;
   /** A description of each injected fault in the minimized run. */

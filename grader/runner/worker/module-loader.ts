@@ -10,7 +10,16 @@ import type { LoadedSubmission, SubmissionExports } from "./submission-exports.t
 /** Thrown on using an export whose file failed to load or doesn't define it. The message is written for the learner. */
 export class ModuleLoadError extends Error {
   override readonly name = "ModuleLoadError";
+  /** The file that is at fault, such as "hash.ts". The export's own file may merely import it. */
+  readonly file: string;
+
+  constructor(file: string, message: string) {
+    super(message);
+    this.file = file;
+  }
 }
+
+type LoadFailure = Pick<ModuleLoadError, "file" | "message">;
 
 /**
  * The names in an import statement, each with a setter for its local variable or, for a re-export, its exported name.
@@ -88,10 +97,10 @@ export class InProcessSubmission implements LoadedSubmission {
   readonly #submission: CompiledSubmission;
   readonly #libraries: { [name: string]: object } = {};
   /**
-   * The error message of each file that failed to load. It isn't retried in other instances, since an infinite loop is
+   * The failure of each file that didn't load. It isn't retried in other instances, since an infinite loop is
    * slow to detect.
    */
-  readonly #failures = new Map<string, string>();
+  readonly #failures = new Map<string, LoadFailure>();
   readonly #moduleFunctions = new Map<string, ModuleFunction>();
   /** The setters of circular imports, to be called when the module that they import from has finished loading. */
   readonly #pendingImports = new Map<SubmissionExports, (() => void)[]>();
@@ -104,7 +113,7 @@ export class InProcessSubmission implements LoadedSubmission {
     // Expose only `todo`, so that a submission can't reset its own step count.
     if ("#lib/exercise" in libraries) this.setLibrary("#lib/exercise", { todo });
     for (const [file, message] of Object.entries(getSettings().unloadableFiles ?? {}))
-      this.#failures.set(file, message);
+      this.#failures.set(file, { file, message });
     let offset = 0;
     this.#counters = new Map(
       submission.files.map(({ file, locations }) => {
@@ -136,25 +145,26 @@ export class InProcessSubmission implements LoadedSubmission {
     const result: SubmissionExports = {};
     for (const [name, file] of Object.entries(this.#submission.exports)) {
       const exports = this.#load(file, loaded);
-      if (exports instanceof ModuleLoadError) result[name] = this.#recordLoadError(exports.message);
+      if (exports instanceof ModuleLoadError) result[name] = this.#recordLoadError(exports);
       else if (name in exports) result[name] = exports[name];
       else
-        result[name] = this.#recordLoadError(
-          `${this.#getPath(file)} does not export ${name}: write \`export\` before it, as the stub did.`,
-        );
+        result[name] = this.#recordLoadError({
+          file,
+          message: `${this.#getPath(file)} does not export ${name}: write \`export\` before it, as the stub did.`,
+        });
     }
     return result;
   }
 
   withMeteredInstance(use: (instance: SubmissionExports) => void): Promise<void> {
     const metered = new InProcessSubmission(insertCostProbes(this.#submission), this.#libraries);
-    for (const [file, message] of this.#failures) metered.#failures.set(file, message);
+    for (const [file, failure] of this.#failures) metered.#failures.set(file, failure);
     return withMeteredBuiltIns(async () => use(metered.instantiate()));
   }
 
-  #recordLoadError(message: string): () => never {
+  #recordLoadError({ file, message }: LoadFailure): () => never {
     this.loadErrors.add(message);
-    return createThrowingStub(message);
+    return createThrowingStub(file, message);
   }
 
   #load(
@@ -165,14 +175,15 @@ export class InProcessSubmission implements LoadedSubmission {
     const known = loaded.get(name);
     if (known) return known;
     const file = this.#submission.files.find((candidate) => candidate.file === name);
-    const fail = (message: string) => {
-      const failure = new ModuleLoadError(message);
-      this.#failures.set(name, message);
+    const fail = (message: string, culprit = name) => {
+      const failure = new ModuleLoadError(culprit, message);
+      this.#failures.set(name, { file: culprit, message });
       loaded.set(name, failure);
       return failure;
     };
-    const knownError = this.#failures.get(name) ?? file?.error;
-    if (knownError) return fail(knownError);
+    const earlier = this.#failures.get(name);
+    if (earlier) return fail(earlier.message, earlier.file);
+    if (file?.error) return fail(file.error);
     if (!file) {
       const intended = `${name.replace(/\.js$/, "")}.ts`;
       if (this.#submission.files.some((other) => other.file === intended))
@@ -200,7 +211,8 @@ export class InProcessSubmission implements LoadedSubmission {
       this.#pendingImports.delete(exports);
       return exports;
     } catch (error) {
-      return fail(error instanceof ModuleLoadError ? error.message : this.#describeLoadError(file, error));
+      if (error instanceof ModuleLoadError) return fail(error.message, error.file);
+      return fail(this.#describeLoadError(file, error));
     } finally {
       resetStepBudget();
       takeRunawayLocation();
@@ -259,15 +271,21 @@ export class InProcessSubmission implements LoadedSubmission {
     if (library) {
       const missing = names.find((name) => name !== "default" && name !== "*" && !(name in library));
       if (missing)
-        throw new ModuleLoadError(`${file.path} imports ${missing} from ${from}, which has no such export.`);
+        throw new ModuleLoadError(
+          file.file,
+          `${file.path} imports ${missing} from ${from}, which has no such export.`,
+        );
       return library;
     }
     if (!from.startsWith("./")) return {};
     const target = this.#load(from.slice(2), loaded);
-    if (target instanceof ModuleLoadError) throw new ModuleLoadError(target.message);
+    if (target instanceof ModuleLoadError) throw new ModuleLoadError(target.file, target.message);
     const missing = names.find((name) => name !== "*" && !(name in target));
     if (missing && this.#hasExports(from, loaded)) {
-      throw new ModuleLoadError(`${file.path} imports ${missing} from "${from}", which does not export it.`);
+      throw new ModuleLoadError(
+        file.file,
+        `${file.path} imports ${missing} from "${from}", which does not export it.`,
+      );
     }
     return target;
   }
@@ -313,9 +331,9 @@ function defineExport(exports: SubmissionExports, name: string, read: () => unkn
 }
 
 /** Returns a replacement for an export that failed to load. It throws when it is called or used with `new`. */
-function createThrowingStub(message: string): () => never {
+function createThrowingStub(file: string, message: string): () => never {
   return function throwLoadError(): never {
-    throw new ModuleLoadError(message);
+    throw new ModuleLoadError(file, message);
   };
 }
 

@@ -102,9 +102,10 @@ export function applyResponse({
   for (const part of todos ?? []) ignoreError(() => todo(sanitize(part)));
   if (runaway !== undefined) ignoreError(() => countIteration(sanitize(runaway), Number.POSITIVE_INFINITY));
   if (!thrown) return;
-  const { name, message, stack, kind } = thrown;
+  const { name, message, stack, kind, file } = thrown;
   if (name === "") throw sanitize(message);
   const error = kind === "misuse" ? reportMisuse(sanitize(message)) : new Error(sanitize(message));
+  if (file !== undefined) Object.assign(error, { file: sanitize(file) });
   throw Object.assign(error, { stack: sanitize(stack) }, kind !== "misuse" && { name: sanitize(name) });
 }
 

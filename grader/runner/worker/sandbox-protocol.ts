@@ -216,6 +216,8 @@ export interface SandboxResponse {
     readonly message: string;
     readonly stack: string;
     readonly kind?: "misuse";
+    /** The file of a `ModuleLoadError`. */
+    readonly file?: string;
   };
   /** Whether the handler returned a promise, which the simulator rejects. */
   readonly isPromise?: true;

@@ -105,7 +105,7 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
   const { workspace, onGoTo } = link;
   const report: FailureReport | undefined = state.result.reports[test.id];
   const printed = state.result.printed[test.id] ?? [];
-  const { message, anomaly, where, plot } = test.outcome;
+  const { message, anomaly, todo, where, plot } = test.outcome;
   const run = report?.viewerData;
   const mismatch = report && !run ? test.outcome.mismatch : undefined;
   const heading = test.name.replace(/^[a-z]+\b/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
@@ -129,7 +129,7 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
         <p>
           <LinkedText text={where ? `${text} ${where}` : text} onGoTo={onGoTo} />
         </p>
-        {test.status === "not-started" && <RemainingTodos {...{ message, workspace, onGoTo }} />}
+        {todo !== undefined && <RemainingTodos {...{ todo, workspace, onGoTo }} />}
       </article>
       {run && <RunView run={run} texts={state.texts} link={link} />}
       <div class="failure-details">

@@ -37,16 +37,15 @@ function InvariantLink({ text }: { text: string }) {
   );
 }
 
-/** Links to the remaining calls of the `todo` that a message names. They may be in another file than the open one. */
-export function RemainingTodos(props: { message: string; workspace: WorkspaceFiles; onGoTo: GoTo }) {
-  const { message, workspace, onGoTo } = props;
-  const call = /todo\("[\d.]+"\)/.exec(message)?.[0];
+/** Links to the remaining calls of a part's `todo`. They may be in another file than the open one. */
+export function RemainingTodos(props: { todo: string; workspace: WorkspaceFiles; onGoTo: GoTo }) {
+  const { todo, workspace, onGoTo } = props;
   const locations = workspace.files.flatMap((file) =>
     workspace
       .text(file)
       .split("\n")
       .flatMap((line, i) =>
-        call && line.includes(call) ? `exercises/${workspace.slug}/${file}:${i + 1}` : [],
+        line.includes(`todo("${todo}")`) ? `exercises/${workspace.slug}/${file}:${i + 1}` : [],
       ),
   );
   if (locations.length === 0) return null;
