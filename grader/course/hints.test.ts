@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findFailureHint, findUnusedPhrases, listHints, parseFailureHints } from "./hints.ts";
+import { findFailureHint, findUnusedHints, listHints, parseFailureHints } from "./hints.ts";
 
 const markdown = `# Hints
 
@@ -7,7 +7,7 @@ An introduction.
 
 ## 90.2
 
-> Lost write*crashed
+> Lost write
 > Stale read
 Sync
 first.
@@ -15,9 +15,11 @@ first.
 ## Any part
 
 > Lost write
+> Reused ID
 Write it down.
 `;
-const parsed = parseFailureHints(markdown.replaceAll("\n", "\r\n"), "hints.md", ["90.1", "90.2"]);
+const names = ["Lost write", "Stale read", "Reused ID"];
+const parsed = parseFailureHints(markdown.replaceAll("\n", "\r\n"), "hints.md", ["90.1", "90.2"], names);
 const getPart = (part: string) => ({
   part,
   hints: ["a", "b", "c"] as const,
@@ -25,12 +27,12 @@ const getPart = (part: string) => ({
 });
 
 test.each([
-  ["90.2", "Lost write: n1 crashed", "Sync first."],
-  ["90.2", "Stale read of x", "Sync first."],
-  ["90.2", "n1 crashed. Lost write", "Write it down."],
-  ["90.1", "Lost write: n1 crashed", "Write it down."],
-  ["90.1", "Stale read of x", undefined],
-])("in %s, the failure %j gets the hint %j", (part, failure, text) => {
+  ["90.2", "Lost write", "Sync first."],
+  ["90.2", "Stale read", "Sync first."],
+  ["90.2", "Reused ID", "Write it down."],
+  ["90.1", "Lost write", "Write it down."],
+  ["90.1", "Stale read", undefined],
+])("in %s, the anomaly %j gets the hint %j", (part, failure, text) => {
   expect(findFailureHint(getPart(part), failure)?.text).toBe(text);
 });
 
@@ -45,7 +47,7 @@ test("the hint about the failure comes first, and stays listed once it has been 
     "-Hint 2 of 3",
     "-Hint 3 of 3",
   ]);
-  expect(list("Lost write", "Sync first.").slice(0, 2)).toEqual([
+  expect(list("Reused ID", "Sync first.").slice(0, 2)).toEqual([
     "+About an earlier failure",
     "-About this failure",
   ]);
@@ -57,13 +59,14 @@ test.each([
   ["## 90.1\n\n> A phrase without a hint", "hints.md:3: a hint belongs under"],
   ["## 90.1\n\nA hint without a phrase", "hints.md:3: a hint belongs under"],
   ["> A phrase\nA hint without a part", "hints.md:1: a hint belongs under"],
+  ["## 90.1\n\n> Lost writes\nA hint", 'hints.md:3: rules.ts declares no anomaly named "Lost writes".'],
 ])("%j is rejected", (text, message) => {
-  expect(() => parseFailureHints(text, "hints.md", ["90.1"])).toThrow(message);
+  expect(() => parseFailureHints(text, "hints.md", ["90.1"], names)).toThrow(message);
 });
 
-test("a phrase is unused if no failure has it, or if an earlier hint always wins", () => {
+test("a hint is unused if no failure has its anomalies, or if an earlier hint always wins", () => {
   const parts = [getPart("90.1"), getPart("90.2")];
-  const failure = { part: "90.2", message: "Lost write: n1 crashed" };
-  expect(findUnusedPhrases(parts, [failure])).toEqual(["Lost write", "Stale read"]);
-  expect(findUnusedPhrases(parts, [failure, { ...failure, part: "90.1" }])).toEqual(["Stale read"]);
+  const failure = { part: "90.2", anomalyName: "Lost write" };
+  expect(findUnusedHints(parts, [failure])).toEqual(["Write it down."]);
+  expect(findUnusedHints(parts, [failure, { ...failure, part: "90.1" }])).toEqual([]);
 });

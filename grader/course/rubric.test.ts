@@ -1,16 +1,28 @@
 import { expect, test } from "vitest";
-import { readTestHeadings, readTestTitles, rubric } from "./rubric.ts";
+import { minorTestsHeading, readTestHeadings, readTestTitles, rubric, splitPoints } from "./rubric.ts";
 
 const readTitles = (text: string) => readTestTitles("1-add.test.ts", [{ path: "1-add.test.ts", text }]);
 
 test("an invalid rubric is rejected", () => {
   const part = { part: "90.1", title: "Add", points: 3, file: "add.ts", hints: ["a", "b", "c"] } as const;
   const buildWith = (change: object) => () =>
-    rubric({ chapter: "90-counter", title: "Counting", parts: [{ ...part, ...change }] });
+    rubric({ chapter: "90-counter", title: "Counting", rules: [], parts: [{ ...part, ...change }] });
   expect(buildWith({})).not.toThrow();
   expect(buildWith({ part: "05.1" })).toThrow("must have an ID of the form 90.N");
   expect(buildWith({ points: 0 })).toThrow("has no points");
   expect(buildWith({ hints: ["a", "b", " "] })).toThrow("needs three hints");
+  expect(buildWith({ teaches: ["thrift"] })).toThrow(`teaches "thrift", which isn't in rules.ts`);
+});
+
+test("the tests of costs and conventions share at most a tenth of the points, and never more than an even share", () => {
+  const split = (ordinary: number, minor: number) => {
+    const headings = [...Array(ordinary).fill("Basics"), ...Array(minor).fill(minorTestsHeading)];
+    return splitPoints({ points: 10, tests: headings, headings });
+  };
+  expect(split(3, 0)).toEqual([333, 334, 333]);
+  expect(split(2, 1)).toEqual([450, 450, 100]);
+  expect(split(2, 2)).toEqual([450, 450, 50, 50]);
+  expect(split(19, 1)).toEqual(Array(20).fill(50));
 });
 
 test("titles are read in order, with either kind of quotes", () => {

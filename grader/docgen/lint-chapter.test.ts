@@ -5,6 +5,7 @@ import { listChapterFiles } from "../course/chapter-text.ts";
 import { listChapters, loadRubric, readPristineStubs } from "../course/chapters.ts";
 import { projectRoot } from "../course/paths.ts";
 import type { Rubric } from "../course/rubric.ts";
+import { defineRules } from "../course/rules.ts";
 import {
   findBrokenLinks,
   findCharacterArt,
@@ -96,8 +97,12 @@ const hints = ["Why?", "See there.", "Do so."] as const;
 const rubric: Rubric = {
   chapter: "90-counter",
   title: "Counter",
+  rules: defineRules({
+    one: { class: "safety", invariant: [1, "one"], statement: "it adds", anomalies: {} },
+    two: { class: "progress", invariant: [2, "two"], statement: "it counts", anomalies: {} },
+  }).rules,
   parts: [
-    { part: "90.1", title: "Add", points: 3, file: "add.ts", tests: ["it adds (invariant 2)"], hints },
+    { part: "90.1", title: "Add", points: 3, file: "add.ts", tests: ["it adds"], hints },
     { part: "90.2", title: "Count", points: 5, file: "count.ts", tests: ["it counts"], hints, stretch: true },
   ],
 };
@@ -110,7 +115,8 @@ const validChapter = [
   "## 90.2 Count",
   "`exercises/90-counter/count.ts`, stretch, 5 points.",
   "## Invariants",
-  "1. One.\n2. Two.",
+  "A part that violates safety invariant 1 earns at most half of its points.",
+  "1. **One.** It adds.\n2. Two.",
   ...[
     "Break it",
     "How we differ from an abacus",
@@ -146,7 +152,9 @@ test.each([
   ],
   ["3 points", "3 marks", 'x.md:7 is missing "3 points"'],
   ["count.ts`, stretch", "count.ts`, more", 'x.md:11 is missing "stretch"'],
-  ["\n2. Two.", "", "lists 1 invariants, but the rubric cites invariant 2"],
+  ["\n2. Two.", "", 'must list "two" as invariant 2'],
+  ["2. Two.", "2. Two.\n3. Three.", "lists invariant 3, which rules.ts doesn't declare"],
+  ["invariant 1 earns", "invariant 1 or 2 earns", 'must say "A part that violates safety invariant 1 earns'],
   [
     "## Recap",
     "## Wrap-up",

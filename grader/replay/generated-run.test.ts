@@ -1,14 +1,15 @@
 import { expect, test } from "vitest";
+import { commonAnomalies } from "../course/rules.ts";
 import { setModuleLoader } from "../runner/worker/chapter-modules.ts";
 import { AssertionFailure, checkProperty } from "../testkit/index.ts";
 import { minimizeGeneratedRun } from "./generated-run.ts";
 
-test("shrinking keeps to the violated invariant, even if the message doesn't cite it", async () => {
+test("shrinking keeps to the same anomaly", async () => {
   const run = () =>
     checkProperty((random) => {
       const count = random.int(1_000_000);
-      const invariant = count >= 10 ? "safety" : "liveness";
-      throw new AssertionFailure(`The count is ${count}`, { invariant });
+      const anomaly = count >= 10 ? commonAnomalies.duplicateReply : commonAnomalies.tooFewOperations;
+      throw new AssertionFailure(anomaly, `The count is ${count}`);
     });
   setModuleLoader(async (_id, submission) => (submission ? [{ name: "counts", run }] : {}));
   const messages: string[] = [];

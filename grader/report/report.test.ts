@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
 import { type Rubric, splitPoints } from "../course/rubric.ts";
-import { formatTestHeading, scoreChapter, scorePart } from "../runner/score.ts";
+import { scoreChapter, scorePart } from "../runner/score.ts";
 import type { TestOutcome } from "../runner/worker/journal.ts";
 import { buildReport } from "./json.ts";
 import { formatNextStep } from "./next-step.ts";
@@ -54,7 +54,7 @@ test("a failure shows the invariant, message, faults, trace and footer, in that 
 
     ✗ two
 
-      Invariant 1 violated: sums are right.
+      Invariant 1 (sums) violated: sums are right.
 
       c1 added 2 and 2: expected 4, got 5.
 
@@ -78,20 +78,6 @@ test("a failure shows the invariant, message, faults, trace and footer, in that 
     "Next: fix 90.1 in exercises/90-counter/add.ts, or get a hint:\n      npm run hint 90.1",
   );
   expect(formatProgress([verdict])).toBe("[#############################...........] 9.6 of 13 points");
-});
-
-test("a heading omits its invariant numbers if the message cites one", () => {
-  const name = "a suspect may answer (invariants 3 and 4)";
-  const heading = (outcome: Partial<TestOutcome>) =>
-    formatTestHeading({
-      name,
-      status: "failed",
-      maxPoints: 0,
-      outcome: { status: "failed", message: "n1 is dead", ...outcome },
-    });
-  expect(heading({})).toBe(name);
-  expect(heading({ message: "n1 is dead (invariant 6)" })).toBe("a suspect may answer");
-  expect(heading({ invariant: "the dead stay dead (invariants 6 to 8)" })).toBe("a suspect may answer");
 });
 
 test("a long list of faults keeps the last ones and says where to find the rest", () => {
@@ -251,7 +237,7 @@ test("the next step doesn't blame one file if a part spans several", () => {
     );
     return formatNextStep([scoreChapter(spreads, scored, [])], () => context);
   };
-  const { invariant: _, ...unitFailure } = violated;
+  const { replay: _, ...unitFailure } = violated;
   expect(step(unitFailure)).toBe("Next: fix 90.1 in exercises/90-counter/add.ts or a related file.");
   expect(step(violated)).toBe("Next: fix the bug that 90.1 found; the trace shows where to look.");
   expect(step(todo)).toContain("fix 90.1 in");

@@ -8,6 +8,7 @@ const part = { title: "Add", file: "add.ts", hints: ["a", "b", "c"] } as const;
 export const chapter: Rubric = {
   chapter: "90-counter",
   title: "Counting",
+  rules: [],
   parts: [
     { ...part, part: "90.1", points: 10, tests: ["one", "two", "three"] },
     { ...part, part: "90.2", points: 3, tests: ["four", "five"] },
@@ -28,7 +29,16 @@ export const violated: TestOutcome = {
   status: "failed",
   kind: "AssertionFailure",
   message: "c1 added 2 and 2: expected 4, got 5.",
-  invariant: "sums are right (invariant 1)",
+  anomaly: {
+    name: "Wrong sum",
+    rule: {
+      id: "sums",
+      class: "progress",
+      statement: "sums are right",
+      invariant: { number: 1, name: "sums" },
+    },
+    subjects: ["c1"],
+  },
   faults: ["the 1st message from n1 to c1 is lost"],
   trace: ["1   c1 → n1   Add 2 2", "2   n1 → c1   5"],
   finalStates: ["n1 final state: sum = 5"],

@@ -62,7 +62,7 @@ test("a violated invariant is reported with its message and replay string", asyn
   expect(verdict.parts[0]?.points).toBe(667);
   expect(verdict.parts[0]?.tests[0]?.outcome).toMatchObject({
     message: "2 + 2: expected 4, got 5",
-    invariant: "sums are right (invariant 1)",
+    anomaly: { name: "Wrong sum" },
     replay: "90/add:7",
   });
 });

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { PartRubric } from "../course/rubric.ts";
+import { defineRules } from "../course/rules.ts";
 import { formatCap, formatPoints, scorePart } from "./score.ts";
 import { parseTestReplay } from "./test-replay.ts";
 import type { TestOutcome } from "./worker/journal.ts";
@@ -11,8 +12,23 @@ const rubric: PartRubric = {
   hints: ["a", "b", "c"],
   points: 8,
   tests: ["one", "two", "three", "four"],
-  safetyInvariants: [1, 2],
 };
+
+const { anomalies } = defineRules({
+  durable: {
+    class: "safety",
+    invariant: [2, "durability"],
+    statement: "no write is lost",
+    anomalies: { lostWrite: "Lost write" },
+  },
+  sums: { class: "safety", statement: "sums are right", anomalies: { wrongSum: "Wrong sum" } },
+  live: {
+    class: "progress",
+    invariant: [3, "liveness"],
+    statement: "it replies",
+    anomalies: { stall: "Stall" },
+  },
+});
 
 /** Scores a part in which the last tests fail as given, and the others pass. */
 function score(...failures: Omit<TestOutcome, "status">[]) {
@@ -29,27 +45,24 @@ function score(...failures: Omit<TestOutcome, "status">[]) {
   });
 }
 
-test("a violated safety invariant caps the part at half, and the verdict says so", () => {
-  const verdict = score({ message: "Lost write (invariant 2): expected 1, got 0" });
+test("a violated safety rule caps the part at half, whatever its message says, and the verdict says so", () => {
+  const verdict = score({ anomaly: anomalies.lostWrite, message: "c-1 (invariant 99) was lost" });
   expect(verdict.points).toBe(400);
   expect(formatCap(verdict)).toContain(
     "capped at half of its points, because it violates safety invariant 2",
   );
-  expect(score({ message: "x was lost", invariant: "no write is lost (invariants 1 and 2)" }).cappedBy).toBe(
-    1,
+  expect(formatCap(score({ anomaly: anomalies.wrongSum, message: "" }))).toContain(
+    "a safety rule: sums are right.",
   );
 });
 
-test.for(["No reply (invariant 3)", "No reply (invariants 1 and 3)", "No reply after 1 ms"])(
-  "a failure that may not be about safety costs only its own points: %s",
-  (message) => {
-    expect(score({ message }).points).toBe(600);
-    expect(formatCap(score({ message }))).toBeUndefined();
-  },
-);
+test("any other failure costs only its own points, whatever its message says", () => {
+  const verdict = score({ anomaly: anomalies.stall, message: "Lost write (invariant 2)" });
+  expect([verdict.points, formatCap(verdict)]).toEqual([600, undefined]);
+});
 
 test("the cap never raises a score", () => {
-  const lost = { message: "Lost write (invariant 1)" };
+  const lost = { anomaly: anomalies.lostWrite, message: "x was lost" };
   expect(score(lost, lost, lost).points).toBe(200);
 });
 

@@ -1,11 +1,18 @@
 import { expect, test } from "vitest";
 import { app, type Context, type Node, type NodeId } from "#lib/sim";
+import { defineRules } from "../course/rules.ts";
 import { assertThat } from "./assert.ts";
 import { checkNode } from "./check-node.ts";
 
 type Message = { readonly type: "Save" | "Saved" | "Copy" | "Copied"; readonly id: number };
 type Ctx = Context<Message, "Retry" | "Flush">;
 type Bug = "no sync" | "sync after send" | "gives up" | "uses its clock" | "counts duplicates";
+
+const { anomalies } = defineRules({
+  ids: { class: "safety", statement: "IDs are unique", anomalies: { reusedId: "Reused ID" } },
+  copies: { class: "safety", statement: "only a copied ID is saved", anomalies: { lostCopy: "Lost copy" } },
+  liveness: { class: "progress", statement: "it finishes", anomalies: { stall: "Stall" } },
+});
 
 const retryMs = 100;
 
@@ -70,7 +77,7 @@ function checkSender(bug?: Bug, batchMs = 0): void {
         replyTypes: ["Copied"],
         retries: {
           withinMs: retryMs,
-          invariant: 2,
+          anomaly: anomalies.stall,
           describeWork: () => (pending.size > 0 ? "a copy" : undefined),
         },
         events: { save: { weight: 1, run: () => node.deliver(app, { type: "Save", id: 0 }) } },
@@ -82,12 +89,13 @@ function checkSender(bug?: Bug, batchMs = 0): void {
             node.expectWithin(
               0,
               () => sentCount > before,
+              anomalies.stall,
               () => "n1 sent no Copy",
             );
         },
         onSend(_to, { type, id }) {
           if (type !== "Copy") return;
-          assertThat(id > highestBeforeCrash, `n1 reused ID ${id}`);
+          assertThat(id > highestBeforeCrash, anomalies.reusedId.of(id), `n1 reused ID ${id}`);
           if (id > highest) pending.add(id);
           [highest, sentCount] = [Math.max(highest, id), sentCount + 1];
         },
@@ -99,6 +107,7 @@ function checkSender(bug?: Bug, batchMs = 0): void {
         finish: () =>
           assertThat(
             node.runHealthy(2 * retryMs, () => pending.size === 0),
+            anomalies.stall,
             "n1 never finished",
           ),
       };
@@ -115,12 +124,75 @@ test("a node that batches for too long misses its deadline", () => {
   expect(() => checkSender(undefined, 6)).toThrow("n1 sent no Copy");
 });
 
-test.for<[Bug, string | RegExp]>([
+test.for<[Bug, string]>([
   ["no sync", "n1 reused ID"],
   ["sync after send", "n1 reused ID"],
-  ["gives up", /stopped retrying|never finished/],
-  ["uses its clock", /stopped retrying|never finished/],
+  ["gives up", "Stall"],
+  ["uses its clock", "Stall"],
   ["counts duplicates", "Duplicate reply"],
 ])("the built-in faults expose the bug: %s", ([bug, message]) => {
   expect(() => checkSender(bug)).toThrow(message);
+});
+
+/** Asks its peer for each Save, and claims success when the bug says so. Unlike `Sender`, it never falls silent. */
+function createAsker(bug: "none" | "gives up" | "credits the latest"): Node<Message, "Retry"> {
+  let [latest, tries] = [0, 0];
+  const report = (ctx: Context<Message, "Retry">) => {
+    ctx.send(app, { type: "Saved", id: latest });
+    ctx.cancelTimer("Retry");
+  };
+  const ask = (ctx: Context<Message, "Retry">) => {
+    ctx.send("n2", { type: "Copy", id: latest });
+    ctx.setTimer("Retry", retryMs);
+  };
+  return {
+    onMessage(ctx, _from, { type, id }) {
+      if (type === "Save") {
+        [latest, tries] = [id, 0];
+        ask(ctx);
+      } else if (id === latest || bug === "credits the latest") report(ctx);
+    },
+    onTimer: (ctx) => (bug === "gives up" && ++tries > 100 ? report(ctx) : ask(ctx)),
+  };
+}
+
+/** Checks an asker with random faults that are too rare to matter, so that only the enumerated ones can expose a bug. */
+function checkAsker(bug: Parameters<typeof createAsker>[0]): void {
+  const rare = 1e-9;
+  checkNode<Message>(
+    (_, node) => {
+      let saveCount = 0;
+      const copied = new Set<number>();
+      const save = () => node.deliver(app, { type: "Save", id: ++saveCount });
+      return {
+        self: "n1",
+        peers: ["n2"],
+        timeScaleMs: retryMs,
+        faultWeights: {
+          deliver: rare,
+          drop: rare,
+          outage: rare,
+          wait: 0,
+          healthyPeriod: 0,
+          duplicate: 0,
+          clockJump: 0,
+          crash: 0,
+          crashInHandler: 0,
+        },
+        events: { save: { weight: 1, run: save } },
+        createNode: () => createAsker(bug),
+        onDeliver: (_from, { type, id }) => void (type === "Copied" && copied.add(id)),
+        onSend: (to, { id }) =>
+          assertThat(to !== app || copied.has(id), anomalies.lostCopy, `${id} has no copy`),
+        onPeerReceive: (peer, { id }) => node.enqueue(peer, { type: "Copied", id }),
+      };
+    },
+    { runs: 40 },
+  );
+}
+
+test("each type of reply is withheld, and delivered after the sender has moved on, without opting in", () => {
+  checkAsker("none");
+  expect(() => checkAsker("gives up")).toThrow("Lost copy");
+  expect(() => checkAsker("credits the latest")).toThrow("Lost copy");
 });

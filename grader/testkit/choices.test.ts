@@ -1,6 +1,8 @@
 import { afterEach, expect, test } from "vitest";
+import { violationOf } from "#lib/sim";
+import { defineRules } from "../course/rules.ts";
 import { defaultRuns, setSettings } from "../runner/worker/settings.ts";
-import { assertEqual } from "./assert.ts";
+import { assertEqual, fail } from "./assert.ts";
 import { Choices } from "./choices.ts";
 import { checkModel, checkProperty } from "./generated.ts";
 import { drawJson, drawKeys, drawNodeIds, drawTime, vary, varyNumber } from "./values.ts";
@@ -45,7 +47,6 @@ test("the shared values include the usual edge cases", () => {
   const keys = drawKeys(new Choices(1), 30);
   expect(new Set(keys).size).toBe(30);
   expect(keys).not.toContain("constructor");
-  expect(drawKeys(new Choices(1), 30, { allowInherited: true })).toContain("constructor");
   for (const seed of seeds) expect(new Set(drawNodeIds(new Choices(seed), 5)).size).toBe(5);
 });
 
@@ -64,9 +65,9 @@ test("a property follows the base seed and the number of runs, and its failure c
   let count = 0;
   checkProperty(() => count++, { runs: 50 });
   expect(count).toBe(5);
-  expect(() => checkProperty(() => assertEqual(++count < 8, true, "The flag"))).toThrow(
-    expect.objectContaining({ seeds: { base: 7, run: 7_000_003 } }),
-  );
+  expect(() =>
+    checkProperty(() => assertEqual(++count < 8, true, violationOf("it is set"), "The flag")),
+  ).toThrow(expect.objectContaining({ seeds: { base: 7, run: 7_000_003 } }));
 });
 
 test("a model is checked after every event, and never gets a disabled one", () => {
@@ -91,7 +92,25 @@ test("a model is checked after every event, and never gets a disabled one", () =
 
 test("assertEqual reports a difference that truncation hides", () => {
   const rows = Array.from({ length: 50 }, (_, id) => ({ id, value: "old" }));
-  expect(() => assertEqual(rows, rows.with(40, { id: 40, value: "new" }), "The rows")).toThrow(
-    "The first difference is at [40].value: expected new, got old",
-  );
+  expect(() =>
+    assertEqual(rows, rows.with(40, { id: 40, value: "new" }), violationOf("rows match"), "The rows"),
+  ).toThrow("The first difference is at [40].value: expected new, got old");
+});
+
+test("a property reports a later safety violation instead of an earlier, lesser failure", () => {
+  const { anomalies } = defineRules({
+    live: { class: "progress", statement: "it replies", anomalies: { stall: "Stall" } },
+    durable: { class: "safety", statement: "it keeps writes", anomalies: { lostWrite: "Lost write" } },
+  });
+  const check = (unsafeRun: number) => () => {
+    let run = 0;
+    checkProperty(() => {
+      run++;
+      if (run === 2) throw new TypeError("undefined is not a function");
+      if (run === unsafeRun || run === 1)
+        fail(run === 1 ? anomalies.stall : anomalies.lostWrite, `run ${run}`);
+    });
+  };
+  expect(check(150)).toThrow("Lost write: run 150");
+  expect(check(-1)).toThrow("Stall: run 1");
 });

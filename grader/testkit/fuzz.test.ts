@@ -1,8 +1,10 @@
 import { expect, test } from "vitest";
+import { historyInvariant } from "#lib/check";
 import { parseReplay, run, scenario } from "#lib/nemesis";
-import type { AnyNode, Violation } from "#lib/sim";
+import { type AnyNode, type Violation, violationOf } from "#lib/sim";
+import { commonAnomalies } from "../course/rules.ts";
 import { AssertionFailure } from "./assert.ts";
-import { runScenario } from "./fuzz.ts";
+import { fuzz, runScenario } from "./fuzz.ts";
 
 class Echo {
   onMessage(): void {}
@@ -25,7 +27,7 @@ function createScenario(check: (issued: number) => Violation | undefined) {
             onMessage: () => {},
           },
         },
-        invariants: [{ name: "all is well", onEnd: () => check(issued.length) }],
+        invariants: [{ anomaly: violationOf("all is well"), onEnd: () => check(issued.length) }],
         completed: () => issued.length,
       };
     },
@@ -58,7 +60,7 @@ test("fails, without citing an invariant, if no retry reaches a verdict", () => 
   ).toThrow(
     expect.objectContaining({
       name: "AssertionFailure",
-      invariant: undefined,
+      anomaly: commonAnomalies.undecidedHistory,
       message: expect.stringMatching(/^The checker gave up/),
     }),
   );
@@ -74,8 +76,8 @@ test("includes the skipped operations in the replay string of a failing retry", 
     }
   })() as AssertionFailure;
   expect(thrown).toBeInstanceOf(AssertionFailure);
-  expect(thrown.replay).toBe("00/requests:1:skip.c1.1+skip.c1.3+skip.c1.5+skip.c1.7");
-  const { seed, injectedFaults = [] } = parseReplay(thrown.replay ?? "");
+  expect(thrown.details.replay).toBe("00/requests:1:skip.c1.1+skip.c1.3+skip.c1.5+skip.c1.7");
+  const { seed, injectedFaults = [] } = parseReplay(thrown.details.replay ?? "");
   expect(run(failing, submission, { seed, injectedFaults }).failure?.message).toBe("The check failed.");
 });
 
@@ -83,4 +85,32 @@ test("reports nondeterminism if a failure doesn't reproduce", () => {
   let runs = 0;
   const failing = createScenario(() => (runs++ === 0 ? "The check failed." : undefined));
   expect(() => runScenario(failing, submission)).toThrow(/failed the first time, but not the second time/);
+});
+
+/** Creates a scenario whose runs never finish, and whose history is invalid under the given seed. */
+function createStuckScenario(unsafeSeed: number) {
+  const stuck = {
+    ...commonAnomalies.tooFewOperations,
+    rule: { id: "live", class: "progress", statement: "it ends" },
+  } as const;
+  const base = createScenario(() => undefined);
+  return scenario<typeof submission>({
+    ...base,
+    build: (context) => ({
+      ...base.build(context),
+      invariants: [
+        historyInvariant(violationOf("no write is lost"), () =>
+          context.seed === unsafeSeed
+            ? { ok: false, witness: { text: "Lost write.", operations: [] } }
+            : { ok: "unknown", reason: "" },
+        ),
+      ],
+      eventually: [{ anomaly: stuck, check: () => `run ${context.seed} is stuck` }],
+    }),
+  });
+}
+
+test("a safety violation is reported even if the run is stuck, and earlier runs failed for a lesser reason", async () => {
+  await expect(fuzz(createStuckScenario(5), submission)).rejects.toThrow("Lost write.");
+  await expect(fuzz(createStuckScenario(-1), submission)).rejects.toThrow("run 1 is stuck");
 });

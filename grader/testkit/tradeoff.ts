@@ -6,7 +6,7 @@ import {
   type Tradeoff,
   type TradeoffPoint,
 } from "../runner/worker/tradeoff-plot.ts";
-import { assertThat } from "./assert.ts";
+import { AssertionFailure } from "./assert.ts";
 
 /**
  * Plots the submission's two costs next to those of the reference designs, and asserts that both are within budget. The
@@ -42,7 +42,8 @@ export function assertWithinBudget(budget: CostBudget, cost: number): void {
 }
 
 function assertNoExcess(excesses: readonly string[]): void {
-  assertThat(excesses.length === 0, commonAnomalies.overBudget, excesses.join("; "));
+  if (excesses.length > 0)
+    throw new AssertionFailure(commonAnomalies.overBudget, `Over budget on ${excesses.join(", and on ")}`);
 }
 
 function describeExcess({ label, unit, budget }: CostBudget, cost: number): string[] {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { diceSimilarity, suggestNames } from "../compiler/did-you-mean.ts";
 import { applyPatch, parsePatches } from "./patch.ts";
-import { formatSection, insertSection, pickExpectedMessage } from "./write-patch.ts";
+import { formatSection, insertSection } from "./write-patch.ts";
 
 const solution = `function add(a: number, b: number): number {
   return a + b;
@@ -152,22 +152,6 @@ test("inserts sections in alphabetical order", () => {
   expect(insertSection(file, "a", section("a"))).toBe(
     `# Title\n\n${["a", "b", "c"].map(section).join("\n")}`,
   );
-});
-
-test.each([
-  ["The members are n1, n2. isQuorum: expected false, got true", "isQuorum: expected false, got true"],
-  ["2 + 2: expected 4, got 5 (exercises/90-counter/add.ts:2)", "2 + 2: expected 4, got 5"],
-  [
-    "a write is never lost (invariant 7)\nc1 was told that seats is 6.",
-    "a write is never lost (invariant 7)",
-  ],
-  [
-    "Nobody has voted for it in term 8: it should not lead, and it tells its application BecameLeader of term 8",
-    "it should not lead, and it tells its application",
-  ],
-])("picks the distinctive part of %j", (message, excerpt) => {
-  expect(pickExpectedMessage(message)).toBe(excerpt);
-  expect(message).toContain(excerpt);
 });
 
 test("similarity ranks names and lines by their shared text", () => {

@@ -8,7 +8,15 @@ import {
   precedence,
   toInvariants,
 } from "#lib/check";
-import { app, type Context, type Node, type NodeId, Simulation, type SimulationOptions } from "#lib/sim";
+import {
+  app,
+  type Context,
+  type Node,
+  type NodeId,
+  Simulation,
+  type SimulationOptions,
+  violationOf,
+} from "#lib/sim";
 
 type Message = { type: "Put"; value: number } | { type: "Stored"; value: number };
 type Ctx = Context<Message>;
@@ -60,7 +68,7 @@ function recordActions(options: Partial<SimulationOptions>): NodeAction[] {
     actions.push(...tracker.track(event, sim));
     return undefined;
   };
-  run({ ...options, invariants: [{ name: "record actions", onEvent }] });
+  run({ ...options, invariants: [{ anomaly: violationOf("record actions"), onEvent }] });
   return actions.filter(({ node }) => node === "n1");
 }
 
@@ -105,7 +113,7 @@ const durability = precedence<Message>("an acknowledged value is durable", (acti
 test("precedence rejects a fact that is established before its prerequisite", () => {
   const { failure } = run({ invariants: toInvariants([durability]) });
   expect(failure).toMatchObject({
-    invariant: "an acknowledged value is durable",
+    anomaly: violationOf("an acknowledged value is durable"),
     message: "n1 acknowledged 1, but it was not yet true that 1 is durable.",
   });
 });

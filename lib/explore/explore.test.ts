@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { agreement, never, precedence, type SafetyProperty } from "#lib/check";
 import { NotImplemented, todo } from "#lib/exercise";
 import { type ExploreOptions, explore, type PathStep } from "#lib/explore";
-import { app, type Context, MisuseError, type Node, type NodeId } from "#lib/sim";
+import { app, type Context, MisuseError, type Node, type NodeId, violationOf } from "#lib/sim";
 
 type Message = { type: "Add"; by: number } | { type: "Sum"; sum: number } | { type: "Tick" };
 type Ctx = Context<Message, string>;
@@ -60,7 +60,7 @@ test("delivers a network message any number of times", () => {
   expect(result.violation).toMatchObject({
     message: "n1 reported 3.",
     kind: "invariant",
-    invariant: "no node reports 3",
+    anomaly: violationOf("no node reports 3"),
   });
   expect(result.violation?.steps.map(({ kind, from }) => `${kind} ${from}`)).toEqual(
     Array(3).fill("message c1"),
@@ -154,7 +154,10 @@ test("crashes between effects, losing all or any subset of the unsynced writes",
   };
   expect(exploreClasses({ n1: Writer }, { ...options, stateInvariants: [torn] }).stopped).toBe("complete");
   const any = exploreClasses({ n1: Writer }, { ...options, stateInvariants: [torn], survivors: "any" });
-  expect(any.violation).toMatchObject({ message: "b without a", invariant: "b is there only with a" });
+  expect(any.violation).toMatchObject({
+    message: "b without a",
+    anomaly: violationOf("b is there only with a"),
+  });
   expect(any.violation?.steps).toEqual([
     { kind: "request", node: "n1", from: app, message: { type: "Tick" }, crashAfter: 2, survivors: 2 },
   ]);

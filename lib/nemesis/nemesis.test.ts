@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type FaultKind, faultKinds, formatReplay, parseReplay, run, scenario } from "#lib/nemesis";
-import type { Context, Node, NodeId } from "#lib/sim";
+import { type Context, type Node, type NodeId, violationOf } from "#lib/sim";
 import { formatTrace, Trace } from "#lib/trace";
 
 type Message = { type: "Add"; id: string } | { type: "Added"; id: string; total: number };
@@ -51,12 +51,15 @@ function createScenario(faults: readonly FaultKind[]) {
       return {
         nodes: { n1: (impl) => new impl.Counter(), n2: (impl) => new impl.Counter() },
         applications: { c1: createClient("c1", 40, done), c2: createClient("c2", 40, done) },
-        eventually: {
-          "every request is answered": () => completed === 80 || `${completed} of 80 are answered`,
-        },
+        eventually: [
+          {
+            anomaly: violationOf("every request is answered"),
+            check: () => completed === 80 || `${completed} of 80 are answered`,
+          },
+        ],
         invariants: [
           {
-            name: "the total is the number of ids",
+            anomaly: violationOf("the total is the number of ids"),
             onEvent: (_event, sim) => {
               const { records } = sim.disk("n1");
               const total = records.get("total") ?? 0;
@@ -170,7 +173,7 @@ test("an unmet liveness condition is reported at the end of the recovery phase",
   const { failure } = run(createScenario([]), { Counter: Silent }, { seed: 1 });
   expect(failure).toMatchObject({
     kind: "eventually",
-    invariant: "every request is answered",
+    anomaly: violationOf("every request is answered"),
     message: "0 of 80 are answered",
   });
 });

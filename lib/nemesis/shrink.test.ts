@@ -11,7 +11,7 @@ import {
   scenario,
   shrink,
 } from "#lib/nemesis";
-import type { Context, Node, NodeId } from "#lib/sim";
+import { type Context, type Node, type NodeId, violationOf } from "#lib/sim";
 import { Trace } from "#lib/trace";
 
 type Message = { type: "Add"; id: string } | { type: "Added"; id: string; total: number };
@@ -102,11 +102,13 @@ const counting: Scenario<Impl> = scenario<Impl>({
     return {
       nodes: { n1: (impl) => new impl.Counter() },
       applications: { c1: clients[0], c2: clients[1] } as never,
-      invariants: [{ name: "the total grows by one", onEvent: () => violation }],
-      eventually: {
-        "everything is answered": () =>
-          clients.every((client) => client.isDone) || "a request has no response",
-      },
+      invariants: [{ anomaly: violationOf("the total grows by one"), onEvent: () => violation }],
+      eventually: [
+        {
+          anomaly: violationOf("everything is answered"),
+          check: () => clients.every((client) => client.isDone) || "a request has no response",
+        },
+      ],
       completed: () => history.count("ok"),
     };
   },
@@ -136,8 +138,8 @@ test.each(bugs)("$name: shrinks to one fault and a few operations", ({ Counter, 
   const { result, eventCount } = shrink(counting, { Counter }, failed);
   expect(countFaults(result)).toBeLessThanOrEqual(maxFaults);
   expect([...result.issued.values()].reduce((sum, { size }) => sum + size, 0)).toBeLessThanOrEqual(3);
-  const { kind, invariant } = failed.failure as NonNullable<RunResult["failure"]>;
-  expect(result.failure).toMatchObject({ kind, invariant });
+  const { kind, anomaly } = failed.failure as NonNullable<RunResult["failure"]>;
+  expect(result.failure).toMatchObject({ kind, anomaly });
   expect(eventCount).toBeLessThan(250_000);
 });
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { app, type Context, type Node, type NodeId, type SimEvent, Simulation } from "#lib/sim";
+import { app, type Context, type Node, type NodeId, type SimEvent, Simulation, violationOf } from "#lib/sim";
 
 type Message = { type: "Ping"; n: number } | { type: "Pong"; n: number };
 
@@ -275,12 +275,21 @@ test("a violated invariant stops the run and passes its details to the failure",
       const onEvent = (event: SimEvent) =>
         (event.message as Message | undefined)?.type === "Pong" && ++pongs === 3 ? violation : undefined;
       const nodes = { n1: () => new Server(), c1: () => new Client() };
-      const sim = new Simulation({ seed: 1, nodes, invariants: [{ name: "few pongs", onEvent }] });
+      const sim = new Simulation({
+        seed: 1,
+        nodes,
+        invariants: [{ anomaly: violationOf("few pongs"), onEvent }],
+      });
       sim.runUntil(1000);
       return sim.failure;
     },
   );
-  const expected = { kind: "invariant", invariant: "few pongs", message: "three pongs are too many", ms: 60 };
+  const expected = {
+    kind: "invariant",
+    anomaly: violationOf("few pongs"),
+    message: "three pongs are too many",
+    ms: 60,
+  };
   expect(failures).toEqual([
     expect.objectContaining(expected),
     expect.objectContaining({ ...expected, about: ["Pong"] }),

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type InjectedFault, run, scenario } from "#lib/nemesis";
-import type { Context, Node, NodeId } from "#lib/sim";
+import { type Context, type Node, type NodeId, violationOf } from "#lib/sim";
 import { buildFailureTrace, formatTrace, Trace } from "#lib/trace";
 
 type Message =
@@ -61,8 +61,10 @@ const storeScenario = scenario<Exercise>({
     return {
       nodes: { n1: (impl) => new impl.Store(), n2: (impl) => new impl.Store() },
       applications: { c1: client("n1"), c2: client("n2") },
-      invariants: [{ name: "nothing is lost", onEvent: () => lost && { text: lost, about: ["x"] } }],
-      eventually: { "it ends": () => "it has not ended" },
+      invariants: [
+        { anomaly: violationOf("nothing is lost"), onEvent: () => lost && { text: lost, about: ["x"] } },
+      ],
+      eventually: [{ anomaly: violationOf("it ends"), check: () => "it has not ended" }],
       completed: () => 1,
     };
   },

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { scenario } from "#lib/nemesis";
-import { type Context, type Node, type NodeId, Simulation } from "#lib/sim";
+import { type Context, type Node, type NodeId, Simulation, violationOf } from "#lib/sim";
 import { applyChanges, buildRecording, formatTraceLines, type Recording, recordRun, Trace } from "#lib/trace";
 import { listChanges, shareUnchanged } from "./json-changes.ts";
 
@@ -75,7 +75,7 @@ test("uses the event numbers of text traces, and names the actors of a violation
   });
   sim.runUntil(30);
   sim.pause("n1");
-  sim.reportViolation("agreement", "n2 lacks x");
+  sim.reportViolation(violationOf("agreement"), "n2 lacks x");
   const { events, failure } = buildRecording(trace);
   const printed = events.filter(({ kind }) => kind === "message" || kind === "violation");
   expect(printed.map(({ number, ms }) => [number, ms])).toEqual(

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Context, type Node, type NodeId, Simulation } from "#lib/sim";
+import { type Context, type Node, type NodeId, Simulation, violationOf } from "#lib/sim";
 import { formatMessage, formatTrace, formatValue, formatViolation, Trace } from "#lib/trace";
 
 type Message = { type: "Put"; key: string; value: number } | { type: "PutReply"; key: string };
@@ -61,7 +61,7 @@ test("filters a trace by length, subject or causal past", () => {
   const trace = new Trace();
   const sim = recordRun(trace);
   sim.runUntil(35);
-  sim.reportViolation("nothing is lost", "z = 9 was lost");
+  sim.reportViolation(violationOf("nothing is lost"), "z = 9 was lost");
   expect(formatTrace(trace, { maxLines: 1 })).toEqual([
     "     … 5 of 6 lines omitted",
     expect.stringContaining("  6  "),
@@ -118,10 +118,13 @@ test("keeps all rows when it grows past its initial capacity", () => {
   });
 });
 
-test("moves an invariant's number to the front of the headline", () => {
-  expect(formatViolation("no write is lost (invariant 7)")).toBe("Invariant 7 violated: no write is lost.");
-  expect(formatViolation("logs match (invariants 3 and 4)")).toBe("Invariants 3 and 4 violated: logs match.");
-  expect(formatViolation("logs match")).toBe("Invariant violated: logs match.");
+test("a headline names the violated rule, unless it goes without saying", () => {
+  const { rule } = violationOf("no write is lost");
+  expect(formatViolation({ ...rule, invariant: { number: 7, name: "durability" } })).toBe(
+    "Invariant 7 (durability) violated: no write is lost.",
+  );
+  expect(formatViolation(rule)).toBe("Rule violated: no write is lost.");
+  expect(formatViolation({ ...rule, isImplicit: true })).toBeUndefined();
 });
 
 test("quotes strings only when they are ambiguous, and truncates long values", () => {

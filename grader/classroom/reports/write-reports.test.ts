@@ -16,13 +16,14 @@ import { gunzipSync } from "node:zlib";
 import { parseTar } from "nanotar";
 import { afterAll, expect, test } from "vitest";
 import { type Entry, fromBuffer, type Options, type ZipFile } from "yauzl";
+import { violationOf } from "#lib/sim";
 import type { FailureExplanation } from "../../replay/explain-submission.ts";
 import { listVariants } from "../../variants/variants.ts";
 import type { ChapterMark, GradebookChapter } from "../gradebook/gradebook.ts";
 import type { IntakeRow } from "../intake/types.ts";
 import { groupFailures, groupKnownMistakes } from "./failure-groups.ts";
 import { formatTime, listChapterMarks } from "./marks.ts";
-import { findClosestWrongAnswer } from "./match-known-mistake.ts";
+import { describeKnownMistake } from "./match-known-mistake.ts";
 import { sampleGradebook, samplePart, sampleSecret, sampleSubmission } from "./sample-gradebook.ts";
 import { writeReports } from "./write-reports.ts";
 
@@ -238,19 +239,19 @@ test("failures are grouped by cause, and matched with known mistakes", () => {
   ]);
 });
 
-test("a known mistake is recognized under another seed's names and numbers", () => {
-  const wrong = [
-    "Lost write",
-    "Lost write: c1 added 5 to seats (invariant 2)",
-    "Lost write: c1 added 5 to seats (invariant 10)",
-  ].map((message, i) => ({
+test("a known mistake is recognized by its anomaly, whatever its message says", () => {
+  const wrong = ["Stale read", "Lost write", "Lost write"].map((anomalyName, i) => ({
     kind: "wrong" as const,
     slug: "",
     name: `mistake-${i}`,
-    expect: { part: "90.1", message },
+    expect: { part: "90.1", anomalyName },
   }));
-  const { tests } = samplePart("90.1", ["Lost write: c2 added 17 to rhseats (invariant 2)"]);
-  expect(findClosestWrongAnswer(tests, wrong)).toBe("mistake-1");
+  const failure = { name: "one", status: "failed", message: "Stale read" } as const;
+  const anomaly = { ...violationOf("no write is lost"), name: "Lost write" };
+  expect(describeKnownMistake([{ ...failure, anomaly }], wrong)).toBe(
+    "Lost write, as in mistake-1 or mistake-2",
+  );
+  expect(describeKnownMistake([failure], wrong)).toBeUndefined();
 });
 
 test("a time is shown in the deadline's time zone, with its seconds if it has any", () => {

@@ -112,12 +112,14 @@ function checkLayers(path: string, target = ""): string | undefined {
 }
 
 function isScenarioFile(path: string): boolean {
-  return /^grader\/suites\/[^/]+\/(scenarios\.ts$|explorations\.ts$|cluster\/)/.test(path);
+  return /^grader\/suites\/[^/]+\/((scenarios|explorations|rules)\.ts$|cluster\/)/.test(path);
 }
 
 /** Scenarios must run unchanged in the grader, in a replay, in the browser and in a real process. */
 function checkScenarioImport(slug: string, specifier: string, target = ""): string | undefined {
   if (specifier.startsWith("#lib/") || specifier === `#protocol/${slug}`) return undefined;
+  // This module only builds plain data, and imports nothing at run time.
+  if (target === "grader/course/rules.ts") return undefined;
   if (target.startsWith(`grader/suites/${slug}/`) && isScenarioFile(target)) return undefined;
   return `scenarios may import only #lib, #protocol/${slug} and their chapter's other scenario files`;
 }

@@ -18,7 +18,7 @@ export interface RerunRequest {
 export interface RerunResponse {
   readonly hash: string;
   readonly kind: string | undefined;
-  readonly invariant: string | undefined;
+  readonly anomalyName: string | undefined;
 }
 
 async function rerun({ slug, work, replay }: RerunRequest): Promise<RerunResponse> {
@@ -27,7 +27,7 @@ async function rerun({ slug, work, replay }: RerunRequest): Promise<RerunRespons
   if (!scenario) throw new Error(`Unknown scenario ${name}`);
   const options = { seed, ...(injectedFaults && { injectedFaults }) };
   const { hash, failure } = run(scenario, await loadInProcess(resolveWorkAttribute(slug, work)), options);
-  return { hash, kind: failure?.kind, invariant: failure?.invariant };
+  return { hash, kind: failure?.kind, anomalyName: failure?.anomaly.name };
 }
 
 const results: RerunResponse[] = [];

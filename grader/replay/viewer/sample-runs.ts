@@ -1,4 +1,5 @@
 import { formatReplay, type ReplaySpec, run, type Scenario, shrink } from "#lib/nemesis";
+import { violationOf } from "#lib/sim";
 import { buildFailureTrace, Trace } from "#lib/trace";
 import { projectRoot } from "../../course/paths.ts";
 import { loadInProcess, loadScenarios } from "../../runner/load-in-process.ts";
@@ -79,7 +80,7 @@ export function buildLongRun(eventCount: number): ViewerData {
   trace.add("violation", ms, "", trace.length - 1, undefined, undefined, message);
   const failure = {
     kind: "invariant",
-    invariant: "an acknowledged write is never lost",
+    anomaly: violationOf("an acknowledged write is never lost"),
     message,
     eventIndex,
     ms,

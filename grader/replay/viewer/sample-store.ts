@@ -1,7 +1,7 @@
 /* A synthetic workload that produces long runs, for the viewer's tests and for benchmarks. */
 
 import { faultKinds, scenario } from "#lib/nemesis";
-import type { Context, Node, NodeId } from "#lib/sim";
+import { type Context, type Node, type NodeId, violationOf } from "#lib/sim";
 
 type Message =
   | { type: "Put"; id: string; key: string; value: number }
@@ -66,14 +66,14 @@ export const storeScenario = scenario<{ Store: new () => Node<Message> }>({
       },
       invariants: [
         {
-          name: "the write count is not negative",
+          anomaly: violationOf("the write count is not negative"),
           onEvent(event) {
             for (const effect of event.effects) if (effect.effect === "write") writes++;
             return writes < 0 ? "never" : undefined;
           },
         },
         {
-          name: "k1 is not negative",
+          anomaly: violationOf("k1 is not negative"),
           onEvent: (event, sim) =>
             Number(sim.disk(event.node).records.get("k1") ?? 0) < 0 ? "negative" : undefined,
         },

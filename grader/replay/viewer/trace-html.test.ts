@@ -70,7 +70,7 @@ describe("renderTraceHtml", () => {
     expect(/<!--|<img|[\u2028\u2029\p{Surrogate}]/u.test(html)).toBe(false);
     const { recording } = JSON.parse(/id="data">(.*?)<\/script>/s.exec(html)?.[1] ?? "") as ViewerData;
     const copies = [
-      recording.failure?.invariant,
+      recording.failure?.rule?.statement,
       recording.actors[0]?.id,
       recording.events[1]?.memory?.[0]?.[1],
     ];

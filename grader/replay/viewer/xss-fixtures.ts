@@ -56,7 +56,12 @@ export function buildHostileData(texts = hostileStrings): ViewerData {
       faults: [],
       faultsEndMs: 0,
       endMs,
-      failure: { invariant: all, message: all, ms: endMs, actors: texts },
+      failure: {
+        rule: { id: all, class: "safety", statement: all, invariant: { number: 1, name: all } },
+        message: all,
+        ms: endMs,
+        actors: texts,
+      },
     },
   };
 }

@@ -1,11 +1,24 @@
 import { expect, test } from "vitest";
 import { RunawayLoop } from "#lib/exercise";
+import { simulatorAnomalies } from "#lib/sim";
 import { compileFiles } from "../../compiler/compile-files.ts";
 import { explainError, findErrorLocation } from "./explain-error.ts";
 import { loadSubmission } from "./module-loader.ts";
 
 const advice =
   "Messages and values read from disk are frozen, including everything inside them. Modify a copy instead: `{ ...record }`, `[...items]`, or `structuredClone(value)` for a deep copy.";
+
+/** Explains an error as the failure of a simulated run. */
+function explainInRun({ name, message }: { name: string; message: string }) {
+  const details = { replay: "90/add:1", thrown: { name, message } };
+  const anomaly = simulatorAnomalies.exception;
+  return explainError({
+    name: "AssertionFailure",
+    message: `onStart on n1 threw ${name}: ${message}`,
+    anomaly,
+    details,
+  });
+}
 
 function captureError(mutate: (message: TestMessage) => unknown): Error {
   try {
@@ -33,11 +46,7 @@ test.each<(message: TestMessage) => unknown>([
 ])("explains the mutation of a frozen value: %s", (mutate) => {
   const error = captureError(mutate);
   expect(explainError(error).message).toBe(advice);
-  const inRun = {
-    name: "AssertionFailure",
-    message: `onMessage of Add from c1 on n1 threw TypeError: ${error.message}`,
-  };
-  expect(explainError(inRun).message).toBe(advice);
+  expect(explainInRun(error).message).toBe(advice);
 });
 
 test.each([
@@ -51,29 +60,28 @@ test.each([
   expect(explainError({ name: "TypeError", message }).message).toBe(advice);
 });
 
-test("other TypeErrors keep their original message", () => {
-  const message = "onStart on n1 threw TypeError: Cannot read properties of undefined (reading 'a')";
-  expect(explainError({ name: "AssertionFailure", message }).message).toBe(message);
+test("a missing value keeps its original message, and is an anomaly of its own", () => {
+  const message = "Cannot read properties of undefined (reading 'a')";
+  expect(explainInRun({ name: "TypeError", message })).toMatchObject({
+    anomaly: { name: "Missing value" },
+    message: `onStart on n1 threw TypeError: ${message}`,
+  });
 });
 
 test("an error gets the same message inside and outside a simulated run", () => {
-  const run = { name: "AssertionFailure", invariant: "n1 handles every event", replay: "90/add:1" };
-  const inRun = (message: string) => explainError({ ...run, message });
-  const loadError = "exercises/90-counter/add.ts:2 does not parse: expected a semicolon.";
-  expect(inRun(`onStart on c1 threw ModuleLoadError: ${loadError}`)).toEqual({
-    status: "failed",
-    kind: "ModuleLoadError",
-    message: loadError,
-  });
-  const overflow = "Maximum call stack size exceeded";
-  expect(inRun(`onTimer on n1 threw RangeError: ${overflow}`)).toMatchObject({
-    message: explainError({ name: "RangeError", message: overflow }).message,
-    replay: "90/add:1",
-  });
-  const { name, message } = new RunawayLoop("add.ts:3");
-  const loop = explainError({ name, message }).message;
-  expect(inRun(`onMessage of Add from c1 on n1 threw RunawayLoop: ${message}`).message).toBe(loop);
-  expect(inRun("A loop at add.ts:3 had to be stopped, on n1").message).toBe(loop);
+  const loadError = { name: "ModuleLoadError", message: "exercises/90-counter/add.ts:2 does not parse." };
+  expect(explainInRun(loadError)).toEqual(explainError(loadError));
+  expect(explainError(loadError)).toMatchObject({ kind: "ModuleLoadError", message: loadError.message });
+  for (const error of [new RangeError("Maximum call stack size exceeded"), new RunawayLoop("add.ts:3")]) {
+    const { anomaly, message } = explainError(error);
+    expect(explainInRun(error)).toMatchObject({ anomaly, message, replay: "90/add:1" });
+  }
+});
+
+test("an error that only has the name of an assertion is an ordinary exception", () => {
+  expect(explainError({ name: "AssertionFailure", message: "Lost write" }).anomaly?.name).toBe(
+    "Uncaught exception",
+  );
 });
 
 test("no name makes an error count as the grader's, and no message is unbounded", () => {

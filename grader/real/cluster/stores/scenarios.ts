@@ -2,7 +2,7 @@ import { historyInvariant, type KvInput, kv, linearizable, registerTransactions 
 import { History, SequentialClient, type SequentialClientOptions } from "#lib/history";
 import { type Cluster, faultKinds, type Scenario, type ScenarioContext, scenario } from "#lib/nemesis";
 import type { Random } from "#lib/random";
-import type { AnyApplication, Invariant, Json, NodeId } from "#lib/sim";
+import { type AnyApplication, type Invariant, type Json, type NodeId, violationOf } from "#lib/sim";
 import type { SqlRow } from "#lib/sql";
 import type { Executed } from "#protocol/14-distributed-sql";
 import {
@@ -115,7 +115,10 @@ export function createMigrationScenario(steps: readonly MigrationStep[]): Scenar
       const isOver = () => !operator.currentStep || operator.status;
       return {
         ...cluster,
-        eventually: { "after the faults, every step is confirmed": isOver, ...cluster.eventually },
+        eventually: [
+          { anomaly: violationOf("after the faults, every step is confirmed"), check: isOver },
+          ...(cluster.eventually ?? []),
+        ],
       };
     },
   });
@@ -136,7 +139,9 @@ function pickHotKeyOperation(value: string, random: Random): KvInput {
 }
 
 function linearizabilityInvariant(history: History<KvInput, Json>): Invariant {
-  return historyInvariant("the store is linearizable", () => linearizable(history.operations, kv));
+  return historyInvariant(violationOf("the store is linearizable"), () =>
+    linearizable(history.operations, kv),
+  );
 }
 
 /**
@@ -162,8 +167,8 @@ export function createBankScenario(store: StoreDefinition): Scenario<ChapterModu
         },
       });
       const invariants = [
-        { name: "every audit finds the correct total", onEvent: () => missing },
-        historyInvariant("transactions are strictly serializable", () =>
+        { anomaly: violationOf("every audit finds the correct total"), onEvent: () => missing },
+        historyInvariant(violationOf("transactions are strictly serializable"), () =>
           registerTransactions(history.operations, "strict-serializable"),
         ),
       ];
@@ -236,10 +241,12 @@ function buildCluster<Input, Output>(options: ClusterOptions<Input, Output>): Cl
     ),
     history: history as History<unknown, unknown>,
     invariants,
-    eventually: {
-      "after the faults, every client completes its requests": () =>
-        busy() === undefined || `${busy()![0]} is still waiting.`,
-    },
+    eventually: [
+      {
+        anomaly: violationOf("after the faults, every client completes its requests"),
+        check: () => busy() === undefined || `${busy()![0]} is still waiting.`,
+      },
+    ],
     completed: () => history.count("ok"),
   };
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { faultKinds, run, scenario } from "#lib/nemesis";
-import type { AnyApplication, Json } from "#lib/sim";
+import { type AnyApplication, type Json, violationOf } from "#lib/sim";
 import type { Report } from "#protocol/12-raft";
 import { ViewstampedLog } from "./viewstamped-log.ts";
 
@@ -38,11 +38,15 @@ function createScenario(count: number) {
       return {
         nodes: Object.fromEntries(members.map((id) => [id, () => new ViewstampedLog(members, 40)])),
         applications: Object.fromEntries(members.map((id) => [id, application])),
-        invariants: [{ name: "all members apply the same commands", onEvent: () => difference }],
-        eventually: {
-          "after the faults, each member applies a new command": () =>
-            waiting.size === 0 || `${[...waiting][0]} is still waiting.`,
-        },
+        invariants: [
+          { anomaly: violationOf("all members apply the same commands"), onEvent: () => difference },
+        ],
+        eventually: [
+          {
+            anomaly: violationOf("after the faults, each member applies a new command"),
+            check: () => waiting.size === 0 || `${[...waiting][0]} is still waiting.`,
+          },
+        ],
         completed: () => applied.size,
       };
     },
