@@ -17,7 +17,9 @@ import { parseTar } from "nanotar";
 import { afterAll, expect, test } from "vitest";
 import { type Entry, fromBuffer, type Options, type ZipFile } from "yauzl";
 import { violationOf } from "#lib/sim";
+import { commonAnomalies } from "../../course/rules.ts";
 import type { FailureExplanation } from "../../replay/explain-submission.ts";
+import type { TestReport } from "../../report/json.ts";
 import { listVariants } from "../../variants/variants.ts";
 import type { ChapterMark, GradebookChapter } from "../gradebook/gradebook.ts";
 import type { IntakeRow } from "../intake/types.ts";
@@ -207,9 +209,19 @@ test("a second run rewrites only what changed, and removes only its own stale fi
 
 test("failures are grouped by cause, and matched with known mistakes", () => {
   const broken = (line: number) => `exercises/90-counter/add.ts:${line} does not parse: unexpected token.`;
-  const submit = (...parts: string[][]) => ({
-    submission: sampleSubmission(parts.map((messages, i) => samplePart(`90.${i + 1}`, messages))),
-  });
+  const addAnomaly = (test: TestReport): TestReport => {
+    if (test.message.includes("does not parse"))
+      return { ...test, anomaly: commonAnomalies.loadError.of("add.ts") };
+    return test.message.startsWith("expected 4")
+      ? { ...test, anomaly: { ...violationOf("sums are right"), name: "Wrong sum" } }
+      : test;
+  };
+  const submit = (...messages: string[][]) => {
+    const parts = messages.map((ofPart, i) => samplePart(`90.${i + 1}`, ofPart));
+    return {
+      submission: sampleSubmission(parts.map((part) => ({ ...part, tests: part.tests.map(addAnomaly) }))),
+    };
+  };
   const gradebook = sampleGradebook("", [
     [person("a"), submit([broken(1), broken(1), broken(1)], [broken(1)])],
     [person("b"), submit([broken(7), broken(7), broken(7)], [broken(7)])],
@@ -235,7 +247,7 @@ test("failures are grouped by cause, and matched with known mistakes", () => {
     "90.1 test 1,test 2: c,d",
     "90.1 test 3: c",
     "90.2 test 1: red team",
-    "90.1 harmless or off-by-one: c,d",
+    "90.1 Wrong sum, as in harmless or off-by-one: c,d",
   ]);
 });
 

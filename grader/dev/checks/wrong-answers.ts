@@ -1,5 +1,5 @@
 /*
- * Every wrong answer must fail its part with the expected message. To keep this fast, the tests share one grader, and
+ * Every wrong answer must fail its part with the expected anomaly. To keep this fast, the tests share one grader, and
  * grade only that part, up to its first failure. `npm test` checks a sample, and `.ci/run` checks them all, along with
  * the hints. The full run adds a second base seed, because a bug that is caught by luck passes at home and fails in class.
  */
