@@ -16,13 +16,16 @@ import { gunzipSync } from "node:zlib";
 import { parseTar } from "nanotar";
 import { afterAll, expect, test } from "vitest";
 import { type Entry, fromBuffer, type Options, type ZipFile } from "yauzl";
+import { violationOf } from "#lib/sim";
+import { commonAnomalies } from "../../course/rules.ts";
 import type { FailureExplanation } from "../../replay/explain-submission.ts";
+import type { TestReport } from "../../report/json.ts";
 import { listVariants } from "../../variants/variants.ts";
 import type { ChapterMark, GradebookChapter } from "../gradebook/gradebook.ts";
 import type { IntakeRow } from "../intake/types.ts";
 import { groupFailures, groupKnownMistakes } from "./failure-groups.ts";
 import { formatTime, listChapterMarks } from "./marks.ts";
-import { findClosestWrongAnswer } from "./match-known-mistake.ts";
+import { describeKnownMistake } from "./match-known-mistake.ts";
 import { sampleGradebook, samplePart, sampleSecret, sampleSubmission } from "./sample-gradebook.ts";
 import { writeReports } from "./write-reports.ts";
 
@@ -206,9 +209,19 @@ test("a second run rewrites only what changed, and removes only its own stale fi
 
 test("failures are grouped by cause, and matched with known mistakes", () => {
   const broken = (line: number) => `exercises/90-counter/add.ts:${line} does not parse: unexpected token.`;
-  const submit = (...parts: string[][]) => ({
-    submission: sampleSubmission(parts.map((messages, i) => samplePart(`90.${i + 1}`, messages))),
-  });
+  const addAnomaly = (test: TestReport): TestReport => {
+    if (test.message.includes("does not parse"))
+      return { ...test, anomaly: commonAnomalies.loadError.of("add.ts") };
+    return test.message.startsWith("expected 4")
+      ? { ...test, anomaly: { ...violationOf("sums are right"), name: "Wrong sum" } }
+      : test;
+  };
+  const submit = (...messages: string[][]) => {
+    const parts = messages.map((ofPart, i) => samplePart(`90.${i + 1}`, ofPart));
+    return {
+      submission: sampleSubmission(parts.map((part) => ({ ...part, tests: part.tests.map(addAnomaly) }))),
+    };
+  };
   const gradebook = sampleGradebook("", [
     [person("a"), submit([broken(1), broken(1), broken(1)], [broken(1)])],
     [person("b"), submit([broken(7), broken(7), broken(7)], [broken(7)])],
@@ -234,23 +247,23 @@ test("failures are grouped by cause, and matched with known mistakes", () => {
     "90.1 test 1,test 2: c,d",
     "90.1 test 3: c",
     "90.2 test 1: red team",
-    "90.1 harmless or off-by-one: c,d",
+    "90.1 Wrong sum, as in harmless or off-by-one: c,d",
   ]);
 });
 
-test("a known mistake is recognized under another seed's names and numbers", () => {
-  const wrong = [
-    "Lost write",
-    "Lost write: c1 added 5 to seats (invariant 2)",
-    "Lost write: c1 added 5 to seats (invariant 10)",
-  ].map((message, i) => ({
+test("a known mistake is recognized by its anomaly, whatever its message says", () => {
+  const wrong = ["Stale read", "Lost write", "Lost write"].map((anomalyName, i) => ({
     kind: "wrong" as const,
     slug: "",
     name: `mistake-${i}`,
-    expect: { part: "90.1", message },
+    expect: { part: "90.1", anomalyName },
   }));
-  const { tests } = samplePart("90.1", ["Lost write: c2 added 17 to rhseats (invariant 2)"]);
-  expect(findClosestWrongAnswer(tests, wrong)).toBe("mistake-1");
+  const failure = { name: "one", status: "failed", message: "Stale read" } as const;
+  const anomaly = { ...violationOf("no write is lost"), name: "Lost write" };
+  expect(describeKnownMistake([{ ...failure, anomaly }], wrong)).toBe(
+    "Lost write, as in mistake-1 or mistake-2",
+  );
+  expect(describeKnownMistake([failure], wrong)).toBeUndefined();
 });
 
 test("a time is shown in the deadline's time zone, with its seconds if it has any", () => {
