@@ -1,14 +1,14 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import type { TraceLine } from "#lib/trace";
+import type { TraceColumns } from "#lib/trace";
 import { projectRoot } from "../course/paths.ts";
 import { formatTraceText, parseTraceText } from "../replay/trace-text.ts";
 import { parseMarkdown } from "./parse-markdown.ts";
 import { listDocuments } from "./snippets.ts";
 import { renderTraceSnippet } from "./trace-snippets.ts";
 
-const lines: TraceLine[] = [
+const lines: TraceColumns[] = [
   { number: 3, ms: 10, who: "c1's app → c1", what: "Put value = 7", note: "" },
   { number: 4, ms: 20, who: "c1 → n1", what: "Put value = 7", note: "n1 writes x = 7, syncs" },
   { number: 5, ms: 20, who: "n1 ⇢ n2", what: "Store value = 7", note: "✗ lost by the network" },
@@ -26,6 +26,7 @@ const lines: TraceLine[] = [
     who: "",
     what: "✗ n1 acknowledged put x = 7 at 20 ms, and a get that c1 sent 5 s later was answered with nothing at all",
     note: "",
+    isViolation: true,
   },
 ];
 
@@ -49,10 +50,10 @@ test("fits a trace to the page by moving notes and wrapping long lines", () => {
 
 test("right-aligns line numbers in a long trace", () => {
   const [first, last] = [lines[4], lines[5]].map((line, i) => ({
-    ...(line as TraceLine),
+    ...(line as TraceColumns),
     number: i ? 1234 : 9,
   }));
-  const formatted = formatTraceText([first, last] as TraceLine[]);
+  const formatted = formatTraceText([first, last] as TraceColumns[]);
   expect(formatted[0]).toBe("   9   1200 ms  n1  ✗ crashes");
   expect(formatted[1]).toMatch(/^1234 {3}1300 ms {2}✗ n1 acknowledged/);
   expect(parseTraceText(formatted.join("\n"))).toEqual([first, last]);

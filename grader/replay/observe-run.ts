@@ -6,7 +6,15 @@ import {
   type ObservedHarness,
   setHandlerObserver,
 } from "#lib/sim";
-import { formatEffect, formatMessage, formatSource, listLineRows, pluralize, Trace } from "#lib/trace";
+import {
+  formatEffect,
+  formatMessage,
+  formatSource,
+  formatTraceLines,
+  listLineRows,
+  pluralize,
+  Trace,
+} from "#lib/trace";
 import { CallLog } from "./call-log.ts";
 import { PrintedOutput } from "./printed-output.ts";
 
@@ -17,10 +25,12 @@ const maxValueLength = 600;
 /**
  * Runs `action`, which may record into the trace that it is given. If it does, the lines are those of `formatTrace`.
  * Otherwise they list the calls that it made through `observeCalls`, and the events that it delivered to nodes.
+ *
+ * @param formatTrace Returns an optional header, followed by one string for each of the `formatTraceLines`.
  */
 export async function observeRun<T>(
   action: (trace: Trace) => T | Promise<T>,
-  formatTrace: (trace: Trace) => string[],
+  formatTrace: (trace: Trace) => readonly string[],
 ): Promise<{ result: T; lines: string[] }> {
   const [trace, log, output] = [new Trace(), new CallLog(), new PrintedOutput()];
   const handlers = new HandlerLog(log, trace);
@@ -78,9 +88,11 @@ function insertOutput(
       lines.push(...group.lines);
     }
   };
-  for (const line of text) {
-    const [, number] = /^ {0,4}(\d+) +\d+ ms/.exec(line) ?? [];
-    if (number !== undefined) flushUpTo(rows[Number(number) - 1] ?? 0);
+  const events = formatTraceLines(trace);
+  const headerLength = text.length - events.length;
+  for (const [i, line] of text.entries()) {
+    const event = events[i - headerLength];
+    if (event) flushUpTo(rows[event.number - 1] ?? 0);
     lines.push(line);
   }
   flushUpTo(trace.length);

@@ -1,4 +1,4 @@
-import type { TraceLine } from "#lib/trace";
+import { type TraceColumns, violationMark } from "#lib/trace";
 
 /** The maximum width of a trace in a chapter. A printed page fits 96 columns, and GitHub shows 104. */
 export const maxTraceWidth = 96;
@@ -6,12 +6,12 @@ export const maxTraceWidth = 96;
 const noteMark = "└ ";
 
 /** A line of a trace, or undefined for a "…" that stands for omitted lines. */
-export type ExcerptLine = TraceLine | undefined;
+export type ExcerptLine = TraceColumns | undefined;
 
 /** Returns the lines that pass the test, with a "…" wherever some were omitted between two that were kept. */
-export function takeExcerpt(
-  lines: readonly TraceLine[],
-  isKept: (line: TraceLine, i: number) => boolean,
+export function takeExcerpt<Line extends TraceColumns>(
+  lines: readonly Line[],
+  isKept: (line: Line, i: number) => boolean,
 ): ExcerptLine[] {
   const kept = lines.flatMap((line, i) => (isKept(line, i) ? [{ line, i }] : []));
   return kept.flatMap(({ line, i }, k) => (k > 0 && kept[k - 1]?.i !== i - 1 ? [undefined, line] : [line]));
@@ -26,7 +26,7 @@ export function formatTraceText(excerpt: readonly ExcerptLine[], maxWidth = maxT
   const whoWidth = Math.max(0, ...lines.map(({ who }) => who.length));
   const numberWidth = Math.max(3, ...lines.map(({ number }) => String(number).length));
   const start = numberWidth + 12 + whoWidth + 2;
-  const fitsBeside = ({ what, note }: TraceLine, width = 0) =>
+  const fitsBeside = ({ what, note }: TraceColumns, width = 0) =>
     note !== "" && start + Math.max(width, what.length) + 2 + note.length <= maxWidth;
   const column = Math.max(0, ...lines.filter((line) => fitsBeside(line)).map(({ what }) => what.length));
   return excerpt.flatMap((line) => {
@@ -58,7 +58,7 @@ function wrapLine(head: string, text: string, maxWidth: number): string[] {
   return [...lines, line];
 }
 
-/** Parses the output of `formatTraceText` back into lines. */
+/** Parses a trace that exists only as text, such as a chapter's `trace=` block, in order to typeset it. */
 export function parseTraceText(text: string): ExcerptLine[] {
   const source = text.trimEnd().split("\n");
   const heads = source.map((line) => /^ *(\d+) +(\d+) ms {2}/.exec(line));
@@ -72,7 +72,7 @@ export function parseTraceText(text: string): ExcerptLine[] {
       return who ? who[0].length : 0;
     }),
   );
-  const parsed: (TraceLine | undefined)[] = [];
+  const parsed: (TraceColumns | undefined)[] = [];
   for (const [i, line] of source.entries()) {
     const [head = "", number, ms] = heads[i] ?? [];
     const last = parsed.at(-1);
@@ -94,5 +94,8 @@ export function parseTraceText(text: string): ExcerptLine[] {
       };
     }
   }
-  return parsed;
+  // A run ends at its violation, which either has a line of its own or is marked on the event that caused it.
+  const isViolation = ({ who, note }: TraceColumns, i: number) =>
+    (who === "" && i === parsed.length - 1) || note.endsWith(violationMark);
+  return parsed.map((line, i) => (line && isViolation(line, i) ? { ...line, isViolation: true } : line));
 }

@@ -4,7 +4,7 @@
 /* @jsxImportSource preact */
 
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { pluralize, type TraceLine } from "#lib/trace";
+import { pluralize, type TraceColumns } from "#lib/trace";
 import { toVisibleText } from "./visible-text.ts";
 
 /** Formats an event's description, such as `Put key = x`, with its name in bold and its field names muted. */
@@ -20,12 +20,7 @@ export function EventText({ text }: { text: string }) {
   );
 }
 
-/** Returns whether a line reports the violation of an invariant, or the event that caused one. */
-export function isViolationLine({ who, what, note }: TraceLine): boolean {
-  return (who === "" && /^✗ (?!the faults end)/.test(what)) || note.includes("← invariant violated");
-}
-
-function EventCells({ line: { number, ms, who, what, note } }: { line: TraceLine }) {
+function EventCells({ line: { number, ms, who, what, note } }: { line: TraceColumns }) {
   return (
     <>
       <span class="event-number">{number}</span> <span class="event-time">{ms} ms</span>{" "}
@@ -44,7 +39,7 @@ function EventCells({ line: { number, ms, who, what, note } }: { line: TraceLine
 
 interface EventExcerptProps {
   /** The lines to show. Each missing entry stands for omitted lines. */
-  readonly lines: readonly (TraceLine | undefined | null)[];
+  readonly lines: readonly (TraceColumns | undefined | null)[];
   /** The prefix of the rows' IDs, so that text can link to line 4 as `#ID-4`. */
   readonly id?: string | undefined;
   /** The number of the event to mark. */
@@ -57,7 +52,7 @@ interface EventExcerptProps {
 export function EventExcerpt({ lines, id, current, onSelect }: EventExcerptProps) {
   const rows = lines.map((line, i) => {
     if (!line) return null;
-    const classes = [isViolationLine(line) && "violation", i > 0 && !lines[i - 1] && "after-gap"];
+    const classes = [line.isViolation && "violation", i > 0 && !lines[i - 1] && "after-gap"];
     const cells = <EventCells line={line} />;
     return (
       <li
@@ -79,7 +74,7 @@ export function EventExcerpt({ lines, id, current, onSelect }: EventExcerptProps
 }
 
 interface EventListProps {
-  readonly lines: readonly TraceLine[];
+  readonly lines: readonly TraceColumns[];
   /** The number of the selected event. */
   readonly current: number;
   /** The numbers of the events that explain the failure. The reader can hide the others. */
@@ -93,7 +88,7 @@ const rowHeight = 32;
 const windowSize = 80;
 
 /** Returns the lines that contain every word of the query. A query such as "#12" finds an event by its number. */
-export function searchLines(lines: readonly TraceLine[], query: string): readonly TraceLine[] {
+export function searchLines(lines: readonly TraceColumns[], query: string): readonly TraceColumns[] {
   const words = query.toLowerCase().split(/\s+/).filter(Boolean);
   if (words.length === 0) return lines;
   return lines.filter(({ number, who, what, note }) => {
@@ -104,10 +99,10 @@ export function searchLines(lines: readonly TraceLine[], query: string): readonl
 
 /** Returns the line that a navigation key moves to from the event `current`, which need not be among the lines. */
 export function findKeyTarget(
-  lines: readonly TraceLine[],
+  lines: readonly TraceColumns[],
   current: number,
   key: string,
-): TraceLine | undefined {
+): TraceColumns | undefined {
   const strides: Record<string, number> = {
     ArrowDown: 1,
     j: 1,
@@ -215,7 +210,7 @@ function EventWindow(props: EventListProps & { onKeyDown(event: KeyboardEvent): 
           <div
             key={line.number}
             id={`event-${line.number}`}
-            class={`event-row${isViolationLine(line) ? " violation" : ""}${keyEvents?.has(line.number) ? " key" : ""}`}
+            class={`event-row${line.isViolation ? " violation" : ""}${keyEvents?.has(line.number) ? " key" : ""}`}
             role="option"
             aria-selected={line.number === current}
             aria-posinset={first + i + 1}

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
-import type { Recording, TraceLine } from "#lib/trace";
+import type { Recording, TraceColumns } from "#lib/trace";
 import { EventExcerpt } from "./event-list.tsx";
 import type { Scene } from "./scene.ts";
 import { Stage } from "./stage.tsx";
@@ -8,7 +8,7 @@ import { Stage } from "./stage.tsx";
 export interface RunExcerpt {
   readonly recording: Recording;
   /** The lines to show. A missing entry stands for omitted lines, and is null once it has been through JSON. */
-  readonly lines: readonly (TraceLine | undefined | null)[];
+  readonly lines: readonly (TraceColumns | undefined | null)[];
   /** The number of the event that decides the outcome. */
   readonly rest: number;
 }

@@ -47,6 +47,8 @@ export interface FailureTrace {
    * simulation time, which may differ from a node's own clock.
    */
   readonly lines: readonly string[];
+  /** The numbers of the events in `lines`. */
+  readonly events: readonly number[];
   /**
    * The relevant state of each node at the end of the run, one line per node. Empty unless the trace recorded states.
    */
@@ -108,6 +110,7 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
       ...(omittedCount > 0 ? [`     … ${omittedCount} of ${relevant.length} lines omitted`] : []),
       ...layOut(chosen, violatingRow, subjects, new Set([...subjects, ...mentioned.texts])),
     ],
+    events: chosen.map(({ number }) => number),
     finalStates: summarizeFinalStates(trace, [...actors], subjects),
   };
 }

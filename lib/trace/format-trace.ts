@@ -1,7 +1,7 @@
 import { findCausalPast, isAbout } from "./causal-past.ts";
 import { FieldFilter } from "./field-filter.ts";
 import { buildLines, type EventLine, formatNote, formatSource } from "./lines.ts";
-import type { Trace } from "./trace.ts";
+import type { Trace, TraceRow } from "./trace.ts";
 
 /** Filters for {@link formatTrace} and {@link formatTraceLines}. By default, the whole run is shown. */
 export interface FormatTraceOptions {
@@ -28,8 +28,8 @@ export interface FormatTraceOptions {
   readonly maxValueLength?: number;
 }
 
-/** One line of a formatted trace, split into its columns. */
-export interface TraceLine {
+/** The columns that are printed for one line of a trace. */
+export interface TraceColumns {
   /** The event number, starting at 1. Filters leave gaps instead of renumbering. */
   readonly number: number;
   /** The simulation time in milliseconds. */
@@ -43,7 +43,12 @@ export interface TraceLine {
   readonly what: string;
   /** The handler's disk writes and logs, or the reason that a message wasn't delivered. May be empty. */
   readonly note: string;
+  /** Whether the line reports a violation. */
+  readonly isViolation?: boolean;
 }
+
+/** One line of a formatted trace, with the fields of its row. The columns are for people, so code reads these. */
+export interface TraceLine extends TraceColumns, Pick<TraceRow, "kind" | "actor" | "peer"> {}
 
 interface SelectedLines {
   readonly lines: readonly TraceLine[];
@@ -86,7 +91,7 @@ function selectLines(trace: Trace, options: FormatTraceOptions): SelectedLines {
   let count = 0;
   let idleCount = 0;
   for (const line of buildLines(trace, options.maxValueLength)) {
-    const { number, row, who, what } = line;
+    const { row, who, what } = line;
     if (!isAbout(row, options.about)) continue;
     count++;
     if (past && !past.has(row.number) && row.kind !== "fault") continue;
@@ -96,18 +101,29 @@ function selectLines(trace: Trace, options: FormatTraceOptions): SelectedLines {
     }
     if (isRepeated(who + what, counts, options.maxRepeats)) continue;
     const filtered = filter ? filter.apply(line) : line;
-    lines.push({
-      number,
-      ms: row.ms,
-      who,
-      what: filtered.what + formatSource(line.source),
-      note: formatNote(filtered),
-    });
+    lines.push(toTraceLine({ ...filtered, what: filtered.what + formatSource(line.source) }));
   }
   const [unmatched] = filter?.unmatchedNames ?? [];
   if (unmatched !== undefined)
     throw new RangeError(`cannot show "${unmatched}": no selected line has that field`);
   return { lines: lines.slice(-(options.maxLines ?? lines.length)), count, idleCount };
+}
+
+/** Reduces a line to its columns and the fields that identify its event. */
+export function toTraceLine(line: EventLine): TraceLine {
+  const { number, who, what, row } = line;
+  const { kind, ms, actor, peer } = row;
+  return {
+    number,
+    ms,
+    who,
+    what,
+    note: formatNote(line),
+    kind,
+    actor,
+    peer,
+    isViolation: kind === "violation",
+  };
 }
 
 /** Returns the rows that caused another row. Merely setting the next timer doesn't count. */

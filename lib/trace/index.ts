@@ -43,7 +43,13 @@
 
 export type { InterruptedHandler } from "./effect-sources.ts";
 export { buildFailureTrace, type FailureTrace, type FailureTraceOptions } from "./failure-trace.ts";
-export { type FormatTraceOptions, formatTrace, formatTraceLines, type TraceLine } from "./format-trace.ts";
+export {
+  type FormatTraceOptions,
+  formatTrace,
+  formatTraceLines,
+  type TraceColumns,
+  type TraceLine,
+} from "./format-trace.ts";
 export {
   formatMessage,
   formatValue,
@@ -52,6 +58,7 @@ export {
   pluralize,
 } from "./format-value.ts";
 export { applyChanges, type JsonChange } from "./json-changes.ts";
+export { violationMark } from "./layout.ts";
 export { formatEffect, formatSource, listLineRows } from "./lines.ts";
 export { buildRecording, type RecordingOptions, type RecordRunOptions, recordRun } from "./record.ts";
 export { listRecordedLines } from "./recorded-lines.ts";

@@ -12,7 +12,8 @@ const maxEventWidth = 100;
 const maxNoteWidth = 90;
 /** The notes are aligned in one column as long as that keeps a line's event and note within this width. */
 const alignedWidth = 86;
-const violationMark = "← invariant violated";
+/** The end of the line whose event violated an invariant. */
+export const violationMark = "← invariant violated";
 
 /**
  * Lays out a failure trace in columns: line number, time, participants, event and effects. Lines that are too long lose

@@ -1,5 +1,5 @@
-import type { TraceLine } from "./format-trace.ts";
-import { buildLines, formatNote } from "./lines.ts";
+import { type TraceLine, toTraceLine } from "./format-trace.ts";
+import { buildLines } from "./lines.ts";
 import type { Recording } from "./recording.ts";
 import type { TraceRow } from "./trace.ts";
 
@@ -17,8 +17,7 @@ export function listRecordedLines({ events }: Recording): TraceLine[] {
     },
   };
   return buildLines(trace).flatMap((line) => {
-    const { row, who, what } = line;
-    const number = events[row.number]?.number;
-    return number === undefined ? [] : [{ number, ms: row.ms, who, what, note: formatNote(line) }];
+    const number = events[line.row.number]?.number;
+    return number === undefined ? [] : [toTraceLine({ ...line, number })];
   });
 }

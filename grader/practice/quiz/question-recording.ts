@@ -6,7 +6,7 @@ import {
   isEffect,
   type RecordedEvent,
   type Recording,
-  type TraceLine,
+  type TraceColumns,
   trimRecording,
 } from "#lib/trace";
 import type { RecordedLines } from "../../course/question.ts";
@@ -29,7 +29,8 @@ export function findRecording(
   isRedacted: boolean,
 ): Recording | undefined {
   const lines = splitQuestionText(text).lines.filter((line) => line !== undefined);
-  const isSame = (a: TraceLine, b: TraceLine) => a.number === b.number && a.ms === b.ms && a.who === b.who;
+  const isSame = (a: TraceColumns, b: TraceColumns) =>
+    a.number === b.number && a.ms === b.ms && a.who === b.who;
   const run = runs.findLast((candidate) =>
     lines.every((line) => candidate.lines.some((other) => isSame(line, other))),
   );
@@ -38,7 +39,7 @@ export function findRecording(
   return isRedacted ? redact(recording, lines) : recording;
 }
 
-function redact(recording: Recording, lines: readonly TraceLine[]): Recording {
+function redact(recording: Recording, lines: readonly TraceColumns[]): Recording {
   const findLine = (event: RecordedEvent) => lines.find(({ number }) => number === event.number);
   const isPrinted = (event: RecordedEvent) =>
     event.links !== undefined ||

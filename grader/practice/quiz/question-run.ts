@@ -159,12 +159,15 @@ export class QuestionRun<Message extends object> {
    */
   next(maxLines = 8, machine?: NodeId): string[] {
     if (!this.#isStopped) return [];
-    const involvesMachine = ({ who }: TraceLine) => machine === undefined || who.split(" ").includes(machine);
-    const delivered = this.#before.filter(({ note }) => note !== inFlightNote).length;
+    const involvesMachine = ({ actor, peer }: TraceLine) =>
+      machine === undefined || machine === actor || machine === peer;
+    const delivered = this.#before.filter(({ kind }) => kind !== "send").length;
     const after = this.#formatLines().slice(delivered).filter(involvesMachine);
     this.#record(after, this.#before.length);
     const lines = after.map(renumberFrom(this.#before.length));
-    const firstReply = lines.find(({ who }) => who.endsWith("'s app"));
+    const firstReply = lines.find(({ kind, actor, peer }) =>
+      (kind === "send" ? peer : actor)?.endsWith("'s app"),
+    );
     return formatTraceText(takeExcerpt(lines, (line, i) => i < maxLines || line === firstReply));
   }
 
@@ -201,7 +204,7 @@ export class QuestionRun<Message extends object> {
     );
     return lines
       .filter(({ who, what }) => what !== `timer ${pollTimer}` && !hide?.test(`${who}  ${what}`))
-      .map((line) => (line.note === "still in flight" ? { ...line, note: inFlightNote } : line));
+      .map((line) => (line.kind === "send" ? { ...line, note: "… in flight" } : line));
   }
 
   /** Drops the names of fields that never occur in the trace, which `formatTraceLines` would reject. */
@@ -210,8 +213,6 @@ export class QuestionRun<Message extends object> {
     return show.filter((name) => new RegExp(`["/]${name}["/]`).test(text));
   }
 }
-
-const inFlightNote = "… in flight";
 
 /**
  * Numbers a question's lines consecutively. Other traces keep each event's number so that it can be found in a replay,

@@ -9,7 +9,7 @@ export interface ViewerRunInput {
   readonly trace: Trace;
   readonly result: Pick<RunResult, "nodes" | "history">;
   readonly failure: Pick<Failure, "message"> & Partial<Failure>;
-  readonly failureTrace: FailureTrace;
+  readonly failureTrace: Pick<FailureTrace, "faults" | "events">;
   /** The replay string that reproduces the run. */
   readonly replay: string;
 }
@@ -22,10 +22,10 @@ export function buildViewerData({
   failureTrace,
   replay,
 }: ViewerRunInput): RunViewerData {
-  const { faults, lines } = failureTrace;
+  const { faults, events } = failureTrace;
   return {
     recording: buildRecording(trace, { ...result, failure, replay }),
     faults,
-    keyEvents: lines.flatMap((line) => /^ *(\d+) +\d+ ms /.exec(line)?.slice(1).map(Number) ?? []),
+    keyEvents: events,
   };
 }

@@ -85,7 +85,7 @@ export function buildLongRun(eventCount: number): ViewerData {
     eventIndex,
     ms,
   } as const;
-  const failureTrace = { faults: [], lines: [], finalStates: [] };
+  const failureTrace = { faults: [], events: [] };
   const data = buildViewerData({ trace, result, failure, failureTrace, replay: "00/bench:1" });
   return { part: "00.1 Store", test: "a long run", ...data };
 }

@@ -30,8 +30,8 @@ export function ClientHistory({ recording: { operations }, lines, onSelect }: Cl
   return useMemo(() => {
     const bars = operations.filter(({ isWitness }, i) => isWitness || i >= operations.length - maxOperations);
     const select = ({ process, returnedMs = Number.POSITIVE_INFINITY }: OperationBar) => {
-      const involves = ({ who }: TraceLine) =>
-        who.split(/ [→⇢] /).some((id) => id === process || id === `${process}'s app`);
+      const involves = ({ actor, peer }: TraceLine) =>
+        [actor, peer].some((id) => id === process || id === `${process}'s app`);
       const line = lines.findLast((other) => other.ms <= returnedMs && involves(other));
       if (line) onSelect(line.number);
       document.querySelector(".panes")?.scrollIntoView({ block: "nearest" });

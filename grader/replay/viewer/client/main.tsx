@@ -89,7 +89,7 @@ function handleKey(
   event.preventDefault();
   if (move === undefined) return search?.focus();
   select((current) => {
-    const getNode = (line: TraceLine | undefined) => line?.who.split(/ [→⇢] /).at(-1);
+    const getNode = (line: TraceLine | undefined) => (line?.kind === "send" ? line.peer : line?.actor);
     const node = getNode(lines.find(({ number }) => number === current));
     const candidates = key === "p" || key === "n" ? lines.filter((line) => getNode(line) === node) : lines;
     return findKeyTarget(candidates, current, move)?.number ?? current;
