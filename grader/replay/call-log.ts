@@ -1,4 +1,5 @@
 import { formatValue } from "#lib/trace";
+import type { Mismatch } from "../runner/worker/journal.ts";
 
 const maxValueLength = 600;
 
@@ -7,9 +8,22 @@ let log: CallLog | undefined;
 /** The number of objects that have been given each name. */
 const nameCounts = new Map<string, number>();
 
+/** One line of a call log. Only `text` is set if it is a remark instead of a call. */
+export interface LoggedCall {
+  /** The line as it is printed, such as "max(3, 1) = 1". */
+  readonly text: string;
+  /** The callee and its arguments, such as "max(3, 1)". */
+  readonly input?: string;
+  /** The value that the call returned, unless that is undefined or an object with methods. */
+  readonly result?: string;
+  readonly threw?: true;
+  /** Whether the call neither creates an object with methods nor is made on one. */
+  readonly isStateless?: boolean;
+}
+
 /** A line for each call that is made through {@link observeCalls} between `start` and `stop`. */
 export class CallLog {
-  readonly lines: string[] = [];
+  readonly lines: LoggedCall[] = [];
   /** The indexes of the lines whose calls haven't returned yet, outermost first. */
   readonly running: number[] = [];
 
@@ -23,13 +37,13 @@ export class CallLog {
   }
 
   /** Appends a line and returns its index. */
-  add(line: string): number {
-    return this.lines.push(line) - 1;
+  add(text: string): number {
+    return this.lines.push({ text }) - 1;
   }
 }
 
 /** Runs `action`, and returns its result and a line for each call that it made through {@link observeCalls}. */
-export function recordCalls<T>(action: () => T): { result: T; calls: string[] } {
+export function recordCalls<T>(action: () => T): { result: T; calls: LoggedCall[] } {
   const recording = new CallLog();
   recording.start();
   try {
@@ -41,13 +55,15 @@ export function recordCalls<T>(action: () => T): { result: T; calls: string[] } 
 
 /**
  * Returns whether the last of the recorded calls explains a failure by itself. It does if no object carries state from
- * one call to the next, and the call either threw or is the only one that the failure's message is about.
+ * one call to the next, and the call either threw or returned the wrong value.
  */
-export function isAboutLastCall(calls: readonly string[], message: string): boolean {
-  const heads = calls.map((call) => /^\w+\(/.exec(call)?.[0]);
-  const head = heads.at(-1);
-  if (head === undefined || heads.includes(undefined)) return false;
-  return message.lastIndexOf(head) === 0 || calls.at(-1)?.endsWith(") threw") === true;
+export function isAboutLastCall(calls: readonly LoggedCall[], mismatch: Mismatch | undefined): boolean {
+  const last = calls.at(-1);
+  if (!last || !calls.every(({ isStateless }) => isStateless)) return false;
+  if (last.threw || !mismatch) return last.threw === true;
+  // The test may have compared the results of two calls.
+  const isComparison = calls.some(({ result }) => result === mismatch.expected);
+  return mismatch.label === last.input || (mismatch.actual === last.result && !isComparison);
 }
 
 /** Adds a line to the recording, if there is one. */
@@ -68,24 +84,30 @@ type Callable = (...args: unknown[]) => unknown;
 
 function observeFunction(name: string, callee: Callable, receiver: unknown): Callable {
   return new Proxy(callee, {
-    apply: (_, __, args) => recordCall(name, args, () => Reflect.apply(callee, receiver, args)),
+    apply: (_, __, args) =>
+      recordCall(name, args, receiver === undefined, () => Reflect.apply(callee, receiver, args)),
     construct(_, args, newTarget) {
       const construct = () => Reflect.construct(callee, args, newTarget);
       return (
         typeof callee.prototype?.onMessage === "function"
           ? construct()
-          : recordCall(`new ${name}`, args, construct)
+          : recordCall(`new ${name}`, args, false, construct)
       ) as object;
     },
   });
 }
 
-function recordCall(name: string, args: readonly unknown[], call: () => unknown): unknown {
+function recordCall(
+  name: string,
+  args: readonly unknown[],
+  isStateless: boolean,
+  call: () => unknown,
+): unknown {
   const { lines, running } = log ?? new CallLog();
   // Format the arguments first, because the call may modify them or throw.
   const format = (value: unknown) => (log ? formatValue(value, maxValueLength) : "");
-  const text = `${name}(${args.map(format).join(", ")})`;
-  const index = lines.push(`${text} threw`) - 1;
+  const input = `${name}(${args.map(format).join(", ")})`;
+  const index = lines.push({ text: `${input} threw`, input, threw: true, isStateless }) - 1;
   let result: unknown;
   running.push(index);
   try {
@@ -94,11 +116,17 @@ function recordCall(name: string, args: readonly unknown[], call: () => unknown)
     running.pop();
   }
   if (!hasMethods(result)) {
-    lines[index] = result === undefined ? text : `${text} = ${format(result)}`;
+    const returned = result !== undefined && { result: format(result) };
+    lines[index] = {
+      text: returned ? `${input} = ${returned.result}` : input,
+      input,
+      ...returned,
+      isStateless,
+    };
     return result;
   }
   const objectName = nameObject(name);
-  lines[index] = `${objectName} = ${text}`;
+  lines[index] = { text: `${objectName} = ${input}`, input };
   return new Proxy(
     {},
     {

@@ -13,7 +13,7 @@ import { viewerLimits } from "./viewer/serialize.ts";
 import { renderViewerPage } from "./viewer-files.ts";
 
 /** What a student is told about one failed test. Every string but `viewerHtml` is plain text, and may be hostile. */
-export interface FailureExplanation extends Omit<FailureReport, "recording" | "viewerData"> {
+export interface FailureExplanation extends Omit<FailureReport, "calls" | "recording" | "viewerData"> {
   /** The test's short name, such as "05.2/test3". */
   readonly id: string;
   /** The test's title. */
@@ -82,7 +82,12 @@ export async function explainSubmission(
   for (const failure of failures) {
     const { part, test, replay } = failure;
     const report = results[shown.indexOf(failure)]?.output ?? reportWithoutTrace(test, replay);
-    const { viewerData, recording: _, ...details } = sanitizeStrings(renameFolder(report, overlay, chapter));
+    const {
+      viewerData,
+      recording: _,
+      calls: _calls,
+      ...details
+    } = sanitizeStrings(renameFolder(report, overlay, chapter));
     const viewerHtml = viewerData && (await renderViewerPage(part, test, viewerData, pageLimits));
     // A run that didn't shrink lists more faults than a command line can hold, and its seed alone reproduces it.
     const shortReplay = details.replay.length <= maxReplayLength ? details.replay : replay;

@@ -24,7 +24,7 @@ export const explainTask = defineTask<string, Report>(import.meta.filename, asyn
 function limitSize(report: FailureReport): FailureReport {
   const fits = (candidate: FailureReport) => JSON.stringify(candidate).length <= maxReportLength;
   if (fits(report)) return report;
-  const { viewerData: _, ...text } = report;
+  const { viewerData: _, calls: _calls, ...text } = report;
   return fits(text)
     ? text
     : { message: report.message, replay: report.replay, faults: [], trace: [], finalStates: [] };

@@ -1,9 +1,10 @@
 import type { Anomaly } from "#lib/sim";
 import type { Mismatch, RunRecording } from "../runner/worker/journal.ts";
+import type { LoggedCall } from "./call-log.ts";
 import type { RunViewerData } from "./viewer/data.ts";
 
 /**
- * The explanation of one failing run, usually after shrinking. All fields but `viewerData` go into the test's outcome.
+ * The explanation of one failing run, usually after shrinking. All fields but `calls` and `viewerData` go into the test's outcome.
  */
 export interface FailureReport {
   /** The rule that the run violated, and how. */
@@ -24,6 +25,8 @@ export interface FailureReport {
   readonly replay: string;
   /** The decisions of the run, if it was generated. */
   readonly recording?: RunRecording;
+  /** The calls that `trace` lists, if the run involved no node, and the number of earlier ones that it omits. */
+  readonly calls?: { readonly shown: readonly LoggedCall[]; readonly omittedCount: number };
   /** The data for the trace viewer page. It is absent if the run involved no node. */
   readonly viewerData?: RunViewerData;
 }

@@ -49,8 +49,9 @@ export async function observeRun<T>(
       const [rowCount = 0, line = 0, isInCall] = position.split(",").map(Number);
       return { rowCount, line, isInCall: isInCall === 1, lines };
     });
-    if (trace.length === 0) return { result, lines: formatCalls(log.lines, handlers, groups) };
-    return { result, lines: insertOutput(formatTrace(trace), trace, log.lines, groups) };
+    const calls = log.lines.map(({ text }) => text);
+    if (trace.length === 0) return { result, lines: formatCalls(calls, handlers, groups) };
+    return { result, lines: insertOutput(formatTrace(trace), trace, calls, groups) };
   } finally {
     log.stop();
     setHandlerObserver(undefined);

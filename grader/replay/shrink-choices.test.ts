@@ -49,7 +49,7 @@ test("the call log shows functions, objects and the call that threw", () => {
     observed.createCounter(5).add(2);
     expect(() => observed.parse("x")).toThrow();
   });
-  expect(calls).toEqual([
+  expect(calls.map(({ text }) => text)).toEqual([
     "counter = createCounter(1)",
     "counter.add(2) = 3",
     "counter2 = createCounter(5)",
@@ -58,13 +58,22 @@ test("the call log shows functions, objects and the call that threw", () => {
   ]);
 });
 
-test.each([
-  [true, ["max(1, 2) = 2", "max(3, 1) = 1"], "max(3, 1): expected 3, got 1"],
-  [true, ["parse(1) = 1", "parse(x) threw"], "Your code threw SyntaxError"],
-  [false, ["max(1, 3) = 3", "max(3, 1) = 1"], "max(1, 3) differs from max(3, 1)"],
-  [false, ["hash(a) = 1", "hash(b) = 1"], "Two keys have the same hash"],
-  [false, ["ring = createRing()", "ring.add(n1)", "count({}) = 0"], "count(ring): expected 1, got 0"],
-  [false, [], "Nothing was called"],
-])("isAboutLastCall is %s for %j", (expected, calls, message) => {
-  expect(isAboutLastCall(calls, message)).toBe(expected);
+test("the last call explains a failure if it is stateless, and either threw or returned the wrong value", () => {
+  const exports = {
+    first: (a: number, _b: number) => a,
+    parse: JSON.parse,
+    createRing: () => ({ add() {} }),
+  };
+  const work = observeCalls(exports) as typeof exports;
+  const isAbout = (action: () => unknown, label?: string) => {
+    const mismatch = { subject: "", label: label ?? "", expected: "3", actual: "1", note: "" };
+    return isAboutLastCall(recordCalls(action).calls, label === undefined ? undefined : mismatch);
+  };
+  expect(isAbout(() => [work.first(2, 0), work.first(1, 3)], "the result")).toBe(true);
+  expect(isAbout(() => [work.first(3, 1), work.first(1, 3)], "first(1, 3)")).toBe(true);
+  expect(isAbout(() => [work.first(3, 1), work.first(1, 3)], "the result in either order")).toBe(false);
+  expect(isAbout(() => expect(() => work.parse("x")).toThrow())).toBe(true);
+  expect(isAbout(() => work.first(1, 3))).toBe(false);
+  expect(isAbout(() => [work.createRing(), work.first(1, 3)], "first(1, 3)")).toBe(false);
+  expect(isAbout(() => {}, "nothing")).toBe(false);
 });

@@ -17,7 +17,7 @@ export async function attachViewer(
   { part, test }: FailedRun,
   report: Partial<FailureReport>,
 ): Promise<TestVerdict> {
-  const { viewerData, ...outcome } = report;
+  const { viewerData, calls: _, ...outcome } = report;
   if (!viewerData) return { ...test, outcome: { ...test.outcome, ...outcome } };
   const { rubric } = part;
   const path = join(ensureViewerFolder(root), `${rubric.part}-${hashTitle(test.name)}.html`);

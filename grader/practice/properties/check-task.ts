@@ -90,7 +90,7 @@ function checkExample({ name, holds }: ExampleProperty, file: CompiledSubmission
       return { outcome: "throws", message: describeError(error as Error, file.files[0]?.path ?? "") };
     }
   });
-  return { property: name, ...result, trace: calls };
+  return { property: name, ...result, trace: calls.map(({ text }) => text) };
 }
 
 /** Describes an exception. Locations outside the learner's file are omitted, as they would reveal the solution. */

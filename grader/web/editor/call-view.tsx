@@ -1,15 +1,22 @@
+import type { FailureReport } from "../../replay/failure-report.ts";
 import type { Mismatch } from "../../runner/worker/journal.ts";
 
 /** Renders the failure of a test that involves no node: the calls that it made, and what it expected of the last one. */
-export function CallView({ calls, mismatch }: { calls: readonly string[]; mismatch: Mismatch | undefined }) {
-  const lines = calls.map((line) => line.replace(/^ *\d+ {2}/, "").trim());
-  const shown = lines.filter((line) => !line.startsWith("…"));
+export function CallView({
+  calls,
+  mismatch,
+}: {
+  calls: FailureReport["calls"];
+  mismatch: Mismatch | undefined;
+}) {
+  const { shown = [], omittedCount = 0 } = calls ?? {};
+  const last = shown.at(-1);
   // If no object carries state between the calls, the one that returned the wrong value is the whole input.
-  const isStateless = shown.every((line) => /^\w+\(/.test(line));
   const isLastWrong =
-    isStateless && mismatch !== undefined && shown.at(-1)?.endsWith(`) = ${mismatch.actual}`);
-  const only = shown.length === 1 || isLastWrong ? shown.at(-1) : undefined;
-  const [, input = only, result] = /^(\w+\(.*\)) = (.*)$/s.exec(only ?? "") ?? [];
+    shown.every(({ isStateless }) => isStateless) && mismatch && last?.result === mismatch.actual;
+  const only = shown.length === 1 || isLastWrong ? last : undefined;
+  const result = only?.isStateless ? only.result : undefined;
+  const input = result === undefined ? only?.text : only?.input;
   return (
     <dl class="call-view">
       {input !== undefined && [<dt>Input</dt>, <dd>{input}</dd>]}
@@ -27,12 +34,15 @@ export function CallView({ calls, mismatch }: { calls: readonly string[]; mismat
       )}
       {result !== undefined &&
         result !== mismatch?.actual && [<dt>Your function returned</dt>, <dd>{result}</dd>]}
-      {input === undefined && lines.length > 0 && (
+      {input === undefined && shown.length > 0 && (
         <>
           <dt>The calls that led to it</dt>
           <dd>
-            {lines.map((line) => (
-              <div>{line}</div>
+            {omittedCount > 0 && (
+              <div>{`… ${omittedCount} of ${omittedCount + shown.length} calls omitted`}</div>
+            )}
+            {shown.map(({ text }) => (
+              <div>{text}</div>
             ))}
           </dd>
         </>

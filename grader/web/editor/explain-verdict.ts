@@ -57,7 +57,7 @@ function mergeReport(
   target: TestVerdict,
   report: Partial<FailureReport>,
 ): ChapterVerdict {
-  const { viewerData: _, ...details } = report;
+  const { viewerData: _, calls: _calls, ...details } = report;
   const merge = (test: TestVerdict) =>
     test === target ? { ...test, outcome: { ...test.outcome, ...details } } : test;
   return { ...verdict, parts: verdict.parts.map((part) => ({ ...part, tests: part.tests.map(merge) })) };

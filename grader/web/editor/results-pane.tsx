@@ -113,7 +113,8 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
     ? "Your code couldn't be loaded"
     : (formatViolation(anomaly?.rule) ?? heading);
   // A label that is just the call would repeat the input below it.
-  const isCall = report?.trace.at(-1)?.includes(`  ${mismatch?.label} = `);
+  const lastCall = report?.calls?.shown.at(-1);
+  const isCall = lastCall?.result !== undefined && lastCall.input === mismatch?.label;
   const text = mismatch ? `${isCall ? anomaly?.name : mismatch.subject}. ${mismatch.note}` : message;
   const sharedRun = {
     texts: workspace.changed,
@@ -135,7 +136,7 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
       <div class="failure-details">
         {plot && <TradeoffChart tradeoff={plot} measured={plot.measured} />}
         {!report && !state.isFinal && test.status === "failed" && <p>Finding the simplest run that fails…</p>}
-        {report && !run && <CallView calls={report.trace} mismatch={mismatch} />}
+        {report && !run && <CallView calls={report.calls} mismatch={mismatch} />}
         <PrintedLines lines={printed} scope={test.outcome.replay ? "in this run" : "in this test"} />
         {printed.length === 0 && <PartOutput part={part} isOpen={!run} />}
         {run && !isLocalServer && !isStale(state, workspace) && (
