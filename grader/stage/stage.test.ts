@@ -56,7 +56,8 @@ test("a link bends around a server that is in its way", () => {
 });
 
 test("a partition is one tear, and a single link is torn by itself", () => {
-  const renderCut = (faults: string) => render({ recording: recordSampleRun({ faults }), poster: /{fault:/ });
+  const renderCut = (faults: string) =>
+    render({ recording: recordSampleRun({ faults }), poster: ({ kind }) => kind === "cut" });
   expect(renderCut("cut.n3.5=50").match(/class="(link-)?tear"/g)).toEqual(['class="tear"']);
   expect(renderCut("cut.n1-from-n2.5=50").match(/class="(link-)?tear"/g)).toEqual(['class="link-tear"']);
 });

@@ -10,15 +10,15 @@ import { FaultControls, type StageEditing } from "./fault-controls.tsx";
 import { chooseLayout, FloorPlan, placesEveryone } from "./floor-plan.ts";
 import { clamp } from "./geometry.ts";
 import { prefersReducedMotion, usePlayhead, useViewport } from "./hooks.ts";
-import type { Scene, StageLayout } from "./scene.ts";
+import type { Scene, SceneEvent, StageLayout } from "./scene.ts";
 import type { AnimationStep } from "./steps.ts";
 import { Timeline } from "./timeline.tsx";
 import { World } from "./world.tsx";
 
 const defaultTitle = "A recorded run";
 
-/** A step: its index, which counts from the end if it is negative, or a pattern that its caption is the first to match. */
-export type StepSelector = number | RegExp;
+/** A step: its index, which counts from the end if it is negative, or a test that the event of its caption is the first to pass. */
+export type StepSelector = number | ((event: SceneEvent) => boolean);
 
 /** The props of `Stage`. Keep `recording` and `scene` the same between renders, since the animation is built from them. */
 export interface StageProps extends AnimationOptions {
@@ -207,7 +207,7 @@ function selectStep(
   selector: StepSelector = recording.failure ? -1 : 0,
 ): AnimationStep {
   const step =
-    typeof selector === "number" ? steps.at(selector) : steps.find(({ caption }) => selector.test(caption));
+    typeof selector === "number" ? steps.at(selector) : steps.find(({ lead }) => lead && selector(lead));
   return step ?? (steps.at(-1) as AnimationStep);
 }
 

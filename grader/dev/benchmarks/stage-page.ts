@@ -6,4 +6,7 @@ import { Stage } from "../../stage/stage.tsx";
 
 // Every server replicates to every other at once, so each round has 42 labeled messages in flight.
 const recording = recordSampleRun({ serverCount: 7, clientCount: 7, values: [1, 2, 3, 4, 5, 6, 7, 8] });
-render(h(Stage, { recording, autoplay: false, poster: /Replicate/ }), document.body);
+render(
+  h(Stage, { recording, autoplay: false, poster: ({ message }) => message.type === "Replicate" }),
+  document.body,
+);

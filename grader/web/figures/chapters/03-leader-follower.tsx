@@ -214,7 +214,11 @@ const lostLeader = createRunFigure({
       replay: "03/log-lost-leader:1",
       wrong: "acknowledged-before-replicated",
     },
-    { title: "Replicate, then acknowledge", replay: "03/log-lost-leader:1", poster: /has offset 2/ },
+    {
+      title: "Replicate, then acknowledge",
+      replay: "03/log-lost-leader:1",
+      poster: ({ message }) => message.type === "Appended" && message.offset === 2,
+    },
   ],
   untilMs: 900,
   scene: lostLeaderScene,

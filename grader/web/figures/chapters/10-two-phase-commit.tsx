@@ -12,7 +12,7 @@ const crash = createRunFigure({
   runs: [{ replay: "10/transfer:1:crash.c.3=3+down.c.0=300" }],
   untilMs: 800,
   scene: transferScene,
-  poster: /asks for the outcome/,
+  poster: ({ kind, message }) => kind === "send" && message.type === "Inquire",
   faults: { kinds: ["crash", "drop", "cut"], nodes: ["c", "p1", "p2"] },
   maxFollowUps: 90,
   action: { label: "Crash the coordinator", matches: ({ label }) => label === "Crash c" },

@@ -3,7 +3,14 @@ import { createComputedFigure } from "../computed-figure.tsx";
 import type { Figure } from "../frame.tsx";
 import { createRunFigure } from "../stage-figure.tsx";
 import { ElectionChart } from "./12/election-chart.tsx";
-import { figure8Scene, majorityScene, partitionScene } from "./12/scenes.ts";
+import {
+  figure8Scene,
+  isOverwrite,
+  isShortOfVotes,
+  isStaleAppend,
+  majorityScene,
+  partitionScene,
+} from "./12/scenes.ts";
 import type { Elections } from "./12-raft-compute.ts";
 
 const partition = createRunFigure({
@@ -11,7 +18,7 @@ const partition = createRunFigure({
   runs: [{ replay: "12/five:1:cut.n3-and-n4.490=530" }],
   untilMs: 1_150,
   scene: partitionScene,
-  poster: /still believes/,
+  poster: isStaleAppend,
   faults: { kinds: ["crash", "isolate", "cut"], durationMs: 400 },
   action: {
     label: "Crash the leader",
@@ -27,7 +34,11 @@ const majority = createRunFigure({
   title: "How many of four servers must vote for a leader?",
   runs: [
     { title: "Two votes are enough", replay: "12/four:3:cut.n1-and-n2.0=700", wrong: "half-is-a-majority" },
-    { title: "It takes three", replay: "12/four:3:cut.n1-and-n2.0=700", poster: /n3 has only/ },
+    {
+      title: "It takes three",
+      replay: "12/four:3:cut.n1-and-n2.0=700",
+      poster: (event) => event.actor === "n3" && isShortOfVotes(event),
+    },
   ],
   untilMs: 950,
   scene: majorityScene,
@@ -41,7 +52,7 @@ const figure8 = createRunFigure({
       replay: "12/figure-8:1:no-faults",
       wrong: "commits-old-terms-by-counting",
     },
-    { title: "Only with a current entry", replay: "12/figure-8:1:no-faults", poster: /overwrites/ },
+    { title: "Only with a current entry", replay: "12/figure-8:1:no-faults", poster: isOverwrite },
   ],
   untilMs: 900,
   scene: figure8Scene,

@@ -58,7 +58,7 @@ const deadlock = createRunFigure({
     { title: "Wound-wait", replay: "14/deadlock:1:no-faults" },
   ],
   untilMs: 900,
-  poster: /break the cycle/,
+  poster: ({ kind, message }) => kind === "send" && message.type === "Rollback",
   scene: {
     ...gatewaysAndShards,
     say: narrateDeadlock,

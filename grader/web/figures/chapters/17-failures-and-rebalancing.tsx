@@ -23,7 +23,8 @@ const isolation = createRunFigure({
   title: "Can a live member be declared dead?",
   runs: [{ replay: "17/five:1:cut.n3.400=2000" }],
   untilMs: 3_200,
-  poster: /n[45] declares n3/,
+  poster: ({ actor, message }) =>
+    ["n4", "n5"].includes(actor) && message.type === "Down" && message.node === "n3",
   scene: {
     ...scene,
     intro: "Five members probe each other, and every probe is answered.",

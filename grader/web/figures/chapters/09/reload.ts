@@ -66,5 +66,5 @@ export const reload = createRunFigure({
   ],
   untilMs: 500,
   scene: reloadScene,
-  poster: /comment is gone|sees her comment/,
+  poster: ({ kind, now }) => kind === "message" && now.host === "g2",
 });

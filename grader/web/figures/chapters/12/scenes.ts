@@ -40,33 +40,38 @@ function placeAroundTear(width: number, ids: readonly string[]): StageLayout | u
   return { height: 704, size: { width: 108, memory: 60, disk: 44 }, at };
 }
 
+function findRival({ actor, getState }: SceneEvent) {
+  return five.map(getState).find(({ id, memory }) => id !== actor && memory.role === "leader");
+}
+
+function hasEntries({ message }: SceneEvent): boolean {
+  return Array.isArray(message.entries) && message.entries.length > 0;
+}
+
+/** Returns whether a leader that has been replaced is sending an entry that its client has just proposed. */
+export function isStaleAppend(event: SceneEvent): boolean {
+  const { kind, trigger, now } = event;
+  const isDeposed = Number(findRival(event)?.memory.term) > Number(now.memory.term);
+  const isProposal = trigger === "message" && now.received.at(-1)?.type === "Propose";
+  return kind === "send" && hasEntries(event) && isDeposed && isProposal;
+}
+
 /** Describes what a leader that is cut off can't know. */
-function describeStaleLeader({
-  kind,
-  actor,
-  peer = "",
-  message,
-  trigger,
-  before,
-  now,
-  getState,
-}: SceneEvent): string | undefined {
-  const rival = five.map(getState).find(({ id, memory }) => id !== actor && memory.role === "leader");
+function describeStaleLeader(event: SceneEvent): string | undefined {
+  const { kind, actor, peer = "", message, trigger, before, now } = event;
+  const rival = findRival(event);
   if (rival && now.memory.role === "leader" && before.memory.role !== "leader") {
     const term = Number(now.memory.term);
     return `${actor} wins {${getTone(term)}:term ${term}}. ${rival.id} has no way of knowing, so there are two leaders.`;
   }
-  const hasEntries = Array.isArray(message.entries) && message.entries.length > 0;
-  const isDeposed = Number(rival?.memory.term) > Number(now.memory.term);
-  if (
-    kind === "send" &&
-    hasEntries &&
-    isDeposed &&
-    now.received.at(-1)?.type === "Propose" &&
-    trigger === "message"
-  )
+  if (isStaleAppend(event))
     return `${actor} still believes that it leads. It appends an {${getTone(Number(now.memory.term))}:entry}, but can’t reach a majority to commit it.`;
-  if (kind === "lost" && hasEntries && trigger !== "timer" && Number(message.term) < Number(now.memory.term))
+  if (
+    kind === "lost" &&
+    hasEntries(event) &&
+    trigger !== "timer" &&
+    Number(message.term) < Number(now.memory.term)
+  )
     return `Whatever ${peer} sends across the partition is {fault:lost}, and its client keeps waiting.`;
   return undefined;
 }
@@ -86,15 +91,19 @@ const serversOnly: Scene = {
   legend: [],
 };
 
+/** Returns whether a candidate in one half of the split cluster gets a vote, and still hasn't won. */
+export function isShortOfVotes({ kind, ms, message, now }: SceneEvent): boolean {
+  return kind === "message" && message.voteGranted === true && now.memory.role === "candidate" && ms < 700;
+}
+
 /** Four servers that are split in half before any of them has been elected. */
 export const majorityScene: Scene = {
   ...serversOnly,
   intro: "Four servers start as followers, and their election timers are running.",
   say(event) {
-    const { kind, actor, message, now } = event;
-    const isShort =
-      kind === "message" && message.voteGranted === true && now.memory.role === "candidate" && event.ms < 700;
-    if (isShort) return `${actor} has only two of the four votes, so neither half can elect a leader.`;
+    const { kind, actor } = event;
+    if (isShortOfVotes(event))
+      return `${actor} has only two of the four votes, so neither half can elect a leader.`;
     if (kind === "violation")
       return "{fault:Split brain:} each half has elected its own leader for the same term.";
     return scene.say?.(event);
@@ -112,6 +121,11 @@ export const majorityScene: Scene = {
   },
 };
 
+/** Returns whether a server truncates a log that has entry 2 of term 1. */
+export function isOverwrite({ kind, message, before }: SceneEvent): boolean {
+  return kind === "write" && message.write === "truncate" && before.log[2 - before.logStart]?.term === 1;
+}
+
 /** The scenario of Figure 8 of the paper, which follows the entry that n1 appended at index 2 in term 1. */
 export const figure8Scene: Scene = {
   ...serversOnly,
@@ -119,10 +133,10 @@ export const figure8Scene: Scene = {
   intro:
     "n1 leads {v1:term 1}, and all five servers have entry 1. Each box is an entry, labeled with its term.",
   say(event) {
-    const { kind, actor, message, before } = event;
+    const { kind, actor } = event;
     if (kind === "violation")
       return "{fault:A committed entry is doomed:} n1 applied entry 2, but the new leader has a different one.";
-    if (kind === "write" && message.write === "truncate" && before.log[2 - before.logStart]?.term === 1)
+    if (isOverwrite(event))
       return `The new leader overwrites ${actor}’s {v1:entry 2}. Nobody considered it committed, so no harm is done.`;
     return scene.say?.(event);
   },

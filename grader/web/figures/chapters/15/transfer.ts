@@ -70,7 +70,9 @@ export const transfer = createRunFigure({
   ],
   untilMs: 300,
   scene: transferScene,
-  poster: /Stale read|includes/,
+  poster: ({ kind, message }) =>
+    kind === "violation" ||
+    (kind === "message" && message.type === "QueryResult" && message.position === transferPosition),
   faults: { kinds: ["drop"] },
   maxFollowUps: 20,
 });
