@@ -22,6 +22,7 @@ export const passed: TestOutcome = { status: "passed", message: "" };
 export const todo: TestOutcome = {
   status: "not-started",
   kind: "NotImplemented",
+  todo: "90.1",
   message: 'todo("90.1") was reached',
 };
 /** The outcome of a failed run, with every detail that a report can show. */

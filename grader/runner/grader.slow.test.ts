@@ -140,6 +140,10 @@ test("a load error propagates to the files that import the broken one", async ()
   });
   expect(listStatuses(verdict)).toEqual(["failed", "failed", "failed"]);
   expect(getFirstMessage(verdict)).toMatch(/counter\.ts:1 does not parse/);
+  const subjects = verdict.parts.flatMap(({ tests }) =>
+    tests.flatMap(({ outcome }) => outcome.anomaly?.subjects),
+  );
+  expect(new Set(subjects)).toEqual(new Set(["counter.ts"]));
 });
 
 test("a return value of the wrong type is explained", async () => {

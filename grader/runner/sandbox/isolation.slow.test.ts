@@ -204,6 +204,11 @@ describe.skipIf(unsupportedReason !== undefined)("nodes that share a process", (
     expect(JSON.stringify((await loadShared(text)).run())).toBe(JSON.stringify(local.run()));
   });
 
+  test("report the file that failed to load", async () => {
+    const { run } = await loadShared('throw new Error("not today");');
+    expect(() => run()).toThrow(expect.objectContaining({ name: "ModuleLoadError", file: "main.ts" }));
+  });
+
   test("get the calls of a batch one at a time, and within what is left of the step budget", async () => {
     const { run } = await loadShared(
       "export function run(n) { for (let i = 0; i < n; i++); return [n, arguments.length]; }",

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { RunawayLoop } from "#lib/exercise";
+import { NotImplemented, RunawayLoop } from "#lib/exercise";
 import { simulatorAnomalies } from "#lib/sim";
 import { compileFiles } from "../../compiler/compile-files.ts";
 import { explainError, findErrorLocation } from "./explain-error.ts";
@@ -76,6 +76,15 @@ test("an error gets the same message inside and outside a simulated run", () => 
     const { anomaly, message } = explainError(error);
     expect(explainInRun(error)).toMatchObject({ anomaly, message, replay: "90/add:1" });
   }
+});
+
+test("an error's file and part are passed on only if they are well formed", () => {
+  const getSubjects = (file: unknown) => explainError({ name: "ModuleLoadError", file }).anomaly?.subjects;
+  expect(["add.ts", "<b>add.ts", 7].map(getSubjects)).toEqual([["add.ts"], [], []]);
+  expect(["90.1", "later"].map((part) => explainError(new NotImplemented(part)).todo)).toEqual([
+    "90.1",
+    undefined,
+  ]);
 });
 
 test("an error that only has the name of an assertion is an ordinary exception", () => {
