@@ -1,5 +1,5 @@
 /*
- * A debugger for debugging.slow.test.ts, which is preloaded into the process that it debugs. It sets one breakpoint
+ * A debugger for debugging.full.test.ts, which is preloaded into the process that it debugs. It sets one breakpoint
  * through the inspector protocol, steps from its first hit, and writes what it saw to a file.
  */
 const { writeFileSync } = require("node:fs");

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { describe, expect, test } from "vitest";
+import { describe, expect, inject, test } from "vitest";
 import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { buildVariantOverlay } from "../../variants/variants.ts";
@@ -61,7 +61,8 @@ describe.skipIf(unsupportedReason !== undefined)("in a sandbox", () => {
     }
   }
 
-  test.each(listChapters(projectRoot))(
+  const sample = ["05-partitioning", "11-paxos"];
+  test.each(inject("tier") === "full" ? listChapters(projectRoot) : sample)(
     "the solution of %s gets the same verdict as without a sandbox",
     (chapter) => expectSameVerdict({ chapter, overlay: [`${projectRoot}/solutions/${chapter}`], runs }),
   );

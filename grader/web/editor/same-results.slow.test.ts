@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from "vitest";
 import { findFile, listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
 import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
@@ -185,7 +185,8 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
     return { page, text: JSON.stringify(summary) };
   };
 
-  test.each(listChapters(projectRoot))(
+  const sample = ["01-first-node", "05-partitioning", "12-raft"];
+  test.each(inject("tier") === "full" ? listChapters(projectRoot) : sample)(
     "%s: a wrong answer, whose run marks a line of its code",
     async (slug) => {
       const name = wrongAnswers[slug.slice(0, 2)] ?? expect.fail(`Choose a wrong answer of ${slug}.`);

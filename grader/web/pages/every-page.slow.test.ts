@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { gzipSync } from "node:zlib";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from "vitest";
 import { projectRoot } from "../../course/paths.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
 import { type BookServer, buildAndServeBook } from "../test-server.ts";
@@ -135,7 +135,8 @@ describe.skipIf(missingBrowserReason !== undefined)("every page", () => {
     expect.soft(contrast.violations).toEqual([]);
   }
 
-  test.each(new BookPages(projectRoot).listNames())(
+  const sample = ["index", "preface", "01-first-node", "10-two-phase-commit", "debugging"];
+  test.each(inject("tier") === "full" ? new BookPages(projectRoot).listNames() : sample)(
     "of %s loads less than 1 MB, fits a phone and a printed page, and passes axe-core's checks",
     async (name) => {
       const page = await browser.newPage({ viewport: phone, reducedMotion: "reduce" });
