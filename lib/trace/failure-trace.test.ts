@@ -87,6 +87,7 @@ test("reports the faults, the events that led to the violation, and the final st
   // n1's handlers are numbered 0 (start), 1 (Put x) and 2 (Put y).
   const { trace, faults } = recordRun([fault("crash", "n1", 1, 2)]);
   expect(buildFailureTrace(trace, { about: ["x"], faults })).toEqual({
+    events: [1, 2, 4, 6, 7, 11, 16, 17, 18, 20],
     faults: [
       "n1 crashes at 10 ms, after 2 of the 3 effects of its Put handler, having sent PutReply key = x to c1, and restarts at 210 ms",
     ],
