@@ -8,11 +8,14 @@ const replay = `13/far-read:1:cut.r3.${cutMs}=${healMs - cutMs}`;
 export const farRead = createRunFigure({
   title: "What may a region answer while it is isolated?",
   runs: [
-    { title: "Always read locally", replay, wrong: "local-reads" },
-    { title: "Linearizable reads", replay },
+    { title: "Always read locally", replay, wrong: "local-reads", poster: -1 },
+    {
+      title: "Linearizable reads",
+      replay,
+      poster: ({ kind, actor, ms }) => kind === "message" && actor === "r3" && ms >= cutMs && ms < healMs,
+    },
   ],
   untilMs: 2_000,
-  poster: ({ actor, ms }) => actor === "r3" && ms > cutMs,
   scene: {
     ...regionScene,
     intro: "r1 will write x twice, and r3 will read it after each write. In between, r3 is isolated.",
