@@ -32,6 +32,15 @@ describe.skipIf(unsupportedReason !== undefined)("in a sandbox", () => {
     expect(getStderr("--seccomp", "3")).toMatch(/^unshare: /);
   });
 
+  // The filter blocks sockets too, and would hide a mistake in the namespaces.
+  test("no escape to the network succeeds without the seccomp filter", async () => {
+    const command = await createSandboxCommand("probes");
+    const args = command.args.toSpliced(command.args.indexOf("--seccomp"), 2);
+    const results = await checkSandbox({ ...command, args });
+    const network = results.filter(({ guarantee }) => /network|socket/.test(guarantee));
+    expect(network.map(({ failure }) => failure)).toEqual(["", ""]);
+  });
+
   test("every probe escapes when there is no sandbox", async () => {
     const command = await createSandboxCommand("probes");
     const program = command.args[command.args.indexOf("/main.cjs") - 1] as string;
