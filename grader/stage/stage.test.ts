@@ -97,7 +97,12 @@ test("a failing run rests on its violation, and marks the actors that it concern
       { kind: "violation", ms: run.endMs, actor: "", note: "n2 and n3 differ" } as const,
     ],
     failure: {
-      invariant: "replicas agree (invariant 2)",
+      rule: {
+        id: "agree",
+        class: "safety",
+        statement: "replicas agree",
+        invariant: { number: 2, name: "agreement" },
+      } as const,
       message: "n2 and n3 differ",
       ms: run.endMs,
       actors: ["n2", "n3"],

@@ -84,5 +84,5 @@ test.each([
   const input = { replay: `${slug.slice(0, 2)}/${run}`, untilMs: 2_000 };
   const { failure } = (await compute({ slug, figure: "", name: "record", input, wrong })) as Recording;
   if (invariant === undefined) expect(failure).toBeUndefined();
-  else expect(failure?.invariant ?? "").toContain(invariant);
+  else expect(failure?.rule?.statement ?? "").toContain(invariant);
 });
