@@ -3,7 +3,7 @@
  * that needs more adds the `devDependencies`. This file is plain JavaScript because it runs before any package exists.
  */
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, lstatSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 const projectRoot = join(import.meta.dirname, "..", "..");
@@ -19,10 +19,14 @@ export async function ensurePackages(scope, root = projectRoot) {
 
   // `npm ci` deletes node_modules first, which would break a book or a cluster that is running in another terminal.
   const install = existsSync(join(root, "node_modules")) ? ["install", "--no-save"] : ["ci"];
-  const args = [...install, scope === "all" ? "--include=dev" : "--omit=dev"];
+  // With --omit=dev, npm would remove the packages that a maintainer has already.
+  const needsAll = scope === "all" || Object.keys(devDependencies ?? {}).some(isInstalled);
+  const args = [...install, needsAll ? "--include=dev" : "--omit=dev"];
   const command = `npm ${args.join(" ")}`;
   const npm = process.env.npm_execpath;
-  if (!npm?.endsWith("npm-cli.js"))
+  // npm would replace a link to another folder's packages, so leave that decision to the user.
+  const isLink = lstatSync(join(root, "node_modules"), { throwIfNoEntry: false })?.isSymbolicLink();
+  if (!npm?.endsWith("npm-cli.js") || isLink)
     return `This command needs packages that aren't installed. Run \`${command}\` in the workbook's folder.`;
 
   console.error(

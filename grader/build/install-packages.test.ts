@@ -32,6 +32,7 @@ test.each([
   ["learner", [], "ci --omit=dev"],
   ["all", [], "ci --include=dev"],
   ["learner", ["a"], undefined],
+  ["learner", ["b"], "install --no-save --include=dev"],
   ["all", ["a"], "install --no-save --include=dev"],
   ["all", ["a", "b"], undefined],
 ] as const)("for the scope %s with %j installed, npm gets %s", async (scope, installed, args) => {

@@ -52,7 +52,7 @@ jobs:
         with: { name: submissions }
       - name: Install the packages and bubblewrap
         run: |
-          npm ci --prefix course
+          npm ci --include=dev --prefix course
           sudo apt-get install --yes bubblewrap
           sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - name: Grade this shard
@@ -84,7 +84,7 @@ jobs:
       - uses: actions/download-artifact@v4
         with: { pattern: "shard-*", path: shards }
       - name: Install the packages
-        run: npm ci --prefix course
+        run: npm ci --include=dev --prefix course
       - name: Merge the shards, and commit the gradebook
         env:
           CLASS_SECRET: ${{ secrets.CLASS_SECRET }}

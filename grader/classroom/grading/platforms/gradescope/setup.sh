@@ -4,4 +4,4 @@ set -euo pipefail
 curl -fsSL https://deb.nodesource.com/setup_22.x | bash -
 apt-get install -y nodejs bubblewrap git
 cd /autograder/source
-npm ci
+npm ci --include=dev
