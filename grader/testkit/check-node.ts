@@ -15,8 +15,8 @@ import { createReplyFault, type ReplyFault } from "./reply-faults.ts";
 import { drawTime } from "./values.ts";
 
 const dayMs = 86_400_000;
-/** The most events in a run with reply faults, each of which brings several more with it. */
-const replyFaultSteps = 16;
+/** The most events in a run that delays replies, each of which brings several more with it. */
+const delaySteps = 16;
 
 /** Options for {@link checkNode}. */
 export interface NodeCheckOptions extends ModelOptions {
@@ -44,6 +44,11 @@ export function checkNode<Message>(
   options: NodeCheckOptions = {},
 ): void {
   const { runs = defaultRuns, steps, gradesMinorRules = false } = options;
+  const eventOptions = {
+    delay: { steps: Math.min(steps ?? delaySteps, delaySteps) },
+    // These runs are few, so each has to make the node send every type of request.
+    withhold: { ...options, isThorough: true },
+  };
   const createCheck =
     (replyFault?: ReplyFault): GeneratedCheck =>
     (random, trace) => {
@@ -59,16 +64,11 @@ export function checkNode<Message>(
       const events = injectReplyFault
         ? model.events
         : { ...model.events, ...createFaults(random, node, model) };
-      runEvents(
-        random,
-        events,
-        injectReplyFault ? { steps: Math.min(steps ?? replyFaultSteps, replyFaultSteps) } : options,
-        () => {
-          if (!random.chance(burstProbability)) node.settle();
-          model.check?.();
-          injectReplyFault?.();
-        },
-      );
+      runEvents(random, events, replyFault ? eventOptions[replyFault] : options, () => {
+        if (!random.chance(burstProbability)) node.settle();
+        model.check?.();
+        injectReplyFault?.();
+      });
       node.plannedCrash = undefined;
       node.settle();
       model.finish?.();

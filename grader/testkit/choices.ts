@@ -117,10 +117,10 @@ export class Choices implements Random {
 
   /**
    * Like {@link list}, for a sequence of events. The shrinker may remove all of them, although a fresh run has at least
-   * a quarter of `max`.
+   * `freshMin`.
    */
-  sequence(max: number, step: () => void): void {
-    this.list(this.#stream ? Math.ceil(max / 4) : 0, max, step);
+  sequence(max: number, step: () => void, freshMin = Math.ceil(max / 4)): void {
+    this.list(this.#stream ? freshMin : 0, max, step);
   }
 
   /**

@@ -8,6 +8,8 @@ export interface Envelope<Message> {
   readonly message: Message;
   /** Identifies the message to the shrinker: "a1>l1 Accepted". */
   readonly label: string;
+  /** For a peer's reply, the type of the request that it answers. */
+  readonly requestType?: string | undefined;
   /** The latest delivery to the node under test. */
   handledBy?: { readonly incarnation: number; readonly atMs: number };
   /** The message's row in the trace, once it has been delivered. */
@@ -28,8 +30,8 @@ export class ModelNetwork<Message> {
     return { from, to, message, label: `${from}>${to} ${(message as { type?: string }).type}` };
   }
 
-  add(from: NodeId, to: NodeId, message: Message): void {
-    this.inFlight.push(this.createEnvelope(from, to, message));
+  add(from: NodeId, to: NodeId, message: Message, requestType?: string): void {
+    this.inFlight.push({ ...this.createEnvelope(from, to, message), requestType });
   }
 
   /** Records that a message has arrived, which makes it a candidate for duplication. */

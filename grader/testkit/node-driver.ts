@@ -52,6 +52,8 @@ export class NodeDriver<Message> {
   #isDrainingLoopback = false;
   #isOutage = false;
   #isInHook = false;
+  /** The type of the message that a peer is handling. */
+  #requestType: string | undefined;
   readonly #progress = new RunProgress();
 
   /** The true time in ms, which starts at 0. The node's own clock may differ. */
@@ -88,7 +90,7 @@ export class NodeDriver<Message> {
 
   /** Puts a message to the node in flight, where it may be delayed, reordered, duplicated or lost. */
   enqueue(from: NodeId, message: Message): void {
-    this.network.add(from, this.#model.self, message);
+    this.network.add(from, this.#model.self, message, this.#requestType);
   }
 
   /** Adds a line to the trace about something that the node can't see, such as "takes over with ballot 41". */
@@ -164,7 +166,9 @@ export class NodeDriver<Message> {
     const model = this.#model;
     if (from !== app) this.network.remember(envelope);
     if (to !== model.self) {
+      this.#requestType = (message as { type?: string } | null)?.type;
       this.#callHook(() => model.onPeerReceive?.(to, message));
+      this.#requestType = undefined;
       return;
     }
     const isRepeatedReply =

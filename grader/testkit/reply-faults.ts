@@ -1,7 +1,8 @@
 /*
  * Enumerates the ways in which each type of reply can go wrong. Random faults seldom lose every reply of one type for
  * long, or delay one until exactly the event that makes it stale, so these runs do both on purpose, for every type of
- * message that the model sends to the node.
+ * message that the model sends to the node. A protocol may answer all of its requests with one type of message, so
+ * replies are also told apart by the type of their request.
  */
 
 import type { Choices } from "./choices.ts";
@@ -39,33 +40,35 @@ function interceptReply<Message>(
   node: NodeDriver<Message>,
   self: string,
   ms: number,
-  isWanted: (type: string) => boolean,
+  isWanted: (kind: string) => boolean,
 ): Envelope<Message> | undefined {
   const { inFlight } = node.network;
   const isNext = () =>
-    inFlight[0]?.to === self && inFlight[0].from !== self && isWanted(getType(inFlight[0]));
+    inFlight[0]?.to === self && inFlight[0].from !== self && isWanted(getKind(inFlight[0]));
   return node.runHealthy(ms, isNext) ? inFlight.shift() : undefined;
 }
 
-function getType({ message }: Envelope<unknown>): string {
-  return String((message as { type?: unknown }).type);
+/** Names the kind of a reply, such as "Reply to Scan". */
+function getKind({ message, requestType }: Envelope<unknown>): string {
+  const type = String((message as { type?: unknown }).type);
+  return requestType === undefined ? type : `${type} to ${requestType}`;
 }
 
-/** Loses every reply of the next type that hasn't had its turn, for a long time, while all other messages arrive. */
+/** Loses every reply of the next kind that hasn't had its turn, for a long time, while all other messages arrive. */
 function createWithholding<Message>(node: NodeDriver<Message>, model: NodeModel<Message>): () => void {
   const done = new Set<string>();
   return () => {
     for (;;) {
-      const first = interceptReply(node, model.self, 4 * maxBatchMs, (type) => !done.has(type));
+      const first = interceptReply(node, model.self, 4 * maxBatchMs, (kind) => !done.has(kind));
       if (!first) return;
-      const withheld = getType(first);
+      const withheld = getKind(first);
       done.add(withheld);
       const ms = withheldTimeouts * model.timeScaleMs;
       node.noteFault(`receives no ${withheld} for ${ms} ms`);
       const endMs = node.nowMs + ms;
       while (
         node.nowMs < endMs &&
-        interceptReply(node, model.self, endMs - node.nowMs, (type) => type === withheld)
+        interceptReply(node, model.self, endMs - node.nowMs, (kind) => kind === withheld)
       );
       model.check?.();
     }
@@ -73,7 +76,7 @@ function createWithholding<Message>(node: NodeDriver<Message>, model: NodeModel<
 }
 
 /**
- * Holds back a reply while one of the events happens, and then delivers it. Each type of reply is paired with each event
+ * Holds back a reply while one of the events happens, and then delivers it. Each kind of reply is paired with each event
  * once. If messages may be duplicated, the reply arrives again after another event.
  */
 function createDelay<Message>(
@@ -88,7 +91,7 @@ function createDelay<Message>(
     Object.entries(events)
       .filter(([, event]) => event.weight > 0 && (event.isEnabled?.() ?? true))
       .map(([label, event]) => ({ label, event }));
-  const listUntried = (type: string) => listEnabled().filter(({ label }) => !done.has(`${type} ${label}`));
+  const listUntried = (kind: string) => listEnabled().filter(({ label }) => !done.has(`${kind} ${label}`));
   const runThenDeliver = (event: ModelEvent | undefined, reply: Envelope<Message>) => {
     event?.run();
     node.settle();
@@ -98,10 +101,10 @@ function createDelay<Message>(
     model.check?.();
   };
   return () => {
-    const reply = interceptReply(node, model.self, 4 * maxBatchMs, (type) => listUntried(type).length > 0);
+    const reply = interceptReply(node, model.self, 4 * maxBatchMs, (kind) => listUntried(kind).length > 0);
     if (!reply) return;
-    const picked = random.pickLabeled(listUntried(getType(reply)), () => 1);
-    done.add(`${getType(reply)} ${picked?.label}`);
+    const picked = random.pickLabeled(listUntried(getKind(reply)), () => 1);
+    done.add(`${getKind(reply)} ${picked?.label}`);
     runThenDeliver(picked?.event, reply);
     if (canDuplicate) runThenDeliver(random.pickLabeled(listEnabled(), () => 1)?.event, reply);
   };
