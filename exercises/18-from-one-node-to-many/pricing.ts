@@ -20,7 +20,7 @@ export function monthlyCost(plan: PricingPlan, opsPerSecond: number, dollarsPerH
  *
  * The first range starts at 0, each one extends to the start of the next, and
  * adjacent ranges name different plans. A plan may appear more than once. Where
- * plans tie, you may name any of them.
+ * plans tie, name any of them.
  *
  * `plans` is never empty, and `maxOps` is at most 20,000.
  */

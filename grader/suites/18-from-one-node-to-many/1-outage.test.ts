@@ -2,8 +2,9 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import type { Exercise, FailureImpact, LoggedRequest } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
-import { AssertionFailure, checkProperty, createMany, vary } from "../../testkit/index.ts";
+import { assertEqual, checkProperty, createMany, vary } from "../../testkit/index.ts";
 import { computeImpact, computeOutage, drawIncident, drawLog, type Incident } from "./model/request-log.ts";
+import { anomalies } from "./rules.ts";
 
 const { longestOutage, measureImpact }: Exercise = work;
 
@@ -32,9 +33,8 @@ function formatLog(log: Log): string {
 function assertOutage(log: Log, reason = "an outage has a waiting client and no success"): void {
   const [actual, expected] = [longestOutage(log), computeOutage(log)];
   if (actual === expected) return;
-  throw new AssertionFailure(
-    `Wrong outage length: ${reason} (invariant 1). Expected ${expected} ms, got ${formatValue(actual)}. ${formatLog(log)}`,
-  );
+  const label = `${reason}. ${formatLog(log)}. The longest outage in ms`;
+  assertEqual(actual, expected, anomalies.wrongOutageLength, label);
 }
 
 // # Outages
@@ -65,9 +65,8 @@ function assertImpact(incident: Incident, field: keyof FailureImpact, reason: st
   ];
   if (actual === expected) return;
   const rows = recovered.map(({ key, value }) => `${formatValue(key)} = ${formatValue(value)}`).join(" and ");
-  throw new AssertionFailure(
-    `Wrong ${field}: ${reason} (invariant 2). Expected ${expected}, got ${formatValue(actual)}. The database failed at ${failedMs}, and afterward held ${rows || "no rows"}. ${formatLog(log)}`,
-  );
+  const label = `${reason}. The database failed at ${failedMs}, and afterward held ${rows || "no rows"}. ${formatLog(log)}. ${field}`;
+  assertEqual(actual, expected, anomalies[field], label);
 }
 
 // # Data loss

@@ -2,7 +2,8 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import type { Exercise, PricingPlan } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
-import { AssertionFailure, assertThat, type Choices, checkProperty, vary } from "../../testkit/index.ts";
+import { assertThat, type Choices, checkProperty, fail, vary } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 
 const { cheapestPlans, monthlyCost }: Exercise = work;
 
@@ -34,7 +35,8 @@ function assertCost(plan: PricingPlan, ops: number, reason: string, perHour = 80
   const [actual, expected] = [monthlyCost(plan, ops, perHour), computeCost(plan, ops, perHour)];
   assertThat(
     Math.abs(actual - expected) < toleranceDollars,
-    `Wrong monthly cost at a load of ${ops}/s, with staff at $${perHour} an hour: ${reason} (invariant 3). Expected ${expected}, got ${formatValue(actual)}. The plan: ${formatValue(plan, 200)}`,
+    anomalies.wrongMonthlyCost,
+    `at a load of ${ops}/s, with staff at $${perHour} an hour: ${reason}. Expected ${expected}, got ${formatValue(actual)}. The plan: ${formatValue(plan, 200)}`,
   );
 }
 
@@ -82,24 +84,38 @@ interface Comparison {
 function assertRanges({ plans, perHour, maxOps }: Comparison): void {
   const ranges = cheapestPlans(plans, perHour, maxOps);
   const context = `cheapestPlans returned ${formatValue(ranges, 200)} for ${formatValue(plans, 400)}, with staff at $${perHour} an hour`;
-  assertThat(ranges?.[0]?.fromOps === 0, `The first range must start at 0 (invariant 4). ${context}`);
+  assertThat(
+    ranges?.[0]?.fromOps === 0,
+    anomalies.malformedRanges,
+    `the first range must start at 0. ${context}`,
+  );
   const findPlan = (name: string) => plans.find((plan) => plan.name === name);
   for (const [i, { fromOps, name }] of ranges.entries()) {
     const [plan, previous] = [findPlan(name), findPlan(ranges[i - 1]?.name ?? "")];
-    assertThat(plan !== undefined, `There is no plan called ${formatValue(name)}. ${context}`);
+    assertThat(
+      plan !== undefined,
+      anomalies.malformedRanges,
+      `there is no plan called ${formatValue(name)}. ${context}`,
+    );
     const endOps = ranges[i + 1]?.fromOps ?? maxOps + 1;
     assertThat(
       Number.isInteger(fromOps) && fromOps < endOps,
-      `Ranges must start at strictly increasing integers, no higher than ${maxOps}. ${context}`,
+      anomalies.malformedRanges,
+      `ranges must start at strictly increasing integers, no higher than ${maxOps}. ${context}`,
     );
-    assertThat(plan !== previous, `Two adjacent ranges both name ${name}, and should be merged. ${context}`);
+    assertThat(
+      plan !== previous,
+      anomalies.malformedRanges,
+      `two adjacent ranges both name ${name}, and should be merged. ${context}`,
+    );
     for (let ops = fromOps; ops < endOps; ops++) {
       const cheaper = plans.find(
         (other) => computeCost(other, ops, perHour) < computeCost(plan, ops, perHour) - toleranceDollars,
       );
       if (!cheaper) continue;
-      throw new AssertionFailure(
-        `At ${ops} requests per second, the plan "${cheaper.name}" is cheaper than "${name}" (invariant 4). ${context}`,
+      fail(
+        anomalies.missedCheaperPlan.of(cheaper.name, name),
+        `at ${ops} requests per second, the plan "${cheaper.name}" is cheaper than "${name}". ${context}`,
       );
     }
   }

@@ -1,8 +1,9 @@
 import { test } from "vitest";
 import { jsonEquals } from "#lib/check";
 import * as work from "#work/18-from-one-node-to-many";
-import { AssertionFailure, assertThat, fuzz, largeCount, vary } from "../../testkit/index.ts";
+import { assertThat, fail, fuzz, largeCount, vary } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { config, GatewayHarness, type SentRequest } from "./unit/gateway-harness.ts";
 
@@ -29,14 +30,16 @@ test("request IDs are unique across gateways and crashes", () => {
         const first = firstUses.get(id);
         // A gateway may retransmit early, or persist its pending requests and resend them after a crash.
         if (first && !(first.self === self && jsonEquals(first.sent, sent)))
-          throw new AssertionFailure(
-            `ID collision: ${JSON.stringify(id)} was used by ${first.self} in boot ${first.boot} and by ${self} in boot ${boot}. The store would discard the second Write as a duplicate (invariant 6)`,
+          fail(
+            anomalies.idCollision.of(id, first.self, self),
+            `${JSON.stringify(id)} was used by ${first.self} in boot ${first.boot} and by ${self} in boot ${boot}. The store would discard the second Write as a duplicate`,
           );
         if (!first) firstUses.set(id, { self, boot, sent });
       }
       assertThat(
         firstUses.size > earlierCount,
-        `${self} received several Puts, but sent no Write (invariant 8)`,
+        anomalies.stalledRequest.of(self),
+        `${self} received several Puts, but sent no Write`,
       );
       harness.node.crash();
       // A gateway can also crash while it is starting.
@@ -56,8 +59,9 @@ function checkLongOutage(): void {
     const startMs = harness.node.nowMs;
     harness.node.advance(2 * config.retryMs);
     if (harness.takeRequests().length === 0)
-      throw new AssertionFailure(
-        `No retransmission: a Write got no reply, but g1 didn't send it between ${startMs} and ${harness.node.nowMs} ms after the Put, with retryMs = ${config.retryMs}${round >= largeCount - 5 ? ". Its clock had been set back by an hour, which doesn't affect timers" : ""} (invariant 8)`,
+      fail(
+        anomalies.noRetransmission.of("g1"),
+        `a Write got no reply, but g1 didn't send it between ${startMs} and ${harness.node.nowMs} ms after the Put, with retryMs = ${config.retryMs}${round >= largeCount - 5 ? ". Its clock had been set back by an hour, which doesn't affect timers" : ""}`,
       );
   }
 }
@@ -82,3 +86,8 @@ test("nothing from before a crash is mistaken for a new request or its reply", (
 test("the gateways are linearizable despite crashes and message loss", async () => {
   await fuzz(scenarios.oneStore, work, { minCompleted: 40 });
 });
+
+// # Costs and conventions
+
+test("each Get and Put takes one request, which isn't resent after its reply", () =>
+  checkGateway(work, { faults: true, gradesMinorRules: true }, 8));

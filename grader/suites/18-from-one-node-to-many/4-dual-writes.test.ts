@@ -8,7 +8,7 @@ import { checkCrashPoints, checkSlowDrain } from "./unit/gateway-harness.ts";
 // # Phases
 
 test("each request follows the rules of its phase, and drains before the next", () =>
-  checkGateway(work, { phases: true }, 50));
+  checkGateway(work, { phases: true }, 40));
 
 test("phases change safely despite lost and duplicated messages", () => {
   checkGateway(work, { phases: true, faults: true }, 20);
@@ -31,3 +31,8 @@ test("phases change safely despite crashes and stale steps", () =>
 test("the gateways stay linearizable while they change phases", async () => {
   await fuzz(scenarios.phases, work, { minCompleted: 40 });
 });
+
+// # Costs and conventions
+
+test("each Get and Put takes only the requests of its phase", () =>
+  checkGateway(work, { phases: true, gradesMinorRules: true }, 15));

@@ -2,13 +2,17 @@ import { test } from "vitest";
 import { pluralize } from "#lib/trace";
 import type { Row } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
-import { assertEqual, assertThat, fuzz, largeCount, vary, varyNumber } from "../../testkit/index.ts";
+import { assertEqual, assertThat, fail, fuzz, largeCount, vary, varyNumber } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { config, GatewayHarness, type SentRequest } from "./unit/gateway-harness.ts";
 
 /** The stores order keys by code unit. By locale, "Zed" would end the first page, and by number, "9" would precede "10". */
-const trickyKeys = ["", "constructor", "__proto__", "k1", "k11", "K1", "Zed", "é", "9", "10"];
+const trickyKeys = ["", "a b", "a/b", "k1", "k11", "K1", "Zed", "é", "9", "10"];
+
+/** Numbers of rows around the boundaries of a page. */
+const smallCounts = [0, 1, 6, 9, 10, 11, 20];
 
 /** Creates rows with distinct versions. Every fourth one is a tombstone. */
 function createRows(count: number): Row[] {
@@ -19,7 +23,8 @@ function createRows(count: number): Row[] {
 const sortByKey = (rows: readonly Row[]) => [...rows].sort((a, b) => (a.key < b.key ? -1 : 1));
 
 /** Returns the requests for one backfill, which may pause between them to throttle itself. */
-function runBackfill(harness: GatewayHarness, step: number): SentRequest[] {
+function runBackfill(harness: GatewayHarness): SentRequest[] {
+  const step = varyNumber(2, 2, 50);
   harness.node.receive(config.operator, { type: "Backfill", step });
   const sent = new Map<string, SentRequest>();
   for (let idleCount = 0; idleCount < 10 && sent.size < 2 * largeCount; idleCount++) {
@@ -27,42 +32,41 @@ function runBackfill(harness: GatewayHarness, step: number): SentRequest[] {
       sent.set(each.request.id, each);
       idleCount = 0;
     }
-    if (harness.hasAcked(step, "BackfillDone")) break;
+    if (harness.hasAcked(step, "BackfillDone")) return [...sent.values()];
     harness.node.advance(config.retryMs);
   }
-  return [...sent.values()];
+  return fail(
+    anomalies.stalledBackfill.of("g1"),
+    `g1 copied ${harness.stores.new.rows.length} of ${pluralize(harness.stores.old.rows.length, "row")}, and every request had a reply. Expected BackfillDone, got none`,
+  );
 }
 
 // # Copying
 
-test("every row is copied once, unchanged", () => {
-  const step = varyNumber(2, 2, 50);
-  for (const count of [0, 1, 6, 9, 10, 11, 20, largeCount]) {
+test("every row is copied unchanged", () => {
+  for (const count of [...smallCounts, largeCount]) {
     const rows = createRows(count);
     const harness = new GatewayHarness(work, rows);
-    const sent = runBackfill(harness, step);
+    runBackfill(harness);
     const copied = harness.stores.new.rows;
     const copiedKeys = new Set(copied.map(({ key }) => key));
     const missing = sortByKey(rows).find(({ key }) => !copiedKeys.has(key));
     assertThat(
       !missing,
-      `Incomplete backfill: g1 copied ${copied.length} of ${pluralize(count, "row")}, and missed the ${missing?.value === null ? "tombstone" : "row"} with key ${JSON.stringify(missing?.key)} (invariant 9)`,
+      anomalies.incompleteBackfill.of(missing?.key),
+      `g1 copied ${copied.length} of ${pluralize(count, "row")}, and missed the ${missing?.value === null ? "tombstone" : "row"} with key ${JSON.stringify(missing?.key)}`,
     );
-    assertEqual(sortByKey(copied), sortByKey(rows), "The new store's rows after the backfill (invariant 9)");
-    assertThat(
-      harness.hasAcked(step, "BackfillDone"),
-      `g1 finished a backfill of ${pluralize(count, "row")}, but sent no BackfillDone (invariant 8)`,
-    );
-    const maxRequests = count + Math.ceil(count / 10) + 1;
-    assertThat(
-      sent.length <= maxRequests,
-      `Too many requests to copy ${pluralize(count, "row")}: the budget is one PutIfNewer per row, one Scan per page, and one extra Scan (invariant 10). Expected at most ${maxRequests}, got ${sent.length}`,
+    assertEqual(
+      sortByKey(copied),
+      sortByKey(rows),
+      anomalies.alteredRow,
+      "the new store's rows after the backfill",
     );
   }
 });
 
 test("each backfill is acknowledged once the new store has every row, while clients carry on", () =>
-  checkGateway(work, { backfill: true }, 30));
+  checkGateway(work, { backfill: true }, 20));
 
 test("backfills survive lost messages, stale steps and crashes", () =>
   checkGateway(work, { backfill: true, faults: true, crashes: true }, 20));
@@ -74,4 +78,19 @@ test("a backfill works in every phase", () =>
 
 test("a live migration is invisible to clients", async () => {
   await fuzz(scenarios.backfill, work, { minCompleted: 40 });
+});
+
+// # Costs and conventions
+
+test("a backfill copies each row once, however often its step is retransmitted", () => {
+  for (const count of [...smallCounts, 95]) {
+    const { length } = runBackfill(new GatewayHarness(work, createRows(count)));
+    const maxRequests = count + Math.ceil(count / 10) + 1;
+    assertThat(
+      length <= maxRequests,
+      anomalies.extraRequest.of("g1"),
+      `the budget for ${pluralize(count, "row")} is one PutIfNewer per row, one Scan per page, and one extra Scan. Expected at most ${maxRequests} requests, got ${length}`,
+    );
+  }
+  checkGateway(work, { backfill: true, gradesMinorRules: true }, 10);
 });

@@ -2,6 +2,7 @@ import { test } from "vitest";
 import * as work from "#work/18-from-one-node-to-many";
 import { assertThat, fuzz, largeCount, vary } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkCrashPoints, checkSlowDrain, createInMode } from "./unit/gateway-harness.ts";
 
@@ -13,8 +14,9 @@ function checkLongFreeze(): void {
   // Skipping ahead keeps the test cheap for a gateway that polls.
   harness.node.nowMs += 3_530_000;
   assertThat(
-    harness.takeRequests().length === 0,
-    `${largeCount} Puts arrived during a freeze that lasted an hour. Expected them to wait, but g1 sent a request to a store (invariant 11)`,
+    harness.takeRequests().every(({ request }) => request.type !== "Write"),
+    anomalies.twoSources.of("g1"),
+    `${largeCount} Puts arrived during a freeze that lasted an hour. Expected them to wait, but g1 sent a Write`,
   );
   harness.completeStep(4, "newOnly");
   harness.finishRequests(`${largeCount} Puts waited an hour for newOnly`);

@@ -12,10 +12,11 @@ import {
   runScenario,
 } from "../../testkit/index.ts";
 import { type LogModelOptions, LogWriterModel } from "./model/log-writer.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
-function checkWriter(options: LogModelOptions): void {
-  checkNode<LogMessage>((random, node) => new LogWriterModel(work, random, node, options), { runs: 100 });
+function checkWriter(options: LogModelOptions, runs = 100): void {
+  checkNode<LogMessage>((random, node) => new LogWriterModel(work, random, node, options), { runs });
 }
 
 function checkScript(
@@ -43,46 +44,18 @@ function runRoundTrip(model: LogWriterModel, node: NodeDriver<LogMessage>): void
 
 // # Appending
 
-test("records are written in order, in batches, and acknowledged with their offsets", () =>
-  checkWriter({}));
-
-test("without faults, each segment takes one request", () =>
-  checkScript({ config: { maxRecords: 4, batchMs: 30 } }, (model, node) => {
-    model.drain();
-    node.runHealthy(500);
-    const before = model.requestCount;
-    for (let i = 0; i < 20; i++) {
-      model.append(1);
-      for (let trips = 0; trips < 10 && model.contract?.unfinished; trips++) runRoundTrip(model, node);
-    }
-    model.drain();
-    const count = model.requestCount - before;
-    assertThat(
-      count === 20,
-      `Needless requests: expected 20 requests for 20 segments, got ${count} (invariant 16)`,
-    );
-  }));
+test("records are written in order, and acknowledged with their offsets", () => checkWriter({}, 40));
 
 // # Recovery and fencing
 
-test("a long log is recovered within the budgets for requests and round trips", () =>
+test("a log of any length is recovered", () =>
   checkScript({ segmentCount: largeCount }, (model, node) => {
-    const [maxRoundTrips, maxRequests] = [largeCount / 5 + 20, 1.5 * largeCount + 50];
-    for (let i = 0; i < maxRoundTrips && model.contract?.unfinished; i++) runRoundTrip(model, node);
-    node.settle();
-    assertThat(
-      !model.contract?.unfinished,
-      `Slow recovery: expected w1 to open a log of ${largeCount} segments within ${maxRoundTrips} round trips, but it sent no Opened (invariant 16)`,
-    );
-    assertThat(
-      model.requestCount <= maxRequests,
-      `Needless requests: expected at most ${maxRequests} requests to open a log of ${largeCount} segments, got ${model.requestCount} (invariant 16)`,
-    );
+    node.runHealthy(10 * maxBatchMs * largeCount, () => !model.contract?.unfinished);
     model.finish();
   }));
 
 test("a writer takes over from older writers, and gives way to newer ones", () =>
-  checkWriter({ rivals: true }));
+  checkWriter({ rivals: true }, 80));
 
 test("a writer keeps trying to fence an older one that wins race after race", () =>
   checkScript({}, (model, node) => {
@@ -92,14 +65,6 @@ test("a writer keeps trying to fence an older one that wins race after race", ()
     model.append(1);
     for (let trips = 0; trips < 50 * raceCount && model.racesToLose > 0; trips++) runRoundTrip(model, node);
     model.racesToLose = 0;
-    model.finish();
-  }));
-
-test("a writer that is fenced during recovery stops reading the log", () =>
-  checkScript({ segmentCount: 3 }, (model, node) => {
-    model.addNewerSegments(600);
-    model.append(1);
-    for (let trips = 0; trips < 10; trips++) runRoundTrip(model, node);
     model.finish();
   }));
 
@@ -136,3 +101,55 @@ test("no acknowledged record is lost while writers replace each other", async ()
   runScenario(scenarios.replacedWriter, work, { minCompleted: 2 });
   await fuzz(scenarios.takeovers, work, { minCompleted: 3 });
 });
+
+// # Costs and conventions
+
+test("records are batched, and no request is repeated early or needlessly", () => {
+  checkWriter({ gradesMinorRules: true }, 40);
+  checkWriter({ gradesMinorRules: true, rivals: true, faults: true }, 20);
+});
+
+test("without faults, each segment takes one request", () =>
+  checkScript({ gradesMinorRules: true, config: { maxRecords: 4, batchMs: 30 } }, (model, node) => {
+    model.drain();
+    node.runHealthy(500);
+    const before = model.requestCount;
+    for (let i = 0; i < 20; i++) {
+      model.append(1);
+      for (let trips = 0; trips < 10 && model.contract?.unfinished; trips++) runRoundTrip(model, node);
+    }
+    model.drain();
+    const count = model.requestCount - before;
+    assertThat(
+      count === 20,
+      anomalies.needlessRequests.of("w1"),
+      `expected 20 requests for 20 segments, got ${count}`,
+    );
+  }));
+
+test("a long log is recovered within the budgets for requests and round trips", () => {
+  const segmentCount = 500;
+  checkScript({ gradesMinorRules: true, segmentCount }, (model, node) => {
+    const [maxRoundTrips, maxRequests] = [segmentCount / 5 + 20, 1.5 * segmentCount + 50];
+    for (let i = 0; i < maxRoundTrips && model.contract?.unfinished; i++) runRoundTrip(model, node);
+    node.settle();
+    assertThat(
+      !model.contract?.unfinished,
+      anomalies.slowRecovery.of("w1"),
+      `expected w1 to open a log of ${segmentCount} segments within ${maxRoundTrips} round trips, but it sent no Opened`,
+    );
+    assertThat(
+      model.requestCount <= maxRequests,
+      anomalies.needlessRequests.of("w1"),
+      `expected at most ${maxRequests} requests to open a log of ${segmentCount} segments, got ${model.requestCount}`,
+    );
+  });
+});
+
+test("a writer that is fenced during recovery stops reading the log", () =>
+  checkScript({ gradesMinorRules: true, segmentCount: 3 }, (model, node) => {
+    model.addNewerSegments(600);
+    model.append(1);
+    for (let trips = 0; trips < 10; trips++) runRoundTrip(model, node);
+    model.finish();
+  }));

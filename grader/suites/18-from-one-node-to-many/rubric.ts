@@ -1,9 +1,10 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "18-from-one-node-to-many",
   title: "Operations and live migration",
-  safetyInvariants: [5, 6, 7, 9, 11, 12, 13, 14],
+  rules,
   parts: [
     {
       part: "18.1",

@@ -10,6 +10,7 @@ import type {
   Phase,
   SetPhase,
 } from "#protocol/18-from-one-node-to-many";
+import { anomalies } from "../rules.ts";
 import { type ClientHistory, type ClientInput, Clients } from "./clients.ts";
 import { config } from "./migration.ts";
 import { Store } from "./stores.ts";
@@ -50,12 +51,12 @@ class ScriptedOperator implements Application<GatewayMessage, number> {
 function createLinearizabilityInvariant(history: ClientHistory): Invariant {
   let checkedCount = 0;
   return {
-    name: "the gateways behave like one linearizable store, whatever their phases (invariant 5)",
+    anomaly: anomalies.nonlinearizable,
     onEvent() {
       if (history.count("ok") === checkedCount) return undefined;
       checkedCount = history.count("ok");
       const verdict = linearizable(history.operations, kv);
-      return verdict.ok === false ? verdict.witness : undefined;
+      return verdict.ok === false ? { ...verdict.witness, isNamed: true } : undefined;
     },
   };
 }

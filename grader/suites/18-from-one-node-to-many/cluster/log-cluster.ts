@@ -1,6 +1,7 @@
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
-import type { Application, Context, Invariant, NodeId, SimEvent } from "#lib/sim";
+import type { Application, Context, Invariant, NodeId, SimEvent, Violation } from "#lib/sim";
 import type { Exercise, LogMessage, LogWriterConfig } from "#protocol/18-from-one-node-to-many";
+import { anomalies } from "../rules.ts";
 import { ObjectStore } from "./object-store.ts";
 
 /** When an application opens the log, and when it appends each record. All records of a run must differ. */
@@ -48,7 +49,7 @@ class Producer implements Application<LogMessage, string> {
     const [first] = this.#unanswered.values();
     if (first)
       return `${first.writer} never answered the Append of "${first.record}", sent at ${first.sentMs} ms.`;
-    return this.#next < this.#plan.appends.length ? "An application still has records to append." : undefined;
+    return this.#next < this.#plan.appends.length ? "an application still has records to append." : undefined;
   }
 
   onStart(ctx: Context<LogMessage, string>): void {
@@ -93,36 +94,47 @@ class Producer implements Application<LogMessage, string> {
 
 const listRecords = (store: ObjectStore) => store.segments.flatMap(({ records }) => records);
 
-function findLostRecord(store: ObjectStore, { appends }: LogHistory): string | undefined {
+function findLostRecord(store: ObjectStore, { appends }: LogHistory): Violation | undefined {
   const log = listRecords(store);
   for (const { writer, record, result } of appends) {
     if (result?.type !== "Appended" || log[result.offset] === record) continue;
     const actual = JSON.stringify(log[result.offset]) ?? "nothing";
-    return `Lost record: ${writer} acknowledged "${record}" at offset ${result.offset}, but the log has ${actual} there.`;
+    return {
+      anomaly: anomalies.lostRecord.of(writer, record),
+      text: `${writer} acknowledged "${record}" at offset ${result.offset}, but the log has ${actual} there.`,
+    };
   }
   return undefined;
 }
 
-function findExtraRecord(store: ObjectStore, { appends }: LogHistory): string | undefined {
+function findExtraRecord(store: ObjectStore, { appends }: LogHistory): Violation | undefined {
   const log = listRecords(store);
   const repeated = log.find((record, i) => log.indexOf(record) < i);
   if (repeated !== undefined)
-    return `Duplicate record: "${repeated}" was appended once, but the log has it twice.`;
+    return {
+      anomaly: anomalies.duplicateRecord.of(repeated),
+      text: `"${repeated}" was appended once, but the log has it twice.`,
+    };
   const refused = appends.find(({ record, result }) => result?.type === "Fenced" && log.includes(record));
   return (
-    refused &&
-    `False failure: ${refused.writer} answered Fenced for "${refused.record}", which is in the log.`
+    refused && {
+      anomaly: anomalies.falseFailure.of(refused.writer, refused.record),
+      text: `${refused.writer} answered Fenced for "${refused.record}", which is in the log.`,
+    }
   );
 }
 
-function findMissedRecord(store: ObjectStore, { openings }: LogHistory): string | undefined {
+function findMissedRecord(store: ObjectStore, { openings }: LogHistory): Violation | undefined {
   const { segments } = store;
   for (const { writer, epoch, records } of openings) {
     const older = JSON.stringify(
       segments.flatMap((segment) => (segment.epoch < epoch ? segment.records : [])),
     );
     if (older !== JSON.stringify(records))
-      return `Incomplete recovery: ${writer} opened the log in epoch ${epoch} with ${JSON.stringify(records)}, but earlier epochs wrote ${older}.`;
+      return {
+        anomaly: anomalies.wrongRecovery.of(writer),
+        text: `${writer} opened the log in epoch ${epoch} with ${JSON.stringify(records)}, but earlier epochs wrote ${older}.`,
+      };
   }
   return undefined;
 }
@@ -135,18 +147,12 @@ function createInvariants(store: ObjectStore, history: LogHistory): Invariant[] 
   };
   return [
     {
-      name: "an acknowledged record stays at its offset (invariant 12)",
+      anomaly: anomalies.lostRecord,
       onEvent: (event) => (mayOverwrite(event) ? findLostRecord(store, history) : undefined),
       onEnd: () => findLostRecord(store, history),
     },
-    {
-      name: "a record is in the log at most once, and not at all if it was refused (invariant 13)",
-      onEnd: () => findExtraRecord(store, history),
-    },
-    {
-      name: "a writer recovers every record of earlier epochs (invariant 14)",
-      onEnd: () => findMissedRecord(store, history),
-    },
+    { anomaly: anomalies.duplicateRecord, onEnd: () => findExtraRecord(store, history) },
+    { anomaly: anomalies.wrongRecovery, onEnd: () => findMissedRecord(store, history) },
   ];
 }
 
@@ -172,10 +178,12 @@ export function buildLogCluster(
       if (!inApp && (kind === "crash" || kind === "restart")) producers.get(node)!.isUp = kind === "restart";
     },
     invariants: createInvariants(store, history),
-    eventually: {
-      "once the faults stop, every Append is answered (invariant 15)": () =>
-        [...producers.values()].find(({ unfinished }) => unfinished)?.unfinished ?? true,
-    },
+    eventually: [
+      {
+        anomaly: anomalies.stalledWriter,
+        check: () => [...producers.values()].find(({ unfinished }) => unfinished)?.unfinished ?? true,
+      },
+    ],
     completed: () => history.appends.filter(({ result }) => result?.type === "Appended").length,
   };
 }

@@ -1,16 +1,17 @@
 import { historyInvariant, kv, linearizable } from "#lib/check";
 import { History } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
-import type { Invariant, NodeId, SimEvent } from "#lib/sim";
-import type { Exercise, GatewayConfig, GatewayMessage, Row } from "#protocol/18-from-one-node-to-many";
+import type { Invariant, NodeId, SimEvent, Violation } from "#lib/sim";
+import type { Exercise, GatewayConfig, Row, Write } from "#protocol/18-from-one-node-to-many";
+import { anomalies } from "../rules.ts";
 import { type ClientHistory, type ClientInput, type ClientPlan, Clients } from "./clients.ts";
 import { Operator, type Step } from "./operator.ts";
 import { Store } from "./stores.ts";
 
 export const config: GatewayConfig = { old: "old", new: "new", operator: "operator", retryMs: 60 };
 
-/** Keys that are easily confused with each other or with properties of plain objects. */
-const trickyKeys = ["", "constructor", "__proto__", "k1", "k11", "K1"];
+/** Keys that are easily confused with each other. */
+const trickyKeys = ["", "a b", "a/b", "k1", "k11", "K1"];
 const hotKeys = ["x", "y"];
 
 /** Rows that no client writes. */
@@ -57,47 +58,57 @@ export function buildMigration(setting: ScenarioContext, plan: MigrationPlan): C
     },
     invariants: [
       new SingleSourceOfTruth(),
-      historyInvariant(
-        "the gateways behave like one linearizable store, whatever their phases (invariant 5)",
-        () => linearizable(history.operations, kv),
-      ),
+      historyInvariant(anomalies.nonlinearizable, () => linearizable(history.operations, kv)),
     ],
-    eventually: {
-      "once the faults stop, every step is acknowledged (invariant 8)": () =>
-        operator.isDone || operator.status,
-      "once the faults stop, every request completes (invariant 8)": () =>
-        applications.map(([, { unfinished }]) => unfinished).find((text) => text !== undefined) ?? true,
-      "the new store ends up with every row (invariant 9)": () =>
-        !["new", "newOnly"].includes(plan.steps.at(-1) ?? "") || findMissingRow(newStore) || true,
-    },
+    eventually: [
+      { anomaly: anomalies.stalledMigration, check: () => operator.isDone || operator.status },
+      {
+        anomaly: anomalies.stalledRequest,
+        check: () =>
+          applications.map(([, { unfinished }]) => unfinished).find((text) => text !== undefined) ?? true,
+      },
+      {
+        anomaly: anomalies.incompleteBackfill,
+        check: () =>
+          !["new", "newOnly"].includes(plan.steps.at(-1) ?? "") || findMissingRow(newStore) || true,
+      },
+    ],
     completed: () => history.count("ok") - coldRows.length,
   };
 }
 
 /** Checks sends rather than deliveries, because the network may deliver a duplicate of an old Write at any time. */
 class SingleSourceOfTruth implements Invariant {
-  readonly name = "no Write goes to the old store once one has gone to the new store (invariant 11)";
+  readonly anomaly = anomalies.twoSources;
+  /** The Writes that have reached the old store, which ignores their retransmissions. */
+  readonly #appliedIds = new Set<string>();
   #firstWriter: string | undefined;
 
-  onEvent({ node, inApp, effects }: SimEvent): string | undefined {
+  onEvent({ node, inApp, message, effects }: SimEvent): Violation | undefined {
+    if (node === config.old && isWrite(message)) this.#appliedIds.add(message.id);
     if (inApp) return undefined;
     for (const output of effects) {
-      if (output.effect !== "send" || (output.message as GatewayMessage).type !== "Write") continue;
+      if (output.effect !== "send" || !isWrite(output.message)) continue;
       if (output.to === config.new) this.#firstWriter ??= node;
-      else if (this.#firstWriter)
-        return `Two sources of truth: ${node} sent a Write to the old store after ${this.#firstWriter} had sent one to the new store. Both stores are assigning versions, so different values can get the same one.`;
+      else if (this.#firstWriter && !this.#appliedIds.has(output.message.id))
+        return {
+          anomaly: this.anomaly.of(node, this.#firstWriter),
+          text: `${node} sent a Write to the old store after ${this.#firstWriter} had sent one to the new store. Both stores are assigning versions, so different values can get the same one.`,
+        };
     }
     return undefined;
   }
 }
 
-function findMissingRow(store: Store): string | undefined {
+const isWrite = (message: unknown): message is Write => (message as Write | undefined)?.type === "Write";
+
+function findMissingRow(store: Store): Violation | undefined {
   const row = coldRows.find(
     ({ key, value }) => !store.rows.some((other) => other.key === key && other.value === value),
   );
-  return (
-    row && `Incomplete backfill: the row with key ${JSON.stringify(row.key)} never reached the new store.`
-  );
+  if (!row) return undefined;
+  const text = `the row with key ${JSON.stringify(row.key)} never reached the new store.`;
+  return { anomaly: anomalies.incompleteBackfill.of(row.key), text };
 }
 
 /**

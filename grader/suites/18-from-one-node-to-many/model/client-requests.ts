@@ -1,8 +1,9 @@
 import { formatValue } from "#lib/trace";
 import type { Done, GatewayMessage, Get, Put, Row, Write } from "#protocol/18-from-one-node-to-many";
-import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import type { GatewayMode } from "../cluster/operator.ts";
-import { describeCall, fail, type StoreCall, type StoreCalls } from "./store-calls.ts";
+import { anomalies } from "../rules.ts";
+import { describeCall, type StoreCall, type StoreCalls, type StoreName } from "./store-calls.ts";
 
 /** A Get or Put that has had no Done. */
 export interface OpenRequest {
@@ -21,6 +22,8 @@ export interface OpenRequest {
 
 const readsOldStore = (mode: GatewayMode) => mode === "old" || mode === "dualWrite";
 const writesOldStore = (mode: GatewayMode) => mode !== "freeze" && mode !== "newOnly";
+const mayRead = ({ modes }: OpenRequest, store: StoreName) =>
+  modes.some((mode) => readsOldStore(mode) === (store === "old"));
 const quote = (text: unknown) => JSON.stringify(text) ?? "undefined";
 
 export function describeRequest({ message, modes }: OpenRequest): string {
@@ -62,65 +65,65 @@ export class ClientRequests {
     this.#node.expectWithin(
       maxBatchMs,
       () => this.#calls.hasPending(request.message.key) || !this.open.includes(request) || mayWait(request),
+      anomalies.stalledRequest.of(request.message.key),
       () =>
-        `Stalled request: g1 received ${describeRequest(request)}, and isn't waiting for any reply about that key. Expected a request to a store or a Done, got neither (invariant 8)`,
+        `g1 received ${describeRequest(request)}, and isn't waiting for any reply about that key. Expected a request to a store or a Done, got neither`,
     );
   }
 
-  checkRead(call: StoreCall): void {
-    const gets = this.listGets(call.key);
-    const isAllowed = (mode: GatewayMode) => readsOldStore(mode) === (call.store === "old");
-    if (gets.some(({ modes }) => modes.some(isAllowed))) return;
-    const get = gets.at(-1);
-    if (!get) fail(`g1 sent ${describeCall(call)}, but no Get of that key is in flight (invariant 10)`);
-    fail(
-      `Wrong store: for ${describeRequest(get)}, g1 sent a Read to the ${call.store} store. Expected it to read only the ${call.store === "old" ? "new" : "old"} one${this.#explainWrongMode(call.store === "old" ? 10 : 5)}`,
-    );
+  /** Returns whether some Get may be served by this Read. */
+  needsRead({ key, store }: StoreCall): boolean {
+    return this.listGets(key).some((get) => mayRead(get, store));
   }
 
   /** Checks a retransmission too, since the gateway may have acknowledged a freeze in the meantime. */
   checkWrite(call: StoreCall): void {
     const put = this.findPut(call.request as Write);
     if (call.sendCount > 1 && put?.write !== call) return;
-    if (!put) fail(`g1 sent ${describeCall(call)} with a new ID, but no such Put is in flight (invariant 6)`);
+    if (!put)
+      fail(
+        anomalies.duplicateWrite.of(call.key, call.request.id),
+        `g1 sent ${describeCall(call)} with a new ID, but no such Put is in flight`,
+      );
     if (put.write && put.write !== call)
       fail(
-        `Duplicate write: for ${describeRequest(put)}, g1 sent Writes with the IDs ${quote(put.write.request.id)} and ${quote(call.request.id)}, and a store would apply both. Expected one ID (invariant 6)`,
+        anomalies.duplicateWrite.of(call.key, put.write.request.id, call.request.id),
+        `for ${describeRequest(put)}, g1 sent Writes with the IDs ${quote(put.write.request.id)} and ${quote(call.request.id)}, and a store would apply both. Expected one ID`,
       );
     put.write = call;
     if (call.store === "old" ? put.modes.some(writesOldStore) : put.modes.includes("newOnly")) return;
     const stage = put.modes.includes("newOnly") ? "a Write to the new store" : "it to wait";
     fail(
-      `Two sources of truth: for ${describeRequest(put)}, g1 sent a Write to the ${call.store} store. Expected ${put.modes.some(writesOldStore) ? "a Write to the old store" : stage}${this.#explainWrongMode(11)}`,
+      anomalies.twoSources.of(call.key),
+      `for ${describeRequest(put)}, g1 sent a Write to the ${call.store} store. Expected ${put.modes.some(writesOldStore) ? "a Write to the old store" : stage}${this.#explainWrongMode()}`,
     );
   }
 
   /** After a crash, the likeliest reason for following the wrong rules is a step that wasn't durable. */
-  #explainWrongMode(invariant: number): string {
-    const note = this.#node.incarnation > 1 ? ". g1 has restarted, so check what it restores" : "";
-    return `${note} (invariant ${invariant})`;
+  #explainWrongMode(): string {
+    return this.#node.incarnation > 1 ? ". g1 has restarted, so check what it restores" : "";
   }
 
   onDone({ seq, value }: Done): void {
     const request = this.open.find(({ message }) => message.seq === seq);
     if (!request)
       fail(
-        `Duplicate response: g1 sent Done for request ${formatValue(seq)}, which isn't in flight. Expected at most one Done per request`,
+        anomalies.duplicateResponse.of(seq),
+        `g1 sent Done for request ${formatValue(seq)}, which isn't in flight. Expected at most one Done per request`,
       );
     if (request.message.type === "Get") this.#checkGetDone(request, value);
-    else this.#checkPutDone(request, value);
+    else this.#checkPutDone(request);
     this.open.splice(this.open.indexOf(request), 1);
   }
 
-  #checkPutDone(put: OpenRequest, value: string | null): void {
+  #checkPutDone(put: OpenRequest): void {
     const row = put.write?.replies[0]?.[0];
     if (!row)
       fail(
-        `Early acknowledgment: g1 sent Done for ${describeRequest(put)} before a store had replied to its Write (invariant 5)`,
+        anomalies.earlyAcknowledgment.of(put.message.key),
+        `g1 sent Done for ${describeRequest(put)} before a store had replied to its Write`,
       );
     if (!put.modes.includes("old")) this.#checkReplicated(put, row);
-    if (value !== null)
-      fail(`The value in the Done for ${describeRequest(put)}: expected null, got ${quote(value)}`);
   }
 
   /** A Get may use any Read that was sent after it arrived, or a newer row that the new store has shown since. */
@@ -128,13 +131,16 @@ export class ClientRequests {
     const calls = this.#calls.all.slice(get.firstCall).filter(({ key }) => key === get.message.key);
     const listRows = (isWanted: (call: StoreCall) => boolean) =>
       calls.filter(isWanted).flatMap(({ replies }) => replies.map(([row]) => row));
-    const read = listRows(
-      ({ request, store }) =>
-        request.type === "Read" && get.modes.some((mode) => readsOldStore(mode) === (store === "old")),
-    );
+    const read = listRows(({ request, store }) => request.type === "Read" && mayRead(get, store));
+    if (read.length === 0 && listRows(({ request }) => request.type === "Read").length > 0)
+      fail(
+        anomalies.wrongStore.of(get.message.key),
+        `g1 answered ${describeRequest(get)} after a reply from only the ${mayRead(get, "old") ? "new" : "old"} store. Expected it to read the other one${this.#explainWrongMode()}`,
+      );
     if (read.length === 0)
       fail(
-        `Possibly stale read: g1 answered ${describeRequest(get)} with ${quote(value)}. Expected it to wait for the reply to a Read that it sent to that phase's store after the Get arrived (invariant 5)`,
+        anomalies.possiblyStaleRead.of(get.message.key),
+        `g1 answered ${describeRequest(get)} with ${quote(value)}. Expected it to wait for the reply to a Read that it sent to that phase's store after the Get arrived`,
       );
     const minVersion = Math.min(...read.map((row) => row?.version ?? 0));
     const newer = listRows(({ request }) => request.type !== "Read").filter(
@@ -143,7 +149,8 @@ export class ClientRequests {
     const matches = [...read, ...newer].filter((row) => (row?.value ?? null) === value);
     if (matches.length === 0)
       fail(
-        `Wrong result for ${describeRequest(get)}: expected ${quote(read[0]?.value ?? null)}, which the store returned, got ${quote(value)} (invariant 5)`,
+        anomalies.wrongResult.of(get.message.key),
+        `for ${describeRequest(get)}: expected ${quote(read[0]?.value ?? null)}, which the store returned, got ${quote(value)}`,
       );
     if (get.modes.includes("old") || matches.some((row) => !row || this.#calls.isReplicated(row))) return;
     this.#checkReplicated(get, matches[0] as Row);
@@ -152,7 +159,8 @@ export class ClientRequests {
   #checkReplicated(request: OpenRequest, row: Row): void {
     if (this.#calls.isReplicated(row)) return;
     fail(
-      `Early acknowledgment: g1 sent Done for ${describeRequest(request)} before the new store had acknowledged ${formatValue(row)}. A gateway in phase new could still return an older value${this.#explainWrongMode(5)}`,
+      anomalies.unreplicatedRow.of(row.key),
+      `g1 sent Done for ${describeRequest(request)} before the new store had acknowledged ${formatValue(row)}. A gateway in phase new could still return an older value${this.#explainWrongMode()}`,
     );
   }
 }

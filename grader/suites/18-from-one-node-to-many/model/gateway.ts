@@ -5,6 +5,8 @@ import {
   checkNode,
   drawKeys,
   drawNodeIds,
+  fail,
+  ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
@@ -12,10 +14,10 @@ import {
 } from "../../../testkit/index.ts";
 import { type GatewayMode, toMessage } from "../cluster/operator.ts";
 import { Store } from "../cluster/stores.ts";
+import { anomalies } from "../rules.ts";
 import { describeRequest } from "./client-requests.ts";
-import { GatewayRules } from "./rules.ts";
+import { GatewayRules } from "./gateway-rules.ts";
 import type { StartedStep } from "./steps.ts";
-import { fail } from "./store-calls.ts";
 
 /** The features that a test adds to a proxy on a network that delays and reorders messages. */
 export interface GatewayFeatures {
@@ -25,27 +27,28 @@ export interface GatewayFeatures {
   readonly phases?: boolean;
   readonly backfill?: boolean;
   readonly cutover?: boolean;
+  /** Limits the number of requests to the stores. It can't be combined with `crashes`. */
+  readonly gradesMinorRules?: boolean;
 }
 
 /** Tests a gateway with generated sequences of events. */
 export function checkGateway(work: Exercise, features: GatewayFeatures, runs: number): void {
   checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, features), {
     runs,
-    steps: 40,
+    gradesMinorRules: features.gradesMinorRules ?? false,
   });
 }
 
 /** Plays the application, the stores, the operator and the other gateways. `GatewayRules` judges the outcome. */
-class GatewayModel implements NodeModel<GatewayMessage> {
+class GatewayModel
+  extends ModelBase<Exercise, GatewayMessage, GatewayFeatures>
+  implements NodeModel<GatewayMessage>
+{
   readonly self = "g1";
   readonly peers: readonly NodeId[];
   readonly timeScaleMs: number;
   readonly events;
   readonly faultWeights;
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<GatewayMessage>;
-  readonly #features: GatewayFeatures;
   readonly #config: GatewayConfig;
   readonly #rules: GatewayRules;
   readonly #keys: readonly string[];
@@ -55,14 +58,14 @@ class GatewayModel implements NodeModel<GatewayMessage> {
   #seq = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<GatewayMessage>, features: GatewayFeatures) {
-    [this.#work, this.#random, this.#node, this.#features] = [work, random, node, features];
+    super(work, random, node, features);
     const [oldId, newId] = drawNodeIds(random, 2, "s") as [NodeId, NodeId];
     this.#config = { old: oldId, new: newId, operator: "lead", retryMs: random.pick([60, 25, 400]) };
     this.peers = [oldId, newId, this.#config.operator];
     this.timeScaleMs = this.#config.retryMs;
     this.#rules = new GatewayRules(node, this.#config);
     const keyCount = random.between(1, 3) + (features.backfill ? random.pick([0, 2, 9, 19]) : 0);
-    const keys = drawKeys(random, keyCount, { allowUnusual: true, allowInherited: true });
+    const keys = drawKeys(random, keyCount, { allowUnusual: true });
     this.#keys = keys.slice(0, 3);
     const rows = keys.map((key) => ({ key, version: random.pick([1, 9, 99]), value: this.#drawValue() }));
     this.#stores = { old: new Store(rows.slice(random.int(2))), new: new Store() };
@@ -91,27 +94,30 @@ class GatewayModel implements NodeModel<GatewayMessage> {
   }
 
   createNode() {
-    return new this.#work.Gateway(this.#config);
+    return new this.work.Gateway(this.#config);
   }
 
   #drawValue(): string | null {
-    return this.#random.pick([vary("a"), vary("b"), vary("c"), null, null, "", "0", "null"]);
+    return this.random.pick([vary("a"), vary("b"), vary("c"), null, null, "", "0", "null"]);
   }
 
   #sendRequest(type: "Get" | "Put"): void {
     const seq = this.#seq++;
-    const key = this.#random.chance(0.15) ? vary(`unused${seq}`) : this.#random.pick(this.#keys);
-    if (type === "Get") return this.#node.deliver(app, { type, seq, key });
+    const isNewKey = this.random.chance(0.2);
+    const key = isNewKey ? vary(`key ${seq}`) : this.random.pick(this.#keys);
+    // A key's first write may have reached only the old store.
+    if (isNewKey && this.random.chance(0.6)) this.#writeThroughOtherGateway(key);
+    if (type === "Get") return this.node.deliver(app, { type, seq, key });
     const drawn = this.#drawValue();
     const value = this.#rules.requests.findPut({ key, value: drawn }) ? vary(`v${seq}`) : drawn;
-    this.#node.deliver(app, { type, seq, key, value });
+    this.node.deliver(app, { type, seq, key, value });
   }
 
   /** The other gateway may crash between the two halves of a dual write. */
-  #writeThroughOtherGateway(): void {
+  #writeThroughOtherGateway(key = this.random.pick(this.#keys)): void {
     const { ackedMode, latestMode } = this.#rules.steps;
     if (latestMode === "freeze") return;
-    const [key, value] = [this.#random.pick(this.#keys), this.#drawValue()];
+    const value = this.#drawValue();
     const store = latestMode === "newOnly" ? "new" : "old";
     const { rows } = this.#stores[store].handle({
       type: "Write",
@@ -119,30 +125,29 @@ class GatewayModel implements NodeModel<GatewayMessage> {
       key,
       value,
     });
-    this.#node.note("g2", `writes ${JSON.stringify(key)} = ${JSON.stringify(value)} to the ${store} store`);
-    if (ackedMode !== "old" && this.#random.chance(0.5))
+    this.node.note("g2", `writes ${JSON.stringify(key)} = ${JSON.stringify(value)} to the ${store} store`);
+    if (ackedMode !== "old" && this.random.chance(0.5))
       for (const row of rows) this.#stores.new.putIfNewer(row);
   }
 
   /** Retransmits the current step, or starts the next. A later backfill may overtake one that is still running. */
   #runOperator(): void {
     const { current, latestMode } = this.#rules.steps;
-    if (current?.action === "backfill" && current.ackCount === 0 && this.#random.chance(0.4)) {
-      this.#writeThroughOtherGateway();
+    if (current?.action === "backfill" && current.ackCount === 0 && this.random.chance(0.4)) {
       this.#startStep("backfill");
-    } else if (current && (current.ackCount === 0 || latestMode === "newOnly" || this.#random.chance(0.15))) {
+    } else if (current && (current.ackCount === 0 || latestMode === "newOnly" || this.random.chance(0.15))) {
       this.#sendStep(current);
     } else {
       // The rules for a change of step matter only to the requests that span it.
-      if (this.#random.chance(0.6)) this.#sendRequest(this.#random.pick(["Put", "Get"] as const));
-      if (this.#random.chance(0.8)) this.#node.settle();
+      if (this.random.chance(0.6)) this.#sendRequest(this.random.pick(["Put", "Get"] as const));
+      if (this.random.chance(0.8)) this.node.settle();
       this.#startStep(this.#drawAction(latestMode));
-      if (this.#random.chance(0.4)) this.#node.runHealthy(4 * maxBatchMs);
+      if (this.random.chance(0.4)) this.node.runHealthy(4 * maxBatchMs);
     }
   }
 
   #blockLaterCall(): void {
-    this.#blocked.add(this.#rules.calls.all.length + this.#random.size(0, 12));
+    this.#blocked.add(this.#rules.calls.all.length + this.random.size(0, 12));
   }
 
   /** Holds up one backfill, starts and holds up another, and then lets the first continue. Either may crash. */
@@ -154,22 +159,22 @@ class GatewayModel implements NodeModel<GatewayMessage> {
       const earlier = [...this.#blocked];
       for (const row of this.#stores.old.rows)
         this.#stores.old.putIfNewer({ ...row, version: row.version + 1 });
-      this.#node.note("g2", "rewrites every row in the old store");
+      this.node.note("g2", "rewrites every row in the old store");
       this.#blockLaterCall();
       this.#startStep("backfill");
       for (const index of earlier) this.#blocked.delete(index);
-      this.#node.runHealthy(count === 0 ? 4 * maxBatchMs : 2 * this.timeScaleMs);
-      if (this.#features.crashes && this.#random.chance(0.6)) this.#node.crash();
+      this.node.runHealthy(count === 0 ? 4 * maxBatchMs : 2 * this.timeScaleMs);
+      if (this.options.crashes && this.random.chance(0.6)) this.node.crash();
     }
     this.#sendStep(this.#rules.steps.current as StartedStep);
   }
 
   #drawAction(mode: GatewayMode): StartedStep["action"] {
-    const { phases, backfill, cutover } = this.#features;
+    const { phases, backfill, cutover } = this.options;
     if (mode === "freeze") return "newOnly";
     const backfillChance = (mode === "dualWrite" ? 0.6 : 0.25) * (cutover ? 0.5 : 1);
-    if (backfill && (!phases || this.#random.chance(backfillChance))) return "backfill";
-    const rollsBack = this.#random.chance(cutover ? 0.1 : 0.5);
+    if (backfill && (!phases || this.random.chance(backfillChance))) return "backfill";
+    const rollsBack = this.random.chance(cutover ? 0.1 : 0.5);
     if (mode === "dualWrite") return rollsBack ? "old" : "new";
     return mode === "new" && cutover && !rollsBack ? "freeze" : "dualWrite";
   }
@@ -177,7 +182,9 @@ class GatewayModel implements NodeModel<GatewayMessage> {
   #startStep(action: StartedStep["action"]): void {
     const { steps } = this.#rules;
     // Other gateways' backfills use up step numbers too, and some runs cross from 9 to 10.
-    const gap = steps.latestMode === "dualWrite" ? this.#random.pick([0, 1, 6, 7]) : 0;
+    const gap = steps.latestMode === "dualWrite" ? this.random.pick([0, 1, 6, 7]) : 0;
+    // A backfill that has nothing to copy would be right even if it gave up.
+    if (action === "backfill") this.#writeThroughOtherGateway();
     const { rows } = this.#stores.old;
     if (action === "new") for (const row of rows) this.#stores.new.putIfNewer(row);
     steps.start((steps.current?.step ?? 0) + gap + 1, action, rows);
@@ -185,11 +192,11 @@ class GatewayModel implements NodeModel<GatewayMessage> {
   }
 
   #sendStep({ action, step }: StartedStep): void {
-    this.#node.deliver(this.#config.operator, toMessage(action, step));
+    this.node.deliver(this.#config.operator, toMessage(action, step));
   }
 
   #sendStaleStep(): void {
-    this.#sendStep(this.#random.pick(this.#rules.steps.started));
+    this.#sendStep(this.random.pick(this.#rules.steps.started));
   }
 
   /** Heals the network, and retransmits the current step until it is acknowledged. */
@@ -197,15 +204,16 @@ class GatewayModel implements NodeModel<GatewayMessage> {
     const { current } = this.#rules.steps;
     if (!current) return;
     this.#blocked.clear();
-    this.#node.plannedCrash = undefined;
-    const untilMs = this.#node.nowMs + this.#getPatienceMs();
+    this.node.plannedCrash = undefined;
+    const untilMs = this.node.nowMs + this.#getPatienceMs();
     while (current.ackCount === 0) {
-      if (this.#node.nowMs > untilMs)
+      if (this.node.nowMs > untilMs)
         fail(
-          `Stalled ${current.action === "backfill" ? "backfill" : "migration"}: the network was healthy for ${this.#getPatienceMs()} ms, and the operator kept retransmitting step ${current.step} (${current.action}). Expected an acknowledgment, got none (invariant 8)`,
+          (current.action === "backfill" ? anomalies.stalledBackfill : anomalies.stalledMigration).of("g1"),
+          `the network was healthy for ${this.#getPatienceMs()} ms, and the operator kept retransmitting step ${current.step} (${current.action}). Expected an acknowledgment, got none`,
         );
       this.#sendStep(current);
-      this.#node.runHealthy(this.timeScaleMs, () => current.ackCount > 0);
+      this.node.runHealthy(this.timeScaleMs, () => current.ackCount > 0);
     }
   }
 
@@ -231,13 +239,13 @@ class GatewayModel implements NodeModel<GatewayMessage> {
     if (peer === this.#config.operator) return;
     const call = this.#rules.calls.find((message as RpcRequest).id);
     if (call && !this.#blocked.has(call.index))
-      this.#node.enqueue(peer, this.#stores[call.store].handle(call.request));
+      this.node.enqueue(peer, this.#stores[call.store].handle(call.request));
   }
 
   /** Completes the migration, and then checks that the last step survives a crash and stale messages. */
   finish(): void {
     const { steps } = this.#rules;
-    const { phases, backfill, cutover, crashes } = this.#features;
+    const { phases, backfill, cutover, crashes } = this.options;
     this.#finishStep();
     if (backfill && !phases) this.#overlapBackfills();
     this.#finishStep();
@@ -254,13 +262,13 @@ class GatewayModel implements NodeModel<GatewayMessage> {
     } as const;
     while (isUnfinished()) {
       this.#sendRequest("Put");
-      this.#node.settle();
+      this.node.settle();
       this.#startStep(backfill && !cutover ? "backfill" : next[steps.latestMode]);
       this.#finishStep();
     }
     this.#finishRequests();
     if (steps.current) this.#sendStaleStep();
-    if (crashes) this.#node.crash();
+    if (crashes) this.node.crash();
     if (steps.current) this.#sendStaleStep();
     this.#sendRequest("Get");
     this.#sendRequest("Put");
@@ -271,11 +279,12 @@ class GatewayModel implements NodeModel<GatewayMessage> {
     this.#blocked.clear();
     const findOpen = () => this.#rules.requests.open.find(({ isLost }) => !isLost);
     const patienceMs = this.#getPatienceMs();
-    this.#node.runHealthy(patienceMs, () => !findOpen());
+    this.node.runHealthy(patienceMs, () => !findOpen());
     const request = findOpen();
     if (request)
       fail(
-        `Stalled request: g1 received ${describeRequest(request)}, and the network was healthy for ${patienceMs} ms. Expected Done, got none (invariant 8)`,
+        anomalies.stalledRequest.of(request.message.key),
+        `g1 received ${describeRequest(request)}, and the network was healthy for ${patienceMs} ms. Expected Done, got none`,
       );
   }
 }

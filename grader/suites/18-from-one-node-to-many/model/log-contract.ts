@@ -9,6 +9,7 @@ import type {
 } from "#protocol/18-from-one-node-to-many";
 import { assertThat, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { formatKey } from "../cluster/object-store.ts";
+import { anomalies } from "../rules.ts";
 
 type Message<Type> = Extract<LogMessage, { type: Type }>;
 
@@ -98,30 +99,36 @@ export class LogContract {
     this.#node.expectWithin(
       0,
       () => this.#latest !== latest || this.#answeredCount >= count,
-      () =>
-        `Late result: w1 got PutOk for ${message.key}. Expected ${this.unfinished} at once, got nothing (invariant 15)`,
+      anomalies.lateResult.of(message.key),
+      () => `w1 got PutOk for ${message.key}. Expected ${this.unfinished} at once, got nothing`,
     );
   }
 
   onRequest(request: ObjectRequest): void {
     if (request.type === "PutObject") this.#checkPut(request);
+    if (this.#node.gradesMinorRules) this.#checkNeed(request);
+    this.#latest = { request, isAnswered: false };
+    this.#unansweredIds.add(request.id);
+    this.#expectRetry();
+  }
+
+  #checkNeed(request: ObjectRequest): void {
     const { nowMs } = this.#node;
     const subject = `${request.type} for ${request.type === "ListObjects" ? `the keys after ${request.after}` : request.key}`;
     assertThat(
       nowMs <= this.#fencedMs + maxBatchMs || this.#subjects.has(subject),
-      `Needless requests: w1 knows that it is fenced, but sent a ${subject}. Expected no new requests (invariant 16)`,
+      anomalies.needlessRequests.of(request.id),
+      `w1 knows that it is fenced, but sent a ${subject}. Expected no new requests`,
     );
     this.#subjects.add(subject);
     const elapsedMs = nowMs - (this.#sentMs.get(subject) ?? Number.NEGATIVE_INFINITY);
     assertThat(
       elapsedMs + maxBatchMs >= this.#config.retryMs,
-      `Early retry: w1 repeated its ${subject} after ${elapsedMs} ms without a reply. Expected it to wait ${this.#config.retryMs} ms (invariant 15)`,
+      anomalies.earlyRetry.of(request.id),
+      `w1 repeated its ${subject} after ${elapsedMs} ms without a reply. Expected it to wait ${this.#config.retryMs} ms`,
     );
     // A request that follows a reply this closely may have been decided on before that reply.
     if (nowMs > this.#lastReplyMs + maxBatchMs) this.#sentMs.set(subject, nowMs);
-    this.#latest = { request, isAnswered: false };
-    this.#unansweredIds.add(request.id);
-    this.#expectRetry();
   }
 
   /** Requires another request, or a new reply, within `retryMs`. */
@@ -130,8 +137,9 @@ export class LogContract {
     this.#node.expectWithin(
       this.#config.retryMs,
       () => this.#progress > progress || !this.#needsReply,
+      anomalies.stalledWriter.of("w1"),
       () =>
-        `Stalled writer: w1 owes its application ${this.unfinished}, but has sent no request for ${this.#config.retryMs} ms. Expected a retry (invariant 15)`,
+        `w1 owes its application ${this.unfinished}, but has sent no request for ${this.#config.retryMs} ms. Expected a retry`,
     );
   }
 
@@ -145,37 +153,45 @@ export class LogContract {
     const index = Number(String(key).slice(4));
     assertThat(
       Number.isInteger(index) && index >= 0 && key === formatKey(index) && Array.isArray(body?.records),
+      anomalies.malformedMessage.of(key),
       `w1 put ${formatValue(body)} at ${formatValue(key)}. Expected a segment, at a key from toSegmentKey`,
     );
     assertThat(
       ifAbsent,
-      `Unconditional put: w1's put of ${key} would overwrite whatever another writer has put there by the time it arrives. Expected ifAbsent to be true (invariant 12)`,
+      anomalies.unconditionalPut.of(key),
+      `w1's put of ${key} would overwrite whatever another writer has put there by the time it arrives. Expected ifAbsent to be true`,
     );
     assertThat(
       index <= log.length,
-      `Gap in the log: w1 sent a put of ${key}, but ${formatKey(log.length)} doesn't exist yet (invariant 13)`,
+      anomalies.gap.of(key),
+      `w1 sent a put of ${key}, but ${formatKey(log.length)} doesn't exist yet`,
     );
     assertThat(
       body.epoch === this.epoch,
-      `w1's segment has the wrong epoch: expected ${this.epoch}, got ${body.epoch} (invariant 14)`,
+      anomalies.wrongEpoch.of(key),
+      `the epoch of w1's segment: expected ${this.epoch}, got ${body.epoch}`,
     );
     assertThat(
       index < log.length || !this.#isReplaced,
-      `Zombie writer: w1 has epoch ${this.epoch}, but sent a put of ${key}, which follows a segment of epoch ${log.at(-1)?.epoch}. Expected it to stop (invariant 14)`,
+      anomalies.zombieWriter.of(key),
+      `w1 has epoch ${this.epoch}, but sent a put of ${key}, which follows a segment of epoch ${log.at(-1)?.epoch}. Expected it to stop`,
     );
     const start = this.#countOwnRecords(index);
     const end = start + body.records.length;
     const expected = this.#appends.slice(start, end).map(({ record }) => record);
     assertThat(
       canonical(expected) === canonical(body.records),
-      `Wrong records in ${key}: w1's earlier segments hold the first ${start} of its Appends, so expected ${formatValue(expected)}, got ${formatValue(body.records)} (invariant 13)`,
+      anomalies.wrongRecords.of(key),
+      `in ${key}, w1's earlier segments hold the first ${start} of its Appends, so expected ${formatValue(expected)}, got ${formatValue(body.records)}`,
     );
+    this.#putCount = Math.max(this.#putCount, end);
+    if (!this.#node.gradesMinorRules) return;
     const { maxRecords } = this.#config;
     assertThat(
       end - start <= maxRecords,
-      `Oversized segment: expected at most ${maxRecords} records in ${key}, got ${end - start} (invariant 16)`,
+      anomalies.oversizedSegment.of(key),
+      `expected at most ${maxRecords} records in ${key}, got ${end - start}`,
     );
-    this.#putCount = Math.max(this.#putCount, end);
     if (index > this.#lastBatchIndex && log[index - 1]?.epoch === this.epoch)
       this.#checkBatch(index, end - start);
   }
@@ -185,13 +201,15 @@ export class LogContract {
     this.#lastBatchIndex = index;
     assertThat(
       size > 0,
-      `Empty segment: w1 is already in the log, but put no records in ${formatKey(index)} (invariant 16)`,
+      anomalies.emptySegment.of(formatKey(index)),
+      `w1 is already in the log, but put no records in ${formatKey(index)}`,
     );
     if (size === maxRecords) return;
     const elapsedMs = this.#node.nowMs - this.#lastPartialMs;
     assertThat(
       elapsedMs + maxBatchMs >= batchMs,
-      `Too many puts: w1 put two segments that weren't full ${elapsedMs} ms apart. Expected at least ${batchMs} ms (invariant 16)`,
+      anomalies.tooManyPuts.of(formatKey(index)),
+      `w1 put two segments that weren't full ${elapsedMs} ms apart. Expected at least ${batchMs} ms`,
     );
     this.#lastPartialMs = this.#node.nowMs;
   }
@@ -199,15 +217,17 @@ export class LogContract {
   onOpened({ records }: Message<"Opened">): void {
     const log = this.#readLog();
     const first = log.findIndex(({ epoch }) => epoch === this.epoch);
-    assertThat(!this.#isOpen, "w1 sent Opened twice. Expected it once (invariant 14)");
+    assertThat(!this.#isOpen, anomalies.duplicateResponse.of("w1"), "w1 sent Opened twice. Expected it once");
     assertThat(
       first >= 0,
-      `Missing fence: w1 sent Opened, but the log has no segment of its epoch, ${this.epoch}, so it has fenced nobody (invariant 14)`,
+      anomalies.missingFence.of("w1"),
+      `w1 sent Opened, but the log has no segment of its epoch, ${this.epoch}, so it has fenced nobody`,
     );
     const expected = log.slice(0, first).flatMap((segment) => segment.records);
     assertThat(
       canonical(expected) === canonical(records),
-      `Wrong recovery: expected Opened to list the records before ${formatKey(first)}, ${formatValue(expected)}, got ${formatValue(records)} (invariant 14)`,
+      anomalies.wrongRecovery.of(formatKey(first)),
+      `expected Opened to list the records before ${formatKey(first)}, ${formatValue(expected)}, got ${formatValue(records)}`,
     );
     this.#isOpen = true;
     this.#expectNextStep();
@@ -217,7 +237,8 @@ export class LogContract {
     const position = this.#unanswered.get(answer.seq);
     assertThat(
       position !== undefined,
-      `w1 sent ${answer.type} for seq ${answer.seq}, but no such Append is waiting. Expected one answer per Append (invariant 13)`,
+      anomalies.duplicateResponse.of(answer.seq),
+      `w1 sent ${answer.type} for seq ${answer.seq}, but no such Append is waiting. Expected one answer per Append`,
     );
     this.#unanswered.delete(answer.seq);
     const summary = `w1 sent ${answer.type} for Append ${answer.seq} (${formatValue(this.#appends[position]?.record)})`;
@@ -226,23 +247,31 @@ export class LogContract {
     if (answer.type === "Fenced") {
       assertThat(
         !isInLog,
-        `False failure: ${summary}, but its put succeeded. Expected Appended (invariant 13)`,
+        anomalies.falseFailure.of("w1"),
+        `${summary}, but its put succeeded. Expected Appended`,
       );
       assertThat(
         this.#isReplaced,
-        `False failure: ${summary}, but no segment has an epoch above its own, ${this.epoch} (invariant 13)`,
+        // A put that is still in flight could yet add the record.
+        (position < this.#putCount ? anomalies.falseFailure : anomalies.needlessRefusal).of("w1"),
+        `${summary}, but no segment has an epoch above its own, ${this.epoch}`,
       );
       this.#fencedMs = Math.min(this.#fencedMs, this.#node.nowMs);
     } else {
-      assertThat(isInLog, `Early acknowledgment: ${summary}, which is not in the log (invariant 12)`);
-      assertThat(this.#isOpen, `${summary} before Opened. Expected Opened first (invariant 14)`);
+      assertThat(isInLog, anomalies.unwrittenRecord.of("w1"), `${summary}, which is not in the log`);
+      assertThat(
+        this.#isOpen,
+        anomalies.strayMessage.of("w1"),
+        `${summary} before Opened. Expected Opened first`,
+      );
       const offset = log.reduce(
         (sum, { epoch, records }) => sum + (epoch < this.epoch ? records.length : 0),
         position,
       );
       assertThat(
         answer.offset === offset,
-        `Wrong offset: ${summary}. Expected offset ${offset}, got ${answer.offset} (invariant 12)`,
+        anomalies.wrongOffset.of("w1"),
+        `${summary}. Expected offset ${offset}, got ${answer.offset}`,
       );
     }
     this.#expectNextStep();
@@ -256,18 +285,26 @@ export class LogContract {
       this.#node.expectWithin(
         0,
         () => this.#answeredCount >= count,
-        () =>
-          `Unanswered Append: w1 knows that it is fenced. Expected ${this.unfinished} at once, got none (invariant 15)`,
+        anomalies.unansweredAppend.of("w1"),
+        () => `w1 knows that it is fenced. Expected ${this.unfinished} at once, got none`,
       );
     }
     const oldest = this.#appends[putCount];
-    if (this.#isFenced || !this.#isOpen || answeredCount < putCount || !oldest) return;
+    if (
+      !this.#node.gradesMinorRules ||
+      this.#isFenced ||
+      !this.#isOpen ||
+      answeredCount < putCount ||
+      !oldest
+    )
+      return;
     const isFull = count - putCount >= maxRecords;
     this.#node.expectWithin(
       isFull ? 0 : Math.max(0, oldest.atMs + batchMs - this.#node.nowMs),
       () => this.#putCount > putCount || this.#isFenced,
+      anomalies.latePut.of("w1"),
       () =>
-        `Late put: ${isFull ? `enough records for a full segment (${maxRecords}) are waiting` : `Append ${oldest.seq} has waited more than batchMs (${batchMs} ms)`}, and no put is unsettled. Expected a put, got none (invariant 16)`,
+        `${isFull ? `enough records for a full segment (${maxRecords}) are waiting` : `Append ${oldest.seq} has waited more than batchMs (${batchMs} ms)`}, and no put is unsettled. Expected a put, got none`,
     );
   }
 }

@@ -10,12 +10,14 @@ import type {
 import {
   assertThat,
   type Choices,
+  ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
 import { formatKey, isObjectRequest, ObjectStore } from "../cluster/object-store.ts";
+import { anomalies } from "../rules.ts";
 import { LogContract } from "./log-contract.ts";
 
 export interface LogModelOptions {
@@ -26,11 +28,16 @@ export interface LogModelOptions {
   readonly crashes?: boolean;
   /** Starts with a log of this many segments, which is listed in long pages. By default, both are short. */
   readonly segmentCount?: number;
+  /** Checks the costs, too. */
+  readonly gradesMinorRules?: boolean;
   readonly config?: Partial<LogWriterConfig>;
 }
 
 /** Plays a writer's application, the object store and rival writers. {@link LogContract} has the rules. */
-export class LogWriterModel implements NodeModel<LogMessage> {
+export class LogWriterModel
+  extends ModelBase<Exercise, LogMessage, LogModelOptions>
+  implements NodeModel<LogMessage>
+{
   readonly self = "w1";
   readonly peers: readonly NodeId[];
   readonly timeScaleMs = 40;
@@ -42,9 +49,6 @@ export class LogWriterModel implements NodeModel<LogMessage> {
   requestCount = 0;
   /** How many more times an older writer will take a key just before this writer's put of it arrives. */
   racesToLose = 0;
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<LogMessage>;
   readonly #store: ObjectStore;
   /** The store's segments. The contract rules out gaps and overwrites, so this only grows. */
   readonly #log: Segment[] = [];
@@ -54,7 +58,8 @@ export class LogWriterModel implements NodeModel<LogMessage> {
   #nextSeq = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<LogMessage>, options: LogModelOptions) {
-    [this.#work, this.#random, this.#node] = [work, random, node];
+    super(work, random, node, options);
+    node.gradesMinorRules = options.gradesMinorRules ?? false;
     const { faults, rivals, crashes, segmentCount } = options;
     this.config = {
       store: random.pick(["s3", "bucket"]),
@@ -100,16 +105,16 @@ export class LogWriterModel implements NodeModel<LogMessage> {
   }
 
   createNode() {
-    return new this.#work.LogWriter(this.config);
+    return new this.work.LogWriter(this.config);
   }
 
   /** Draws from a few records, so that different writers and segments often have equal ones. */
   #drawRecord(): string {
-    return this.#random.pick([vary("a"), vary("b"), vary("c"), vary("a"), ""]);
+    return this.random.pick([vary("a"), vary("b"), vary("c"), vary("a"), ""]);
   }
 
   #addSegment(epoch: number): Segment {
-    const records = Array.from({ length: this.#random.int(3) }, () => this.#drawRecord());
+    const records = Array.from({ length: this.random.int(3) }, () => this.#drawRecord());
     const segment = { epoch, records };
     this.#store.objects.set(formatKey(this.#log.length), segment);
     this.#log.push(segment);
@@ -119,7 +124,7 @@ export class LogWriterModel implements NodeModel<LogMessage> {
   #addRivalSegment(epoch: number): void {
     const key = formatKey(this.#log.length);
     const { records } = this.#addSegment(epoch);
-    this.#node.note(
+    this.node.note(
       this.config.store,
       `stores ${key} for a writer of epoch ${epoch}: ${JSON.stringify(records)}`,
     );
@@ -129,7 +134,7 @@ export class LogWriterModel implements NodeModel<LogMessage> {
   addNewerSegments(count: number): void {
     this.#lastEpoch++;
     for (let i = 0; i < count; i++) this.#addSegment(this.#lastEpoch);
-    this.#node.note(this.config.store, `stores ${count} segments for a writer of epoch ${this.#lastEpoch}`);
+    this.node.note(this.config.store, `stores ${count} segments for a writer of epoch ${this.#lastEpoch}`);
   }
 
   /** Sends Open, unless this process has had it. */
@@ -137,9 +142,9 @@ export class LogWriterModel implements NodeModel<LogMessage> {
     while (!this.contract) {
       // Skipping an epoch leaves room for an older writer that the log doesn't show yet.
       this.#lastEpoch += 2;
-      this.#nextSeq = this.#random.pick([0, 1, 41]);
-      this.contract = new LogContract(this.#lastEpoch, this.config, this.#node, () => this.#log);
-      this.#node.deliver(app, { type: "Open", epoch: this.#lastEpoch });
+      this.#nextSeq = this.random.pick([0, 1, 41]);
+      this.contract = new LogContract(this.#lastEpoch, this.config, this.node, () => this.#log);
+      this.node.deliver(app, { type: "Open", epoch: this.#lastEpoch });
     }
   }
 
@@ -147,25 +152,25 @@ export class LogWriterModel implements NodeModel<LogMessage> {
     for (let i = 0; i < count && this.contract; i++) {
       // A seq is only a label, so it needn't be consecutive or increasing.
       const seq = this.#nextSeq++ ^ 2;
-      this.#node.deliver(app, { type: "Append", seq, record: this.#drawRecord() });
+      this.node.deliver(app, { type: "Append", seq, record: this.#drawRecord() });
     }
   }
 
   /** Delivers the messages that are in flight, but not those that they cause. */
   deliverInFlight(): void {
-    for (const envelope of this.#node.network.inFlight.splice(0)) this.#node.transmit(envelope);
+    for (const envelope of this.node.network.inFlight.splice(0)) this.node.transmit(envelope);
   }
 
   /** Lets the store execute the requests in flight, and loses every reply. */
   #loseReplies(): void {
-    const { inFlight } = this.#node.network;
-    for (const envelope of inFlight.splice(0)) if (envelope.to !== this.self) this.#node.transmit(envelope);
+    const { inFlight } = this.node.network;
+    for (const envelope of inFlight.splice(0)) if (envelope.to !== this.self) this.node.transmit(envelope);
     inFlight.length = 0;
   }
 
   /** Holds a put back until the next process has sent its own, so that the old reply arrives at the worst moment. */
   #crashDuringPut(): void {
-    const node = this.#node;
+    const node = this.node;
     const { inFlight } = node.network;
     const isPut = ({ message }: { message: LogMessage }) => message.type === "PutObject";
     const takePuts = () => {
@@ -185,10 +190,10 @@ export class LogWriterModel implements NodeModel<LogMessage> {
   restartAmidOldReplies(epoch: number): void {
     const oldReplies = this.#pastReplies.splice(0);
     this.#lastEpoch = epoch - 2;
-    this.#node.crash();
+    this.node.crash();
     this.open();
-    this.#node.advance(maxBatchMs);
-    for (const oldReply of oldReplies) this.#node.deliver(this.config.store, oldReply);
+    this.node.advance(maxBatchMs);
+    for (const oldReply of oldReplies) this.node.deliver(this.config.store, oldReply);
   }
 
   onCrash(): void {
@@ -202,14 +207,19 @@ export class LogWriterModel implements NodeModel<LogMessage> {
 
   onDiskEffect({ effect }: Effect): void {
     assertThat(
-      effect !== "write",
+      effect !== "write" || !this.node.gradesMinorRules,
+      anomalies.diskWrite.of("w1"),
       "w1 wrote to its disk. Expected a diskless writer, since its successor may run on another machine",
     );
   }
 
   onSend(to: NodeId, message: LogMessage): void {
     const { contract } = this;
-    assertThat(contract !== undefined, `w1 sent ${formatMessage(message)} before Open. Expected nothing`);
+    assertThat(
+      contract !== undefined,
+      anomalies.strayMessage.of("w1"),
+      `w1 sent ${formatMessage(message)} before Open. Expected nothing`,
+    );
     if (to === this.self) return;
     if (to !== app && isObjectRequest(message)) {
       this.requestCount++;
@@ -218,6 +228,7 @@ export class LogWriterModel implements NodeModel<LogMessage> {
     if (to === app && message.type === "Opened") return contract.onOpened(message);
     assertThat(
       to === app && (message.type === "Appended" || message.type === "Fenced"),
+      anomalies.misdirectedMessage.of(to),
       `w1 sent ${formatMessage(message)} to ${to}. Expected requests to go to the store, and results to the application`,
     );
     contract.onAnswer(message);
@@ -232,22 +243,25 @@ export class LogWriterModel implements NodeModel<LogMessage> {
     const reply = this.#store.execute(message);
     if (message.type === "PutObject" && reply.type === "PutOk") this.#log.push(message.body);
     this.#pastReplies.push(reply);
-    this.#node.enqueue(store, reply);
+    this.node.enqueue(store, reply);
   }
 
   check(): void {
     // Sometimes a reply to the previous process gets there first.
-    if (!this.contract && !this.#random.chance(0.2)) this.open();
+    if (!this.contract && !this.random.chance(0.2)) this.open();
   }
 
   /** Runs without faults until the writer has answered everything. */
   drain(): void {
     const contract = this.contract!;
-    const limitMs = 20 * (this.config.batchMs + this.config.retryMs) + 20 * this.#nextSeq;
-    this.#node.runHealthy(limitMs, () => !contract.unfinished);
+    const { batchMs, retryMs } = this.config;
+    // A writer that waits out batchMs for every record is slow, but it hasn't stalled.
+    const limitMs = 20 * (batchMs + retryMs) + (20 + batchMs) * this.#nextSeq;
+    this.node.runHealthy(limitMs, () => !contract.unfinished);
     assertThat(
       !contract.unfinished,
-      `Stalled writer: after ${limitMs} ms without faults, expected ${contract.unfinished}, got none (invariant 15)`,
+      anomalies.stalledWriter.of("w1"),
+      `after ${limitMs} ms without faults, expected ${contract.unfinished}, got none`,
     );
   }
 
@@ -256,13 +270,15 @@ export class LogWriterModel implements NodeModel<LogMessage> {
     this.drain();
     this.append(1);
     this.drain();
+    if (!this.node.gradesMinorRules) return;
     const quietMs = 2 * (this.config.batchMs + this.config.retryMs);
-    this.#node.runHealthy(quietMs);
+    this.node.runHealthy(quietMs);
     const before = this.requestCount;
-    this.#node.runHealthy(5 * quietMs);
+    this.node.runHealthy(5 * quietMs);
     assertThat(
       this.requestCount === before,
-      `Needless requests: w1 has answered every Append, but keeps sending requests. Expected none, got ${this.requestCount - before} in ${5 * quietMs} ms (invariant 16)`,
+      anomalies.needlessRequests.of("w1"),
+      `w1 has answered every Append, but keeps sending requests. Expected none, got ${this.requestCount - before} in ${5 * quietMs} ms`,
     );
   }
 }

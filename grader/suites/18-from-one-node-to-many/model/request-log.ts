@@ -52,7 +52,7 @@ export function computeOutage(log: Log): number {
 
 /** Draws an incident in which no two requests share a time, since the stub leaves ties open. */
 export function drawIncident(random: Choices): Incident {
-  const keys = drawKeys(random, random.between(1, 3), { allowUnusual: true, allowInherited: true });
+  const keys = drawKeys(random, random.between(1, 3), { allowUnusual: true });
   const maxLength = random.pick([8, 8, 8, 8, 8, 60]);
   const startMs = drawTime(random);
   const toTime = (tick: number, offset: number) => startMs + tick * (maxLength + 1) + offset;

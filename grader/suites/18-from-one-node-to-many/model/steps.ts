@@ -1,9 +1,10 @@
 import { formatValue } from "#lib/trace";
 import type { GatewayMessage, Row } from "#protocol/18-from-one-node-to-many";
-import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import type { GatewayMode } from "../cluster/operator.ts";
+import { anomalies } from "../rules.ts";
 import { type ClientRequests, describeRequest, type OpenRequest } from "./client-requests.ts";
-import { fail, type StoreCalls } from "./store-calls.ts";
+import type { StoreCalls } from "./store-calls.ts";
 
 /** A step that the operator has started. */
 export interface StartedStep {
@@ -84,10 +85,11 @@ export class StepRules {
       this.#node.expectWithin(
         maxBatchMs,
         () => step.ackCount > ackCount || step !== this.current,
+        (step.action === "backfill" ? anomalies.stalledBackfill : anomalies.stalledMigration).of("g1"),
         () =>
           step.action === "backfill"
-            ? `Stalled backfill: g1 had finished step ${number}, and the operator retransmitted it. Expected BackfillDone again, got none (invariant 8)`
-            : `Stalled migration: the operator retransmitted step ${number} (${step.action}) when every request from earlier steps had finished. Expected SetPhaseOk, even if later requests are in flight, got none (invariant 8)`,
+            ? `g1 had finished step ${number}, and the operator retransmitted it. Expected BackfillDone again, got none`
+            : `the operator retransmitted step ${number} (${step.action}) when every request from earlier steps had finished. Expected SetPhaseOk, even if later requests are in flight, got none`,
       );
     }
     step.wasDelivered = true;
@@ -117,7 +119,10 @@ export class StepRules {
   onAcknowledge(type: "SetPhaseOk" | "BackfillDone", number: number): void {
     const step = this.started.find((other) => other.step === number && other.wasDelivered);
     if (!step || (step.action === "backfill") !== (type === "BackfillDone"))
-      fail(`g1 sent ${type} for step ${formatValue(number)}, but it has received no such step`);
+      fail(
+        anomalies.strayMessage.of("g1"),
+        `g1 sent ${type} for step ${formatValue(number)}, but it has received no such step`,
+      );
     if (step === this.#change) this.#finishChange(step);
     else if (step.action === "backfill" && step === this.current) this.#checkBackfill(step);
     step.ackCount++;
@@ -131,7 +136,8 @@ export class StepRules {
     );
     if (undrained)
       fail(
-        `Not drained: g1 acknowledged step ${step} (${action}) while ${describeRequest(undrained)} was in flight (invariant 7)`,
+        anomalies.notDrained.of(undrained.message.key),
+        `g1 acknowledged step ${step} (${action}) while ${describeRequest(undrained)} was in flight`,
       );
     [this.#change, this.ackedMode, this.#ackedMs] = [undefined, this.latestMode, this.#node.nowMs];
     for (const request of open) {
@@ -144,7 +150,8 @@ export class StepRules {
     const missing = rows.filter((row) => !this.#calls.isReplicated(row));
     if (missing.length === 0) return;
     fail(
-      `Incomplete backfill: g1 sent BackfillDone for step ${step}, but the new store hasn't acknowledged ${missing.length} of the ${rows.length} rows that the old one had when that step began, such as ${formatValue(missing[0])} (invariant 9)`,
+      anomalies.incompleteBackfill.of(missing[0]?.key),
+      `g1 sent BackfillDone for step ${step}, but the new store hasn't acknowledged ${missing.length} of the ${rows.length} rows that the old one had when that step began, such as ${formatValue(missing[0])}`,
     );
   }
 }

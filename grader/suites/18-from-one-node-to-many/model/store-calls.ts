@@ -1,7 +1,8 @@
 import { canonical } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { GatewayMessage, Reply, Row, RpcRequest } from "#protocol/18-from-one-node-to-many";
-import { AssertionFailure, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 
 export type StoreName = "old" | "new";
 
@@ -19,10 +20,8 @@ export interface StoreCall {
   incarnation: number;
   repliedMs: number | undefined;
   sendCount: number;
-}
-
-export function fail(message: string): never {
-  throw new AssertionFailure(message);
+  /** Whether the gateway has sent the same request under a new ID, which is harmless except for a Write. */
+  isReplaced?: boolean;
 }
 
 export function describeCall({ store, request }: Pick<StoreCall, "store" | "request">): string {
@@ -66,16 +65,18 @@ export class StoreCalls {
     const call = this.#byId.get(request.id) ?? this.#addCall(store, request);
     if (call.store !== store || !isSameRequest(call.request, request))
       fail(
-        `ID collision: g1 used the ID ${JSON.stringify(request.id)} for ${describeCall(call)}, and${call.incarnation < incarnation ? ", after a crash," : ""} again for ${describeCall({ store, request })}. Expected a new ID for each request (invariant 6)`,
+        anomalies.idCollision.of(request.id),
+        `g1 used the ID ${JSON.stringify(request.id)} for ${describeCall(call)}, and${call.incarnation < incarnation ? ", after a crash," : ""} again for ${describeCall({ store, request })}. Expected a new ID for each request`,
       );
     if (call.incarnation < incarnation) [call.incarnation, call.repliedMs] = [incarnation, undefined];
     call.sendCount++;
     if (call.repliedMs === undefined) {
       this.pending.add(call);
       this.#expectRetransmission(call);
-    } else if (nowMs > call.repliedMs + 2 * maxBatchMs) {
+    } else if (this.#node.gradesMinorRules && nowMs > call.repliedMs + 2 * maxBatchMs) {
       fail(
-        `g1 sent ${describeCall(call)} with the ID ${JSON.stringify(request.id)}, although that ID had got a reply ${nowMs - call.repliedMs} ms earlier. Expected no more retransmissions (invariant 10)`,
+        anomalies.needlessRetransmission.of(request.id),
+        `g1 sent ${describeCall(call)} with the ID ${JSON.stringify(request.id)}, although that ID had got a reply ${nowMs - call.repliedMs} ms earlier. Expected no more retransmissions`,
       );
     }
     return call;
@@ -83,7 +84,10 @@ export class StoreCalls {
 
   #addCall(store: StoreName, request: RpcRequest): StoreCall {
     if (typeof request.id !== "string" || (request.type === "PutIfNewer" && !request.row))
-      fail(`g1 sent the ${store} store a malformed request: ${formatMessage(request)}`);
+      fail(
+        anomalies.malformedMessage.of("g1"),
+        `g1 sent the ${store} store a malformed request: ${formatMessage(request)}`,
+      );
     const call: StoreCall = {
       store,
       request,
@@ -95,6 +99,11 @@ export class StoreCalls {
       repliedMs: undefined,
       sendCount: 0,
     };
+    for (const other of this.#node.gradesMinorRules || request.type === "Write" ? [] : this.pending)
+      other.isReplaced ||=
+        other.key === call.key &&
+        other.store === store &&
+        isSameRequest({ ...other.request, id: request.id }, request);
     this.all.push(call);
     this.#byId.set(request.id, call);
     return call;
@@ -106,9 +115,14 @@ export class StoreCalls {
     const maxMs = 2 * this.#retryMs;
     this.#node.expectWithin(
       maxMs,
-      () => call.sendCount > sendCount || call.repliedMs !== undefined || !this.#isNeeded(call),
       () =>
-        `No retransmission: g1 sent ${describeCall(call)} ${sendCount === 1 ? "once" : `${sendCount} times`}, and got no reply. Expected it to resend the request every ${this.#retryMs} ms, whatever its clock and its other requests do, but it didn't for ${maxMs} ms (invariant 8)`,
+        call.sendCount > sendCount ||
+        call.repliedMs !== undefined ||
+        call.isReplaced ||
+        !this.#isNeeded(call),
+      anomalies.noRetransmission.of(call.request.id),
+      () =>
+        `g1 sent ${describeCall(call)} ${sendCount === 1 ? "once" : `${sendCount} times`}, and got no reply. Expected it to resend the request every ${this.#retryMs} ms, whatever its clock and its other requests do, but it didn't for ${maxMs} ms`,
     );
   }
 

@@ -10,6 +10,7 @@ import {
 } from "../../../testkit/index.ts";
 import { type GatewayMode, toMessage } from "../cluster/operator.ts";
 import { Store } from "../cluster/stores.ts";
+import { anomalies } from "../rules.ts";
 
 /** The node IDs differ from those in the text, to catch gateways that hard-code them. */
 export const config = { old: "s1", new: "s2", operator: "lead", retryMs: 60 };
@@ -57,7 +58,8 @@ export class GatewayHarness extends RestartableHarness<GatewayMessage> {
     for (let sent = this.takeRequests(); sent.length > 0; sent = this.takeRequests()) {
       assertThat(
         count < 20 * largeCount,
-        `Infinite loop: the stores have replied to ${count} requests, and g1 is still sending more`,
+        anomalies.endlessRequests.of("g1"),
+        `the stores have replied to ${count} requests, and g1 is still sending more`,
       );
       count += sent.length;
       for (const { store, request } of sent) {
@@ -75,7 +77,8 @@ export class GatewayHarness extends RestartableHarness<GatewayMessage> {
     assertEqual(
       count,
       this.#seq,
-      `${situation}, and the stores then replied to everything. The number of Done messages (invariant 8)`,
+      anomalies.stalledRequest.of("g1"),
+      `${situation}, and the stores then replied to everything. The number of Done messages`,
     );
   }
 
@@ -93,18 +96,27 @@ export class GatewayHarness extends RestartableHarness<GatewayMessage> {
     }
     assertThat(
       this.hasAcked(step),
-      `Stalled migration: with no requests in flight, g1 received step ${step} (${mode}) twice, but sent no SetPhaseOk (invariant 8)`,
+      anomalies.stalledMigration.of("g1"),
+      `with no requests in flight, g1 received step ${step} (${mode}) twice, but sent no SetPhaseOk`,
     );
   }
 
-  /** Infers the phase or stage from the requests for a Put and a Get. */
+  /** Infers the phase or stage from the requests for a Put, and from the result of a Get. */
   probeMode(): GatewayMode {
     this.put(vary("x"), vary("a"));
-    const [write, replication] = this.settle();
+    const sent = this.settle();
+    const write = sent.find(({ request }) => request.type === "Write");
     if (write?.store !== "old") return write ? "newOnly" : "freeze";
-    if (!replication) return "old";
+    this.finishRequests("g1 received a Put");
+    if (!sent.some(({ request }) => request.type === "PutIfNewer")) return "old";
+    this.stores.old.putIfNewer({ key: vary("y"), version: 2, value: "from old" });
+    this.stores.new.putIfNewer({ key: vary("y"), version: 1, value: "from new" });
     this.get(vary("y"));
-    return this.settle()[0]?.store === "new" ? "new" : "dualWrite";
+    this.finishRequests("g1 received a Put and a Get");
+    const isFromNew = this.node.sent.some(
+      ({ message }) => message.type === "Done" && message.value === "from new",
+    );
+    return isFromNew ? "new" : "dualWrite";
   }
 }
 
@@ -133,7 +145,8 @@ export function checkSlowDrain(work: Exercise, type: "Get" | "Put", modes: reado
     harness.node.sent = harness.node.sent.filter(({ to }) => to !== app);
     assertThat(
       !harness.hasAcked(step),
-      `Not drained: after ${harness.node.nowMs} ms, g1 acknowledged step ${step} (${mode}), although a ${type} from phase ${modes.at(-2)} was still waiting for a store (invariant 7)`,
+      anomalies.notDrained.of(vary("x")),
+      `after ${harness.node.nowMs} ms, g1 acknowledged step ${step} (${mode}), although a ${type} from phase ${modes.at(-2)} was still waiting for a store`,
     );
   }
   // A busy gateway always has some request in flight. Only those about x get replies.
@@ -146,7 +159,8 @@ export function checkSlowDrain(work: Exercise, type: "Get" | "Put", modes: reado
   harness.receiveAndSettle(config.operator, toMessage(mode, step));
   assertThat(
     harness.hasAcked(step),
-    `Stalled migration: the operator retransmitted step ${step} (${mode}) when the only unfinished requests had arrived after it. Expected SetPhaseOk, got none (invariant 8)`,
+    anomalies.stalledMigration.of("g1"),
+    `the operator retransmitted step ${step} (${mode}) when the only unfinished requests had arrived after it. Expected SetPhaseOk, got none`,
   );
 }
 
@@ -166,10 +180,13 @@ export function checkCrashPoints(work: Exercise, modes: readonly GatewayMode[]):
         harness.crashAndRestart();
         harness.receiveAndSettle(config.operator, stale);
       }
+      const actual = harness.probeMode();
+      // Writing to both stores in phase old is only wasteful, and holding Puts back is only slow.
       assertEqual(
-        harness.probeMode(),
+        mode === "old" && actual === "dualWrite" ? mode : actual,
         mode,
-        `While handling step ${step} (${mode}), ${crash.text}. It has acknowledged the step${crashesAgain ? ", and crashed again between two duplicates of a step" : ""}. The rules that it now follows (invariant 7)`,
+        (actual === "freeze" ? anomalies.stalledRequest : anomalies.wrongPhase).of("g1"),
+        `while handling step ${step} (${mode}), ${crash.text}. It has acknowledged the step${crashesAgain ? ", and crashed again between two duplicates of a step" : ""}. The rules that it now follows`,
       );
     }
   }

@@ -1,0 +1,168 @@
+import { defineRules } from "../../course/rules.ts";
+
+export const { rules, anomalies } = defineRules({
+  outages: {
+    class: "progress",
+    invariant: [1, "outages"],
+    statement: "an outage is an interval in which some client is waiting and no request succeeds",
+    anomalies: { wrongOutageLength: "Wrong outage length" },
+  },
+  impact: {
+    class: "progress",
+    invariant: [2, "data loss and recovery"],
+    statement:
+      "a write is lost unless it or a later write explains the recovered value, and recovery ends with a new write",
+    anomalies: {
+      lostWrites: "Wrong lostWrites",
+      dataLossMs: "Wrong dataLossMs",
+      recoveryMs: "Wrong recoveryMs",
+    },
+  },
+  totalCost: {
+    class: "progress",
+    invariant: [3, "total cost"],
+    statement: "a plan's cost includes whole machines, requests and staff time",
+    anomalies: { wrongMonthlyCost: "Wrong monthly cost" },
+  },
+  cheapestPlan: {
+    class: "progress",
+    invariant: [4, "cheapest plan"],
+    statement: "at every load, no plan is cheaper than the one that is named",
+    anomalies: { missedCheaperPlan: "Missed cheaper plan", malformedRanges: "Malformed ranges" },
+  },
+  linearizability: {
+    class: "safety",
+    invariant: [5, "linearizability"],
+    statement: "the gateways behave like one linearizable store, whatever their phases",
+    anomalies: {
+      nonlinearizable: "Nonlinearizable history",
+      possiblyStaleRead: "Possibly stale read",
+      wrongResult: "Wrong result",
+      wrongStore: "Wrong store",
+      earlyAcknowledgment: "Early acknowledgment",
+      unreplicatedRow: "Unreplicated row",
+      alteredRow: "Altered row",
+    },
+  },
+  atMostOnce: {
+    class: "safety",
+    invariant: [6, "at-most-once writes"],
+    statement: "no write is applied twice or mistaken for another",
+    anomalies: { idCollision: "ID collision", duplicateWrite: "Duplicate write" },
+  },
+  finalAcknowledgments: {
+    class: "safety",
+    invariant: [7, "final acknowledgments"],
+    statement: "after acknowledging a step, a gateway never acts under an earlier one",
+    anomalies: { notDrained: "Not drained", wrongPhase: "Wrong phase" },
+  },
+  liveness: {
+    class: "progress",
+    invariant: [8, "liveness"],
+    statement: "once the faults stop, every step is acknowledged and every request completes",
+    anomalies: {
+      noRetransmission: "No retransmission",
+      stalledRequest: "Stalled request",
+      stalledMigration: "Stalled migration",
+      stalledBackfill: "Stalled backfill",
+      endlessRequests: "Endless requests",
+    },
+  },
+  completeBackfill: {
+    class: "safety",
+    invariant: [9, "complete backfill"],
+    statement: "when a backfill is acknowledged, the new store has every row",
+    anomalies: { incompleteBackfill: "Incomplete backfill" },
+  },
+  gatewayCost: {
+    class: "cost",
+    invariant: [10, "cost"],
+    statement: "an operation or a backfill takes no more store requests than it needs",
+    anomalies: {
+      extraRequest: "Extra request",
+      needlessScan: "Needless Scan",
+      needlessRetransmission: "Needless retransmission",
+    },
+  },
+  oneSourceOfTruth: {
+    class: "safety",
+    invariant: [11, "one source of truth"],
+    statement: "only one store assigns versions at a time",
+    anomalies: { twoSources: "Two sources of truth" },
+  },
+  durability: {
+    class: "safety",
+    invariant: [12, "durability"],
+    statement: "no segment is overwritten, and an acknowledged record stays at its offset",
+    anomalies: {
+      lostRecord: "Lost record",
+      unconditionalPut: "Unconditional put",
+      unwrittenRecord: "Unwritten record",
+      wrongOffset: "Wrong offset",
+    },
+  },
+  exactlyOnce: {
+    class: "safety",
+    invariant: [13, "exactly-once appends"],
+    statement: "the log holds a writer's records in order, once each, and none that was refused",
+    anomalies: {
+      gap: "Gap in the log",
+      wrongRecords: "Wrong records",
+      duplicateRecord: "Duplicate record",
+      falseFailure: "False failure",
+    },
+  },
+  fencing: {
+    class: "safety",
+    invariant: [14, "fencing"],
+    statement:
+      "epochs never decrease along the log, and a writer recovers every record before its first segment",
+    anomalies: {
+      missingFence: "Missing fence",
+      zombieWriter: "Zombie writer",
+      wrongEpoch: "Wrong epoch",
+      wrongRecovery: "Wrong recovery",
+    },
+  },
+  logLiveness: {
+    class: "progress",
+    invariant: [15, "liveness"],
+    statement: "requests are retried, and once the faults stop, every Append is answered",
+    anomalies: {
+      stalledWriter: "Stalled writer",
+      lateResult: "Late result",
+      unansweredAppend: "Unanswered Append",
+      needlessRefusal: "Needless refusal",
+    },
+  },
+  logCost: {
+    class: "cost",
+    invariant: [16, "cost"],
+    statement: "a writer batches its records, and takes no more requests or round trips than it needs",
+    anomalies: {
+      needlessRequests: "Needless requests",
+      earlyRetry: "Early retry",
+      slowRecovery: "Slow recovery",
+      tooManyPuts: "Too many puts",
+      latePut: "Late put",
+      oversizedSegment: "Oversized segment",
+      emptySegment: "Empty segment",
+    },
+  },
+  wellFormedMessages: {
+    class: "progress",
+    statement:
+      "each message has the fields and the recipient that protocol.ts gives it, and answers a request",
+    anomalies: {
+      malformedMessage: "Malformed message",
+      misdirectedMessage: "Misdirected message",
+      duplicateResponse: "Duplicate response",
+      strayMessage: "Stray message",
+    },
+  },
+  diskless: {
+    class: "convention",
+    statement: "a log writer keeps nothing on its disk",
+    anomalies: { diskWrite: "Disk write" },
+  },
+});
