@@ -12,6 +12,8 @@ import type { CountsByDc, Operation } from "#protocol/17-failures-and-rebalancin
  * - `QUORUM`: more than half of all replicas, wherever they are.
  * - `EACH_QUORUM`: more than half of the replicas in every data center.
  * - `ALL`: every replica.
+ *
+ * Safety: it never returns true on too few acks.
  */
 export function isSatisfied(operation: Operation, acks: CountsByDc, replicas: CountsByDc): boolean {
   return todo("17.6");
@@ -30,6 +32,7 @@ export function survives(operation: Operation, lost: string, replicas: CountsByD
 /**
  * Returns whether every set of replicas that satisfies `read` overlaps every
  * set that satisfies `write`, so that the read is sure to see the write.
+ * Safety: it never returns true if some read can miss some write.
  *
  * The inputs are small (a few data centers, with a few replicas each), so an
  * exhaustive search is fine.

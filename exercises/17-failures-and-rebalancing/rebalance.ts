@@ -9,7 +9,8 @@ import type { ClusterState, Drop, Placement, Transfer } from "#protocol/17-failu
  *
  * Every shard must be on `replicationFactor` distinct live nodes, or on all of
  * them if there are fewer, and the nodes' replica counts may differ by at most
- * 1 (invariant 9).
+ * 1 (invariant 9). Safety: no shard gets fewer nodes than that, since
+ * `nextActions` would drop replicas that it needs.
  *
  * The result should take few transfers to reach (invariant 10):
  *
@@ -45,9 +46,9 @@ export function targetPlacement(
  * - Start every transfer that the limit allows, even several of one shard, and
  *   even if only one of a shard's sources has capacity.
  *
- * Drop each replica that isn't in the target, but only once all of the shard's
- * target nodes have a complete replica, and never at a dead node (invariant 7).
- * You may postpone drops while any transfer is starting or in flight.
+ * Drop each replica that isn't in the target, but never at a dead node.
+ * Safety: wait until all of the shard's target nodes have a complete replica
+ * (invariant 7).
  */
 export function nextActions(state: ClusterState): (Transfer | Drop)[] {
   return todo("17.5");

@@ -10,6 +10,7 @@ import {
   largeCount,
   varyNumber,
 } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 
@@ -34,9 +35,15 @@ function checkShortestTimeout(random: Choices, intervals: readonly number[]): vo
   assertEqual(
     exercise.shortestTimeout(argument, limit),
     expected,
-    `The intervals are ${formatValue(intervals)}. The shortest timeout when maxFalsePositives is ${limit}`,
+    anomalies.wrongTimeout,
+    `the intervals are ${formatValue(intervals)}. The shortest timeout when maxFalsePositives is ${limit}`,
   );
-  assertEqual(argument, intervals, "shortestTimeout must not modify its argument. The intervals afterward");
+  assertEqual(
+    argument,
+    intervals,
+    anomalies.modifiedInput,
+    "shortestTimeout must not modify its argument. The intervals afterward",
+  );
 }
 
 // # Timeouts
@@ -49,7 +56,8 @@ test("an interval longer than the timeout is a false positive", () =>
       assertEqual(
         exercise.countFalsePositives(intervals, timeoutMs),
         countAbove(intervals, timeoutMs),
-        `The intervals are ${formatValue(intervals)}. The number of false positives with a timeout of ${timeoutMs} ms`,
+        anomalies.wrongCount,
+        `the intervals are ${formatValue(intervals)}. The number of false positives with a timeout of ${timeoutMs} ms`,
       );
     },
     { runs: 60 },
@@ -63,16 +71,18 @@ test("there may be any number of heartbeats, and an interval may be any length",
   const intervals = createMany(
     (i) => varyNumber(1_000, 1_001, 2_000) * (i === 0 ? 1_000 : 1) + largeCount - i,
   );
-  const situation = `There are ${largeCount} intervals, from ${intervals[0]} down to ${intervals.at(-1)} ms`;
+  const situation = `there are ${largeCount} intervals, from ${intervals[0]} down to ${intervals.at(-1)} ms`;
   assertEqual(
     exercise.countFalsePositives(intervals, 0),
     largeCount,
+    anomalies.wrongCount,
     `${situation}. The number of false positives with a timeout of 0 ms`,
   );
   for (const limit of [0, largeCount - 1])
     assertEqual(
       exercise.shortestTimeout([...intervals], limit),
       intervals[limit],
+      anomalies.wrongTimeout,
       `${situation}. The shortest timeout when maxFalsePositives is ${limit}`,
     );
 });

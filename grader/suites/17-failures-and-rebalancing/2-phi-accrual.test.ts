@@ -2,14 +2,8 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import { type DetectorConfig, type Exercise, phiOf } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import {
-  AssertionFailure,
-  type Choices,
-  checkModel,
-  checkProperty,
-  drawTime,
-  largeCount,
-} from "../../testkit/index.ts";
+import { type Choices, checkModel, checkProperty, drawTime, fail, largeCount } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 
@@ -64,9 +58,10 @@ class DetectorModel {
     if (typeof actual === "number" && Math.abs(actual - expected) < 0.001) return;
     const context =
       this.#lastMs === undefined
-        ? "No heartbeat has arrived yet"
+        ? "no heartbeat has arrived yet"
         : `windowSize is ${windowSize}, so the window holds ${formatValue(window)}. minStdDevMs is ${minStdDevMs}, and the last heartbeat arrived at ${this.#lastMs} ms`;
-    throw new AssertionFailure(
+    fail(
+      anomalies.wrongPhi,
       `${context}. phi at ${this.#nowMs} ms: expected ${expected.toFixed(3)}, got ${Number.isFinite(actual) ? actual.toFixed(3) : actual}`,
     );
   }

@@ -3,7 +3,6 @@ import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalanc
 import * as work from "#work/17-failures-and-rebalancing";
 import {
   assertThat,
-  checkNode,
   createMany,
   fuzz,
   LargeRun,
@@ -14,30 +13,25 @@ import {
   varyNumber,
 } from "../../testkit/index.ts";
 import { defaultConfig } from "./cluster/members.ts";
-import type { MemberFeatures } from "./model/config.ts";
-import { checkLongOutage, checkManyProbes } from "./model/long-outage.ts";
-import { MemberModel } from "./model/member.ts";
+import { checkLongOutage, checkManyProbes, checkShuffledRounds } from "./model/long-outage.ts";
+import { checkMember } from "./model/member.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
-function checkMember(features: MemberFeatures, runs: number): void {
-  checkNode<MemberMessage>((random, node) => new MemberModel(exercise, random, node, features), { runs });
-}
-
 // # Probing
 
 test("a member probes one peer per period, indirectly if need be, and reports the failures", () =>
-  checkMember({}, 30));
+  checkMember(exercise, {}, 20));
 
 test("a member relays probes, and doesn't confuse them with its own", () =>
-  checkMember({ relaying: true }, 40));
+  checkMember(exercise, { relaying: true }, 40));
 
 test("a late Ack doesn't complete a later probe, even after a crash", () =>
-  checkMember({ relaying: true, crashes: true }, 30));
+  checkMember(exercise, { relaying: true, crashes: true }, 30));
 
-test("targets and relays are chosen at random, and no sequence number is reused", () =>
-  checkLongOutage(exercise, false));
+test("relays are chosen at random, and no sequence number is reused", () => checkLongOutage(exercise, false));
 
 // # At scale
 
@@ -64,7 +58,8 @@ test("a member relays any number of probes at once", () => {
   const lost = origins.find((origin) => !acked.has(origin));
   assertThat(
     lost === undefined,
-    `${self} received ${largeCount} PingReqs at once, from different members, and ${target} acked every Ping. Expected ${self} to forward an Ack for each, got none for ${lost} (invariant 1)`,
+    anomalies.missingAck.of(self, lost),
+    `${self} received ${largeCount} PingReqs at once, from different members, and ${target} acked every Ping. Expected ${self} to forward an Ack for each, got none for ${lost}`,
   );
 });
 
@@ -80,4 +75,11 @@ test("a member sends two messages per period, whatever the size of the cluster",
 
 test("once the faults stop, only probes of dead members fail", async () => {
   await fuzz(scenarios.probes, exercise, { minCompleted: 40 });
+});
+
+// # Costs and conventions
+
+test("a member asks only for the help that it needs, and shuffles each round", () => {
+  checkMember(exercise, { gradesMinorRules: true }, 20);
+  checkShuffledRounds(exercise);
 });

@@ -1,28 +1,23 @@
 import { test } from "vitest";
-import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalancing";
+import type { Exercise } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
 import {
   assertEqual,
   checkModel,
-  checkNode,
   checkProperty,
   fuzz,
   largeCount,
   runScenario,
   vary,
 } from "../../testkit/index.ts";
-import type { MemberFeatures } from "./model/config.ts";
 import { checkManyProbes } from "./model/long-outage.ts";
-import { MemberModel } from "./model/member.ts";
+import { checkMember } from "./model/member.ts";
 import { MembershipListModel } from "./model/membership-list.ts";
 import { drawUpdate, formatUpdate, getRank } from "./model/updates.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
-
-function checkMember(features: MemberFeatures, runs: number): void {
-  checkNode<MemberMessage>((random, node) => new MemberModel(exercise, random, node, features), { runs });
-}
 
 // # The membership list
 
@@ -33,7 +28,8 @@ test("the higher incarnation wins, and on a tie the worse status does", () =>
     assertEqual(
       exercise.overrides(update, known),
       getRank(update) > getRank(known),
-      `The known state is ${formatUpdate(known)}, and the update is ${formatUpdate(update)}. The result of overrides (invariant 5)`,
+      anomalies.wrongPrecedence.of(known.node),
+      `the known state is ${formatUpdate(known)}, and the update is ${formatUpdate(update)}. The result of overrides`,
     );
   }));
 
@@ -57,10 +53,10 @@ test("a list may have any number of members, pending updates and retransmissions
 // # Member
 
 test("a member gives each suspect time to refute, and reports Down and Up", () =>
-  checkMember({ gossip: true }, 40));
+  checkMember(exercise, { gossip: true }, 40));
 
 test("every message carries gossip, and members that are listed as dead are still probed", () =>
-  checkMember({ gossip: true, relaying: true, crashes: true }, 40));
+  checkMember(exercise, { gossip: true, relaying: true, crashes: true }, 40));
 
 test("a member keeps probing and gossiping through an outage of any length, in a cluster of any size", () =>
   checkManyProbes(exercise, { gossip: true }));
@@ -78,3 +74,8 @@ test("the two sides of a partition merge after it heals", () => {
 test("once the faults stop, every live member knows exactly which members are dead", async () => {
   await fuzz(scenarios.members, exercise, { minCompleted: 40 });
 });
+
+// # Costs and conventions
+
+test("a member's messages stay within the limits on gossip", () =>
+  checkMember(exercise, { gossip: true, relaying: true, gradesMinorRules: true }, 10));

@@ -18,6 +18,7 @@ import {
 } from "../../testkit/index.ts";
 import { nodeNames } from "./cluster/members.ts";
 import { checkActions, checkTarget, countBusy, countTransfers, dealShards } from "./model/rebalancing.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 
@@ -39,7 +40,8 @@ function assertTransfers(
   assertEqual(
     countTransfers(placement, checkTarget(exercise, placement, nodes, factor)),
     expected,
-    `Excess data movement: the placement is ${formatValue(placement)}, replicationFactor is ${factor}, and ${cause}. The number of transfers needed to reach the target (invariant 10)`,
+    anomalies.excessDataMovement,
+    `the placement is ${formatValue(placement)}, replicationFactor is ${factor}, and ${cause}. The number of transfers needed to reach the target`,
   );
 }
 
@@ -87,7 +89,8 @@ test("few replicas move when a node dies or comes back", () => {
   }
   assertThat(
     transferCount <= 1.1 * lostCount,
-    `Excess data movement: one node died in each of many clusters, losing ${lostCount} replicas in total, and the new targets need ${transferCount} transfers. Expected at most ${Math.floor(1.1 * lostCount)} (invariant 10)`,
+    anomalies.excessDataMovement,
+    `one node died in each of many clusters, losing ${lostCount} replicas in total, and the new targets need ${transferCount} transfers. Expected at most ${Math.floor(1.1 * lostCount)}`,
   );
   const [two, three, four] = [names.slice(0, 2), names.slice(0, 3), names.slice(0, 4)];
   assertTransfers([two, two, three, three, three, three], three, 2, 0, `${names[2]} has just come back`);

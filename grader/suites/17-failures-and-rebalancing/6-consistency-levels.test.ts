@@ -1,8 +1,10 @@
 import { test } from "vitest";
+import type { Anomaly } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { CountsByDc, Exercise, Operation } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
 import { assertEqual, type Choices, checkProperty, vary } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 
@@ -35,6 +37,16 @@ function listSplits([dc, ...rest]: readonly string[], replicas: CountsByDc): [Co
   );
 }
 
+/** Compares two lists of levels. Listing too many promises a guarantee that doesn't hold, which is worse than too few. */
+function assertLevels(
+  actual: readonly string[],
+  expected: readonly string[],
+  [tooMany, tooFew]: readonly [Anomaly, Anomaly],
+  label: string,
+): void {
+  assertEqual(actual, expected, actual.every((level) => expected.includes(level)) ? tooFew : tooMany, label);
+}
+
 // # Acks
 
 test("each consistency level requires the right acks", () =>
@@ -45,10 +57,11 @@ test("each consistency level requires the right acks", () =>
       const drawAcks = (count: number) =>
         random.pick([0, count, Math.ceil(count / 2), random.int(count + 1)]);
       const acks = Object.fromEntries(random.shuffle(dcs).map((dc) => [dc, drawAcks(replicas[dc]!)]));
-      assertEqual(
+      assertLevels(
         levels.filter((level) => exercise.isSatisfied({ level, localDc }, acks, replicas)),
         levels.filter((level) => isEnough({ level, localDc }, acks, replicas)),
-        `The replica counts are ${formatValue(replicas)}, and the client is in ${localDc}. The ack counts are ${formatValue(acks)}. The levels that are satisfied`,
+        [anomalies.falseQuorum, anomalies.missedQuorum],
+        `the replica counts are ${formatValue(replicas)}, and the client is in ${localDc}. The ack counts are ${formatValue(acks)}. The levels that are satisfied`,
       );
     },
     { runs: 120 },
@@ -64,11 +77,17 @@ test("an operation survives the loss of a data center only if enough replicas re
       const acks = Object.fromEntries(dcs.map((dc) => [dc, dc === lost ? 0 : replicas[dc]!]));
       const argument = { ...replicas };
       const actual = levels.filter((level) => exercise.survives({ level, localDc }, lost, argument));
-      assertEqual(argument, replicas, "survives must not modify its argument. The replica counts afterward");
+      assertEqual(
+        argument,
+        replicas,
+        anomalies.modifiedInput,
+        "survives must not modify its argument. The replica counts afterward",
+      );
       assertEqual(
         actual,
         levels.filter((level) => isEnough({ level, localDc }, acks, replicas)),
-        `The replica counts are ${formatValue(replicas)}, the client is in ${localDc}, and ${lost} is lost. The levels that remain available`,
+        anomalies.wrongAvailability.of(lost),
+        `the replica counts are ${formatValue(replicas)}, the client is in ${localDc}, and ${lost} is lost. The levels that remain available`,
       );
     },
     { runs: 80 },
@@ -87,10 +106,11 @@ test("`quorumsIntersect` finds every case in which a read can miss a write", () 
         const write = { level, localDc: writeDc };
         const leftovers = splits.filter(([acks]) => isEnough(write, acks, replicas)).map(([, rest]) => rest);
         const canMiss = (read: Operation) => leftovers.some((rest) => isEnough(read, rest, replicas));
-        assertEqual(
+        assertLevels(
           reads.filter((read) => exercise.quorumsIntersect(read, write, replicas)).map((read) => read.level),
           reads.filter((read) => !canMiss(read)).map((read) => read.level),
-          `The replica counts are ${formatValue(replicas)}, and a client in ${writeDc} has written at ${level}. The levels at which a read in ${readDc} is sure to see the write`,
+          [anomalies.falseOverlap, anomalies.missedOverlap],
+          `the replica counts are ${formatValue(replicas)}, and a client in ${writeDc} has written at ${level}. The levels at which a read in ${readDc} is sure to see the write`,
         );
       }
     },

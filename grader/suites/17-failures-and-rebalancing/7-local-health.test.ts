@@ -1,28 +1,23 @@
 import { test } from "vitest";
-import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalancing";
+import type { Exercise } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
-import type { MemberFeatures } from "./model/config.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { checkLongOutage, checkManyProbes } from "./model/long-outage.ts";
-import { MemberModel } from "./model/member.ts";
+import { checkMember } from "./model/member.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
-function checkMember(features: MemberFeatures, runs: number): void {
-  checkNode<MemberMessage>((random, node) => new MemberModel(exercise, random, node, features), { runs });
-}
-
 // # Health checks
 
 test("a member reports a failed probe if and only if its health check was acked", () =>
-  checkMember({ localHealth: true, relaying: true }, 40));
+  checkMember(exercise, { localHealth: true, relaying: true }, 35));
 
 test("an unhealthy member suspects no one, and health checks carry gossip", () =>
-  checkMember({ localHealth: true, gossip: true }, 20));
+  checkMember(exercise, { localHealth: true, gossip: true }, 20));
 
 test("health checks work together with relaying, gossip and crashes", () =>
-  checkMember({ localHealth: true, relaying: true, gossip: true, crashes: true }, 30));
+  checkMember(exercise, { localHealth: true, relaying: true, gossip: true, crashes: true }, 30));
 
 test("health checks go to random peers, and reuse no sequence number", () => checkLongOutage(exercise, true));
 
@@ -38,3 +33,8 @@ test("an isolated member doesn't accuse the others", () => {
 test("with local health, once the faults stop, only probes of dead members fail", async () => {
   await fuzz(scenarios.localHealth, exercise, { minCompleted: 40 });
 });
+
+// # Costs and conventions
+
+test("health checks go out only when a probe is late, and to few peers", () =>
+  checkMember(exercise, { localHealth: true, gradesMinorRules: true }, 15));

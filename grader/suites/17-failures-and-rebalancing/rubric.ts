@@ -1,9 +1,10 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "17-failures-and-rebalancing",
   title: "Failure detection and rebalancing",
-  safetyInvariants: [7, 12],
+  rules,
   parts: [
     {
       part: "17.1",
@@ -41,6 +42,7 @@ export default rubric({
       part: "17.3",
       title: "SWIM: indirect probes",
       points: 22,
+      teaches: ["constantLoad"],
       file: "member.ts",
       hints: [
         "n1's Ping to n3 gets no Ack. How can n1 tell whether the trouble is with n3 or only with the link between them?",
@@ -58,6 +60,7 @@ export default rubric({
       part: "17.4",
       title: "SWIM: gossip and suspicion",
       points: 24,
+      teaches: ["boundedGossip"],
       file: "membership-list.ts",
       also: ["member.ts"],
       hints: [
@@ -76,6 +79,7 @@ export default rubric({
       part: "17.5",
       title: "Re-replication and rebalancing",
       points: 20,
+      teaches: ["throttling", "minimalMovement"],
       file: "rebalance.ts",
       hints: [
         "A replica is moving from n1 to n2, and n2 could die at any moment. When is it safe for n1 to delete its data?",

@@ -1,7 +1,9 @@
 import { faultKinds, type Scenario, type ScenarioContext, scenario } from "#lib/nemesis";
+import type { Violation } from "#lib/sim";
 import { broadcastScenarios } from "./cluster/broadcast-scenarios.ts";
 import { MemberCluster, type MemberExports, nodeNames } from "./cluster/members.ts";
 import { buildFaultFree, cutOff, five, obituary, oneLink, twoHalves } from "./cluster/scripted-scenarios.ts";
+import { anomalies } from "./rules.ts";
 
 const faultsMs = 3_000;
 /** The time for which the final state must hold. */
@@ -21,15 +23,21 @@ function buildWithCrashes(
 }
 
 /** Checks that, after the faults, every live member's probes fail for dead members and only for them. */
-function checkFinalProbes(members: MemberCluster): true | string {
+function checkFinalProbes(members: MemberCluster): true | Violation {
   for (const [id, other] of members.pairs) {
     const ms = members.probeFailedMs(id, other);
     if (members.deaths.has(other) && ms < faultsMs)
-      return `Undetected failure: ${other} is dead, but ${id} hasn't reported a failed probe of it since the faults stopped at ${faultsMs} ms.`;
+      return {
+        anomaly: anomalies.undetectedFailure.of(id, other),
+        text: `${other} is dead, but ${id} hasn't reported a failed probe of it since the faults stopped at ${faultsMs} ms.`,
+      };
     if (!members.deaths.has(other) && ms > Math.max(faultsMs, members.nowMs - stableMs))
-      return `False positive: ${other} is alive, but ${id} reported a failed probe of it at ${ms} ms. The faults stopped at ${faultsMs} ms.`;
+      return {
+        anomaly: anomalies.falsePositive.of(id, other),
+        text: `${other} is alive, but ${id} reported a failed probe of it at ${ms} ms. The faults stopped at ${faultsMs} ms.`,
+      };
   }
-  return members.nowMs > faultsMs + stableMs || "The faults have only just stopped.";
+  return members.nowMs > faultsMs + stableMs || "the faults have only just stopped.";
 }
 
 /** Builds a randomized scenario in which the members probe but don't gossip. */
@@ -41,9 +49,10 @@ function buildProbeOnly(name: string, localHealth = false): Scenario<MemberExpor
     healMs: 20_000,
     build(setting) {
       const members = buildWithCrashes(setting, 0, localHealth);
-      const description =
-        "once the faults stop, probes of dead members fail, and probes of live members succeed (invariants 1 and 3)";
-      return { ...members.cluster(), eventually: { [description]: () => checkFinalProbes(members) } };
+      return {
+        ...members.cluster(),
+        eventually: [{ anomaly: anomalies.falsePositive, check: () => checkFinalProbes(members) }],
+      };
     },
   });
 }
@@ -62,9 +71,10 @@ export const scenarios = {
     healMs: 40_000,
     build(setting) {
       const members = buildWithCrashes(setting, 4);
-      const description =
-        "once the faults stop, every live member knows exactly which members are dead (invariant 3)";
-      return { ...members.cluster(), eventually: { [description]: () => members.checkViews(stableMs) } };
+      return {
+        ...members.cluster(),
+        eventually: [{ anomaly: anomalies.falsePositive, check: () => members.checkViews(stableMs) }],
+      };
     },
   }),
   cutOff,

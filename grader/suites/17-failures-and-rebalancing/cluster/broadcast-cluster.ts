@@ -1,6 +1,7 @@
 import { type Cluster, type Scenario, type ScenarioContext, scenario } from "#lib/nemesis";
 import { type AnyApplication, app, type NodeId, type SimEvent, type Simulation } from "#lib/sim";
 import type { Exercise } from "#protocol/17-failures-and-rebalancing";
+import { anomalies } from "../rules.ts";
 import { BroadcastSpec } from "./broadcast-spec.ts";
 
 export type BroadcastExports = Pick<Exercise, "BroadcastNode">;
@@ -77,11 +78,13 @@ export class BroadcastCluster {
       nodes: Object.fromEntries(nodes.map((id) => [id, createNode(id)])),
       applications: Object.fromEntries(nodes.map((id) => [id, this.#createApplication(id, issued)])),
       invariants: [spec],
-      eventually: {
-        "every survivor delivers what a survivor broadcast (invariant 13)": () =>
-          isEarly() ? "The run has only just begun." : spec.checkValidity(),
-        "if one survivor delivers a value, they all do (invariant 14)": () => spec.checkAgreement(),
-      },
+      eventually: [
+        {
+          anomaly: anomalies.lostBroadcast,
+          check: () => (isEarly() ? "the run has only just begun." : spec.checkValidity()),
+        },
+        { anomaly: anomalies.partialBroadcast, check: () => spec.checkAgreement() },
+      ],
       completed: () => spec.deliveryCount,
       script: (sim, event) => this.#onEvent(sim, event),
     };

@@ -1,5 +1,6 @@
 import { type Scenario, scenario } from "#lib/nemesis";
 import { app, type Invariant } from "#lib/sim";
+import { commonAnomalies } from "../../../course/rules.ts";
 import {
   BroadcastCluster,
   type BroadcastExports,
@@ -71,7 +72,7 @@ export function createLoadScenario(
       let [nowMs, messageCount, byteCount] = [0, 0, 0];
       const isFinished = () => nowMs > windowMs && broadcast.spec.deliveryCount === valueCount * nodes.length;
       const meter: Invariant = {
-        name: "the costs are measured",
+        anomaly: commonAnomalies.overBudget,
         onEvent({ ms, node, inApp, effects }) {
           nowMs = ms;
           if (inApp || isFinished()) return;

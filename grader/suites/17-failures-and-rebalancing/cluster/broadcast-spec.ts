@@ -1,5 +1,6 @@
 import { app, type Invariant, type NodeId, type SimEvent, type Violation } from "#lib/sim";
 import { formatValue, pluralize } from "#lib/trace";
+import { anomalies } from "../rules.ts";
 
 /** The history of one value. */
 export interface BroadcastRecord {
@@ -13,7 +14,7 @@ const quote = (value: unknown) => formatValue(value, 60);
 
 /** The specification of reliable broadcast. It sees only what passes between the nodes and their applications. */
 export class BroadcastSpec implements Invariant {
-  readonly name = "a node delivers a value at most once, and only if it was broadcast (invariant 12)";
+  readonly anomaly = anomalies.duplicateDelivery;
   readonly records = new Map<string, BroadcastRecord>();
   readonly crashed = new Set<NodeId>();
   deliveryCount = 0;
@@ -45,13 +46,20 @@ export class BroadcastSpec implements Invariant {
   #recordDelivery(node: NodeId, message: unknown, ms: number): Violation | undefined {
     const { type, value } = (message ?? {}) as { type?: unknown; value?: unknown };
     if (type !== "Deliver" || typeof value !== "string")
-      return `${node} sent its application ${quote(message)}. Expected a Deliver whose value is a string.`;
+      return {
+        anomaly: anomalies.malformedMessage.of(node),
+        text: `${node} sent its application ${quote(message)}. Expected a Deliver whose value is a string.`,
+      };
     const record = this.records.get(value);
-    if (!record) return `Spurious delivery: ${node} delivered ${quote(value)}, which no node has broadcast.`;
+    if (!record)
+      return {
+        anomaly: anomalies.spuriousDelivery.of(node, value),
+        text: `${node} delivered ${quote(value)}, which no node has broadcast.`,
+      };
     const firstMs = record.deliveredMs.get(node);
     if (firstMs !== undefined) {
-      const text = `Duplicate delivery: ${node} delivered ${quote(value)} at ${firstMs} ms, and again at ${ms} ms.`;
-      return { text, about: [value] };
+      const text = `${node} delivered ${quote(value)} at ${firstMs} ms, and again at ${ms} ms.`;
+      return { anomaly: this.anomaly.of(node, value), text, about: [value] };
     }
     record.deliveredMs.set(node, ms);
     this.deliveryCount++;
@@ -59,24 +67,30 @@ export class BroadcastSpec implements Invariant {
   }
 
   /** Checks that the survivors have delivered the values that survivors broadcast. */
-  checkValidity(): true | string {
+  checkValidity(): true | Violation {
     for (const [value, record] of this.records) {
       if (this.crashed.has(record.origin)) continue;
       const missing = this.#describeMissing(record);
       if (missing)
-        return `Lost broadcast: ${record.origin} broadcast ${quote(value)} at ${record.sentMs} ms, but ${missing} never delivered it. ${this.#describeCrashes()}`;
+        return {
+          anomaly: (this.crashed.size > 0 ? anomalies.lostAfterCrash : anomalies.lostBroadcast).of(value),
+          text: `${record.origin} broadcast ${quote(value)} at ${record.sentMs} ms, but ${missing} never delivered it. ${this.#describeCrashes()}`,
+        };
     }
     return true;
   }
 
   /** Checks that a value from a crashed node was delivered by all of the survivors, or by none. */
-  checkAgreement(): true | string {
+  checkAgreement(): true | Violation {
     for (const [value, record] of this.records) {
       if (!this.crashed.has(record.origin)) continue;
       const witness = this.survivors.find((id) => record.deliveredMs.has(id));
       const missing = witness && this.#describeMissing(record);
       if (missing)
-        return `Partial broadcast: ${record.origin} broadcast ${quote(value)} and later crashed. ${witness} delivered it, but ${missing} never did.`;
+        return {
+          anomaly: anomalies.partialBroadcast.of(value, witness),
+          text: `${record.origin} broadcast ${quote(value)} and later crashed. ${witness} delivered it, but ${missing} never did.`,
+        };
     }
     return true;
   }

@@ -1,6 +1,15 @@
 import type { Cluster } from "#lib/nemesis";
-import { app, type Effect, type Invariant, type NodeId, type SimEvent, type Simulation } from "#lib/sim";
+import {
+  app,
+  type Effect,
+  type Invariant,
+  type NodeId,
+  type SimEvent,
+  type Simulation,
+  type Violation,
+} from "#lib/sim";
 import type { Exercise, MemberConfig, MemberMessage } from "#protocol/17-failures-and-rebalancing";
+import { anomalies } from "../rules.ts";
 
 export type MemberExports = Pick<Exercise, "Member">;
 
@@ -86,19 +95,25 @@ export class MemberCluster {
   }
 
   /** Returns true if every live member's view has been correct for `durationMs`, or else the reason why not. */
-  checkViews(durationMs: number): true | string {
+  checkViews(durationMs: number): true | Violation {
     this.#lastWrongMs ??= this.nowMs;
     for (const [id, other] of this.pairs) {
       const isDead = this.deaths.has(other);
       if (this.believesDown(id, other) === isDead) continue;
       this.#lastWrongMs = this.nowMs;
       return isDead
-        ? `Undetected failure: ${other} is dead, but ${id} hasn't reported it down.`
-        : `False positive: ${other} is alive, but ${id} still lists it as dead.`;
+        ? {
+            anomaly: anomalies.undetectedFailure.of(id, other),
+            text: `${other} is dead, but ${id} hasn't reported it down.`,
+          }
+        : {
+            anomaly: anomalies.falsePositive.of(id, other),
+            text: `${other} is alive, but ${id} still lists it as dead.`,
+          };
     }
     return (
       this.nowMs > this.#lastWrongMs + durationMs ||
-      `The members' views have been correct only since ${this.#lastWrongMs} ms.`
+      `the members' views have been correct only since ${this.#lastWrongMs} ms.`
     );
   }
 
@@ -139,7 +154,7 @@ function checkProbeFailures(): Invariant {
   /** The recent probes, keyed by origin and target, as in "n1 n2". */
   const probes = new Map<string, { readonly seq: number; readonly ms: number; ackedMs?: number }[]>();
   return {
-    name: "a probe fails only if it gets no Ack for a whole period (invariant 1)",
+    anomaly: anomalies.wronglyFailedProbe,
     onEvent({ ms, node, inApp, message, effects }) {
       if (inApp) return undefined;
       const received = message as MemberMessage | undefined;
@@ -151,9 +166,16 @@ function checkProbeFailures(): Invariant {
       }
       for (const { message: failure } of findSent(effects, "ProbeFailed")) {
         const sent = probes.get(`${node} ${failure.node}`);
-        if (!sent) return `${node} reported a failed probe of ${failure.node}, which it has never probed.`;
+        if (!sent)
+          return {
+            anomaly: anomalies.wronglyFailedProbe.of(node, failure.node),
+            text: `${node} reported a failed probe of ${failure.node}, which it has never probed.`,
+          };
         if (sent.every(({ ackedMs = ms }) => ackedMs + batchingMs < ms))
-          return `${node} reported a failed probe of ${failure.node}, although its last probe had been acked.`;
+          return {
+            anomaly: anomalies.wronglyFailedProbe.of(node, failure.node),
+            text: `${node} reported a failed probe of ${failure.node}, although its last probe had been acked.`,
+          };
       }
       for (const { to, message: ping } of findSent(effects, "Ping")) {
         if (ping.origin !== node) continue;
@@ -171,7 +193,7 @@ function checkProbeFailures(): Invariant {
 function checkLocalHealth(): Invariant {
   const lastAckMs = new Map<NodeId, number>();
   return {
-    name: "a member that gets no Acks reports no failures (invariant 11)",
+    anomaly: anomalies.unhealthyAccuser,
     onEvent({ ms, node, inApp, message, effects }) {
       const received = message as MemberMessage | undefined;
       if (!inApp && received?.type === "Ack") lastAckMs.set(node, ms);
@@ -179,7 +201,10 @@ function checkLocalHealth(): Invariant {
       const last = lastAckMs.get(node);
       // Allow two periods, because a slow clock stretches them.
       if (!failure || (last !== undefined && last > ms - 2 * defaultConfig.periodMs)) return undefined;
-      return `${node} reported a failed probe of ${failure.message.node}, but it has had no Ack from any member ${last === undefined ? "so far" : `since ${last} ms`}, so it may itself be isolated.`;
+      return {
+        anomaly: anomalies.unhealthyAccuser.of(node, failure.message.node),
+        text: `${node} reported a failed probe of ${failure.message.node}, but it has had no Ack from any member ${last === undefined ? "so far" : `since ${last} ms`}, so it may itself be isolated.`,
+      };
     },
   };
 }

@@ -1,5 +1,6 @@
 import { type Scenario, scenario } from "#lib/nemesis";
 import type { Invariant, NodeId, Simulation } from "#lib/sim";
+import { anomalies } from "../rules.ts";
 import {
   batchingMs,
   defaultConfig,
@@ -21,12 +22,14 @@ export const oneLink: Scenario<MemberExports> = scenario<MemberExports>({
     return {
       ...members.cluster([
         {
-          name: "one broken link is not enough to make a probe fail (invariant 1)",
+          anomaly: anomalies.wronglyFailedProbe,
           onEvent({ node, effects }) {
             const [failure] = findSent(effects, "ProbeFailed");
             return (
-              failure &&
-              `False positive: ${node} reported a failed probe of ${failure.message.node}. Only the link between n2 and n3 is down, so an indirect probe would have succeeded.`
+              failure && {
+                anomaly: anomalies.wronglyFailedProbe.of(node, failure.message.node),
+                text: `${node} reported a failed probe of ${failure.message.node}. Only the link between n2 and n3 is down, so an indirect probe would have succeeded.`,
+              }
             );
           },
         },
@@ -46,7 +49,7 @@ export function buildFaultFree(memberCount: number): Scenario<MemberExports> {
       const members = new MemberCluster({ ids: nodeNames(memberCount), maxPiggybacked: 0 });
       return members.cluster([
         {
-          name: "without faults, a member averages two messages per period, whatever the size of the cluster (invariant 2)",
+          anomaly: anomalies.excessLoad,
           onEvent() {
             const maxMessages = 2 * memberCount * (Math.floor(members.nowMs / defaultConfig.periodMs) + 1);
             if (members.sentCount <= maxMessages) return undefined;
@@ -75,7 +78,7 @@ interface FaultScript {
 function checkSuspicionTimeout(): Invariant {
   const firstFailureMs = new Map<NodeId, number>();
   return {
-    name: "a suspect has `suspicionTimeoutMs` to refute the suspicion (invariant 4)",
+    anomaly: anomalies.prematureVerdict,
     onEvent({ ms, node, effects }) {
       for (const { message } of findSent(effects, "ProbeFailed")) {
         if (!firstFailureMs.has(message.node)) firstFailureMs.set(message.node, ms);
@@ -86,7 +89,10 @@ function checkSuspicionTimeout(): Invariant {
       );
       if (!early) return undefined;
       const { node: suspect } = early.message;
-      return `${node} declared ${suspect} dead at ${ms} ms, but ${firstFailureMs.has(suspect) ? `the first probe of it failed only at ${firstFailureMs.get(suspect)} ms` : "no probe of it has failed"}, and suspicionTimeoutMs is ${defaultConfig.suspicionTimeoutMs}.`;
+      return {
+        anomaly: anomalies.prematureVerdict.of(node, suspect),
+        text: `${node} declared ${suspect} dead at ${ms} ms, but ${firstFailureMs.has(suspect) ? `the first probe of it failed only at ${firstFailureMs.get(suspect)} ms` : "no probe of it has failed"}, and suspicionTimeoutMs is ${defaultConfig.suspicionTimeoutMs}.`,
+      };
     },
   };
 }
@@ -119,15 +125,20 @@ function buildFalsePositive({
           isOver = true;
           sim.at(sim.now + holdMs, () => end(sim));
         },
-        eventually: {
-          "an unreachable member is declared dead, and rejoins once it is reachable again (invariant 3)":
-            () => {
+        eventually: [
+          {
+            anomaly: anomalies.falsePositive,
+            check() {
               const unaware = separated.find(([id, other]) => !isOver && !members.believesDown(id, other));
               if (unaware)
-                return `Undetected failure: ${unaware[1]} has been unreachable from ${unaware[0]} since 1,000 ms, but ${unaware[0]} hasn't reported it down.`;
+                return {
+                  anomaly: anomalies.undetectedFailure.of(...unaware),
+                  text: `${unaware[1]} has been unreachable from ${unaware[0]} since 1,000 ms, but ${unaware[0]} hasn't reported it down.`,
+                };
               return members.checkViews(2_000);
             },
-        },
+          },
+        ],
       };
     },
   });

@@ -7,6 +7,8 @@ export interface MemberFeatures {
   readonly crashes?: boolean;
   readonly gossip?: boolean;
   readonly localHealth?: boolean;
+  /** Limits the number of messages and updates, too. */
+  readonly gradesMinorRules?: boolean;
   /** Fixes the numbers that are otherwise drawn for each run. */
   readonly sizes?: { readonly memberCount: number; readonly indirectChecks: number };
 }

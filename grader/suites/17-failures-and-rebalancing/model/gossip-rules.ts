@@ -7,8 +7,9 @@ import type {
   MemberUpdate,
   Up,
 } from "#protocol/17-failures-and-rebalancing";
-import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
-import { checkUpdateLimits, fail, formatUpdate, formatUpdates, getRank } from "./updates.ts";
+import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
+import { checkUpdates, formatUpdate, formatUpdates, getRank } from "./updates.ts";
 
 /** The time in which a member may postpone reading one message, and then postpone sending the result. */
 export const slackMs = 2 * maxBatchMs;
@@ -89,26 +90,28 @@ export class GossipRules {
 
   onReport({ type, node: id }: Down | Up): void {
     if (!this.#views.has(id))
-      fail(`${this.#self} reported ${type} for ${id}. Expected reports only about its peers`);
+      fail(
+        anomalies.malformedMessage.of(id),
+        `${this.#self} reported ${type} for ${id}. Expected reports only about its peers`,
+      );
     const view = this.#getView(id);
-    const wasReportedDown = view.isReportedDown;
     view.isReportedDown = type === "Down";
     if (view.isUnknown) return;
     const summary = `${this.#self} reported ${type} for ${id}, whose state is ${formatUpdate(view.state)}`;
-    if (type === "Up" && !wasReportedDown) fail(`${summary}. Expected Up only after Down`);
     if (type === "Up" && view.state.status === "dead")
-      fail(`${summary}. Expected it to stay down (invariant 5)`);
+      fail(anomalies.wrongPrecedence.of(id), `${summary}. Expected it to stay down`);
     if (type === "Up" || view.state.status === "dead") return;
-    if (view.state.status === "alive") fail(`False positive: ${summary}. Expected no report (invariant 4)`);
+    if (view.state.status === "alive") fail(anomalies.falsePositive.of(id), `${summary}. Expected no report`);
     if (!this.#isNear(view.expiryMs))
       fail(
-        `Premature verdict: ${summary}, after only ${this.#node.nowMs - view.changedMs} ms. Expected it to wait for suspicionTimeoutMs, which is ${this.#config.suspicionTimeoutMs} (invariant 4)`,
+        anomalies.prematureVerdict.of(id),
+        `${summary}, after only ${this.#node.nowMs - view.changedMs} ms. Expected it to wait for suspicionTimeoutMs, which is ${this.#config.suspicionTimeoutMs}`,
       );
   }
 
   onGossip(to: NodeId, type: string, updates: readonly MemberUpdate[]): void {
     const { maxPiggybacked, retransmitLimit } = this.#config;
-    checkUpdateLimits(updates, to, maxPiggybacked);
+    checkUpdates(updates, to, this.#node.gradesMinorRules ? maxPiggybacked : undefined);
     const describe = () => `${this.#self}'s ${type} to ${to} carries ${formatUpdates(updates)}`;
     for (const sent of updates) {
       if (sent.node === this.#self) this.#onOwnUpdate(sent, describe);
@@ -117,24 +120,30 @@ export class GossipRules {
     const hasRoom = updates.length < maxPiggybacked;
     if (hasRoom && this.#accusation && !this.#isNear(this.#accusation.atMs))
       fail(
-        `Missing refutation: ${describe()}. Expected it to refute ${formatUpdate(this.#accusation.update)}, which it has received (invariant 3)`,
+        anomalies.missingRefutation.of(this.#self),
+        `${describe()}. Expected it to refute ${formatUpdate(this.#accusation.update)}, which it has received`,
       );
     for (const id of hasRoom ? this.#views.keys() : [to]) {
       const view = this.#getView(id);
       if (getRank(view.state) === 0 || !this.#isSettled(view)) continue;
       const text = formatUpdate(view.state);
       if (id === to && view.state.status !== "alive" && updates[0]?.node !== to)
-        fail(`${describe()}. Expected ${text} first, so that ${to} can refute it (invariant 3)`);
+        fail(
+          anomalies.uninformedSuspect.of(to),
+          `${describe()}. Expected ${text} first, so that ${to} can refute it`,
+        );
       const count = this.#sendCounts.get(text) ?? 0;
       if (hasRoom && count < retransmitLimit && !updates.some((update) => update.node === id))
         fail(
-          `Missing gossip: ${describe()}. Expected ${text}, which it has gossiped ${pluralize(count, "time")} with a retransmitLimit of ${retransmitLimit} (invariant 3)`,
+          anomalies.missingGossip.of(id),
+          `${describe()}. Expected ${text}, which it has gossiped ${pluralize(count, "time")} with a retransmitLimit of ${retransmitLimit}`,
         );
     }
   }
 
   #onOwnUpdate(update: MemberUpdate, describe: () => string): void {
-    if (update.status !== "alive") fail(`${describe()}. Expected it to list itself as alive (invariant 5)`);
+    if (update.status !== "alive")
+      fail(anomalies.selfAccusation.of(this.#self), `${describe()}. Expected it to list itself as alive`);
     this.#ownIncarnation = Math.max(this.#ownIncarnation, update.incarnation);
     if (update.incarnation > (this.#accusation?.update.incarnation ?? 0)) this.#accusation = undefined;
   }
@@ -143,15 +152,17 @@ export class GossipRules {
     const view = this.#getView(update.node);
     if (this.#isSettled(view) && getRank(update) !== getRank(view.state))
       fail(
-        `Wrong gossip: ${describe()}. Given the updates that it has received and the failures that it has reported, expected ${formatUpdate(view.state)}`,
+        anomalies.wrongGossip.of(update.node),
+        `${describe()}. Given the updates that it has received and the failures that it has reported, expected ${formatUpdate(view.state)}`,
       );
     if (update.node === to && update.status !== "alive") return;
     const text = formatUpdate(update);
     const count = (this.#sendCounts.get(text) ?? 0) + 1;
     this.#sendCounts.set(text, count);
-    if (count > this.#config.retransmitLimit)
+    if (this.#node.gradesMinorRules && count > this.#config.retransmitLimit)
       fail(
-        `Excess gossip: ${describe()}, so it has gossiped ${text} ${count} times. Expected at most retransmitLimit, which is ${this.#config.retransmitLimit} (invariant 6)`,
+        anomalies.excessGossip.of(update.node),
+        `${describe()}, so it has gossiped ${text} ${count} times. Expected at most retransmitLimit, which is ${this.#config.retransmitLimit}`,
       );
   }
 
@@ -167,8 +178,9 @@ export class GossipRules {
       this.#node.expectWithin(
         ms + maxBatchMs,
         () => view.isUnknown || isSuperseded() || (view.isReportedDown === isDown && isDue(ms)),
+        anomalies.missingReport.of(id),
         () =>
-          `${this.#self} has known ${formatUpdate(state)} for ${this.#node.nowMs - nowMs} ms${ms > 0 ? `, and suspicionTimeoutMs is ${ms}` : ""}. Expected it to report ${isDown ? "Down" : "Up"} for ${id}, but it hasn't (invariant 3)`,
+          `${this.#self} has known ${formatUpdate(state)} for ${this.#node.nowMs - nowMs} ms${ms > 0 ? `, and suspicionTimeoutMs is ${ms}` : ""}. Expected it to report ${isDown ? "Down" : "Up"} for ${id}, but it hasn't`,
       );
     expectReport(0, state.status === "dead", () => view.state !== state);
     if (isSuspect) expectReport(suspicionTimeoutMs, true, () => view.learnedMs > nowMs);
@@ -176,7 +188,9 @@ export class GossipRules {
 
   /** Returns a peer's view, after applying the suspicion timeout if it has expired. */
   #getView(id: NodeId): PeerView {
-    const view = this.#views.get(id) ?? fail(`${this.#self} named ${id} as a peer. Expected another member`);
+    const view =
+      this.#views.get(id) ??
+      fail(anomalies.malformedMessage.of(id), `${this.#self} named ${id} as a peer. Expected another member`);
     if (view.state.status === "suspect" && this.#node.nowMs >= view.expiryMs)
       [view.state, view.changedMs] = [{ ...view.state, status: "dead" }, view.expiryMs];
     return view;

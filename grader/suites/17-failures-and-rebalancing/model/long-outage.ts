@@ -1,6 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalancing";
 import { assertThat, checkNode, checkScriptedRun, largeCount } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import type { MemberFeatures } from "./config.ts";
 import { MemberModel } from "./member.ts";
 import type { ProbeRecord } from "./probe-rules.ts";
@@ -17,8 +18,8 @@ export function checkLongOutage(work: Exercise, localHealth: boolean): void {
       model.finish = () => {
         node.crash();
         node.runOutage((peerCount * roundCount + 1) * periodMs);
+        if (model.probeRules.isSuspended) return;
         const probes = model.probeRules.probes.slice(0, peerCount * roundCount);
-        checkOrders(model.self, probes);
         checkHelpers(model, probes, "relays", (probe) => probe.relays);
         if (localHealth) checkHelpers(model, probes, "health checks", (probe) => [...probe.checks.keys()]);
         node.jumpClock(-periodMs);
@@ -34,16 +35,26 @@ export function checkLongOutage(work: Exercise, localHealth: boolean): void {
   );
 }
 
-function checkOrders(self: NodeId, probes: readonly ProbeRecord[]): void {
-  const targets = probes.map(({ target }) => target);
-  const rounds = Array.from({ length: roundCount }, (_, i) =>
-    targets.slice(i * peerCount, (i + 1) * peerCount),
-  );
-  const orders = new Set(rounds.map((round) => round.join(", ")));
-  // Rotating a fixed order gives as many orders as there are peers.
-  assertThat(
-    orders.size > peerCount,
-    `In ${roundCount} rounds, ${self} probed its peers only in the order ${[...orders].join(" or ")}. Expected a new shuffle for each round`,
+/** Checks that the order of the targets varies from round to round. */
+export function checkShuffledRounds(work: Exercise): void {
+  const sizes = { memberCount: peerCount + 1, indirectChecks: 0 };
+  checkScriptedRun<MemberMessage, MemberModel>(
+    (random, node) => new MemberModel(work, random, node, { sizes, gradesMinorRules: true }),
+    ({ self, config, probeRules }, node) => {
+      node.runOutage((peerCount * roundCount + 1) * config.periodMs);
+      const targets = probeRules.probes.map(({ target }) => target);
+      const orders = new Set(
+        Array.from({ length: roundCount }, (_, i) =>
+          targets.slice(i * peerCount, (i + 1) * peerCount).join(", "),
+        ),
+      );
+      // Rotating a fixed order gives as many orders as there are peers.
+      assertThat(
+        orders.size > peerCount,
+        anomalies.fixedProbeOrder.of(self),
+        `in ${roundCount} rounds, ${self} probed its peers only in the order ${[...orders].join(" or ")}. Expected a new shuffle for each round`,
+      );
+    },
   );
 }
 
@@ -57,7 +68,8 @@ function checkHelpers(
     const used = new Set(probes.filter((probe) => probe.target === target).flatMap(listHelpers));
     assertThat(
       used.size > 2,
-      `In ${roundCount} probes of ${target}, ${self} used only ${[...used].join(" and ")} for ${name}. Expected a random choice each time, since any fixed set may be dead`,
+      anomalies.fixedHelpers.of(self, target),
+      `in ${roundCount} probes of ${target}, ${self} used only ${[...used].join(" and ")} for ${name}. Expected a random choice each time, since any fixed set may be dead`,
     );
   }
 }

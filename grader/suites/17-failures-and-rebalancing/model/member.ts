@@ -8,11 +8,20 @@ import type {
   MemberUpdate,
   Ping,
 } from "#protocol/17-failures-and-rebalancing";
-import { type Choices, maxBatchMs, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
+import {
+  type Choices,
+  checkNode,
+  fail,
+  ModelBase,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+} from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { drawConfig, type MemberFeatures } from "./config.ts";
 import { GossipRules } from "./gossip-rules.ts";
 import { ProbeRules } from "./probe-rules.ts";
-import { drawUpdate, fail } from "./updates.ts";
+import { drawUpdate } from "./updates.ts";
 
 /** A PingReq that the member has received. */
 interface RelayRequest {
@@ -23,8 +32,16 @@ interface RelayRequest {
   isRelayed: boolean;
 }
 
+/** Tests a member with generated sequences of events. */
+export function checkMember(work: Exercise, features: MemberFeatures, runs: number): void {
+  checkNode<MemberMessage>((random, node) => new MemberModel(work, random, node, features), { runs });
+}
+
 /** The contract of a SWIM member. */
-export class MemberModel implements NodeModel<MemberMessage> {
+export class MemberModel
+  extends ModelBase<Exercise, MemberMessage, MemberFeatures>
+  implements NodeModel<MemberMessage>
+{
   readonly self: NodeId;
   readonly peers: readonly NodeId[];
   readonly config: MemberConfig;
@@ -32,9 +49,6 @@ export class MemberModel implements NodeModel<MemberMessage> {
   readonly timeScaleMs;
   readonly events;
   readonly faultWeights;
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<MemberMessage>;
   /** The peers that answer nothing, directly or through a relay. */
   readonly #downPeers = new Set<NodeId>();
   /** The number of times that the member has sent each Ack that it has had a reason to send. */
@@ -46,7 +60,8 @@ export class MemberModel implements NodeModel<MemberMessage> {
   #hasUsedDisk = false;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<MemberMessage>, features: MemberFeatures) {
-    [this.#work, this.#random, this.#node] = [work, random, node];
+    super(work, random, node, features);
+    node.gradesMinorRules = features.gradesMinorRules ?? false;
     this.config = drawConfig(random, features);
     this.self = random.pick(this.config.members);
     this.peers = this.config.members.filter((id) => id !== this.self);
@@ -77,22 +92,22 @@ export class MemberModel implements NodeModel<MemberMessage> {
   }
 
   createNode() {
-    return new this.#work.Member(this.config);
+    return new this.work.Member(this.config);
   }
 
   #toggle(id: NodeId): void {
     if (!this.#downPeers.delete(id)) this.#downPeers.add(id);
-    this.#node.note(id, this.#downPeers.has(id) ? "stops responding" : "responds again");
+    this.node.note(id, this.#downPeers.has(id) ? "stops responding" : "responds again");
   }
 
   /** Sequence numbers are unique only per origin, so a peer's may equal one of the member's own. */
   #drawSeq(): number {
     const probe = this.probeRules.probes.at(-1);
-    return this.#random.pick([0, 1, ...(probe ? [probe.seq, probe.seq, ...probe.checks.values()] : [])]);
+    return this.random.pick([0, 1, ...(probe ? [probe.seq, probe.seq, ...probe.checks.values()] : [])]);
   }
 
   #drawUpdates(from: NodeId, probability: number): MemberUpdate[] {
-    const [random, gossip] = [this.#random, this.#gossip];
+    const [random, gossip] = [this.random, this.#gossip];
     if (!gossip || !random.chance(probability)) return [];
     const subjects = random.list(1, Math.min(3, this.config.maxPiggybacked), () =>
       random.pick(this.config.members),
@@ -104,8 +119,8 @@ export class MemberModel implements NodeModel<MemberMessage> {
   }
 
   #ping(): void {
-    const [from, origin] = [this.#random.pick(this.peers), this.#random.pick(this.peers)];
-    this.#node.deliver(from, {
+    const [from, origin] = [this.random.pick(this.peers), this.random.pick(this.peers)];
+    this.node.deliver(from, {
       type: "Ping",
       seq: this.#drawSeq(),
       origin,
@@ -114,9 +129,9 @@ export class MemberModel implements NodeModel<MemberMessage> {
   }
 
   #requestRelay(): void {
-    const from = this.#random.pick(this.peers);
-    const target = this.#random.pick(this.peers.filter((id) => id !== from));
-    this.#node.deliver(from, {
+    const from = this.random.pick(this.peers);
+    const target = this.random.pick(this.peers.filter((id) => id !== from));
+    this.node.deliver(from, {
       type: "PingReq",
       seq: this.#drawSeq(),
       target,
@@ -128,24 +143,24 @@ export class MemberModel implements NodeModel<MemberMessage> {
   #relayAfterTimeout(): void {
     const { periodMs, ackTimeoutMs } = this.config;
     const timeoutMs = this.probeRules.probes.at(-1)!.sentMs + periodMs + ackTimeoutMs;
-    this.#node.runOutage(timeoutMs + 3 * maxBatchMs - this.#node.nowMs);
+    this.node.runOutage(timeoutMs + 3 * maxBatchMs - this.node.nowMs);
     this.#requestRelay();
-    this.#node.runHealthy(4 * maxBatchMs);
+    this.node.runHealthy(4 * maxBatchMs);
   }
 
   /** Acks one of this period's Pings only after the next period's Pings have had their replies. */
   #ackLate(): void {
     const { target, seq, checks, sentMs } = this.probeRules.probes.at(-1)!;
-    const [from, lateSeq] = this.#random.pick([[target, seq] as const, ...checks]);
+    const [from, lateSeq] = this.random.pick([[target, seq] as const, ...checks]);
     const timeoutMs = sentMs + this.config.periodMs + this.config.ackTimeoutMs;
-    this.#node.runHealthy(timeoutMs + 4 * maxBatchMs - this.#node.nowMs);
-    this.#node.deliver(from, { type: "Ack", seq: lateSeq, origin: this.self, updates: [] });
+    this.node.runHealthy(timeoutMs + 4 * maxBatchMs - this.node.nowMs);
+    this.node.deliver(from, { type: "Ack", seq: lateSeq, origin: this.self, updates: [] });
   }
 
   onStart(): void {
     // A member may persist its list, in which case the model doesn't know what it has recovered.
     if (this.config.maxPiggybacked > 0)
-      this.#gossip = new GossipRules(this.self, this.config, this.#node, this.#hasUsedDisk);
+      this.#gossip = new GossipRules(this.self, this.config, this.node, this.#hasUsedDisk);
     this.probeRules.onStart(this.#gossip, !this.#hasUsedDisk);
     this.#requests = [];
     this.#renamedRequests.clear();
@@ -159,7 +174,7 @@ export class MemberModel implements NodeModel<MemberMessage> {
     if (this.#downPeers.has(peer) || (message.type !== "Ping" && message.type !== "PingReq")) return;
     if (message.type === "PingReq" && this.#downPeers.has(message.target)) return;
     const origin = message.type === "Ping" ? message.origin : this.self;
-    this.#node.enqueue(peer, {
+    this.node.enqueue(peer, {
       type: "Ack",
       seq: message.seq,
       origin,
@@ -178,7 +193,7 @@ export class MemberModel implements NodeModel<MemberMessage> {
       this.#renamedRequests.delete(message.seq);
       if (!request) return this.probeRules.onAck(message.seq);
       // A relay with a table may forget a request once the origin's period is over.
-      const isRequired = this.#node.nowMs < request.atMs + this.config.periodMs - this.config.ackTimeoutMs;
+      const isRequired = this.node.nowMs < request.atMs + this.config.periodMs - this.config.ackTimeoutMs;
       this.#expectAck(request.origin, request, `an Ack from ${from}`, isRequired);
     }
   }
@@ -192,33 +207,36 @@ export class MemberModel implements NodeModel<MemberMessage> {
     const key = `${to} ${seq} ${origin}`;
     const count = this.#ackCounts.get(key) ?? 0;
     this.#ackCounts.set(key, count);
-    this.#node.expectWithin(
+    this.node.expectWithin(
       0,
       () => !isRequired || this.probeRules.isSuspended || this.#ackCounts.get(key) !== count,
+      anomalies.missingAck.of(to, seq),
       () =>
-        `${this.self} received ${cause} for ${origin}'s probe ${seq}. Expected it to send ${to} an Ack with that seq and origin, but it sent none (invariant 1)`,
+        `${this.self} received ${cause} for ${origin}'s probe ${seq}. Expected it to send ${to} an Ack with that seq and origin, but it sent none`,
     );
   }
 
   #expectRelay(origin: NodeId, seq: number, target: NodeId): void {
-    const request = { origin, seq, target, atMs: this.#node.nowMs, isRelayed: false };
+    const request = { origin, seq, target, atMs: this.node.nowMs, isRelayed: false };
     const earlier = this.#requests.filter(
       (other) => other.origin === origin && other.seq === seq && other.target === target,
     );
     this.#requests.push(request);
     // A relay with a table may ignore a duplicate of a request that it is still working on.
     const isDuplicate = earlier.some((other) => [...this.#renamedRequests.values()].includes(other));
-    this.#node.expectWithin(
+    this.node.expectWithin(
       0,
       () => request.isRelayed || isDuplicate || this.probeRules.isSuspended,
+      anomalies.missingRelay.of(origin, target),
       () =>
-        `${this.self} received a PingReq for ${target} from ${origin}. Expected a Ping to ${target}, but it sent none (invariant 1)`,
+        `${this.self} received a PingReq for ${target} from ${origin}. Expected a Ping to ${target}, but it sent none`,
     );
   }
 
   onSend(to: NodeId, message: MemberMessage): void {
     if (this.probeRules.isSuspended) return;
-    const reject = (reason: string) => fail(`${this.self} sent ${to} ${formatMessage(message)}. ${reason}`);
+    const reject = (reason: string, anomaly = anomalies.misdirectedMessage) =>
+      fail(anomaly.of(to), `${this.self} sent ${to} ${formatMessage(message)}. ${reason}`);
     if (message.type === "Ping" || message.type === "PingReq" || message.type === "Ack") {
       if (!this.peers.includes(to)) reject("Expected it to go to another member");
       if (message.type === "Ping") this.#onPing(to, message);
@@ -227,14 +245,17 @@ export class MemberModel implements NodeModel<MemberMessage> {
         const key = `${to} ${message.seq} ${message.origin}`;
         const count =
           this.#ackCounts.get(key) ??
-          reject("Expected an Ack only for a Ping from that member, or to forward an Ack to its origin");
+          reject(
+            "Expected an Ack only for a Ping from that member, or to forward an Ack to its origin",
+            anomalies.unfoundedAck,
+          );
         this.#ackCounts.set(key, count + 1);
       }
       this.#gossip?.onGossip(to, message.type, message.updates);
     } else if (to !== app) reject("Expected reports to go to its application");
     else if (message.type === "ProbeFailed") this.probeRules.onProbeFailed(message.node);
     else if (this.#gossip) this.#gossip.onReport(message);
-    else reject("Expected only ProbeFailed, because maxPiggybacked is 0");
+    else reject("Expected only ProbeFailed, because maxPiggybacked is 0", anomalies.malformedMessage);
   }
 
   #onPing(to: NodeId, { seq, origin }: Ping): void {
@@ -243,25 +264,24 @@ export class MemberModel implements NodeModel<MemberMessage> {
       const matches = requests.filter((request) => request.origin === origin && request.seq === seq);
       if (matches.length === 0)
         fail(
+          anomalies.malformedMessage.of(origin, seq),
           `${this.self} sent ${to} a Ping with origin ${origin} and seq ${seq}, but had received no such PingReq`,
         );
       for (const request of matches) request.isRelayed = true;
       return;
     }
     const request = requests.find(
-      ({ isRelayed, atMs }) => !isRelayed && atMs + maxBatchMs >= this.#node.nowMs,
+      ({ isRelayed, atMs }) => !isRelayed && atMs + maxBatchMs >= this.node.nowMs,
     );
     if (!request) return this.probeRules.onPing(to, seq);
     // This may be a relayed Ping under the member's own name, or a probe that happens to have the same target.
-    if (this.probeRules.isPingDue()) {
-      this.probeRules.isSuspended = true;
-      this.#gossip?.suspend();
-    }
+    if (this.probeRules.isPingDue()) this.probeRules.suspend();
     const rival = this.#renamedRequests.get(seq);
     const isTaken = (rival && rival.origin !== request.origin) || this.probeRules.probes.at(-1)?.seq === seq;
     if (isTaken && !this.probeRules.isSuspended)
       fail(
-        `${this.self} relayed ${request.origin}'s probe of ${to} with itself as the origin and seq ${seq}, which another probe is using, so their Acks look alike. Expected ${request.origin} as the origin, or an unused seq (invariant 1)`,
+        anomalies.ambiguousRelay.of(request.origin, seq),
+        `${this.self} relayed ${request.origin}'s probe of ${to} with itself as the origin and seq ${seq}, which another probe is using, so their Acks look alike. Expected ${request.origin} as the origin, or an unused seq`,
       );
     request.isRelayed = true;
     this.#renamedRequests.set(seq, request);
@@ -269,6 +289,6 @@ export class MemberModel implements NodeModel<MemberMessage> {
 
   finish(): void {
     const { periodMs, suspicionTimeoutMs } = this.config;
-    this.#node.runHealthy(periodMs + (this.#gossip ? suspicionTimeoutMs : this.peers.length * periodMs));
+    this.node.runHealthy(periodMs + (this.#gossip ? suspicionTimeoutMs : this.peers.length * periodMs));
   }
 }

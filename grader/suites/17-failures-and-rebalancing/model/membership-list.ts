@@ -1,9 +1,10 @@
 import type { NodeId } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Exercise, MemberConfig, MemberUpdate } from "#protocol/17-failures-and-rebalancing";
-import { type Choices, drawNodeIds, type ObjectModel, vary } from "../../../testkit/index.ts";
+import { type Choices, drawNodeIds, fail, type ObjectModel, vary } from "../../../testkit/index.ts";
 import { defaultConfig } from "../cluster/members.ts";
-import { checkUpdateLimits, drawUpdate, fail, formatUpdate, formatUpdates, getRank } from "./updates.ts";
+import { anomalies } from "../rules.ts";
+import { checkUpdates, drawUpdate, formatUpdate, formatUpdates, getRank } from "./updates.ts";
 
 interface ListFeatures {
   readonly refutations: boolean;
@@ -74,18 +75,21 @@ export class MembershipListModel implements ObjectModel {
     if (isNews && node === this.#self) {
       if (result?.node !== node || result.status !== "alive" || !(result.incarnation > update.incarnation))
         fail(
-          `Missing refutation: ${describe()}. Expected apply to return ${node} alive with an incarnation above ${update.incarnation}, got ${formatUpdate(result)} (invariant 5)`,
+          anomalies.missingRefutation.of(node),
+          `${describe()}. Expected apply to return ${node} alive with an incarnation above ${update.incarnation}, got ${formatUpdate(result)}`,
         );
       expected = { ...result };
     }
     if (formatUpdate(result) !== formatUpdate(expected))
       fail(
-        `${describe()}. Expected apply to return ${formatUpdate(expected)}, got ${formatUpdate(result)} (invariant 5)`,
+        anomalies.wrongPrecedence.of(node),
+        `${describe()}. Expected apply to return ${formatUpdate(expected)}, got ${formatUpdate(result)}`,
       );
     const [state, actual] = [expected ?? known, this.#list.stateOf(node)];
     if (formatUpdate(actual) !== formatUpdate(state))
       fail(
-        `${describe()}. Expected stateOf to return ${formatUpdate(state)}, got ${formatUpdate(actual)} (invariant 5)`,
+        anomalies.wrongPrecedence.of(node),
+        `${describe()}. Expected stateOf to return ${formatUpdate(state)}, got ${formatUpdate(actual)}`,
       );
     this.#states.set(node, state);
     if (isNews || (node === this.#self && getRank(update) < getRank(known))) this.#pending.set(node, 0);
@@ -94,22 +98,29 @@ export class MembershipListModel implements ObjectModel {
   #take(to: NodeId): void {
     const { maxPiggybacked, retransmitLimit } = this.#config;
     const updates = this.#list.takeUpdates(to);
-    checkUpdateLimits(updates, to, maxPiggybacked);
+    checkUpdates(updates, to, maxPiggybacked);
     const describe = () =>
       `${this.#self}'s takeUpdates returned ${formatUpdates(updates)} for a message to ${to}`;
     const formatState = (node: NodeId) => formatUpdate(this.#states.get(node));
     const hasNotice = this.#states.get(to)!.status !== "alive";
     if (hasNotice && formatUpdate(updates[0]) !== formatState(to))
-      fail(`${describe()}. Expected ${formatState(to)} first, so that ${to} can refute it (invariant 3)`);
+      fail(
+        anomalies.uninformedSuspect.of(to),
+        `${describe()}. Expected ${formatState(to)} first, so that ${to} can refute it`,
+      );
     let maxCount = 0;
     const gossip = updates.slice(hasNotice ? 1 : 0);
     for (const update of gossip) {
       if (formatUpdate(update) !== formatState(update.node))
-        fail(`Stale gossip: ${describe()}. Expected the current state, ${formatState(update.node)}`);
+        fail(
+          anomalies.wrongGossip.of(update.node),
+          `${describe()}. Expected the current state, ${formatState(update.node)}`,
+        );
       const count = this.#pending.get(update.node);
       if (count === undefined)
         fail(
-          `Excess gossip: ${describe()}, but ${formatUpdate(update)} isn't pending. Expected each change to be sent only retransmitLimit times, which is ${retransmitLimit} (invariant 6)`,
+          anomalies.excessGossip.of(update.node),
+          `${describe()}, but ${formatUpdate(update)} isn't pending. Expected each change to be sent only retransmitLimit times, which is ${retransmitLimit}`,
         );
       maxCount = Math.max(maxCount, count);
     }
@@ -121,7 +132,8 @@ export class MembershipListModel implements ObjectModel {
         ? `maxPiggybacked is ${maxPiggybacked} and retransmitLimit is ${retransmitLimit}`
         : `the least-sent go first, and one of those had been sent ${pluralize(maxCount, "time")}`;
       fail(
-        `Missing gossip: ${describe()}. Expected ${formatState(node)}, which has counted ${pluralize(count, "send")} since it was last queued, because ${reason}`,
+        anomalies.missingGossip.of(node),
+        `${describe()}. Expected ${formatState(node)}, which has counted ${pluralize(count, "send")} since it was last queued, because ${reason}`,
       );
     }
     for (const { node } of gossip) {
@@ -135,7 +147,10 @@ export class MembershipListModel implements ObjectModel {
     for (const [node, state] of this.#states) {
       const actual = formatUpdate(this.#list.stateOf(node));
       if (actual !== formatUpdate(state))
-        fail(`${this.#self}'s state for ${node} at the end: expected ${formatUpdate(state)}, got ${actual}`);
+        fail(
+          anomalies.wrongPrecedence.of(node),
+          `${this.#self}'s state for ${node} at the end: expected ${formatUpdate(state)}, got ${actual}`,
+        );
     }
   }
 }

@@ -1,8 +1,9 @@
-import type { NodeId } from "#lib/sim";
+import type { Anomaly, NodeId } from "#lib/sim";
 import type { MemberConfig, MemberMessage, PingReq } from "#protocol/17-failures-and-rebalancing";
-import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { assertThat, fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { type GossipRules, slackMs } from "./gossip-rules.ts";
-import { fail, formatNodes } from "./updates.ts";
+import { formatNodes } from "./updates.ts";
 
 /** One protocol period, as seen from outside the member. */
 export interface ProbeRecord {
@@ -42,6 +43,12 @@ export class ProbeRules {
     if (this.#peerIds.length > 0) this.#expectProbe();
   }
 
+  /** Ends all checks, for a run that the model can no longer follow. */
+  suspend(): void {
+    this.isSuspended = true;
+    this.#gossip?.suspend();
+  }
+
   /** Returns whether a probe or a health check could be starting now. */
   isPingDue(): boolean {
     const { periodMs, ackTimeoutMs, localHealth } = this.#config;
@@ -53,13 +60,21 @@ export class ProbeRules {
     const { periodMs, localHealth } = this.#config;
     const probe = this.probes.at(-1);
     const isNewPeriod = !probe || this.#getAge(probe) >= periodMs - maxBatchMs;
-    if (!isNewPeriod && !localHealth)
-      fail(
-        `${this.#self} pinged ${to} only ${this.#getAge(probe)} ms after it probed ${probe.target}. Expected one probe per period of ${periodMs} ms (invariant 2)`,
+    const isRetransmission = !isNewPeriod && to === probe.target && seq === probe.seq;
+    if (isRetransmission || (!isNewPeriod && !localHealth)) {
+      assertThat(
+        !this.#node.gradesMinorRules,
+        anomalies.extraPing.of(to, seq),
+        `${this.#self} pinged ${to} only ${this.#getAge(probe)} ms after it probed ${probe.target}. Expected one probe per period of ${periodMs} ms`,
       );
+      // With several probes in one period, there is no telling which of them a report is about.
+      if (!isRetransmission) this.suspend();
+      return;
+    }
     if (this.#usedSeqs.has(seq) && (isNewPeriod || ![...probe.checks.values()].includes(seq)))
       fail(
-        `Reused sequence number: ${this.#self}'s Ping to ${to} has seq ${seq}, as an earlier one did, so an Ack for that one would count for this one. Expected a new seq, even after a restart or a clock jump (invariant 1)`,
+        anomalies.reusedSeq.of(seq),
+        `${this.#self}'s Ping to ${to} has seq ${seq}, as an earlier one did, so an Ack for that one would count for this one. Expected a new seq, even after a restart or a clock jump`,
       );
     this.#usedSeqs.add(seq);
     if (isNewPeriod) return this.#onProbe(to, seq);
@@ -72,17 +87,24 @@ export class ProbeRules {
     const round = this.probes.slice(this.probes.length - (this.probes.length % this.#peerIds.length));
     if (this.#isFresh && round.some((earlier) => earlier.target === target))
       fail(
-        `${this.#self} has probed ${formatNodes(round.map((earlier) => earlier.target))} in this round, and now probes ${target} again. Expected each of ${formatNodes(this.#peerIds)} once per round (invariant 3)`,
+        anomalies.repeatedTarget.of(target),
+        `${this.#self} has probed ${formatNodes(round.map((earlier) => earlier.target))} in this round, and now probes ${target} again. Expected each of ${formatNodes(this.#peerIds)} once per round`,
       );
     const probe: ProbeRecord = { seq, target, sentMs: this.#node.nowMs, relays: [], checks: new Map() };
     this.probes.push(probe);
     this.#gossip?.onProbeStart(target);
     this.#expectProbe();
     const others = this.#peerIds.filter((id) => id !== target);
-    const expectHelpers = (name: string, getCount: () => number, getExpected: () => number) =>
+    const expectHelpers = (
+      name: string,
+      anomaly: Anomaly,
+      getCount: () => number,
+      getExpected: () => number,
+    ) =>
       this.#expect(
         ackTimeoutMs,
         () => probe.ackedMs !== undefined || getCount() >= getExpected(),
+        anomaly,
         () =>
           `${this.#self}'s probe of ${target} has had no Ack for ackTimeoutMs, and indirectChecks is ${indirectChecks}. The number of members that got ${name}: expected ${getExpected()}, got ${getCount()}`,
       );
@@ -93,12 +115,14 @@ export class ProbeRules {
         : others.length;
     expectHelpers(
       "a PingReq",
+      anomalies.missingIndirectProbe.of(target, seq),
       () => probe.relays.length,
       () => Math.min(indirectChecks, countRelays()),
     );
     if (localHealth)
       expectHelpers(
         "a health-check Ping",
+        anomalies.missingHealthCheck.of(target, seq),
         () => probe.checks.size,
         () => Math.min(indirectChecks, others.length),
       );
@@ -109,22 +133,28 @@ export class ProbeRules {
     const probe = this.probes.at(-1);
     if (probe?.seq !== seq || probe.target !== target)
       fail(
+        anomalies.malformedMessage.of(target, seq),
         `${this.#self} sent a PingReq for ${target} with seq ${seq}. Expected those of its current probe${probe ? `, ${probe.target} and ${probe.seq}` : ", but it has none"}`,
       );
     this.#checkHelper(probe, "a PingReq", to, probe.relays);
-    probe.relays.push(to);
+    if (!probe.relays.includes(to)) probe.relays.push(to);
   }
 
   /** Checks a message that is sent because the direct Ping timed out. */
   #checkHelper(probe: ProbeRecord, name: string, to: NodeId, earlier: readonly NodeId[]): void {
     const { ackTimeoutMs, indirectChecks } = this.#config;
     const ageMs = this.#getAge(probe);
-    const reject = (reason: string) =>
-      fail(`${this.#self} sent ${name} to ${to}, ${ageMs} ms into its probe of ${probe.target}. ${reason}`);
+    const reject = (reason: string, anomaly = anomalies.needlessHelper) =>
+      fail(
+        anomaly.of(to, probe.target),
+        `${this.#self} sent ${name} to ${to}, ${ageMs} ms into its probe of ${probe.target}. ${reason}`,
+      );
+    if (to === probe.target && probe.ackedMs === undefined)
+      reject("Expected a member other than the target", anomalies.invalidHelper);
+    if (!this.#node.gradesMinorRules) return;
     if (ageMs < ackTimeoutMs - maxBatchMs)
       reject(`Expected it to wait for ackTimeoutMs, which is ${ackTimeoutMs}`);
-    if (this.#hasSeenAck(probe)) reject("Expected none, because the probe had been acked (invariant 2)");
-    if (to === probe.target) reject("Expected a member other than the target");
+    if (this.#hasSeenAck(probe)) reject("Expected none, because the probe had been acked");
     if (earlier.includes(to)) reject("Expected distinct members, but it had already sent one there");
     if (earlier.length >= indirectChecks)
       reject(`Expected at most indirectChecks, which is ${indirectChecks}`);
@@ -147,15 +177,18 @@ export class ProbeRules {
     const probe = recent.find((candidate) => Math.abs(this.#getAge(candidate) - periodMs) <= maxBatchMs);
     if (!probe)
       fail(
-        `${summary}, ${recent.length > 0 ? `${this.#getAge(recent.at(-1))} ms after it began` : "but had none outstanding"}. Expected one report, at the end of the probe's period of ${periodMs} ms (invariant 1)`,
+        anomalies.mistimedReport.of(target),
+        `${summary}, ${recent.length > 0 ? `${this.#getAge(recent.at(-1))} ms after it began` : "but had none outstanding"}. Expected one report, at the end of the probe's period of ${periodMs} ms`,
       );
     if (this.#hasSeenAck(probe))
       fail(
-        `False positive: ${summary}, although an Ack with its seq, ${probe.seq}, arrived in time (invariant 1)`,
+        anomalies.wronglyFailedProbe.of(target, probe.seq),
+        `${summary}, although an Ack with its seq, ${probe.seq}, arrived in time`,
       );
     if (localHealth && this.#peerIds.length > 1 && !probe.isHealthy)
       fail(
-        `${summary}, although no health check was acked in that period. Expected no report (invariant 11)`,
+        anomalies.unhealthyAccuser.of(target),
+        `${summary}, although no health check was acked in that period. Expected no report`,
       );
     probe.isReported = true;
     this.#gossip?.onProbeFailed(target);
@@ -165,8 +198,9 @@ export class ProbeRules {
     this.#expect(
       ms,
       () => probe.isReported === true || probe.ackedMs !== undefined,
+      anomalies.unreportedProbe.of(probe.target, probe.seq),
       () =>
-        `Undetected failure: ${this.#self}'s probe of ${probe.target}, with seq ${probe.seq}, got no Ack of its own for a whole period${detail}. Expected ProbeFailed, got none (invariant 1)`,
+        `${this.#self}'s probe of ${probe.target}, with seq ${probe.seq}, got no Ack of its own for a whole period${detail}. Expected ProbeFailed, got none`,
     );
   }
 
@@ -175,13 +209,13 @@ export class ProbeRules {
     this.#expect(
       periodMs,
       () => this.probes.length > count,
-      () =>
-        `${this.#self} started no probe for a whole period of ${periodMs} ms. Expected one per period (invariant 3)`,
+      anomalies.missingProbe.of(this.#self),
+      () => `${this.#self} started no probe for a whole period of ${periodMs} ms. Expected one per period`,
     );
   }
 
-  #expect(ms: number, isMet: () => boolean, describe: () => string): void {
-    this.#node.expectWithin(ms, () => this.isSuspended || isMet(), describe);
+  #expect(ms: number, isMet: () => boolean, anomaly: Anomaly, describe: () => string): void {
+    this.#node.expectWithin(ms, () => this.isSuspended || isMet(), anomaly, describe);
   }
 
   #hasSeenAck({ ackedMs = Infinity }: ProbeRecord): boolean {

@@ -8,7 +8,10 @@ import type {
   Placement,
   Transfer,
 } from "#protocol/17-failures-and-rebalancing";
-import { fail, formatNodes } from "./updates.ts";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
+import { formatNodes } from "./updates.ts";
 
 const countLoad = (placement: Placement, node: NodeId) =>
   placement.filter((ids) => ids.includes(node)).length;
@@ -46,26 +49,34 @@ export function checkTarget(
   const argument = placement.map((ids) => [...ids]);
   const target = work.targetPlacement(argument, [...nodes], factor);
   const describe = () =>
-    `The live nodes are ${formatNodes(nodes)}, replicationFactor is ${factor}, and the placement is ${formatValue(placement)}.`;
+    `the live nodes are ${formatNodes(nodes)}, replicationFactor is ${factor}, and the placement is ${formatValue(placement)}.`;
   if (JSON.stringify(argument) !== JSON.stringify(placement))
     fail(
+      anomalies.modifiedInput,
       `${describe()} targetPlacement changed it to ${formatValue(argument)}. Expected it not to modify its argument`,
     );
   if (!Array.isArray(target) || target.length !== placement.length || !target.every(Array.isArray))
     fail(
+      anomalies.malformedResult,
       `${describe()} Expected a target with ${pluralize(placement.length, "shard")}, got ${formatValue(target)}`,
     );
   const count = Math.min(factor, nodes.length);
   for (const [shard, ids] of (target as Placement).entries()) {
     if (ids.length === count && nodes.filter((id) => ids.includes(id)).length === count) continue;
+    // Such a target can be reached, and reaching it deletes replicas that the shard needs.
+    const liveCount = placement[shard]!.filter((id) => nodes.includes(id)).length;
+    const losesReplicas =
+      ids.every((id) => nodes.includes(id)) && new Set(ids).size < Math.min(count, liveCount);
     fail(
-      `${describe()} The target has shard ${shard} on ${formatNodes(ids)}. Expected ${pluralize(count, "distinct live node")} (invariant 9)`,
+      losesReplicas ? anomalies.underReplicated : anomalies.invalidTarget,
+      `${describe()} The target has shard ${shard} on ${formatNodes(ids)}. Expected ${pluralize(count, "distinct live node")}`,
     );
   }
   const loads = nodes.map((node) => countLoad(target, node));
   if (Math.max(...loads) - Math.min(...loads) > 1)
     fail(
-      `Unbalanced placement: ${describe()} In the target, the nodes hold ${loads.join(", ")} replicas. Expected loads that differ by at most 1 (invariant 9)`,
+      anomalies.unbalancedPlacement,
+      `${describe()} In the target, the nodes hold ${loads.join(", ")} replicas. Expected loads that differ by at most 1`,
     );
   return target;
 }
@@ -74,7 +85,10 @@ export function checkTarget(
 export function checkActions(work: Exercise, state: ClusterState): (Transfer | Drop)[] {
   const actions = work.nextActions(JSON.parse(JSON.stringify(state)));
   if (!Array.isArray(actions) || actions.some((action) => !state.placement[action?.shard]))
-    fail(`nextActions returned ${formatValue(actions)}. Expected an array of actions on existing shards`);
+    fail(
+      anomalies.malformedResult,
+      `nextActions returned ${formatValue(actions)}. Expected an array of actions on existing shards`,
+    );
   const transfers = actions.filter((action) => action.action === "transfer");
   const drops = actions.filter((action) => action.action === "drop");
   checkDrops(state, drops, transfers.length + state.inFlight.length === 0);
@@ -100,24 +114,29 @@ function describeShard(state: ClusterState, shard: number): string {
 
 function checkDrops(state: ClusterState, drops: readonly Drop[], isIdle: boolean): void {
   for (const [i, { shard, node }] of drops.entries()) {
-    const reject = (name: string, reason: string) =>
-      fail(`${name}: ${describeShard(state, shard)}. nextActions dropped it at ${node}, ${reason}`);
-    const isRepeated = drops.slice(0, i).some((other) => other.shard === shard && other.node === node);
-    if (isRepeated || !state.placement[shard]!.includes(node))
-      reject("Invalid drop", "which has no replica left to drop");
-    if (!state.nodes.includes(node))
-      reject("Invalid drop", "whose replica may be needed if it comes back (invariant 7)");
-    if (state.target[shard]!.includes(node)) reject("Invalid drop", "which is in the target (invariant 7)");
-    const missing = listMissing(state, shard);
-    if (missing.length > 0)
-      reject("Premature drop", `but there is no replica on ${missing.join(" or ")} yet (invariant 7)`);
+    const reject = (anomaly: DeclaredAnomaly, reason: string) =>
+      fail(anomaly.of(node), `${describeShard(state, shard)}. nextActions dropped it at ${node}, ${reason}`);
+    const isDropped = (id: NodeId) =>
+      drops.slice(0, i).some((other) => other.shard === shard && other.node === id);
+    if (isDropped(node) || !state.placement[shard]!.includes(node))
+      reject(anomalies.invalidDrop, "which has no replica left to drop");
+    const remaining = listLive(state, shard).filter((id) => id !== node && !isDropped(id));
+    const factor = state.target[shard]!.length;
+    if (remaining.length < factor)
+      reject(
+        anomalies.prematureDrop,
+        `which leaves ${pluralize(remaining.length, "live replica")}. Expected at least ${factor}`,
+      );
+    if (!state.nodes.includes(node)) reject(anomalies.invalidDrop, "which is dead");
+    if (state.target[shard]!.includes(node)) reject(anomalies.invalidDrop, "which is in the target");
   }
   for (const shard of isIdle ? state.placement.keys() : []) {
     const isKept = (id: NodeId) => !drops.some((drop) => drop.shard === shard && drop.node === id);
     const surplus = listLive(state, shard).filter((id) => !state.target[shard]!.includes(id) && isKept(id));
     if (surplus.length > 0 && listMissing(state, shard).length === 0)
       fail(
-        `Surplus replica: ${describeShard(state, shard)}. No transfer is under way. Expected nextActions to drop it at ${formatNodes(surplus)} (invariant 9)`,
+        anomalies.surplusReplica.of(...surplus),
+        `${describeShard(state, shard)}. No transfer is under way. Expected nextActions to drop it at ${formatNodes(surplus)}`,
       );
   }
 }
@@ -126,19 +145,22 @@ function checkTransfers(state: ClusterState, transfers: readonly Transfer[]): vo
   const active = [...state.inFlight];
   for (const transfer of transfers) {
     const { shard, from, to } = transfer;
-    const reject = (name: string, reason: string) =>
+    const reject = (anomaly: DeclaredAnomaly, reason: string) =>
       fail(
-        `${name}: ${describeShard(state, shard)}. nextActions started a transfer of it from ${from} to ${to}, ${reason}`,
+        anomaly.of(from, to),
+        `${describeShard(state, shard)}. nextActions started a transfer of it from ${from} to ${to}, ${reason}`,
       );
-    if (!listLive(state, shard).includes(from)) reject("Invalid source", `but ${from} has no live replica`);
-    if (!listMissing(state, shard).includes(to)) reject("Invalid destination", "which doesn't need one");
+    if (!listLive(state, shard).includes(from))
+      reject(anomalies.invalidSource, `but ${from} has no live replica`);
+    if (!listMissing(state, shard).includes(to))
+      reject(anomalies.invalidDestination, "which doesn't need one");
     if (active.some((other) => other.shard === shard && other.to === to))
-      reject("Duplicate transfer", `but one to ${to} is already in flight`);
+      reject(anomalies.duplicateTransfer, `but one to ${to} is already in flight`);
     active.push(transfer);
     for (const node of [from, to].filter((id) => countBusy(active, id) > state.maxTransfers))
       reject(
-        "Too many transfers",
-        `so ${node} takes part in ${countBusy(active, node)}. Expected at most maxTransfers, which is ${state.maxTransfers} (invariant 8)`,
+        anomalies.tooManyTransfers,
+        `so ${node} takes part in ${countBusy(active, node)}. Expected at most maxTransfers, which is ${state.maxTransfers}`,
       );
   }
 }
@@ -155,11 +177,12 @@ function checkNothingWaits(state: ClusterState, transfers: readonly Transfer[]):
         countBusy(others, to) < maxTransfers && sources.some((id) => countBusy(others, id) < maxTransfers);
       const urgent = transfers.filter((other) => listLive(state, other.shard).length <= sources.length);
       if (!canStart([...inFlight, ...urgent])) continue;
-      const [name, reason] = canStart(active)
-        ? ["Idle capacity", "both it and a source have room"]
-        : ["Wrong priority", "the room went to shards with more live replicas"];
+      const [anomaly, reason] = canStart(active)
+        ? [anomalies.idleCapacity, "both it and a source have room"]
+        : [anomalies.wrongPriority, "the room went to shards with more live replicas"];
       fail(
-        `${name}: ${describeShard(state, shard)}. maxTransfers is ${maxTransfers}. Expected a transfer to ${to}, but nextActions started none, although ${reason}`,
+        anomaly.of(to),
+        `${describeShard(state, shard)}. maxTransfers is ${maxTransfers}. Expected a transfer to ${to}, but nextActions started none, although ${reason}`,
       );
     }
   }

@@ -1,12 +1,9 @@
 import type { NodeId } from "#lib/sim";
 import type { MemberUpdate } from "#protocol/17-failures-and-rebalancing";
-import { AssertionFailure, type Choices } from "../../../testkit/index.ts";
+import { type Choices, fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 
 export const statuses = ["alive", "suspect", "dead"] as const;
-
-export function fail(message: string): never {
-  throw new AssertionFailure(message);
-}
 
 /** Returns an update's position in the total order of invariant 5. */
 export const getRank = ({ status, incarnation }: MemberUpdate): number =>
@@ -33,18 +30,22 @@ export function drawUpdate(random: Choices, node: NodeId, knownIncarnation: numb
   return { node, status: random.pick(statuses), incarnation: Math.max(0, knownIncarnation + step) };
 }
 
-/** Checks the limits that apply to the gossip on any one message. */
-export function checkUpdateLimits(
-  updates: readonly MemberUpdate[],
-  to: NodeId,
-  maxPiggybacked: number,
-): void {
+/** Checks the form of the gossip on one message and, if `maxPiggybacked` is given, its size. */
+export function checkUpdates(updates: readonly MemberUpdate[], to: NodeId, maxPiggybacked?: number): void {
   if (!Array.isArray(updates) || updates.some((update) => !update))
-    fail(`The updates for a message to ${to} are ${JSON.stringify(updates)}. Expected an array of updates`);
+    fail(
+      anomalies.malformedMessage.of(to),
+      `the updates for a message to ${to} are ${JSON.stringify(updates)}. Expected an array of updates`,
+    );
+  if (maxPiggybacked === undefined) return;
   if (updates.length > maxPiggybacked)
     fail(
-      `Oversized message: a message to ${to} carries ${formatUpdates(updates)}. Expected at most maxPiggybacked, which is ${maxPiggybacked} (invariant 6)`,
+      anomalies.oversizedMessage.of(to),
+      `a message to ${to} carries ${formatUpdates(updates)}. Expected at most maxPiggybacked, which is ${maxPiggybacked}`,
     );
   if (updates.some(({ node }, i) => updates.findIndex((other) => other.node === node) < i))
-    fail(`A message to ${to} carries ${formatUpdates(updates)}. Expected no member to appear twice`);
+    fail(
+      anomalies.repeatedUpdate.of(to),
+      `a message to ${to} carries ${formatUpdates(updates)}. Expected no member to appear twice`,
+    );
 }
