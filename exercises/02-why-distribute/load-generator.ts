@@ -1,49 +1,75 @@
+/*
+ * 02.2 An open-loop load generator
+ *
+ * Goal: send requests on a fixed schedule, and report their latencies without
+ * coordinated omission. With one connection and an interval of 10 ms:
+ *
+ *   request   due     sent    answered   latency
+ *   0         0 ms    0 ms    50 ms      50 ms
+ *   1         10 ms   50 ms   52 ms      42 ms, not 2
+ *
+ * All times are exact, so the usual allowance for batching doesn't apply.
+ */
 import { todo } from "#lib/exercise";
 import type { Context, Node, NodeId } from "#lib/sim";
-import type { LoadConfig, LoadMessage } from "#protocol/02-why-distribute";
+import type { LoadConfig, LoadMessage, Measure } from "#protocol/02-why-distribute";
 
 /** The value that your timers carry. Change it to any plain data type. */
 type Timer = string;
+type LoadContext = Context<LoadMessage, Timer>;
 
 /**
- * An open-loop load generator. Each `Measure` starts a load test of `count`
- * requests, in which request i (counting from 0) is due `i * intervalMs` after
- * the `Measure` arrives.
- *
- * Sending (invariant 2):
- * - Each `Request` goes to `config.server` in the millisecond in which it is
- *   due, whether or not earlier requests have been answered.
- * - At most `config.connections` requests may be in flight. An overdue request
- *   goes out in the millisecond in which a response frees a connection.
- * - Requests go out in order, and none is skipped. The generator itself may be
- *   paused, so a timer can fire late, with several requests overdue. They all
- *   go out then, as far as the connections allow.
- * - IDs are 0, 1, 2, …, and continue from one load test to the next.
- *
- * Reporting (invariants 3 and 4):
- * - A request's latency runs from when it was due until its first `Response`.
- * - A duplicate `Response` has no effect, even during a later load test.
- * - In the millisecond in which the last outstanding response arrives, `app` is
- *   sent exactly one `LatencyReport`. It covers every request of this load
- *   test, and no others, using the `percentile` of 02.1.
- *
- * These times are exact, so the usual allowance for batching doesn't apply. A
- * timer with a delay of 0 is fine, since it fires in the same millisecond.
- *
- * You may assume that `count` and `intervalMs` are positive integers, that load
- * tests don't overlap, that no message is lost, that the generator never
- * crashes, and that `ctx.now` is accurate.
+ * Runs one load test at a time. No message is lost, the generator never
+ * crashes, and `ctx.now` is accurate. Only the messages are fixed, so
+ * restructure the rest as you like.
  */
 export class LoadGenerator implements Node<LoadMessage, Timer> {
+  readonly #config: LoadConfig;
+
   constructor(config: LoadConfig) {
+    this.#config = config;
+  }
+
+  onMessage(ctx: LoadContext, _from: NodeId, message: LoadMessage): void {
+    if (message.type === "Measure") this.#start(ctx, message);
+    if (message.type === "Response") this.#onResponse(ctx, message.id);
+  }
+
+  onTimer(ctx: LoadContext, _timer: Timer): void {
+    this.#sendDueRequests(ctx);
+  }
+
+  /**
+   * Starts a load test of `count` requests, in which request i (counting from
+   * 0) is due `i * intervalMs` from now. Both numbers are positive integers.
+   */
+  #start(ctx: LoadContext, measure: Measure): void {
     todo("02.2");
   }
 
-  onMessage(ctx: Context<LoadMessage, Timer>, from: NodeId, message: LoadMessage): void {
+  /**
+   * Sends each Request to `config.server` in the millisecond in which it is
+   * due, whether or not earlier ones have been answered (invariant 2).
+   *
+   * - IDs are 0, 1, 2, …, in order, and continue across load tests.
+   * - At most `config.connections` requests are in flight. An overdue request
+   *   goes out as soon as a response frees a connection.
+   * - The generator may be paused, so a timer can fire late, with several
+   *   requests overdue. They all go out then, as far as the connections allow.
+   */
+  #sendDueRequests(ctx: LoadContext): void {
     todo("02.2");
   }
 
-  onTimer(ctx: Context<LoadMessage, Timer>, timer: Timer): void {
+  /**
+   * Records a request's latency, from when it was due until its first Response
+   * (invariant 3). A duplicate has no effect, even during a later load test.
+   *
+   * When the last outstanding response arrives, sends `app` one LatencyReport.
+   * It covers every request of this load test, and no others, using the
+   * `percentile` of 02.1 (invariant 4).
+   */
+  #onResponse(ctx: LoadContext, id: number): void {
     todo("02.2");
   }
 }

@@ -2,7 +2,7 @@ import { test } from "vitest";
 import type { Exercise } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
 import {
-  AssertionFailure,
+  assertEqual,
   assertThat,
   checkProperty,
   createMany,
@@ -10,6 +10,7 @@ import {
   varyNumber,
 } from "../../testkit/index.ts";
 import { nearestRank } from "./cluster/report.ts";
+import { anomalies } from "./rules.ts";
 import { formatList, isClose } from "./unit/numbers.ts";
 
 const { utilization, concurrency, percentile }: Exercise = work;
@@ -19,8 +20,12 @@ function assertPercentile(values: readonly number[], percent: number): void {
   const actual = percentile([...values], percent);
   if (actual === expected) return;
   const ascending = Float64Array.from(values).sort();
-  throw new AssertionFailure(
-    `Wrong percentile (invariant 1): sorted, the values are ${formatList([...ascending])}, and ${percent}% of ${values.length} is ${(percent * values.length) / 100}, so the nearest rank is ${Math.ceil((percent * values.length) / 100)}, counting from 1. For percentile(${formatList(values)}, ${percent}), expected ${expected}, got ${actual}`,
+  const rank = (percent * values.length) / 100;
+  assertEqual(
+    actual,
+    expected,
+    anomalies.wrongPercentile,
+    `sorted, the values are ${formatList([...ascending])}, and ${percent}% of ${values.length} is ${rank}, so the nearest rank is ${Math.ceil(rank)}, counting from 1. percentile(${formatList(values)}, ${percent})`,
   );
 }
 
@@ -62,7 +67,8 @@ test("percentile doesn't modify its input", () => {
   percentile(values, 50);
   assertThat(
     values.join() === original.join(),
-    `Mutated input: percentile reordered the caller's array. Expected it to remain ${formatList(original)}, got ${formatList(values)}`,
+    anomalies.modifiedInput,
+    `percentile reordered the caller's array. Expected it to remain ${formatList(original)}, got ${formatList(values)}`,
   );
 });
 
@@ -74,7 +80,8 @@ test("utilization is arrival rate times service time", () =>
     const [actual, workMs] = [utilization(perS, serviceMs), perS * serviceMs];
     assertThat(
       isClose(actual, workMs / 1000),
-      `Wrong utilization: ${perS} requests of ${serviceMs} ms each bring ${workMs} ms of work per second. For utilization(${perS}, ${serviceMs}), expected ${workMs / 1000}, got ${actual}`,
+      anomalies.wrongUtilization,
+      `${perS} requests of ${serviceMs} ms each bring ${workMs} ms of work per second. For utilization(${perS}, ${serviceMs}), expected ${workMs / 1000}, got ${actual}`,
     );
   }));
 
@@ -84,6 +91,7 @@ test("concurrency follows Little's law", () =>
     const [actual, latencyS] = [concurrency(perS, latencyMs), latencyMs / 1000];
     assertThat(
       isClose(actual, perS * latencyS),
-      `Wrong concurrency: ${perS} requests arrive per second, and each stays for ${latencyS} s. For concurrency(${perS}, ${latencyMs}), expected ${perS * latencyS}, got ${actual}`,
+      anomalies.wrongConcurrency,
+      `${perS} requests arrive per second, and each stays for ${latencyS} s. For concurrency(${perS}, ${latencyMs}), expected ${perS * latencyS}, got ${actual}`,
     );
   }));

@@ -12,6 +12,7 @@ import {
   varyNumber,
 } from "../../testkit/index.ts";
 import { type LoadFeatures, LoadGeneratorModel } from "./model/load-generator.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const { LoadGenerator }: Exercise = work;
@@ -40,7 +41,8 @@ test("latency is measured from when the request was due", () => {
   const report = g.sent.map(({ message }) => message).find((message) => message.type === "LatencyReport");
   assertThat(
     report?.maxMs === 100 - intervalMs,
-    `${report ? "Wrong latency (invariant 3): the clock starts when a request is due, not when it is sent" : "Missing report (invariant 4)"}. g has 1 connection. Request 0 was answered at 50 ms. Request 1 was due at ${intervalMs} ms, and was answered at 100 ms. Expected maxMs = ${100 - intervalMs}, got ${report ? formatMessage(report) : "no report"}`,
+    report ? anomalies.wrongLatency.of(1) : anomalies.missingReport.of("g"),
+    `the clock starts when a request is due, not when it is sent. g has 1 connection. Request 0 was answered at 50 ms. Request 1 was due at ${intervalMs} ms, and was answered at 100 ms. Expected maxMs = ${100 - intervalMs}, got ${report ? formatMessage(report) : "no report"}`,
   );
 });
 

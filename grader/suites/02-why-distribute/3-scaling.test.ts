@@ -3,6 +3,7 @@ import { pluralize } from "#lib/trace";
 import { type Exercise, type Machine, machines, type UslModel } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
 import { assertThat, type Choices, checkProperty } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 import { isClose } from "./unit/numbers.ts";
 import { assertFit, assertNoisyFits, drawModel, evaluateUsl, findPeak, formatModel } from "./unit/usl.ts";
 
@@ -16,7 +17,8 @@ test("predicted throughput follows the USL", () =>
     const [actual, expected] = [exercise.predictThroughput(model, nodes), evaluateUsl(model, nodes)];
     assertThat(
       isClose(actual, expected),
-      `Wrong prediction (invariant 5): for predictThroughput(${formatModel(model)}, ${nodes}), expected ${expected}, got ${actual}`,
+      anomalies.wrongPrediction,
+      `for predictThroughput(${formatModel(model)}, ${nodes}), expected ${expected}, got ${actual}`,
     );
   }));
 
@@ -48,13 +50,15 @@ test("the optimal node count maximizes throughput", () =>
       const call = `optimalNodeCount(${formatModel(model)})`;
       assertThat(
         Number.isInteger(actual) && actual >= 1,
-        `Invalid node count (invariant 5): ${call} must be a positive integer. Expected ${peak}, got ${actual}`,
+        anomalies.invalidNodeCount,
+        `${call} must be a positive integer. Expected ${peak}, got ${actual}`,
       );
       const format = (nodes: number) =>
         `${pluralize(nodes, "node")} (${evaluateUsl(model, nodes).toFixed(2)} requests/s)`;
       assertThat(
         isClose(evaluateUsl(model, actual), evaluateUsl(model, peak)),
-        `Missed the peak (invariant 5): for ${call}, expected ${format(peak)}, got ${format(actual)}`,
+        anomalies.missedPeak,
+        `for ${call}, expected ${format(peak)}, got ${format(actual)}`,
       );
     },
     { runs: 1000 },
@@ -102,18 +106,23 @@ function assertCheapest(catalog: readonly Machine[], model: UslModel, target: nu
   const offered = catalog
     .map(({ name, readsPerS, centsPerHour }) => `${name} (${readsPerS}/s, ${centsPerHour} cents)`)
     .join(", ");
-  const details = `(invariant 6): the target is ${target} requests/s, with contention ${model.contention} and coherency ${model.coherency}, and the machines are ${offered}. Expected ${format(expected ?? null)}, got ${format(actual)}`;
+  const details = `the target is ${target} requests/s, with contention ${model.contention} and coherency ${model.coherency}, and the machines are ${offered}. Expected ${format(expected ?? null)}, got ${format(actual)}`;
   if (!expected) {
-    assertThat(actual === null, `Unreachable target ${details}`);
+    assertThat(actual === null, anomalies.unreachableTarget, details);
     return;
   }
   const value = actual ? evaluateCluster(catalog, model, actual) : undefined;
   assertThat(
     value !== undefined && Number.isInteger(actual?.nodes) && (actual?.nodes ?? 0) > 0,
-    `No valid cluster returned ${details}`,
+    anomalies.invalidCluster,
+    details,
   );
-  assertThat(value.throughput >= target, `Underprovisioned ${details}`);
-  assertThat(value.cents === evaluateCluster(catalog, model, expected)?.cents, `Too expensive ${details}`);
+  assertThat(value.throughput >= target, anomalies.underprovisioned, details);
+  assertThat(
+    value.cents === evaluateCluster(catalog, model, expected)?.cents,
+    anomalies.tooExpensive,
+    details,
+  );
 }
 
 function drawCatalog(random: Choices, minLength: number): readonly Machine[] {

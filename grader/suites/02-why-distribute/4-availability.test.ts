@@ -3,6 +3,7 @@ import { formatValue } from "#lib/trace";
 import type { Exercise, ZoneLayout } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
 import { assertThat, type Choices, checkProperty, largeCount } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 import { computeUnavailability } from "./unit/failure-states.ts";
 import { formatList, isClose } from "./unit/numbers.ts";
 
@@ -16,7 +17,8 @@ function assertAvailability(layout: ZoneLayout, needed: number, rule: string): v
   const down = computeUnavailability(layout, needed);
   assertThat(
     Number.isFinite(actual) && Math.abs(1 - actual - down) <= 1e-6 * down + 1e-13,
-    `Wrong availability (invariant 7): ${rule}. For availability(${formatValue(layout)}, ${needed}), expected ${1 - down} (down ${formatPercent(down)} of the time), got ${actual} (down ${formatPercent(1 - actual)})`,
+    anomalies.wrongAvailability,
+    `${rule}. For availability(${formatValue(layout)}, ${needed}), expected ${1 - down} (down ${formatPercent(down)} of the time), got ${actual} (down ${formatPercent(1 - actual)})`,
   );
 }
 
@@ -96,7 +98,8 @@ test("availabilities in series multiply", () =>
       ];
       assertThat(
         isClose(actual, expected),
-        `Wrong series availability (invariant 7): a system needs all of its parts, whose availabilities are ${formatList(parts)}. Expected ${formatPercent(expected)}, got ${formatPercent(actual)}`,
+        anomalies.wrongSeriesAvailability,
+        `a system needs all of its parts, whose availabilities are ${formatList(parts)}. Expected ${formatPercent(expected)}, got ${formatPercent(actual)}`,
       );
     },
     { runs: 60 },
@@ -108,6 +111,7 @@ test("downtime is counted over a year of 365 days", () =>
     const [actual, expected] = [downtimeMinutes(1 - down), Number((down * 525_600).toPrecision(12))];
     assertThat(
       Math.abs(actual - expected) < 1e-6,
-      `Wrong downtime: a year has 525,600 minutes. For downtimeMinutes(${1 - down}), expected ${expected}, got ${actual}`,
+      anomalies.wrongDowntime,
+      `a year has 525,600 minutes. For downtimeMinutes(${1 - down}), expected ${expected}, got ${actual}`,
     );
   }));

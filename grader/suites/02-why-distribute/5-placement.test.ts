@@ -2,7 +2,8 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Placement, RoundTrips, Workload } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { assertThat, type Choices, checkProperty } from "../../testkit/index.ts";
+import { assertEqual, assertThat, type Choices, checkProperty } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 import { isClose } from "./unit/numbers.ts";
 import { drawCase, drawRoundTrips, formatCase } from "./unit/placement-cases.ts";
 
@@ -42,9 +43,11 @@ function checkWriteLatency(random: Choices, isSynchronous: boolean): void {
   const rule = isSynchronous
     ? `the leader replicates in parallel, and replies once it has acknowledgments from ${placement.syncFollowers} of its followers`
     : "syncFollowers is 0, so the leader replies immediately";
-  assertThat(
-    actual === expected,
-    `Wrong write latency (invariant 8): ${rule}. With ${formatPlacement(placement)}, the leader's RTTs are ${formatValue(rtts[placement.leader], 200)}. For a write from ${user}, expected ${expected} ms, got ${actual} ms`,
+  assertEqual(
+    actual,
+    expected,
+    anomalies.wrongWriteLatency.of(user),
+    `${rule}. With ${formatPlacement(placement)}, the leader's RTTs are ${formatValue(rtts[placement.leader], 200)}. The latency in ms of a write from ${user}`,
   );
 }
 
@@ -57,9 +60,11 @@ test("a read goes to the nearest replica, leader or follower", () =>
       exercise.readLatencyMs(rtts, placement, user),
       expectedReadMs(rtts, placement, user),
     ];
-    assertThat(
-      actual === expected,
-      `Wrong read latency (invariant 8): the nearest replica serves a read. The RTTs from ${user} are ${formatValue(rtts[user], 200)}. With ${formatPlacement(placement)}, expected ${expected} ms, got ${actual} ms`,
+    assertEqual(
+      actual,
+      expected,
+      anomalies.wrongReadLatency.of(user),
+      `the nearest replica serves a read. The RTTs from ${user} are ${formatValue(rtts[user], 200)}. With ${formatPlacement(placement)}, the latency in ms`,
     );
   }));
 
@@ -84,7 +89,8 @@ test("a placement has the requested number of replicas, in distinct regions", ()
         used.every((region) => Object.hasOwn(rtts, region));
       assertThat(
         isValid && actual.syncFollowers === syncFollowers,
-        `Invalid placement (invariant 8): placing ${formatCase(input)}. Expected ${replicas} distinct regions, counting the leader, and the same syncFollowers, got ${JSON.stringify(actual)}`,
+        anomalies.invalidPlacement,
+        `placing ${formatCase(input)}. Expected ${replicas} distinct regions, counting the leader, and the same syncFollowers, got ${JSON.stringify(actual)}`,
       );
     },
     { runs: 60 },
@@ -123,7 +129,8 @@ test("the placement minimizes mean latency", () =>
       const actual = exercise.placeReplicas(rtts, workload, replicas, syncFollowers);
       assertThat(
         Array.isArray(actual?.followers),
-        `Placing ${formatCase(input)}: expected a placement, got ${actual}`,
+        anomalies.invalidPlacement,
+        `placing ${formatCase(input)}: expected a placement, got ${actual}`,
       );
       const best = listPlacements(rtts, replicas, syncFollowers).reduce((fastest, next) =>
         meanMs(next) < meanMs(fastest) ? next : fastest,
@@ -131,7 +138,8 @@ test("the placement minimizes mean latency", () =>
       const [actualMs, bestMs] = [meanMs(actual), meanMs(best)];
       assertThat(
         actualMs < bestMs || isClose(actualMs, bestMs),
-        `Suboptimal placement (invariant 8): placing ${formatCase(input)}. Expected a mean of ${bestMs.toFixed(2)} ms, as with ${formatPlacement(best)}, got ${actualMs.toFixed(2)} ms with ${formatPlacement(actual)}`,
+        anomalies.suboptimalPlacement,
+        `placing ${formatCase(input)}. Expected a mean of ${bestMs.toFixed(2)} ms, as with ${formatPlacement(best)}, got ${actualMs.toFixed(2)} ms with ${formatPlacement(actual)}`,
       );
     },
     { runs: 300 },

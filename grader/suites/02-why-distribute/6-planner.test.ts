@@ -2,6 +2,7 @@ import { test } from "vitest";
 import { type Exercise, meetsRequirements, type Stage } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
 import { assertThat, checkProperty } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 import {
   computePrice,
   drawInput,
@@ -21,7 +22,8 @@ test("the plan meets every requirement", () =>
   forEachRecommendation(exercise, ({ input, plan }) => {
     assertThat(
       meetsRequirements(plan, input.requirements, input.machines),
-      `Infeasible plan (invariant 9): ${formatInput(input)}. Expected a plan that meetsRequirements accepts, got ${formatPlan(plan)}`,
+      anomalies.infeasiblePlan,
+      `${formatInput(input)}. Expected a plan that meetsRequirements accepts, got ${formatPlan(plan)}`,
     );
   }));
 
@@ -30,7 +32,8 @@ test("the plan uses the lowest feasible stage", () =>
     const expected = findSimplestPlan(lowest, input.requirements, input.machines);
     assertThat(
       plan.stage === lowest,
-      `Wrong stage (invariant 10): ${formatInput(input)}. Expected ${expected && formatPlan(expected)}, got ${formatPlan(plan)}`,
+      anomalies.wrongStage,
+      `${formatInput(input)}. Expected ${expected && formatPlan(expected)}, got ${formatPlan(plan)}`,
     );
   }));
 
@@ -39,12 +42,14 @@ test("within its stage, the plan has the fewest shards and then the lowest price
     const expected = findSimplestPlan(plan.stage, input.requirements, input.machines);
     assertThat(
       expected !== undefined,
-      `Infeasible plan (invariant 9): ${formatInput(input)}. Expected a stage that can meet them, got ${formatPlan(plan)}`,
+      anomalies.infeasiblePlan,
+      `${formatInput(input)}. Expected a stage that can meet them, got ${formatPlan(plan)}`,
     );
     const [cents, expectedCents] = [plan, expected].map((each) => computePrice(each, input.machines));
     assertThat(
       plan.shards === expected.shards && cents === expectedCents,
-      `Not the simplest plan (invariant 10): the fewest shards win, and then the lowest price. Here, ${formatInput(input)}. Expected ${formatPlan(expected)} for ${expectedCents} cents an hour, got ${formatPlan(plan)} for ${cents}`,
+      anomalies.notSimplest,
+      `the fewest shards win, and then the lowest price. Here, ${formatInput(input)}. Expected ${formatPlan(expected)} for ${expectedCents} cents an hour, got ${formatPlan(plan)} for ${cents}`,
     );
   }));
 
@@ -65,7 +70,8 @@ test("recommend returns null if no plan meets the requirements", () =>
       const actual = exercise.recommend(input.requirements, input.machines);
       assertThat(
         actual === null,
-        `No plan is feasible (invariant 9): ${formatInput(input)}. Expected null, got ${actual?.plan ? formatPlan(actual.plan) : String(actual)}`,
+        anomalies.infeasiblePlan,
+        `${formatInput(input)}. Expected null, got ${actual?.plan ? formatPlan(actual.plan) : String(actual)}`,
       );
     },
     { runs: 30 },
@@ -76,12 +82,14 @@ function assertReasonCount(reasons: readonly string[], lowest: Stage, setup: str
   if (lowest === 1) {
     assertThat(
       reasons.length === 0,
-      `Needless reasons (invariant 11): ${setup}. Stage 1 needs no explanation. Expected no reasons, got ${reasons.join(", ")}`,
+      anomalies.needlessReasons,
+      `${setup}. Stage 1 needs no explanation. Expected no reasons, got ${reasons.join(", ")}`,
     );
   } else {
     assertThat(
       reasons.length > 0,
-      `Missing reasons (invariant 11): ${setup}. Expected at least one reason for stage ${lowest}, got none`,
+      anomalies.missingReasons,
+      `${setup}. Expected at least one reason for stage ${lowest}, got none`,
     );
   }
 }
@@ -95,7 +103,8 @@ test("dropping all the reasons allows a lower stage", () =>
     const stage = findLowestStage(dropRequirements(input.requirements, reasons), input.machines);
     assertThat(
       stage !== undefined && stage < lowest,
-      `Incomplete reasons (invariant 11): ${formatInput(input)}. After dropping your reasons (${reasons.join(", ")}), expected a stage below ${lowest} to suffice, but stage ${stage} is still needed`,
+      anomalies.incompleteReasons,
+      `${formatInput(input)}. After dropping your reasons (${reasons.join(", ")}), expected a stage below ${lowest} to suffice, but stage ${stage} is still needed`,
     );
   }));
 
@@ -108,7 +117,8 @@ test("the set of reasons is minimal", () =>
       const change = others.length > 0 ? `${name} kept and ${others.join(", ")} dropped` : `${name} kept`;
       assertThat(
         stage === lowest,
-        `Redundant reason (invariant 11): ${formatInput(input)}. Your reasons were ${reasons.join(", ")}. With ${change}, expected stage ${lowest} to remain necessary, but stage ${stage} suffices`,
+        anomalies.redundantReason,
+        `${formatInput(input)}. Your reasons were ${reasons.join(", ")}. With ${change}, expected stage ${lowest} to remain necessary, but stage ${stage} suffices`,
       );
     }
   }));

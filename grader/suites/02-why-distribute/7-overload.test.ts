@@ -3,6 +3,7 @@ import * as work from "#work/02-why-distribute";
 import { assertThat, checkModel, checkProperty, fuzz, largeCount, runScenario } from "../../testkit/index.ts";
 import { BudgetedClientModel, type ClientFeatures } from "./model/budgeted-client.ts";
 import { type ServerFeatures, SheddingServerModel } from "./model/shedding-server.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 function checkClient(features: ClientFeatures, runs: number): void {
@@ -35,7 +36,8 @@ test("any number of calls may fail together, and their retries are spread out", 
         .reduce((max, next) => (next[1] > max[1] ? next : max));
       assertThat(
         count <= backoffsMs.length / 2,
-        `No jitter (invariant 13): ${count} of ${backoffsMs.length} retries waited exactly ${delayMs} ms. Expected random delays from 0 to ${config.backoffMs} ms`,
+        anomalies.noJitter,
+        `${count} of ${backoffsMs.length} retries waited exactly ${delayMs} ms. Expected random delays from 0 to ${config.backoffMs} ms`,
       );
       // The bucket is empty now, and must fill up again to exactly what these calls earn.
       for (let id = 2_000; id < 2_030; id++) client.reply(client.call(id), "Served");

@@ -1,8 +1,10 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "02-why-distribute",
   title: "Why distribute",
+  rules,
   parts: [
     {
       part: "02.1",
@@ -109,6 +111,7 @@ export default rubric({
       title: "Overload and metastable failures",
       points: 20,
       stretch: true,
+      teaches: ["retryBudget", "usefulWork"],
       file: "budgeted-client.ts",
       also: ["shedding-server.ts"],
       hints: [

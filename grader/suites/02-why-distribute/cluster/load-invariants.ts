@@ -1,11 +1,12 @@
 import type { Invariant, NodeId, SimEvent, Violation } from "#lib/sim";
 import { formatMessage, pluralize } from "#lib/trace";
 import type { LatencyReport, LoadMessage, Measure } from "#protocol/02-why-distribute";
+import { anomalies } from "../rules.ts";
 import { buildReport, isSameReport } from "./report.ts";
 
 /** Checks a generator's output against its input. Assumes that it has an accurate clock and never pauses. */
 export class OpenLoopInvariant implements Invariant {
-  readonly name = "requests are sent on schedule, and latency is measured from it (invariants 2 to 4)";
+  readonly anomaly = anomalies.offSchedule;
   readonly #generator: NodeId;
   readonly #connections: number;
   #test: Measure = { type: "Measure", intervalMs: 1, count: 0 };
@@ -60,21 +61,29 @@ export class OpenLoopInvariant implements Invariant {
     const endId = this.#firstId + this.#test.count;
     if (id !== this.#nextId || id >= endId) {
       const expected = this.#nextId < endId ? `request ${this.#nextId}` : "no further request";
-      return { text: `Unexpected request (invariant 2): ${sent}. Expected ${expected}.`, about };
+      return {
+        anomaly: (this.#nextId < endId ? anomalies.wrongId : anomalies.tooManyRequests).of(id),
+        text: `${sent}. Expected ${expected}.`,
+        about,
+      };
     }
     const dueMs = this.#dueMs(id);
     if (ms < dueMs) {
-      return { text: `Early request (invariant 2): ${sent}, but it wasn't due until ${dueMs} ms.`, about };
+      return {
+        anomaly: anomalies.earlyRequest.of(id),
+        text: `${sent}, but it wasn't due until ${dueMs} ms.`,
+        about,
+      };
     }
     if (this.#unanswered.size >= this.#connections) {
-      const text = `Connection limit exceeded (invariant 2): ${sent}, with ${this.#unanswered.size} already in flight on ${pluralize(this.#connections, "connection")}.`;
-      return { text, about };
+      const text = `${sent}, with ${this.#unanswered.size} already in flight on ${pluralize(this.#connections, "connection")}.`;
+      return { anomaly: anomalies.connectionsMiscounted.of(id), text, about };
     }
     const expectedMs = Math.max(dueMs, this.#freeSinceMs);
     if (ms > expectedMs) {
       const freed = this.#freeSinceMs > dueMs ? `, and a connection came free at ${expectedMs} ms` : "";
-      const text = `Late request (invariant 2): ${sent}, ${ms - expectedMs} ms late. It was due at ${dueMs} ms${freed}.`;
-      return { text, about };
+      const text = `${sent}, ${ms - expectedMs} ms late. It was due at ${dueMs} ms${freed}.`;
+      return { anomaly: anomalies.offSchedule.of(id), text, about };
     }
     this.#nextId++;
     this.#unanswered.add(id);
@@ -84,8 +93,8 @@ export class OpenLoopInvariant implements Invariant {
   #checkReport(report: LatencyReport, ms: number): Violation | undefined {
     const { count } = this.#test;
     if (this.#observed.size < count) {
-      const text = `Premature report (invariant 4): ${this.#generator} sent ${formatMessage(report)} at ${ms} ms, when only ${this.#observed.size} of ${count} requests had been answered.`;
-      return { text, about: ["LatencyReport"] };
+      const text = `${this.#generator} sent ${formatMessage(report)} at ${ms} ms, when only ${this.#observed.size} of ${count} requests had been answered.`;
+      return { anomaly: anomalies.prematureReport, text, about: ["LatencyReport"] };
     }
     const expected = buildReport([...this.#observed.values()]);
     if (isSameReport(report, expected)) return undefined;
@@ -95,7 +104,8 @@ export class OpenLoopInvariant implements Invariant {
     );
     const dueMs = this.#dueMs(id);
     return {
-      text: `Wrong report at ${ms} ms (invariant 3): the slowest request was ${id}, due at ${dueMs} ms and answered at ${dueMs + latencyMs} ms. Expected ${formatMessage(expected)}, got ${formatMessage(report)}.`,
+      anomaly: anomalies.wrongReport.of(id),
+      text: `at ${ms} ms, the slowest request was ${id}, due at ${dueMs} ms and answered at ${dueMs + latencyMs} ms. Expected ${formatMessage(expected)}, got ${formatMessage(report)}.`,
       about: [String(id), "LatencyReport"],
     };
   }

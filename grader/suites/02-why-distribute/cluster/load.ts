@@ -2,6 +2,7 @@ import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { AnyApplication, AnyNode, SimEvent, Simulation } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Exercise, Request } from "#protocol/02-why-distribute";
+import { anomalies } from "../rules.ts";
 import { ClosedLoopGenerator } from "./closed-loop-load.ts";
 import { LoadDriver, type Rate } from "./load-driver.ts";
 import { OpenLoopInvariant } from "./load-invariants.ts";
@@ -29,11 +30,14 @@ export function loadCluster({ rates, connections, serviceMs }: LoadPlan): LoadTe
     },
     applications: { g: driver as AnyApplication },
     invariants: [new OpenLoopInvariant("g", connections)],
-    eventually: {
-      "every load test ends with a report (invariant 4)": () =>
-        driver.isDone ||
-        `Only ${driver.reports.length} of ${pluralize(rates.length, "load test")} ended with a report.`,
-    },
+    eventually: [
+      {
+        anomaly: anomalies.missingReport,
+        check: () =>
+          driver.isDone ||
+          `only ${driver.reports.length} of ${pluralize(rates.length, "load test")} ended with a report.`,
+      },
+    ],
     completed: () => driver.reports.length,
     // The invariant assumes that g never pauses. A unit test covers that case.
     immuneNodes: ["g"],
@@ -94,7 +98,7 @@ export function closedLoopCluster(rate: Rate, stall: Stall): LoadTestCluster {
       s: () => new FifoServer(() => 2) as AnyNode,
     },
     applications: { g: driver as AnyApplication },
-    eventually: { "the load test ends with a report": () => driver.isDone || "No report was sent." },
+    eventually: [{ anomaly: anomalies.missingReport, check: () => driver.isDone || "no report was sent." }],
     completed: () => driver.reports.length,
     script: stallServer(stall),
   };
@@ -123,7 +127,7 @@ export function shopCluster(
       ...Object.fromEntries(shardNodes),
     },
     applications: { g: driver as AnyApplication },
-    eventually: { "the load test ends with a report": () => driver.isDone || "No report was sent." },
+    eventually: [{ anomaly: anomalies.missingReport, check: () => driver.isDone || "no report was sent." }],
     completed: () => driver.reports.length,
   };
 }

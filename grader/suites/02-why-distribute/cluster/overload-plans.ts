@@ -1,6 +1,7 @@
 /* The scripted runs of 02.7. Their thresholds hold for any order of service, and any choice of what to shed. */
 
 import type { Random } from "#lib/random";
+import { anomalies } from "../rules.ts";
 import { type OverloadPlan, sheddingConfig } from "./overload.ts";
 
 /** Spaces `count` calls evenly. */
@@ -14,7 +15,10 @@ export const stalledWorker: OverloadPlan = {
   judgeFailure: ({ id, madeMs }) =>
     madeMs < 1_700
       ? undefined
-      : `No recovery (invariant 16): call ${id} failed, although it was made ${madeMs - 700} ms after the stall ended.`,
+      : {
+          anomaly: anomalies.noRecovery.of(id),
+          text: `call ${id} failed, although it was made ${madeMs - 700} ms after the stall ended.`,
+        },
 };
 
 /** Calls arrive at twice the server's capacity for two seconds. */
@@ -23,7 +27,10 @@ export const surge = (random: Random): OverloadPlan => ({
   judgeRun(calls) {
     const count = calls.filter(({ outcome }) => outcome?.isSuccess && outcome.atMs <= 2_000).length;
     if (count >= 180) return undefined;
-    return `Goodput collapsed (invariant 16): calls arrived at about 200 per second, and the worker can execute 100. Expected at least 180 to succeed in the first two seconds, got ${count}.`;
+    return {
+      anomaly: anomalies.goodputCollapsed,
+      text: `calls arrived at about 200 per second, and the worker can execute 100. Expected at least 180 to succeed in the first two seconds, got ${count}.`,
+    };
   },
 });
 
@@ -32,8 +39,10 @@ const burstSize = sheddingConfig.maxQueue + 1;
 /** Three times, as many calls arrive at once as the worker and the queue can hold. */
 export const burst: OverloadPlan = {
   getGapMs: (id) => (id + 1 === 3 * burstSize ? undefined : (id + 1) % burstSize === 0 ? 300 : 0),
-  judgeFailure: ({ id }) =>
-    `Burst not absorbed (invariant 16): call ${id} failed, although its burst of ${burstSize} fits in the worker and the queue.`,
+  judgeFailure: ({ id }) => ({
+    anomaly: anomalies.burstNotAbsorbed.of(id),
+    text: `call ${id} failed, although its burst of ${burstSize} fits in the worker and the queue.`,
+  }),
 };
 
 /** One call in twelve loses a message. That takes more retries than the initial tokens can pay for. `offset` is below 12. */
@@ -43,6 +52,8 @@ export const isolatedLosses = (offset: number): OverloadPlan => ({
     "attempt" in sent &&
     sent.attempt === 1 &&
     sent.id % 24 === (sent.type === "Attempt" ? offset : offset + 12),
-  judgeFailure: ({ id }) =>
-    `Isolated failure not masked (invariant 16): call ${id} failed, although only one call in twelve loses a message, and the budget covers one in ten.`,
+  judgeFailure: ({ id }) => ({
+    anomaly: anomalies.unmaskedFailure.of(id),
+    text: `call ${id} failed, although only one call in twelve loses a message, and the budget covers one in ten.`,
+  }),
 });

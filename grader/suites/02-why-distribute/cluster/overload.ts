@@ -6,8 +6,10 @@ import {
   app,
   type Context,
   type NodeId,
+  type Violation,
 } from "#lib/sim";
 import type { Exercise, OverloadMessage, RetryConfig, SheddingConfig } from "#protocol/02-why-distribute";
+import { anomalies } from "../rules.ts";
 
 /** The client's settings in every cluster. Once its savings are spent, it can retry once per ten successes. */
 export const retryConfig: RetryConfig = {
@@ -42,15 +44,15 @@ export interface OverloadPlan {
   readonly stall?: WorkerStall;
   readonly shouldDrop?: (message: OverloadMessage) => boolean;
   /** Returns a violation of invariant 16 if this call, which has just failed, had to succeed. */
-  judgeFailure?(call: CallRecord): string | undefined;
+  judgeFailure?(call: CallRecord): Violation | undefined;
   /** Returns a violation of invariant 16 if the calls so far fall short of what the run must achieve. */
-  judgeRun?(calls: readonly CallRecord[]): string | undefined;
+  judgeRun?(calls: readonly CallRecord[]): Violation | undefined;
 }
 
 /** The client's application, which makes calls in an open loop. */
 class Caller implements Application<OverloadMessage, "call"> {
   readonly calls: CallRecord[] = [];
-  violation: string | { text: string; invariant: string } | undefined;
+  violation: Violation | undefined;
   readonly #plan: OverloadPlan;
   #hasStopped = false;
 
@@ -74,8 +76,8 @@ class Caller implements Application<OverloadMessage, "call"> {
   onMessage(ctx: Context<OverloadMessage, "call">, _from: NodeId, answer: OverloadMessage): void {
     const call = answer.type === "Succeeded" || answer.type === "Failed" ? this.calls[answer.id] : undefined;
     if (!call || call.outcome) {
-      const text = `Wrong answer (invariant 12): at ${ctx.now} ms, c sent its application ${answer.type}, which answers no unfinished call.`;
-      this.violation = { text, invariant: answersInvariant };
+      const text = `at ${ctx.now} ms, c sent its application ${answer.type}, which answers no unfinished call.`;
+      this.violation = { anomaly: anomalies.wrongAnswer.of(call?.id), text };
       return;
     }
     call.outcome = { isSuccess: answer.type === "Succeeded", atMs: ctx.now };
@@ -84,8 +86,8 @@ class Caller implements Application<OverloadMessage, "call"> {
 
   checkAnswered(): true | string {
     const call = this.calls.find(({ outcome }) => !outcome);
-    if (call) return `Missing answer (invariant 12): call ${call.id}, made at ${call.madeMs} ms, got none.`;
-    return this.#hasStopped || "The application is still making calls.";
+    if (call) return `call ${call.id}, made at ${call.madeMs} ms, got none.`;
+    return this.#hasStopped || "the application is still making calls.";
   }
 }
 
@@ -103,9 +105,6 @@ function createWorker(stall: WorkerStall | undefined): Application<OverloadMessa
   };
 }
 
-const answersInvariant = "every call gets exactly one answer (invariant 12)";
-const goodputInvariant = "goodput holds up, and recovers after a trigger (invariant 16)";
-
 /** Connects the learner's client, c, to the learner's server, s. */
 export function overloadCluster(
   plan: OverloadPlan,
@@ -119,11 +118,11 @@ export function overloadCluster(
       s: (work) => new work.SheddingServer(sheddingConfig) as AnyNode,
     },
     applications: { c: caller as AnyApplication, s: createWorker(plan.stall) as AnyApplication },
-    invariants: [{ name: goodputInvariant, onEvent: () => caller.violation }],
-    eventually: {
-      [goodputInvariant]: () => plan.judgeRun?.(calls) ?? true,
-      [answersInvariant]: () => caller.checkAnswered(),
-    },
+    invariants: [{ anomaly: anomalies.noRecovery, onEvent: () => caller.violation }],
+    eventually: [
+      { anomaly: anomalies.noRecovery, check: () => plan.judgeRun?.(calls) ?? true },
+      { anomaly: anomalies.missingAnswer, check: () => caller.checkAnswered() },
+    ],
     shouldDrop: (_from, to, sent) => to !== app && plan.shouldDrop?.(sent as OverloadMessage) === true,
     completed: () => calls.filter(({ outcome }) => outcome?.isSuccess).length,
   };
@@ -144,6 +143,6 @@ export function overloadUnderFaults(context: ScenarioContext): Cluster<Exercise>
     judgeRun: () =>
       hasRecovered
         ? undefined
-        : "No recovery (invariant 16): the faults ended at 400 ms, and the load is half of the server's capacity. Expected ten calls in a row to succeed within five seconds, but they never did.",
+        : "the faults ended at 400 ms, and the load is half of the server's capacity. Expected ten calls in a row to succeed within five seconds, but they never did.",
   });
 }

@@ -1,7 +1,9 @@
 import { app, type NodeId } from "#lib/sim";
 import { formatMessage, pluralize, type Trace } from "#lib/trace";
 import type { Exercise, OverloadMessage, RetryConfig } from "#protocol/02-why-distribute";
-import { AssertionFailure, type Choices, drawTime, NodeDriver } from "../../../testkit/index.ts";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { type Choices, drawTime, fail, NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 
 /** The complications that a test adds to calls that are served, rejected or left to time out. */
 export interface ClientFeatures {
@@ -17,6 +19,8 @@ interface TrackedCall {
   state: "new" | "inFlight" | "served" | "failed" | "backoff" | "done";
   /** When the latest attempt was sent or, once it has failed, when it did. */
   sinceMs: number;
+  /** When a Served last arrived for any of its attempts, even one that had timed out. */
+  servedMs?: number;
 }
 
 /** The contract of the client, c. The model advances time itself, so that it can stop at every timeout. */
@@ -93,12 +97,10 @@ export class BudgetedClientModel {
   /** Replies to an attempt, by default the call's latest. */
   reply(id: number, type: "Served" | "Rejected", attempt = this.#calls.get(id)!.attempt): void {
     const call = this.#calls.get(id)!;
+    if (type === "Served") call.servedMs = this.#node.nowMs;
     if (call.state === "inFlight" && call.attempt === attempt) {
       if (type === "Rejected") this.#failAttempt(call);
-      else {
-        call.state = "served";
-        this.#balance = Math.min(this.config.maxTokens, this.#balance + 1);
-      }
+      else this.#serve(call);
     }
     this.#node.deliver(this.config.server, { type, id, attempt });
     this.#checkReactions([call]);
@@ -148,6 +150,11 @@ export class BudgetedClientModel {
     return sinceMs + (state === "inFlight" ? this.config.timeoutMs : this.config.backoffMs);
   }
 
+  #serve(call: TrackedCall): void {
+    call.state = "served";
+    this.#balance = Math.min(this.config.maxTokens, this.#balance + 1);
+  }
+
   #failAttempt(call: TrackedCall): void {
     call.state = "failed";
     call.sinceMs = this.#node.nowMs;
@@ -165,31 +172,33 @@ export class BudgetedClientModel {
   }
 
   #onSend(to: NodeId, sent: OverloadMessage): void {
-    const fail = (anomaly: string, reason: string) =>
-      new AssertionFailure(
-        `${anomaly}: c sent ${formatMessage(sent)} at ${this.#node.nowMs} ms, but ${reason}`,
-      );
     const call = "id" in sent ? this.#calls.get(sent.id) : undefined;
-    if (!call) throw fail("Unknown call (invariant 12)", "no call has that ID");
+    const reject = (anomaly: DeclaredAnomaly, reason: string) =>
+      fail(anomaly.of(call?.id), `c sent ${formatMessage(sent)} at ${this.#node.nowMs} ms, but ${reason}`);
+    if (!call) return reject(anomalies.strayMessage, "no call has that ID");
     const recipient = sent.type === "Attempt" ? this.config.server : app;
-    if (to !== recipient) throw fail("Misdirected message", `to ${to}. Expected it to go to ${recipient}`);
+    if (to !== recipient) reject(anomalies.misdirectedMessage, `to ${to}. Expected it to go to ${recipient}`);
     if (sent.type !== "Attempt") {
+      if (sent.type === "Succeeded") {
+        if (call.servedMs === undefined)
+          reject(anomalies.falseSuccess, "none of that call's attempts had been served");
+        // A late Served shows that the work was done, so the client may accept it.
+        if (call.servedMs === this.#node.nowMs && ["inFlight", "backoff"].includes(call.state))
+          this.#serve(call);
+      }
       const expected = call.state === "served" ? "Succeeded" : call.state === "failed" ? "Failed" : undefined;
-      if (sent.type !== expected) throw fail("Wrong answer (invariant 12)", this.#describe(call));
+      if (sent.type !== expected) reject(anomalies.wrongAnswer, this.#describe(call));
       call.state = "done";
       this.#open.delete(call);
       return;
     }
     const { maxAttempts, timeoutMs } = this.config;
     if (!["new", "failed", "backoff"].includes(call.state))
-      throw fail("Needless retry (invariant 13)", this.#describe(call));
+      reject(anomalies.needlessRetry, this.#describe(call));
     if (call.attempt === maxAttempts)
-      throw fail("Too many attempts (invariant 13)", `maxAttempts is ${maxAttempts}. Expected Failed`);
+      reject(anomalies.tooManyAttempts, `maxAttempts is ${maxAttempts}. Expected Failed`);
     if (sent.attempt !== call.attempt + 1 || sent.timeoutMs !== timeoutMs)
-      throw fail(
-        "Wrong attempt (invariant 12)",
-        `it should have attempt ${call.attempt + 1} and timeoutMs ${timeoutMs}`,
-      );
+      reject(anomalies.wrongAttempt, `it should have attempt ${call.attempt + 1} and timeoutMs ${timeoutMs}`);
     if (call.attempt++ > 0) this.backoffsMs.push(this.#node.nowMs - call.sinceMs);
     call.state = "inFlight";
     call.sinceMs = this.#node.nowMs;
@@ -200,14 +209,14 @@ export class BudgetedClientModel {
     this.#node.advance(0);
     this.#checkBudget();
     for (const call of calls) {
-      const fail = (anomaly: string, expected: string) =>
-        new AssertionFailure(`${anomaly}: ${this.#describe(call)}. Expected ${expected}, got nothing`);
-      if (call.state === "new") throw fail("Missing first attempt (invariant 12)", "an Attempt at once");
-      if (call.state === "served") throw fail("Missing answer (invariant 12)", "Succeeded at once");
+      const reject = (anomaly: DeclaredAnomaly, expected: string) =>
+        fail(anomaly.of(call.id), `${this.#describe(call)}. Expected ${expected}, got nothing`);
+      if (call.state === "new") reject(anomalies.missingFirstAttempt, "an Attempt at once");
+      if (call.state === "served") reject(anomalies.missingAnswer, "Succeeded at once");
       if (call.state === "failed")
-        throw fail("Missing answer (invariant 12)", "Failed at once, since that was its last attempt");
+        reject(anomalies.missingAnswer, "Failed at once, since that was its last attempt");
       if (call.state === "backoff" && this.#getDueMs(call) <= this.#node.nowMs)
-        throw fail("Missing retry (invariant 13)", `another Attempt by ${this.#getDueMs(call)} ms`);
+        reject(anomalies.missingRetry, `another Attempt by ${this.#getDueMs(call)} ms`);
     }
   }
 
@@ -219,7 +228,7 @@ export class BudgetedClientModel {
     const granted = candidates.filter(({ state }) => state !== "done");
     const affordable = Math.min(candidates.length, Math.floor(this.#balance / retryCost));
     if (granted.length !== affordable) {
-      const anomaly = granted.length > affordable ? "Budget overspent" : "Retry withheld";
+      const anomaly = granted.length > affordable ? anomalies.budgetOverspent : anomalies.retryWithheld;
       const [subject, outcome] =
         candidates.length === 1
           ? [
@@ -230,8 +239,9 @@ export class BudgetedClientModel {
               `${candidates.length} calls`,
               `Failed at once for ${candidates.length - affordable} of them, got it for ${candidates.length - granted.length}`,
             ];
-      throw new AssertionFailure(
-        `${anomaly} (invariant 13): at ${this.#node.nowMs} ms, ${subject} timed out or got Rejected, with attempts to spare. The bucket should hold ${this.#balance} of ${pluralize(maxTokens, "token")}, and a retry costs ${retryCost}. Expected ${outcome}`,
+      fail(
+        anomaly.of(...candidates.map(({ id }) => id)),
+        `at ${this.#node.nowMs} ms, ${subject} timed out or got Rejected, with attempts to spare. The bucket should hold ${this.#balance} of ${pluralize(maxTokens, "token")}, and a retry costs ${retryCost}. Expected ${outcome}`,
       );
     }
     this.#balance -= affordable * retryCost;

@@ -1,16 +1,19 @@
 import { app, type NodeId } from "#lib/sim";
 import { formatMessage, pluralize } from "#lib/trace";
 import type { Exercise, LatencyReport, LoadMessage } from "#protocol/02-why-distribute";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
 import {
-  AssertionFailure,
   assertThat,
   type Choices,
   drawTime,
+  fail,
   largeCount,
+  ModelBase,
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
 import { buildReport, isSameReport } from "../cluster/report.ts";
+import { anomalies } from "../rules.ts";
 import { formatList } from "../unit/numbers.ts";
 
 /** The complications that a test adds to a single load test with unlimited connections. */
@@ -33,15 +36,15 @@ interface LoadTest {
 }
 
 /** The contract of the load generator, g. It is a measuring instrument, so every time is exact. */
-export class LoadGeneratorModel implements NodeModel<LoadMessage> {
+export class LoadGeneratorModel
+  extends ModelBase<Exercise, LoadMessage, LoadFeatures>
+  implements NodeModel<LoadMessage>
+{
   readonly self = "g";
   readonly peers;
   readonly timeScaleMs = 10;
   readonly events;
   readonly faultWeights;
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<LoadMessage>;
   readonly #config;
   readonly #unansweredIds = new Set<number>();
   #nextId = 0;
@@ -51,7 +54,7 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
   #lastResponseMs = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<LoadMessage>, features: LoadFeatures) {
-    [this.#work, this.#random, this.#node] = [work, random, node];
+    super(work, random, node, features);
     this.#config = {
       server: random.pick(["s", "db"]),
       connections: features.fewConnections ? random.size(1, 20) : features.isLarge ? largeCount : 1000,
@@ -75,23 +78,23 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
   }
 
   createNode() {
-    return new this.#work.LoadGenerator(this.#config);
+    return new this.work.LoadGenerator(this.#config);
   }
 
   onStart(): void {
-    this.#node.harness.clockErrorMs = drawTime(this.#random);
+    this.node.harness.clockErrorMs = drawTime(this.random);
   }
 
-  #measure(count = this.#random.size(1, 250), intervalMs = this.#random.size(1, 100)): void {
+  #measure(count = this.random.size(1, 250), intervalMs = this.random.size(1, 100)): void {
     this.#test = {
       firstId: this.#nextId,
       count,
-      startMs: this.#node.nowMs,
+      startMs: this.node.nowMs,
       intervalMs,
       latencies: [],
       isReported: false,
     };
-    this.#node.deliver(app, { type: "Measure", count, intervalMs });
+    this.node.deliver(app, { type: "Measure", count, intervalMs });
   }
 
   /** Makes more requests overdue than there are connections, stalls for hours, and later duplicates every response. */
@@ -109,13 +112,13 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
   }
 
   #respond(id: number): void {
-    this.#node.deliver(this.#config.server, { type: "Response", id });
+    this.node.deliver(this.#config.server, { type: "Response", id });
   }
 
   #pause(ms: number): void {
-    this.#node.note("g", `is paused for ${ms} ms`);
-    this.#node.harness.nowMs += ms;
-    this.#unblockedMs = this.#node.nowMs;
+    this.node.note("g", `is paused for ${ms} ms`);
+    this.node.harness.nowMs += ms;
+    this.#unblockedMs = this.node.nowMs;
   }
 
   #getDueMs(id: number): number {
@@ -126,52 +129,59 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
   onDeliver(_from: NodeId, message: LoadMessage): void {
     const wasFull = this.#unansweredIds.size === this.#config.connections;
     if (message.type !== "Response" || !this.#unansweredIds.delete(message.id)) return;
-    this.#lastResponseMs = this.#node.nowMs;
-    if (wasFull) this.#unblockedMs = this.#node.nowMs;
-    this.#test?.latencies.push(this.#node.nowMs - this.#getDueMs(message.id));
+    this.#lastResponseMs = this.node.nowMs;
+    if (wasFull) this.#unblockedMs = this.node.nowMs;
+    this.#test?.latencies.push(this.node.nowMs - this.#getDueMs(message.id));
   }
 
   onSend(to: NodeId, message: LoadMessage): void {
     const recipient = message.type === "Request" ? this.#config.server : app;
-    assertThat(to === recipient, `Misdirected ${message.type}: expected it to go to ${recipient}, got ${to}`);
+    assertThat(
+      to === recipient,
+      anomalies.misdirectedMessage.of(to),
+      `expected the ${message.type} to go to ${recipient}, got ${to}`,
+    );
     const test = this.#test;
-    assertThat(test !== undefined, `g sent ${message.type} before any load test had started`);
+    assertThat(
+      test !== undefined,
+      anomalies.strayMessage.of("g"),
+      `g sent ${message.type} before any load test had started`,
+    );
     if (message.type === "Request") this.#onRequest(message.id, test);
     else if (message.type === "LatencyReport") this.#onReport(message, test);
   }
 
   #onRequest(id: number, { firstId, count }: LoadTest): void {
-    const { nowMs } = this.#node;
-    const fail = (anomaly: string, text: string) => {
-      throw new AssertionFailure(`${anomaly} (invariant 2): g sent request ${id} at ${nowMs} ms. ${text}`);
-    };
+    const { nowMs } = this.node;
+    const reject = (anomaly: DeclaredAnomaly, text: string) =>
+      fail(anomaly.of(id), `g sent request ${id} at ${nowMs} ms. ${text}`);
     if (id !== this.#nextId)
-      fail(
-        "Wrong ID",
+      reject(
+        anomalies.wrongId,
         `IDs continue from one load test to the next, and none is skipped. Expected request ${this.#nextId}`,
       );
     if (id >= firstId + count)
-      fail("Too many requests", `Expected the load test to end after ${pluralize(count, "request")}`);
+      reject(anomalies.tooManyRequests, `Expected the load test to end after ${pluralize(count, "request")}`);
     const dueMs = this.#getDueMs(id);
-    if (nowMs < dueMs) fail("Early request", `Expected it when it is due, at ${dueMs} ms`);
+    if (nowMs < dueMs) reject(anomalies.earlyRequest, `Expected it when it is due, at ${dueMs} ms`);
     if (this.#unansweredIds.size >= this.#config.connections)
-      fail(
-        "Connections miscounted",
+      reject(
+        anomalies.connectionsMiscounted,
         `Expected it to wait, because all ${this.#config.connections} of its connections are busy`,
       );
-    if (nowMs > Math.max(dueMs, this.#unblockedMs))
-      throw this.#createLateFailure(`but it went out at ${nowMs} ms`);
+    if (nowMs > Math.max(dueMs, this.#unblockedMs)) this.#failLate(`but it went out at ${nowMs} ms`);
     this.#unansweredIds.add(this.#nextId++);
   }
 
-  #createLateFailure(outcome: string): AssertionFailure {
+  #failLate(outcome: string): never {
     const dueMs = this.#getDueMs(this.#nextId);
     const when =
       this.#unblockedMs > dueMs
         ? `at ${this.#unblockedMs} ms, as soon as g was running and had a free connection`
         : "then";
-    return new AssertionFailure(
-      `Off schedule (invariant 2): request ${this.#nextId} was due at ${dueMs} ms. Expected it ${when}, ${outcome}`,
+    fail(
+      anomalies.offSchedule.of(this.#nextId),
+      `request ${this.#nextId} was due at ${dueMs} ms. Expected it ${when}, ${outcome}`,
     );
   }
 
@@ -179,46 +189,51 @@ export class LoadGeneratorModel implements NodeModel<LoadMessage> {
     const { latencies, count } = test;
     assertThat(
       !test.isReported,
-      "Duplicate report (invariant 4): expected one LatencyReport per load test, got a second",
+      anomalies.duplicateReport,
+      "expected one LatencyReport per load test, got a second",
     );
     assertThat(
       latencies.length === count,
-      `Premature report (invariant 4): only ${latencies.length} of ${pluralize(count, "request")} have been answered. A duplicate response doesn't count`,
+      anomalies.prematureReport,
+      `only ${latencies.length} of ${pluralize(count, "request")} have been answered. A duplicate response doesn't count`,
     );
     assertThat(
-      this.#node.nowMs === this.#lastResponseMs,
-      `Late report (invariant 4): expected it at ${this.#lastResponseMs} ms, with the last response, got it at ${this.#node.nowMs} ms`,
+      this.node.nowMs === this.#lastResponseMs,
+      anomalies.lateReport,
+      `expected it at ${this.#lastResponseMs} ms, with the last response, got it at ${this.node.nowMs} ms`,
     );
     const expected = buildReport(latencies);
     assertThat(
       isSameReport(report, expected),
-      `Wrong report (invariants 3 and 4): from when each request was due until its first response, this load test's latencies were ${formatList(latencies)}. Expected ${formatMessage(expected)}, got ${formatMessage(report)}`,
+      anomalies.wrongReport,
+      `from when each request was due until its first response, this load test's latencies were ${formatList(latencies)}. Expected ${formatMessage(expected)}, got ${formatMessage(report)}`,
     );
     test.isReported = true;
   }
 
   /** Checks that g has done everything that it could have by the end of this millisecond. */
   check(): void {
-    const [node, test] = [this.#node, this.#test];
+    const [node, test] = [this.node, this.#test];
     node.advance(0);
     if (!test || test.isReported) return;
     assertThat(
       test.latencies.length < test.count,
-      `Missing report (invariant 4): the last response arrived at ${this.#lastResponseMs} ms. Expected a LatencyReport then, got none`,
+      anomalies.missingReport,
+      `the last response arrived at ${this.#lastResponseMs} ms. Expected a LatencyReport then, got none`,
     );
     const canSend =
       this.#nextId < test.firstId + test.count && this.#unansweredIds.size < this.#config.connections;
     if (canSend && this.#getDueMs(this.#nextId) <= node.nowMs)
-      throw this.#createLateFailure(`but it hadn't been sent by ${node.nowMs} ms`);
+      this.#failLate(`but it hadn't been sent by ${node.nowMs} ms`);
   }
 
   /** Answers the rest of the current load test, newest request first, with delays that vary from one to the next. */
   finish(): void {
-    const spreadMs = this.#random.size(1, 50);
+    const spreadMs = this.random.size(1, 50);
     for (let i = 0; this.#test && !this.#test.isReported; i++) {
-      this.#node.advance(1 + ((7 * i) % spreadMs));
+      this.node.advance(1 + ((7 * i) % spreadMs));
       const id = [...this.#unansweredIds].at(-1);
-      if (id === undefined) this.#node.advance(this.#test.intervalMs);
+      if (id === undefined) this.node.advance(this.#test.intervalMs);
       else this.#respond(id);
       this.check();
     }

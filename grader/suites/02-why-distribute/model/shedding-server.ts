@@ -1,7 +1,9 @@
 import { app, type NodeId } from "#lib/sim";
 import { formatMessage, pluralize, type Trace } from "#lib/trace";
 import type { Exercise, OverloadMessage, SheddingConfig } from "#protocol/02-why-distribute";
-import { AssertionFailure, assertThat, type Choices, drawTime, NodeDriver } from "../../../testkit/index.ts";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { assertThat, type Choices, drawTime, fail, NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 
 /** The complications that a test adds to distinct attempts that never expire. */
 export interface ServerFeatures {
@@ -34,6 +36,8 @@ export class SheddingServerModel {
   readonly #history = new Map<string, SentAttempt>();
   /** The deadline of each waiting attempt, by name. */
   readonly #waitingDeadlines = new Map<string, number>();
+  /** The attempts that the worker has ever finished. */
+  readonly #finished = new Set<string | undefined>();
   #executing: string | undefined;
   /** The attempt that the worker has just finished, until its client is told. */
   #executed: string | undefined;
@@ -117,6 +121,7 @@ export class SheddingServerModel {
   }
 
   finishJob(): void {
+    this.#finished.add(this.#executing);
     [this.#executed, this.#executing] = [this.#executing, undefined];
     this.#node.deliver(app, { type: "Executed" });
     this.advance(0);
@@ -128,16 +133,19 @@ export class SheddingServerModel {
     const { nowMs } = this.#node;
     assertThat(
       this.#executed === undefined,
-      `Missing reply (invariant 14): the worker finished ${this.#executed} at ${nowMs} ms. Expected Served at once, got nothing`,
+      anomalies.missingReply,
+      `the worker finished ${this.#executed} at ${nowMs} ms. Expected Served at once, got nothing`,
     );
     const [oldest] = this.#waitingDeadlines.keys();
     assertThat(
       this.#executing !== undefined || oldest === undefined,
-      `Unanswered attempt (invariant 14): the worker is idle at ${nowMs} ms. Expected s to have executed or rejected ${oldest}, but it has done neither`,
+      anomalies.unansweredAttempt,
+      `the worker is idle at ${nowMs} ms. Expected s to have executed or rejected ${oldest}, but it has done neither`,
     );
     assertThat(
       this.#waitingDeadlines.size <= this.#config.maxQueue,
-      `Queue too long (invariant 14): at ${nowMs} ms, s has neither executed nor rejected ${pluralize(this.#waitingDeadlines.size, "attempt")}. Expected at most ${this.#config.maxQueue}`,
+      anomalies.queueTooLong,
+      `at ${nowMs} ms, s has neither executed nor rejected ${pluralize(this.#waitingDeadlines.size, "attempt")}. Expected at most ${this.#config.maxQueue}`,
     );
   }
 
@@ -150,17 +158,24 @@ export class SheddingServerModel {
   #onSend(to: NodeId, sent: OverloadMessage): void {
     const { nowMs } = this.#node;
     const { serviceMs, marginMs, maxQueue } = this.#config;
-    const fail = (anomaly: string, reason: string) =>
-      new AssertionFailure(
-        `${anomaly}: s sent ${formatMessage(sent)} to ${to} at ${nowMs} ms, but ${reason}`,
+    const reject = (anomaly: DeclaredAnomaly, reason: string) =>
+      fail(
+        anomaly.of(to, "id" in sent ? sent.id : undefined),
+        `s sent ${formatMessage(sent)} to ${to} at ${nowMs} ms, but ${reason}`,
       );
     const isReply = sent.type === "Served" || sent.type === "Rejected";
     if (!("attempt" in sent) || (to === app ? sent.type !== "Execute" : !isReply))
-      throw fail("Misdirected message", "only Execute goes to app, and only Served and Rejected to clients");
+      return reject(
+        anomalies.misdirectedMessage,
+        "only Execute goes to app, and only Served and Rejected to clients",
+      );
     const name = nameAttempt({ ...sent, client: sent.type === "Execute" ? sent.client : to });
     if (sent.type === "Served") {
       if (name !== this.#executed)
-        throw fail("Wrong reply (invariant 14)", `the worker hasn't just finished ${name}`);
+        reject(
+          this.#finished.has(name) ? anomalies.strayMessage : anomalies.falseSuccess,
+          `the worker hasn't just finished ${name}`,
+        );
       this.#executed = undefined;
       return;
     }
@@ -168,23 +183,21 @@ export class SheddingServerModel {
     if (deadlineMs === undefined) {
       const state =
         name === this.#executing ? "is already executing" : "has been handled already, or never arrived";
-      throw fail("Attempt not waiting (invariant 14)", `${name} ${state}`);
+      return reject(anomalies.attemptNotWaiting, `${name} ${state}`);
     }
     const readyMs = nowMs + serviceMs + marginMs;
     const timing = `Its deadline is ${deadlineMs} ms, and with serviceMs ${serviceMs} and marginMs ${marginMs}, it needs until ${readyMs} ms`;
     if (sent.type === "Execute") {
-      if (this.#executing)
-        throw fail("Worker busy (invariant 14)", `it is still executing ${this.#executing}`);
-      if (readyMs > deadlineMs)
-        throw fail("Wasted work (invariant 15)", `that attempt has expired. ${timing}`);
+      if (this.#executing) reject(anomalies.workerBusy, `it is still executing ${this.#executing}`);
+      if (readyMs > deadlineMs) reject(anomalies.wastedWork, `that attempt has expired. ${timing}`);
       this.#executing = name;
     } else if (readyMs <= deadlineMs) {
       const viableCount = [...this.#waitingDeadlines.values()].filter((ms) => readyMs <= ms).length;
       // An idle worker takes one of them, which then doesn't have to wait.
       const waitingCount = viableCount - Number(this.#executing === undefined);
       if (waitingCount <= maxQueue)
-        throw fail(
-          "Needless rejection (invariant 15)",
+        reject(
+          anomalies.needlessRejection,
           `that attempt is viable, and only ${pluralize(waitingCount, "viable attempt")} would have to wait, with room for ${maxQueue}. ${timing}`,
         );
     }

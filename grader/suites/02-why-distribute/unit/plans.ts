@@ -11,6 +11,7 @@ import {
   type Stage,
 } from "#protocol/02-why-distribute";
 import { assertThat, type Choices, checkProperty } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 
 /** The arguments of one call to `recommend`. */
 export interface PlannerInput {
@@ -110,7 +111,8 @@ export function forEachRecommendation(
       const actual = recommend(input.requirements, input.machines);
       assertThat(
         Boolean(actual?.plan) && Array.isArray(actual?.reasons),
-        `Feasible plan missed (invariant 9): ${formatInput(input)}. Expected a plan in stage ${lowest} with its reasons, got ${formatValue(actual)}`,
+        anomalies.feasiblePlanMissed,
+        `${formatInput(input)}. Expected a plan in stage ${lowest} with its reasons, got ${formatValue(actual)}`,
       );
       check({ input, ...(actual as Recommendation), lowest });
     },

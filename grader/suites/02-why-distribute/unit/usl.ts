@@ -1,7 +1,8 @@
 import { Stream } from "#lib/random";
 import { pluralize } from "#lib/trace";
 import type { Exercise, Measurement, UslModel } from "#protocol/02-why-distribute";
-import { AssertionFailure, assertThat, type Choices, varyNumber } from "../../../testkit/index.ts";
+import { assertThat, type Choices, fail, varyNumber } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 
 /** Returns the throughput that the USL predicts. This is the grader's reference implementation. */
 export function evaluateUsl({ contention, coherency, nodeThroughput }: UslModel, nodes: number): number {
@@ -74,13 +75,14 @@ export function assertFit(
   { from, to, tolerance }: { from: number; to: number; tolerance: number },
 ): void {
   const fitted = fitUsl(measurements);
-  assertThat(Boolean(fitted), `Expected fitUsl to return a model, got ${fitted}`);
+  assertThat(Boolean(fitted), anomalies.poorFit, `expected fitUsl to return a model, got ${fitted}`);
   for (let nodes = from; nodes <= to; nodes++) {
     const [actual, expected] = [evaluateUsl(fitted, nodes), evaluateUsl(model, nodes)];
     if (Math.abs(actual - expected) <= tolerance * expected) continue;
     const data = measurements.map((point) => `${point.nodes} → ${point.throughput.toFixed(1)}`).join(", ");
-    throw new AssertionFailure(
-      `Poor fit (invariant 5): given ${data} (nodes → requests/s), fitUsl returned ${formatModel(fitted)}. For its prediction at ${pluralize(nodes, "node")}, expected ${expected.toFixed(1)} ± ${100 * tolerance}%, got ${actual.toFixed(1)}`,
+    fail(
+      anomalies.poorFit,
+      `given ${data} (nodes → requests/s), fitUsl returned ${formatModel(fitted)}. For its prediction at ${pluralize(nodes, "node")}, expected ${expected.toFixed(1)} ± ${100 * tolerance}%, got ${actual.toFixed(1)}`,
     );
   }
 }
