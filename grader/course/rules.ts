@@ -148,7 +148,7 @@ export const { rules: commonRules, anomalies: commonAnomalies } = defineRules(
       anomalies: { failedExample: "Failed example" },
     },
     oneResult: {
-      class: "safety",
+      class: "progress",
       statement: "a duplicate of a reply tells the application nothing new",
       anomalies: { duplicateReply: "Duplicate reply" },
     },

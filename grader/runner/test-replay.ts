@@ -14,6 +14,8 @@ export interface TestReplay extends TestName {
   readonly base: number;
   /** The seed of the generated run. It is absent for a whole test. */
   readonly run?: number;
+  /** The name of the run's series, such as "delay", if it isn't one of the test's ordinary runs. */
+  readonly series?: string;
 }
 
 /** Returns the short name of a test and its failure: "11.2/test3" is the third test of part 11.2. */
@@ -30,21 +32,23 @@ export function parseTestName(text: string): TestName | undefined {
 /**
  * Returns the replay string of a test, which is its short name and its seeds. Where the run's seed implies the base
  * seed, one number suffices: "11.2/test3:41". Otherwise the form is "11.2/test3:BASE:RUN". Run 0 is the whole test.
+ * The name of a series comes last: "11.2/test3:41:delay".
  */
-export function formatTestReplay({ base, run, ...name }: TestReplay): string {
+export function formatTestReplay({ base, run, series, ...name }: TestReplay): string {
   const seed = run ?? base * seedsPerBase;
   const isSequential = base <= maxSequentialBase && Math.floor(seed / seedsPerBase) === base;
-  return `${formatTestName(name)}:${isSequential ? seed : `${base}:${run ?? 0}`}`;
+  return `${formatTestName(name)}:${isSequential ? seed : `${base}:${run ?? 0}`}${series ? `:${series}` : ""}`;
 }
 
 /** Parses the replay string of a test, or returns undefined for any other string. */
 export function parseTestReplay(text: string): TestReplay | undefined {
-  const [, name = "", baseText, seedText] = /^([^:]+):(?:(\d+):)?(\d+)$/.exec(text.trim()) ?? [];
+  const [, name = "", baseText, seedText, series] =
+    /^([^:]+):(?:(\d+):)?(\d+)(?::(delay|withhold))?$/.exec(text.trim()) ?? [];
   const [test, seed] = [parseTestName(name), Number(seedText)];
   const base = baseText === undefined ? Math.floor(seed / seedsPerBase) : Number(baseText);
   if (!test || !Number.isSafeInteger(seed) || !Number.isSafeInteger(base)) return undefined;
   const isWholeTest = baseText === undefined ? seed % seedsPerBase === 0 : seed === 0;
-  return isWholeTest ? { ...test, base } : { ...test, base, run: seed };
+  return isWholeTest ? { ...test, base } : { ...test, base, run: seed, ...(series && { series }) };
 }
 
 /** Returns the replay string that stands for a whole test, given its short name and the base seed. */

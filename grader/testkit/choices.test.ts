@@ -106,7 +106,7 @@ test("a property reports a later safety violation instead of an earlier, lesser 
     let run = 0;
     checkProperty(() => {
       run++;
-      if (run === 2) throw new TypeError("undefined is not a function");
+      if (run === 2) throw new Error("unknown transaction");
       if (run === unsafeRun || run === 1)
         fail(run === 1 ? anomalies.stall : anomalies.lostWrite, `run ${run}`);
     });

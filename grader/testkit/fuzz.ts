@@ -14,7 +14,7 @@ import { reportProgress } from "../runner/worker/progress.ts";
 import { defaultRuns, getRunSeed, getSettings } from "../runner/worker/settings.ts";
 import { addTestNote } from "../runner/worker/test-notes.ts";
 import { AssertionFailure } from "./assert.ts";
-import { WorstFailure } from "./worst-failure.ts";
+import { maxFailuresPerSeries, WorstFailure } from "./worst-failure.ts";
 
 /** Options for {@link fuzz} and {@link runScenario}. */
 export interface FuzzOptions {
@@ -65,25 +65,27 @@ export async function fuzz<Exercise extends object>(
   const { minCompleted = 1 } = options;
   let completed = 0;
   const maxRuns = Math.max(runs, defaultRuns);
+  let failureCount = 0;
   const worst = new WorstFailure<RunResult>();
   for (let i = 0; i < maxRuns; i++) {
     // Even correct code completes few operations in some runs, so extend a short fuzz run before failing it for that.
-    if (i >= runs && (worst.chosen || completed >= i * minCompleted)) break;
-    if (i % Math.ceil(runs / 50) === 0 && !worst.chosen)
+    if (i >= runs && (worst.hasFailed || completed >= i * minCompleted)) break;
+    if (i % Math.ceil(runs / 50) === 0)
       reportProgress(`${i} of ${i < runs ? runs : maxRuns} runs of ${scenario.name} were done`);
     const result = runUntilDecided(scenario, submission, getRunSeed(scenario.name, i + 1));
     const { failure } = result;
     if (failure) {
       const anomaly = failure.kind === "undecided" ? commonAnomalies.undecidedHistory : failure.anomaly;
-      if (worst.add(result, anomaly, failure.error)) break;
+      if (worst.add(result, anomaly, failure.error) || ++failureCount >= maxFailuresPerSeries) break;
     }
-    if (worst.chosen) continue;
+    if (worst.hasFailed) continue;
     if (i % 50 === 0) assertDeterministic(scenario, submission, result);
     completed += result.completed;
     for (const kind of result.faultCounts.keys()) runsByFault.set(kind, (runsByFault.get(kind) ?? 0) + 1);
     hashes.push(result.hash);
   }
-  if (worst.chosen?.failure) throw toRunError(scenario, submission, worst.chosen, worst.chosen.failure);
+  const failed = worst.finish();
+  if (failed?.failure) throw toRunError(scenario, submission, failed, failed.failure);
   await assertNoSharedState(scenario, submission, getRunSeed(scenario.name, 1));
   const runCount = hashes.length;
   assertNotVacuous(scenario, runCount, completed, runsByFault, runCount * minCompleted);

@@ -1,8 +1,13 @@
-import { clearReachedTodos, takeRunawayLocation } from "#lib/exercise";
+import { clearReachedTodos, getReachedTodos, takeRunawayLocation } from "#lib/exercise";
 import type { Anomaly } from "#lib/sim";
+import { commonAnomalies } from "../course/rules.ts";
 
-/** The search gives up after this many failing runs, because a run that stalls takes much longer than one that passes. */
-const maxFailures = 12;
+/** A series of runs is abandoned after this many failures, because a run that stalls takes longer than one that passes. */
+export const maxFailuresPerSeries = 12;
+
+/** These errors would only occur again in the next run, most of them slowly. */
+const fatalErrors = ["NotImplemented", "RunawayLoop", "ModuleLoadError", "MisuseError", "RangeError"];
+const fatalAnomalies = [commonAnomalies.flood, commonAnomalies.misuse, commonAnomalies.undecidedHistory];
 
 /**
  * Chooses which of a test's failing runs to report. A safety violation caps the part, so a lesser failure in an early
@@ -10,33 +15,38 @@ const maxFailures = 12;
  */
 export class WorstFailure<Run> {
   #chosen: Run | undefined;
-  #count = 0;
+  #hasContinued = false;
 
-  /** The run to report, or undefined if none has failed. */
-  get chosen(): Run | undefined {
-    return this.#chosen;
+  /** Whether any run has failed. */
+  get hasFailed(): boolean {
+    return this.#chosen !== undefined;
   }
 
   /**
    * Records a failing run, and returns whether the search is over.
    *
-   * @param anomaly The anomaly that a check found, or undefined if the run ended with an exception.
-   * @param error The exception, if there was one.
+   * @param anomaly The anomaly that a check found, if one did.
+   * @param error The exception that ended the run, if there was one.
    */
   add(run: Run, anomaly: Anomaly | undefined, error?: unknown): boolean {
     const isUnsafe = anomaly?.rule.class === "safety";
-    if (isUnsafe || this.#count === 0) this.#chosen = run;
-    else {
-      // Either would take precedence over the chosen failure when the test ends.
+    if (isUnsafe || !this.hasFailed) this.#chosen = run;
+    const isOver =
+      isUnsafe ||
+      getReachedTodos().length > 0 ||
+      fatalErrors.includes(String((error as Partial<Error> | null)?.name)) ||
+      fatalAnomalies.some(({ name }) => name === anomaly?.name);
+    this.#hasContinued ||= !isOver;
+    return isOver;
+  }
+
+  /** Ends the search, and returns the run to report, or undefined if none has failed. */
+  finish(): Run | undefined {
+    if (this.#hasContinued) {
+      // A `todo` or an endless loop in a later run would take precedence over the chosen failure when the test ends.
       clearReachedTodos();
       takeRunawayLocation();
     }
-    // Floods, endless loops and unfinished code would only fail again, and slowly.
-    const isOrdinary = error === undefined ? !anomaly?.rule.isImplicit : isOrdinaryError(error);
-    return isUnsafe || !isOrdinary || ++this.#count >= maxFailures;
+    return this.#chosen;
   }
-}
-
-function isOrdinaryError(error: unknown): boolean {
-  return (error as Partial<Error> | null)?.name === "TypeError";
 }

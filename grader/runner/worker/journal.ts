@@ -28,7 +28,7 @@ export interface TestOutcome {
   /** The replay string that reproduces the failing run. */
   readonly replay?: string;
   /** The seeds of the generated run that failed. Scoring turns them into a replay string. */
-  readonly seeds?: { readonly base: number; readonly run: number };
+  readonly seeds?: { readonly base: number; readonly run: number; readonly series?: string };
   /** The decisions of the generated run that `trace` shows. */
   readonly recording?: RunRecording;
   /** The path of the run's trace viewer page. */
