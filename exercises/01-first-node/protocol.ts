@@ -86,7 +86,7 @@ export type ClientMessage = Call | Done | ServerRequest | Reply;
 
 export interface ClientConfig {
   readonly server: NodeId;
-  /** The scale of the first backoff delay. See `Client` for the exact bounds. */
+  /** The scale of the first backoff delay. See `Client` for the formula. */
   readonly baseMs: number;
   /** The maximum delay between two attempts at the same request. */
   readonly capMs: number;
@@ -226,3 +226,21 @@ export interface Exercise {
     config: ProxyConfig,
   ) => Node<ProxyMessage, never>;
 }
+
+/*
+ * What the grader also accepts. You don't need to read this: the stubs describe
+ * one correct behavior, and these are the others.
+ *
+ * 01.2  IDs may have gaps. Other backoff formulas pass if:
+ *       - delays lie between 1 ms and `capMs`, and the first is at most
+ *         3 × `baseMs`;
+ *       - their mean grows by a factor of 1.5 per attempt until it nears
+ *         `capMs`, and then stays at or above `capMs` / 4;
+ *       - among 40 clients, each of the first three takes 6 distinct values,
+ *         the longest 10% above the shortest.
+ * 01.4  A duplicate `Read` may get the original reply, and a stale one none.
+ *       `Read`s and duplicates may raise the mark. The disk may take 20 further
+ *       `Add`s to shrink.
+ * 01.5  The budget may be timed from the first attempt, so a retry with no
+ *       budget may be ignored while its request is pending.
+ */

@@ -10,25 +10,16 @@ export type ProxyTimer = { readonly type: "Expired"; readonly client: NodeId; re
  * no disk, because the backend deduplicates. A request is identified by
  * `client` and `requestId` together, and any number may be pending.
  *
- * A request's budget is its `timeoutMs` minus `config.marginMs`.
+ * A request's budget is its `timeoutMs` minus `config.marginMs`. With a margin
+ * of 50 ms:
  *
- * Forwarding (invariant 8):
- * - Each `Request` with a positive budget goes to `config.backend` at once,
- *   unchanged except that the budget becomes its `timeoutMs`. That includes a
- *   client's retries, even of a request that has already had a response.
- * - Nothing else is sent to the backend. The proxy never retries on its own.
+ *     0 ms  c1 → f1  Request   timeoutMs = 300
+ *     0 ms  f1 → b1  Request   timeoutMs = 250
+ *   250 ms  f1 → c1  Response  outcome = "unknown", if b1 hasn't responded
  *
- * Responding (invariants 1, 4 and 5):
- * - A pending request gets exactly one `Response`, sent to its `client`: the
- *   backend's, unchanged, or else "unknown" with a null value as soon as the
- *   budget runs out. If the budget is 0 or less, that is immediately.
- * - A retry of a pending request doesn't earn a second response. You may time
- *   the budget from either the first attempt or the latest, so a retry with
- *   no budget may either end the wait with "unknown" or be ignored.
- * - After the response, late responses and timers for that request have no
- *   effect, until the client retries and makes it pending again.
- *
- * Measure time with timers, because `ctx.now` can jump.
+ * A pending request gets exactly one `Response`, however often it is retried.
+ * After that, late responses and timers for it have no effect, until the
+ * client retries and makes it pending again.
  */
 export class DeadlineProxy implements Node<ProxyMessage, ProxyTimer> {
   readonly config: ProxyConfig;
@@ -37,10 +28,28 @@ export class DeadlineProxy implements Node<ProxyMessage, ProxyTimer> {
     this.config = config;
   }
 
+  /**
+   * A `Request` with a positive budget goes to `config.backend` at once, with
+   * the budget as its `timeoutMs` (invariant 8). That includes a client's
+   * retries, each of which restarts the wait, even if the request has already
+   * had a response. The proxy never retries on its own. With a budget of 0 or
+   * less, it forwards nothing, and gives up immediately.
+   *
+   * A `Response` to a pending request goes to its `client`.
+   *
+   * Safety: apart from the timeout, both messages are passed on unchanged.
+   */
   onMessage(ctx: Context<ProxyMessage, ProxyTimer>, from: NodeId, message: ProxyMessage): void {
     return todo("01.5");
   }
 
+  /**
+   * Gives up on a request as soon as its budget runs out. Measure time with
+   * timers, because `ctx.now` can jump.
+   *
+   * Safety: giving up means responding "unknown" with a null value, and never
+   * "fail" (invariant 4).
+   */
   onTimer(ctx: Context<ProxyMessage, ProxyTimer>, timer: ProxyTimer): void {
     return todo("01.5");
   }

@@ -1,8 +1,9 @@
 import { test } from "vitest";
 import type { Exercise, ServerMessage } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
-import { checkNode, createMany } from "../../testkit/index.ts";
+import { assertEqual, checkNode, createMany } from "../../testkit/index.ts";
 import { ServerModel } from "./model/server.ts";
+import { anomalies } from "./rules.ts";
 import { assertReply, crashEverywhere, ServerHarness } from "./unit/server-harness.ts";
 
 const exercise: Exercise = work;
@@ -12,7 +13,12 @@ const createServer = () => new exercise.Server();
 /** Returns a server on which c1 has put five seats on sale. */
 function createStockedServer(): ServerHarness {
   const s1 = new ServerHarness(createServer);
-  assertReply(s1.add("c1", 1, 5), "Ok 5", `c1 added 5 to ${s1.seats}, which was 0.`, 11);
+  assertReply(
+    s1.add("c1", 1, 5),
+    "Ok 5",
+    anomalies.wrongResult.of(s1.seats),
+    `c1 added 5 to ${s1.seats}, which was 0.`,
+  );
   return s1;
 }
 
@@ -25,27 +31,57 @@ function checkServer(hasCrashes: boolean, runs: number): void {
 
 test("a counter starts at 0", () => {
   const s1 = new ServerHarness(createServer);
-  assertReply(s1.read(), "Ok 0", `A client read ${s1.seats}, which nobody had used.`, 11);
+  assertReply(
+    s1.read(),
+    "Ok 0",
+    anomalies.wrongResult.of(s1.seats),
+    `a client read ${s1.seats}, which nobody had used.`,
+  );
 });
 
 test("an Add returns the new value, and so does the next Read", () => {
   const s1 = createStockedServer();
-  assertReply(s1.add("c2", 7, -2), "Ok 3", `c2 added -2 to ${s1.seats}, which was 5.`, 11);
-  assertReply(s1.read(), "Ok 3", `A client read ${s1.seats}, which was 3.`, 11);
+  assertReply(
+    s1.add("c2", 7, -2),
+    "Ok 3",
+    anomalies.wrongResult.of(s1.seats),
+    `c2 added -2 to ${s1.seats}, which was 5.`,
+  );
+  assertReply(
+    s1.read(),
+    "Ok 3",
+    anomalies.wrongResult.of(s1.seats),
+    `a client read ${s1.seats}, which was 3.`,
+  );
   const other = s1.seats.toUpperCase();
   assertReply(
     s1.read(other),
     "Ok 0",
-    `A client read ${other}, which is a different counter from ${s1.seats}.`,
-    11,
+    anomalies.wrongResult.of(other),
+    `a client read ${other}, which is a different counter from ${s1.seats}.`,
   );
 });
 
 test("an Add that would make a counter negative is rejected and changes nothing", () => {
   const s1 = createStockedServer();
-  assertReply(s1.add("c1", 2, -6), "Rejected", `c1 added -6 to ${s1.seats}, which was 5.`, 11);
-  assertReply(s1.read(), "Ok 5", `A client read ${s1.seats} after an Add of -6 was rejected.`, 11);
-  assertReply(s1.add("c1", 3, -5), "Ok 0", `c1 sold all 5 seats, and a counter is allowed to reach 0.`, 11);
+  assertReply(
+    s1.add("c1", 2, -6),
+    "Rejected",
+    anomalies.wrongRejection.of(s1.seats),
+    `c1 added -6 to ${s1.seats}, which was 5.`,
+  );
+  assertReply(
+    s1.read(),
+    "Ok 5",
+    anomalies.wrongRejection.of(s1.seats),
+    `a client read ${s1.seats} after an Add of -6 was rejected.`,
+  );
+  assertReply(
+    s1.add("c1", 3, -5),
+    "Ok 0",
+    anomalies.wrongRejection.of(s1.seats),
+    `c1 sold all 5 seats, and a counter is allowed to reach 0.`,
+  );
 });
 
 // # Durability
@@ -58,16 +94,23 @@ test("an acknowledged write survives a crash", () => {
     assertReply(
       s1.read(counter),
       "Ok 5",
-      `Lost write: c1 added 5 to ${counter}. Then s1 crashed, and a client read it.`,
-      2,
+      anomalies.lostWrite.of(counter),
+      `c1 added 5 to ${counter}. Then s1 crashed, and a client read it.`,
+    );
+  const add = (counter: string, id: number) =>
+    assertReply(
+      s1.add("c1", id, 5, id, counter),
+      "Ok 5",
+      anomalies.wrongResult.of(counter),
+      `c1 added 5 to ${counter}, which was 0.`,
     );
   for (const [i, counter] of counters.entries()) {
-    assertReply(s1.add("c1", i + 1, 5, i + 1, counter), "Ok 5", `c1 added 5 to ${counter}, which was 0.`, 11);
+    add(counter, i + 1);
     s1.crashAndRestart();
     check(counter);
   }
   const more = createMany((i) => `${s1.seats}/${i}`);
-  for (const [i, counter] of more.entries()) s1.add("c1", 151 + i, 5, 151 + i, counter);
+  for (const [i, counter] of more.entries()) add(counter, 151 + i);
   s1.crashAndRestart();
   [...counters, ...more].forEach(check);
 });
@@ -79,8 +122,10 @@ test("a write is durable before it is acknowledged", () => {
     )) {
       const actual = s1.read();
       if (reply === "no reply" && actual === `Ok ${5 + amount}`) continue;
-      const situation = `Lost write: c1 added ${amount} to ${s1.seats}, which was 5, and got ${reply}; ${crash}. Then a client read it.`;
-      assertReply(actual, reply === "no reply" ? "Ok 5" : reply, situation, 2);
+      const situation = `c1 added ${amount} to ${s1.seats}, which was 5, and got ${reply}; ${crash}. Then a client read it.`;
+      // If the Add was rejected, nothing should have changed.
+      const expected = reply === "no reply" || reply === "Rejected" ? "Ok 5" : reply;
+      assertReply(actual, expected, anomalies.lostWrite.of(s1.seats), situation);
     }
   }
 });
@@ -90,3 +135,19 @@ test("a write is durable before it is acknowledged", () => {
 test("the server answers any sequence of requests correctly", () => checkServer(false, 50));
 
 test("the server answers any sequence of requests correctly, despite crashes", () => checkServer(true, 80));
+
+// # Costs and conventions
+
+test("a counter may have the name of an inherited property, such as __proto__", () => {
+  const s1 = createStockedServer();
+  for (const [i, counter] of ["__proto__", "constructor"].entries()) {
+    const add = { type: "Add", requestId: i + 2, firstIncomplete: i + 2, counter, amount: 5 } as const;
+    const reply = s1.receiveAndSettle("c1", add)[0]?.message;
+    assertEqual(
+      reply?.type === "Ok" ? reply.value : (reply?.type ?? "no reply"),
+      5,
+      anomalies.inheritedName.of(counter),
+      `c1 added 5 to a new counter named "${counter}". Its value`,
+    );
+  }
+});

@@ -1,4 +1,286 @@
-// The tests of 01.2, by topic.
-import "./2-retries/calls.test.ts";
-import "./2-retries/backoff.test.ts";
-import "./2-retries/faults.test.ts";
+import { test } from "vitest";
+import { app } from "#lib/sim";
+import type { Add, ClientMessage, Done, Exercise } from "#protocol/01-first-node";
+import * as work from "#work/01-first-node";
+import {
+  assertEqual,
+  assertThat,
+  checkNode,
+  createMany,
+  fuzz,
+  LargeRun,
+  largeCount,
+  maxBatchMs,
+  vary,
+} from "../../testkit/index.ts";
+import { classifyOutcome } from "./cluster/outcomes.ts";
+import { ClientModel, type ClientModelOptions } from "./model/client.ts";
+import { anomalies } from "./rules.ts";
+import { scenarios } from "./scenarios.ts";
+import { ClientHarness } from "./unit/client-harness.ts";
+
+const exercise: Exercise = work;
+
+function checkClient(options: ClientModelOptions, runs: number, gradesMinorRules = false): void {
+  checkNode<ClientMessage>((random, node) => new ClientModel(exercise, options, random, node), {
+    runs,
+    gradesMinorRules,
+  });
+}
+
+/** Checks the messages to `app` after a reply to one of two calls. */
+function assertDone(actual: readonly Done[], expected: Done, situation: string): void {
+  const [done] = actual;
+  const truth = done?.callId === expected.callId ? expected : undefined;
+  const isKnown = done?.callId === "call-1" || done?.callId === "call-2";
+  const wrong = isKnown ? classifyOutcome(done, truth) : anomalies.malformedMessage;
+  const anomaly = actual.length === 1 ? wrong : done ? anomalies.extraOutcome : anomalies.missingOutcome;
+  assertEqual(actual, [expected], anomaly.of(expected.callId), `${situation}. The messages to \`app\``);
+}
+
+/** Checks the first ID after a crash against those from before it. */
+function assertFreshId(nextId: number, usedIds: readonly number[]): void {
+  const maxId = Math.max(...usedIds);
+  assertThat(
+    nextId > maxId,
+    (usedIds.includes(nextId) ? anomalies.reusedId : anomalies.unorderedId).of(nextId),
+    `c1 made ${usedIds.length} calls, with IDs up to ${maxId}, and crashed. Expected a higher ID next, got ${nextId}`,
+  );
+}
+
+/**
+ * Returns the first two numbers of calls after which a client that reserves IDs in blocks is about to reserve more. Its
+ * disk is furthest behind then, and random crashes would rarely hit that exact call.
+ */
+function findBlockEnds(): number[] {
+  const c1 = new ClientHarness(exercise.Client);
+  const disks = createMany(() => {
+    c1.completeCall();
+    const { records, first, entries } = c1.node.disk;
+    return JSON.stringify([[...records], first, entries.length]);
+  });
+  const isBlockEnd = (i: number) => disks[i] === disks[i - 1] && disks[i] !== disks[i + 1];
+  return disks.flatMap((_, i) => (isBlockEnd(i) ? [i + 1] : [])).slice(0, 2);
+}
+
+// # Calls
+
+test("a retry has the same ID as the first attempt", () => {
+  const c1 = new ClientHarness(exercise.Client);
+  const requestId = c1.call(2000);
+  c1.advance(1000);
+  const ids = [...c1.attempts.keys()].join(", ");
+  assertThat(
+    c1.attempts.size === 1,
+    anomalies.changedId.of(requestId),
+    `c1 retried a call. Expected every attempt to be request ${requestId}, got ${ids}`,
+  );
+  assertThat(
+    c1.listDelays(requestId).length > 0,
+    anomalies.missingRetry.of(requestId),
+    "a call got no reply for 1,000 ms. Expected retries, got none",
+  );
+});
+
+test("Ok completes its call as ok, and Rejected as fail", () => {
+  const c1 = new ClientHarness(exercise.Client);
+  const [first, second] = [c1.call(2000), c1.call(2000)];
+  c1.reply({ type: "Ok", requestId: second, value: 4 });
+  assertDone(
+    c1.done.splice(0),
+    { type: "Done", callId: "call-2", outcome: "ok", value: 4 },
+    "s1 replied Ok 4 to the second of two calls",
+  );
+  c1.reply({ type: "Rejected", requestId: first });
+  assertDone(
+    c1.done,
+    { type: "Done", callId: "call-1", outcome: "fail", value: null },
+    "s1 replied Rejected to the first call",
+  );
+});
+
+test("a call that times out completes as unknown", () => {
+  const c1 = new ClientHarness(exercise.Client);
+  c1.call(700);
+  c1.advance(699 - c1.node.nowMs);
+  assertEqual(
+    c1.done,
+    [],
+    anomalies.prematureTimeout.of("call-1"),
+    "the messages to `app` 699 ms into a call with a timeout of 700 ms",
+  );
+  c1.advance(1 + maxBatchMs);
+  const [done] = c1.done;
+  assertThat(
+    done !== undefined,
+    anomalies.missedDeadline.of("call-1"),
+    "a timeout of 700 ms passed without a reply. Expected a Done, got none",
+  );
+  assertThat(
+    done.outcome === "unknown",
+    classifyOutcome(done).of("call-1"),
+    `the call timed out, and c1 can't tell a lost request from a lost reply. Expected "unknown", got "${done.outcome}"`,
+  );
+});
+
+// # Under faults
+
+test("each call is retried and completes once, over an unreliable network", () =>
+  checkClient({ hasCrashes: false }, 60));
+
+test("calls stay correct when the client crashes", () => {
+  checkClient({ hasCrashes: true }, 60);
+  for (const count of findBlockEnds()) {
+    const c1 = new ClientHarness(exercise.Client);
+    const usedIds = createMany(() => c1.completeCall(), count);
+    c1.node.crash();
+    c1.node.restart(new exercise.Client(c1.config));
+    assertFreshId(c1.completeCall(), usedIds);
+  }
+});
+
+// # At scale
+
+test("hundreds of concurrent calls don't interfere with each other", () => {
+  checkClient({ hasCrashes: true, maxBurst: 300 }, 3);
+});
+
+test("any number of calls may be in flight, for any length of time", () => {
+  const [capMs, ids] = [50, new Set<number>()];
+  const c1 = new LargeRun<ClientMessage>({
+    self: "c1",
+    peers: ["s1"],
+    createNode: () => new exercise.Client({ server: "s1", baseMs: capMs, capMs }),
+    respond(_server, message) {
+      const { requestId, amount } = message as Add;
+      ids.add(requestId);
+      return { type: "Ok", requestId, value: amount };
+    },
+  });
+  const call = (amount: number) => {
+    const operation = { type: "Add", counter: vary("seats"), amount } as const;
+    c1.deliver(app, { type: "Call", callId: `call-${amount}`, operation, timeoutMs: 2 * largeCount * capMs });
+    return amount;
+  };
+  const assertCompletes = (amounts: number[], situation: string) => {
+    c1.runHealthy(2 * capMs, () => c1.results.length >= amounts.length);
+    c1.settle();
+    const results = c1.results.splice(0) as Done[];
+    const byId = new Map(results.map((done) => [done.callId, done]));
+    const failed = amounts.find((amount) => byId.get(`call-${amount}`)?.value !== amount);
+    assertThat(
+      failed === undefined && results.length === amounts.length,
+      anomalies.missingOutcome,
+      `${situation}, and then s1 answered every request. Expected one Done with ok for each call, got ${results.length} in all${failed === undefined ? "" : `, and ${byId.get(`call-${failed}`)?.outcome ?? "none"} for call-${failed}`}`,
+    );
+  };
+  const amounts = createMany(call);
+  c1.runOutage(maxBatchMs);
+  c1.network.inFlight.length = 0;
+  assertCompletes(amounts, `${largeCount} calls were made at once. Their first attempts were lost`);
+  c1.network.inFlight.length = 0;
+  c1.crash();
+  const usedIds = [...ids];
+  ids.clear();
+  call(largeCount);
+  c1.runOutage(largeCount * capMs);
+  c1.network.inFlight.length = 0;
+  assertCompletes(
+    [largeCount],
+    `a call got no reply for half of its timeout, which is ${largeCount} times capMs`,
+  );
+  assertFreshId(Math.min(...ids), usedIds);
+});
+
+const longTimeoutMs = 10_000_000;
+
+/** Returns the first `delayCount` delays of clients that get no reply, as one list per attempt. */
+function sampleDelays(baseMs: number, clientCount: number, delayCount: number): number[][] {
+  const config = { server: "s1", baseMs, capMs: 100_000 };
+  const byClient = Array.from({ length: clientCount }, (_, i) => {
+    const c1 = new ClientHarness(exercise.Client, 1000 + i, config);
+    const requestId = c1.call(longTimeoutMs);
+    c1.advance(delayCount * config.capMs + 1000, () => c1.listDelays(requestId).length >= delayCount);
+    const delays = c1.listDelays(requestId);
+    assertThat(
+      delays.length >= delayCount,
+      anomalies.missingRetry.of(requestId),
+      `request ${requestId} got no reply. Expected at least ${delayCount} retries with that ID, got ${delays.length}`,
+    );
+    return delays;
+  });
+  return Array.from({ length: delayCount }, (_, k) => byClient.map((delays) => delays[k] as number));
+}
+
+function computeMean(values: readonly number[]): number {
+  return Math.round(values.reduce((sum, value) => sum + value, 0) / values.length);
+}
+
+// # Backoff
+
+// These tests are statistical. Their clients' seeds are fixed, so that the verdict doesn't depend on the base seed.
+
+test("the mean delay grows exponentially", () => {
+  const means = sampleDelays(10, 200, 7).map(computeMean);
+  // Three attempts at a factor of 1.5 give 3.4. The rest is room for sampling error.
+  assertThat(
+    means.slice(3).every((mean, k) => mean >= 2.2 * (means[k] as number)),
+    anomalies.missingBackoff,
+    `over 200 clients with baseMs 10 and capMs 100,000, expected each mean delay to be at least 1.5 times the previous one, got ${means.join(", ")} ms`,
+  );
+});
+
+test("jitter spreads out the retries of clients that start together", () => {
+  for (const [k, delays] of sampleDelays(100, 40, 3).entries()) {
+    const [min, max, distinctCount] = [Math.min(...delays), Math.max(...delays), new Set(delays).size];
+    assertThat(
+      distinctCount >= 6 && max >= 1.1 * min,
+      anomalies.thunderingHerd,
+      `40 clients with baseMs 100 all waited ${min === max ? `exactly ${min}` : `${min} to ${max}`} ms before retry ${k + 1}. Expected at least 6 distinct delays, the longest 10% above the shortest, got ${distinctCount}. Draw each delay from ctx.random`,
+    );
+  }
+});
+
+test("a call keeps retrying at its own slow pace, however long it waits and whatever other calls do", () => {
+  for (const isBusy of [false, true]) {
+    const byClient = Array.from({ length: 8 }, (_, i) => sampleLongWait(2000 + i, isBusy));
+    const count = Math.min(...byClient.map((delays) => delays.length));
+    for (let k = 10; k + 10 <= count; k += 5) {
+      const mean = computeMean(byClient.flatMap((delays) => delays.slice(k, k + 10)));
+      assertThat(
+        mean >= 160,
+        isBusy ? anomalies.sharedBackoff : anomalies.collapsedBackoff,
+        `${isBusy ? "while other calls came and went, one" : "a call"} got no reply. With baseMs 50 and capMs 800, expected a mean delay of at least 200 ms after attempts ${k + 1} to ${k + 10}, got ${mean} ms`,
+      );
+    }
+  }
+});
+
+/** Returns the delays of a call that gets no reply. If `isBusy`, other calls start and succeed in the meantime. */
+function sampleLongWait(seed: number, isBusy: boolean): number[] {
+  const c1 = new ClientHarness(exercise.Client, seed);
+  const requestId = c1.call(longTimeoutMs);
+  while (c1.listDelays(requestId).length < (isBusy ? 20 : 120)) {
+    if (isBusy) c1.reply({ type: "Ok", requestId: c1.call(1000), value: 1 });
+    c1.advance(isBusy ? 150 : 800);
+    const times = c1.attempts.get(requestId) ?? [];
+    const silentMs = c1.node.nowMs - (times.at(-1) ?? 0);
+    assertThat(
+      silentMs <= 800 + maxBatchMs,
+      anomalies.lateRetry.of(requestId),
+      `attempt ${times.length} at request ${requestId} got no reply. With capMs 800, expected another within 800 ms, got none in ${silentMs} ms`,
+    );
+  }
+  return c1.listDelays(requestId);
+}
+
+// # Under faults
+
+test("every call completes once, on time and correctly, under random faults", async () => {
+  await fuzz(scenarios.retry, exercise);
+});
+
+// # Costs and conventions
+
+test("a finished call is neither retried nor counted in firstIncomplete", () =>
+  checkClient({ hasCrashes: true }, 15, true));

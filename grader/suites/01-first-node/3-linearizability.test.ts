@@ -7,8 +7,9 @@ import {
   type RecordedOperation,
 } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
-import { AssertionFailure, assertThat, checkProperty, vary } from "../../testkit/index.ts";
+import { assertThat, checkProperty, fail, vary } from "../../testkit/index.ts";
 import { drawCandidate, drawHistory } from "./model/histories.ts";
+import { anomalies } from "./rules.ts";
 import {
   enumerateOrders,
   eraseResult,
@@ -25,8 +26,9 @@ function compareCheckers(history: CounterHistory, order: readonly string[]): voi
   const violation = findViolation(history, order);
   const result: unknown = exercise.isLinearization(history, order);
   if (result === (violation === undefined)) return;
-  const reason = violation ?? "the order respects real time and reproduces every result";
-  throw new AssertionFailure(
+  const reason = violation?.text ?? "the order respects real time and reproduces every result";
+  fail(
+    violation?.anomaly ?? anomalies.rejectedOrder,
     `isLinearization(history, [${order.join(", ")}]): ${reason}. Expected ${violation === undefined}, got ${JSON.stringify(result)}.\n${formatOperations(history).join("\n")}`,
   );
 }
@@ -46,31 +48,37 @@ function checkVerdict(name: HistoryName): void {
   if (fields.linearizable === true) {
     assertThat(
       Array.isArray(fields.order),
-      `${name}: expected a linearizable verdict to have an order, a list of names, got ${JSON.stringify(verdict)}.`,
+      anomalies.malformedVerdict.of(name),
+      `for ${name}, expected a linearizable verdict to have an order, a list of names, got ${JSON.stringify(verdict)}.`,
     );
     const violation = findViolation(history, fields.order as string[]);
     assertThat(
       violation === undefined,
-      `${name}: [${(fields.order as string[]).join(", ")}] is not a linearization: ${violation} (${formatInline(history)}).`,
+      anomalies.wrongOrder.of(name),
+      `in ${name}, [${(fields.order as string[]).join(", ")}] is not a linearization: ${violation?.text} (${formatInline(history)}).`,
     );
     return;
   }
   assertThat(
     fields.linearizable === false,
-    `${name}: expected a verdict with linearizable: true or false, got ${JSON.stringify(verdict)}.`,
+    anomalies.malformedVerdict.of(name),
+    `for ${name}, expected a verdict with linearizable: true or false, got ${JSON.stringify(verdict)}.`,
   );
   assertThat(
     findLinearization(history) === undefined,
-    `${name}: your verdict is that the history isn't linearizable, but it has a linearization (${formatInline(history)}).`,
+    anomalies.missedLinearization.of(name),
+    `your verdict is that ${name} isn't linearizable, but it has a linearization (${formatInline(history)}).`,
   );
   const culprit = history.find((operation) => operation.name === fields.culprit);
   assertThat(
     culprit !== undefined && culprit.result !== null,
-    `${name}: expected the culprit to be a completed operation, got ${JSON.stringify(fields.culprit)} (${formatInline(history)}).`,
+    anomalies.wrongCulprit.of(name),
+    `in ${name}, expected the culprit to be a completed operation, got ${JSON.stringify(fields.culprit)} (${formatInline(history)}).`,
   );
   assertThat(
     findLinearization(eraseResult(history, (culprit as RecordedOperation).name)) !== undefined,
-    `${name}: ${culprit?.name} is not the culprit, because no other result for it would make the history linearizable (${formatInline(history)}).`,
+    anomalies.wrongCulprit.of(name, culprit.name),
+    `in ${name}, ${culprit?.name} is not the culprit, because no other result for it would make the history linearizable (${formatInline(history)}).`,
   );
 }
 

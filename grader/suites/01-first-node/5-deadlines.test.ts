@@ -1,20 +1,22 @@
 import { test } from "vitest";
 import { NodeHarness } from "#lib/sim";
-import type { Exercise, ProxyMessage, Request } from "#protocol/01-first-node";
+import type { Exercise, ProxyMessage, Request, Response } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
 import {
-  AssertionFailure,
   assertEqual,
   assertThat,
   checkNode,
   createMany,
+  fail,
   fuzz,
   largeCount,
   maxBatchMs,
   receiveAndSettle,
   vary,
 } from "../../testkit/index.ts";
-import { ProxyModel, type ProxyModelOptions } from "./model/proxy.ts";
+import { classifyOutcome } from "./cluster/outcomes.ts";
+import { classifyForward, ProxyModel, type ProxyModelOptions } from "./model/proxy.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
@@ -34,23 +36,32 @@ function startRequest() {
   return { f1, request, sent: receiveAndSettle(f1, "c1", request) };
 }
 
-function checkProxy(options: ProxyModelOptions, runs: number): void {
-  checkNode<ProxyMessage>((random, node) => new ProxyModel(exercise, options, random, node), { runs });
+function checkProxy(options: ProxyModelOptions, runs: number, gradesMinorRules = false): void {
+  checkNode<ProxyMessage>((random, node) => new ProxyModel(exercise, options, random, node), {
+    runs,
+    gradesMinorRules,
+  });
 }
 
 // # Deadlines
 
 test("a Request is forwarded with its budget, and the response is relayed", () => {
   const { f1, request, sent } = startRequest();
+  const expected = { ...request, timeoutMs: 250 };
+  const forwarded = sent.find(({ message }) => message.type === "Request")?.message as Request | undefined;
   assertEqual(
     sent,
-    [{ to: "b1", message: { ...request, timeoutMs: 250 } }],
+    [{ to: "b1", message: expected }],
+    (forwarded ? classifyForward(forwarded, expected) : anomalies.unsentRequest).of("c1", 7),
     "f1's messages for a Request with a timeout of 300 ms, given a margin of 50 ms",
   );
   const response = { type: "Response", client: "c1", requestId: 7, outcome: "ok", value: 8 } as const;
+  const relayed = receiveAndSettle(f1, "b1", response);
+  const actual = relayed[0]?.message as Response | undefined;
   assertEqual(
-    receiveAndSettle(f1, "b1", response),
+    relayed,
     [{ to: "c1", message: response }],
+    (actual ? classifyOutcome(actual, response) : anomalies.missingOutcome).of("c1", 7),
     "f1's messages after b1 responded",
   );
 });
@@ -58,15 +69,22 @@ test("a Request is forwarded with its budget, and the response is relayed", () =
 test("the proxy responds unknown when the budget runs out", () => {
   const { f1 } = startRequest();
   const early = f1.advance(249 - f1.nowMs).filter(({ to }) => to === "c1");
-  assertEqual(early, [], "f1's messages to c1 before the budget of 250 ms ran out");
+  assertEqual(
+    early,
+    [],
+    anomalies.prematureTimeout.of("c1", 7),
+    "f1's messages to c1 before the budget of 250 ms ran out",
+  );
   const response = f1.advance(1 + maxBatchMs).find(({ to }) => to === "c1")?.message;
   assertThat(
     response?.type === "Response",
-    "Missed deadline: b1 hasn't responded within the budget of 250 ms. Expected a Response to c1, got none (invariant 5)",
+    anomalies.missedDeadline.of("c1", 7),
+    "b1 hasn't responded within the budget of 250 ms. Expected a Response to c1, got none",
   );
   assertThat(
     response.outcome === "unknown",
-    `b1 hasn't responded in 250 ms, so f1 can't know whether it executed the request. Expected "unknown", got "${response.outcome}" (invariant 4)`,
+    classifyOutcome(response).of("c1", 7),
+    `b1 hasn't responded in 250 ms, so f1 can't know whether it executed the request. Expected "unknown", got "${response.outcome}"`,
   );
 });
 
@@ -100,8 +118,9 @@ test("any number of requests may be pending", () => {
   for (const [id, actual] of outcomes) {
     const expected = id % 2 === 0 ? "ok" : "unknown";
     if (actual.join() === expected) continue;
-    throw new AssertionFailure(
-      `f1 received ${largeCount} requests at once, and b1 responded in time to those with even IDs that reached it. For request ${id}, expected one Response with ${expected}, got ${actual.join(" and ") || "none"} (invariant 5)`,
+    fail(
+      (actual.length > 1 ? anomalies.extraOutcome : anomalies.missingOutcome).of("c1", id),
+      `f1 received ${largeCount} requests at once, and b1 responded in time to those with even IDs that reached it. For request ${id}, expected one Response with ${expected}, got ${actual.join(" and ") || "none"}`,
     );
   }
 });
@@ -111,3 +130,8 @@ test("any number of requests may be pending", () => {
 test("every Request gets a correct response on time, under random faults", async () => {
   await fuzz(scenarios.chain, exercise);
 });
+
+// # Costs and conventions
+
+test("a retry goes to the backend, even if the proxy has already seen the response", () =>
+  checkProxy({ hasFaults: true }, 20, true));

@@ -3,6 +3,7 @@ import type { NamedExploration } from "#lib/explore";
 import type { AnyNode, Context, NodeId } from "#lib/sim";
 import type { Exercise, ServerMessage } from "#protocol/01-first-node";
 import { countApplications, getUniqueAmount } from "./cluster/server-invariants.ts";
+import { anomalies } from "./rules.ts";
 
 /* A server and two clients: a cluster small enough to model-check, which finds the shortest counterexample. */
 
@@ -29,27 +30,24 @@ class Adder {
   }
 }
 
-const atMostOnce = never<ServerMessage>("an Add executes at most once (invariant 6)", (action) => {
+const atMostOnce = never<ServerMessage>(anomalies.duplicateExecution, (action) => {
   if (action.kind !== "send" || action.message.type !== "Ok") return undefined;
   const { to, message } = action;
   const index = countApplications(message.value).findIndex((digit) => digit > 1);
   if (index < 0) return undefined;
   const count = countApplications(message.value)[index];
-  return `Duplicate execution: s1 returned seats = ${message.value} to ${to}, which includes the Add of ${getUniqueAmount(index)} ${count} times`;
+  return `s1 returned seats = ${message.value} to ${to}, which includes the Add of ${getUniqueAmount(index)} ${count} times`;
 });
 
-const sameReplies = agreement<ServerMessage>(
-  "every reply to the same Add is identical (invariant 6)",
-  (action) => {
-    if (action.kind !== "send" || (action.message.type !== "Ok" && action.message.type !== "Rejected"))
-      return [];
-    const { to, message } = action;
-    const value = message.type === "Ok" ? message.value : null;
-    const reply = value === null ? "Rejected" : `Ok ${value}`;
-    const text = `s1 replied ${reply} to ${to}'s request ${message.requestId}`;
-    return { key: `${to} ${message.requestId}`, value, text };
-  },
-);
+const sameReplies = agreement<ServerMessage>(anomalies.changedReply, (action) => {
+  if (action.kind !== "send" || (action.message.type !== "Ok" && action.message.type !== "Rejected"))
+    return [];
+  const { to, message } = action;
+  const value = message.type === "Ok" ? message.value : null;
+  const reply = value === null ? "Rejected" : `Ok ${value}`;
+  const text = `s1 replied ${reply} to ${to}'s request ${message.requestId}`;
+  return { key: `${to} ${message.requestId}`, value, text };
+});
 
 export const explorations: { readonly [name: string]: NamedExploration<Exercise> } = {
   addsOnce: {

@@ -1,9 +1,10 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "01-first-node",
   title: "RPC, retries and idempotence",
-  safetyInvariants: [1, 2, 3, 4, 6, 9, 11],
+  rules,
   parts: [
     {
       part: "01.1",
@@ -27,6 +28,7 @@ export default rubric({
       title: "Timeouts, retries and backoff",
       points: 14,
       file: "client.ts",
+      teaches: ["backoff"],
       hints: [
         "Three calls are in flight, and a reply arrives for the second time. How does your client tell which call it belongs to, and whether that call has already finished?",
         "Keep a map from request ID to call. If an ID isn't in the map, its call has finished and there is nothing to do. See “Tracking in-flight requests”.",
@@ -61,6 +63,7 @@ export default rubric({
       title: "Idempotence and exactly-once semantics",
       points: 14,
       file: "idempotent-server.ts",
+      teaches: ["garbageCollection"],
       hints: [
         "Your server updates the counter and crashes before its next effect. What does the client's retry find on disk?",
         "Save the reply in the same write as the update; see “Atomic completion records”. Only the client knows when a reply can be discarded; see “Garbage collection with a low-water mark”.",
@@ -78,6 +81,7 @@ export default rubric({
       title: "Deadline propagation",
       points: 10,
       file: "proxy.ts",
+      teaches: ["deadlinePropagation", "singleForward"],
       hints: [
         "The client's time is almost up, and the backend hasn't responded. What can your proxy truthfully say?",
         "Forward a shorter timeout than you received, and respond once per pending request; see “Spending a time budget”. Two clients can use the same ID; see “End-to-end request IDs”.",

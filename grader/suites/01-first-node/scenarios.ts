@@ -8,6 +8,7 @@ import { buildProxyCluster, clientConfig, requireCompletion, requireLastReply } 
 import { between, dead, hidden, slow, twice } from "./cluster/scripted-scenarios.ts";
 import { createServerInvariants, getUniqueAmount } from "./cluster/server-invariants.ts";
 import { TrustedServer } from "./cluster/servers.ts";
+import { anomalies } from "./rules.ts";
 
 const faultsMs = 3000;
 /** No code can meet a deadline on a node that is paused or whose timers run slow, so those faults are omitted. */
@@ -52,11 +53,13 @@ function buildClientCluster({ random, shouldIssue }: ScenarioContext): Cluster<E
     },
     applications: { c1: apps[0], c2: apps[1] },
     invariants: createClientInvariants(["c1", "c2"], "s1"),
-    eventually: {
-      ...requireCompletion(apps),
-      "once the faults stop, every call gets a reply (invariant 10)": () =>
-        lastCallsGotReplies() || "A call made after the faults had stopped timed out",
-    },
+    eventually: [
+      requireCompletion(apps),
+      {
+        anomaly: anomalies.missingReply,
+        check: () => lastCallsGotReplies() || "a call made after the faults had stopped timed out",
+      },
+    ],
     completed: () =>
       apps.reduce(
         (sum, { completedCalls }) =>
@@ -104,7 +107,7 @@ function buildServerCluster({ random, shouldIssue }: ScenarioContext): Cluster<E
     nodes: { s1: (work) => new work.IdempotentServer() },
     applications: Object.fromEntries(clients.map((client, i) => [`c${i + 1}`, client])),
     invariants: createServerInvariants(history, "s1"),
-    eventually: { ...requireCompletion(clients), ...requireLastReply(history, 18) },
+    eventually: [requireCompletion(clients), requireLastReply(history, 18)],
     history,
     completed: () => history.count("ok") + history.count("fail"),
   };

@@ -1,5 +1,7 @@
-import type { Invariant, NodeId, SimEvent } from "#lib/sim";
+import type { Invariant, NodeId, SimEvent, Violation } from "#lib/sim";
 import type { Call, ClientMessage, Done, Reply, ServerRequest } from "#protocol/01-first-node";
+import { anomalies } from "../rules.ts";
+import { classifyOutcome, toOutcome } from "./outcomes.ts";
 import { batchAllowanceMs } from "./pending-request.ts";
 
 /*
@@ -28,29 +30,29 @@ export function createClientInvariants(clients: readonly NodeId[], server: NodeI
   const states = new Map(clients.map((id) => [id, new ClientState()]));
   const replies = new Map<string, Reply>();
   const forClients =
-    (check: (state: ClientState, event: SimEvent) => string | undefined) =>
-    (event: SimEvent): string | undefined => {
+    (check: (state: ClientState, event: SimEvent) => Violation | undefined) =>
+    (event: SimEvent): Violation | undefined => {
       const state = event.inApp ? undefined : states.get(event.node);
       return state && check(state, event);
     };
   return [
     {
-      name: "each request has one ID, which is never reused (invariant 3)",
+      anomaly: anomalies.reusedId,
       onEvent: (event) => {
         recordReplies(replies, event, server);
         return forClients(checkIds)(event);
       },
     },
     {
-      name: "firstIncomplete never passes a request in flight (invariant 7)",
+      anomaly: anomalies.highFirstIncomplete,
       onEvent: forClients(checkFirstIncomplete),
     },
     {
-      name: "a call's outcome matches the server's reply (invariants 1 and 4)",
+      anomaly: anomalies.wrongOutcome,
       onEvent: forClients((state, event) => checkOutcome(state, event, replies)),
     },
     {
-      name: "every call completes once, by its deadline (invariant 5)",
+      anomaly: anomalies.missedDeadline,
       onEvent: forClients(checkCompletions),
     },
   ];
@@ -78,15 +80,21 @@ function recordReplies(replies: Map<string, Reply>, event: SimEvent, server: Nod
   }
 }
 
-function checkIds(state: ClientState, event: SimEvent): string | undefined {
+function checkIds(state: ClientState, event: SimEvent): Violation | undefined {
   for (const { requestId, counter } of listRequests(event)) {
     const counterBefore = state.counterById.get(requestId);
     if (counterBefore !== undefined && counterBefore !== counter) {
-      return `Reused request ID: ${event.node} sent request ${requestId} for ${counter}, after using the same ID for ${counterBefore}`;
+      return {
+        anomaly: anomalies.reusedId.of(event.node, requestId),
+        text: `${event.node} sent request ${requestId} for ${counter}, after using the same ID for ${counterBefore}`,
+      };
     }
     const idBefore = state.idByCounter.get(counter);
     if (idBefore !== undefined && idBefore !== requestId) {
-      return `A retry changed its ID: ${event.node} sent the call for ${counter} as request ${idBefore}, and then as request ${requestId}`;
+      return {
+        anomaly: anomalies.changedId.of(event.node, counter),
+        text: `${event.node} sent the call for ${counter} as request ${idBefore}, and then as request ${requestId}`,
+      };
     }
     state.counterById.set(requestId, counter);
     state.idByCounter.set(counter, requestId);
@@ -94,7 +102,7 @@ function checkIds(state: ClientState, event: SimEvent): string | undefined {
   return undefined;
 }
 
-function checkFirstIncomplete(state: ClientState, event: SimEvent): string | undefined {
+function checkFirstIncomplete(state: ClientState, event: SimEvent): Violation | undefined {
   const reply = event.kind === "message" && event.from !== "app" ? (event.message as Reply) : undefined;
   for (const entry of reply ? state.inFlight.values() : [])
     entry.hasReply ||= entry.requestId === reply?.requestId;
@@ -104,7 +112,10 @@ function checkFirstIncomplete(state: ClientState, event: SimEvent): string | und
       .flatMap((entry) => entry.requestId ?? []);
     const lowest = Math.min(...ids);
     if (firstIncomplete > lowest) {
-      return `${event.node} sent request ${requestId} while request ${lowest} was in flight. Expected firstIncomplete to be at most ${lowest}, got ${firstIncomplete}`;
+      return {
+        anomaly: anomalies.highFirstIncomplete.of(event.node, requestId, lowest),
+        text: `${event.node} sent request ${requestId} while request ${lowest} was in flight. Expected firstIncomplete to be at most ${lowest}, got ${firstIncomplete}`,
+      };
     }
   }
   return undefined;
@@ -114,10 +125,13 @@ function checkOutcome(
   state: ClientState,
   event: SimEvent,
   replies: ReadonlyMap<string, Reply>,
-): string | undefined {
+): Violation | undefined {
   for (const done of listMessagesTo(event, "app")) {
     if (done.type !== "Done")
-      return `${event.node} sent its application the wrong type of message. Expected Done, got ${done.type}`;
+      return {
+        anomaly: anomalies.malformedMessage.of(event.node),
+        text: `${event.node} sent its application the wrong type of message. Expected Done, got ${done.type}`,
+      };
     const id = state.idByCounter.get(state.inFlight.get(done.callId)?.call.operation.counter ?? "");
     const reply = id === undefined ? undefined : replies.get(`${event.node}/${id}`);
     const actual = reply?.type === "Ok" ? `Ok ${reply.value}` : (reply?.type ?? "nothing");
@@ -126,13 +140,16 @@ function checkOutcome(
       (done.outcome === "ok" && reply?.type === "Ok" && reply.value === done.value) ||
       (done.outcome === "fail" && reply?.type === "Rejected");
     if (!isCorrect && state.inFlight.has(done.callId)) {
-      return `Wrong outcome: ${event.node} reported "${done.outcome}" with value ${done.value} for ${done.callId}, but the server had replied ${actual}`;
+      return {
+        anomaly: classifyOutcome(done, reply && toOutcome(reply)).of(done.callId),
+        text: `${event.node} reported "${done.outcome}" with value ${done.value} for ${done.callId}, but the server had replied ${actual}`,
+      };
     }
   }
   return undefined;
 }
 
-function checkCompletions(state: ClientState, event: SimEvent): string | undefined {
+function checkCompletions(state: ClientState, event: SimEvent): Violation | undefined {
   const { inFlight } = state;
   if (event.kind === "crash") {
     inFlight.clear();
@@ -153,19 +170,28 @@ function checkCompletions(state: ClientState, event: SimEvent): string | undefin
   for (const [name, entry] of inFlight) {
     const lateMs = event.ms - entry.startedMs - entry.call.timeoutMs;
     if (lateMs > batchAllowanceMs)
-      return `Missed deadline: ${name} had a timeout of ${entry.call.timeoutMs} ms, and ${event.node} still hadn't sent Done ${lateMs} ms after it expired`;
+      return {
+        anomaly: anomalies.missedDeadline.of(name),
+        text: `${name} had a timeout of ${entry.call.timeoutMs} ms, and ${event.node} still hadn't sent Done ${lateMs} ms after it expired`,
+      };
   }
   return undefined;
 }
 
-function checkCompletion(state: ClientState, event: SimEvent, done: Done): string | undefined {
+function checkCompletion(state: ClientState, event: SimEvent, done: Done): Violation | undefined {
   const entry = state.inFlight.get(done.callId);
   if (!entry)
-    return `${event.node} reported "${done.outcome}" for ${done.callId}, which was no longer in flight`;
+    return {
+      anomaly: anomalies.extraOutcome.of(done.callId),
+      text: `${event.node} reported "${done.outcome}" for ${done.callId}, which was no longer in flight`,
+    };
   state.inFlight.delete(done.callId);
   const afterMs = event.ms - entry.startedMs;
   if (done.outcome === "unknown" && afterMs < entry.call.timeoutMs) {
-    return `${event.node} gave up on ${done.callId} early. Expected it to wait ${entry.call.timeoutMs} ms, got ${afterMs} ms`;
+    return {
+      anomaly: anomalies.prematureTimeout.of(done.callId),
+      text: `${event.node} gave up on ${done.callId} early. Expected it to wait ${entry.call.timeoutMs} ms, got ${afterMs} ms`,
+    };
   }
   return undefined;
 }

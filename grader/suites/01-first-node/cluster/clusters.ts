@@ -1,8 +1,9 @@
 import { History } from "#lib/history";
-import type { Cluster, ScenarioContext } from "#lib/nemesis";
+import type { Cluster, LivenessCondition, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, ProxyMessage } from "#protocol/01-first-node";
+import { anomalies } from "../rules.ts";
 import { type ClientRequest, NetworkClient, type Pace, proxyCodec } from "./clients.ts";
 import { createProxyInvariants } from "./proxy-invariants.ts";
 import { TrustedBackend } from "./servers.ts";
@@ -17,26 +18,27 @@ export function createSequentialPace(count: number, random: Random): Pace {
   return { count, thinkMs: 0, maxInFlight: 1, lastAtMs: 0, random };
 }
 
-type LivenessConditions = { [name: string]: () => true | string };
-
 /** Requires every call to complete by the end of the run. */
-export function requireCompletion(clients: readonly { readonly isDone: boolean }[]): LivenessConditions {
-  const text = "A call was still waiting for its outcome at the end of the run";
-  return { "every call completes (invariant 5)": () => clients.every((client) => client.isDone) || text };
+export function requireCompletion(clients: readonly { readonly isDone: boolean }[]): LivenessCondition {
+  const text = "a call was still waiting for its outcome at the end of the run";
+  return { anomaly: anomalies.missingOutcome, check: () => clients.every((client) => client.isDone) || text };
 }
 
 /** Requires a reply to each client's last request, which is sent after the faults have stopped. */
-export function requireLastReply(history: History<ClientRequest, number>, count: number): LivenessConditions {
+export function requireLastReply(history: History<ClientRequest, number>, count: number): LivenessCondition {
   const findTimedOut = () =>
     history.operations.find(
       (operation) => operation.input.requestId === count && operation.outcome === "info",
     );
   return {
-    "once the faults stop, every call gets a reply (invariant 10)": () => {
+    anomaly: anomalies.missingReply,
+    check: () => {
       const operation = findTimedOut();
       return (
-        operation === undefined ||
-        `${operation.process}'s request ${count} timed out, although the faults had stopped`
+        operation === undefined || {
+          anomaly: anomalies.missingReply.of(operation.process, count),
+          text: `${operation.process}'s request ${count} timed out, although the faults had stopped`,
+        }
       );
     },
   };
@@ -94,7 +96,7 @@ export function buildProxyCluster(
     },
     applications: Object.fromEntries(clients.map((client, i) => [`c${i + 1}`, client])),
     invariants: createProxyInvariants({ proxy: "f1", backend: "b1", marginMs }),
-    eventually: { ...requireCompletion(clients), ...requireLastReply(history, plan.requiredReplyId) },
+    eventually: [requireCompletion(clients), requireLastReply(history, plan.requiredReplyId)],
     history,
     completed: () => history.count("ok") + history.count("fail"),
   };

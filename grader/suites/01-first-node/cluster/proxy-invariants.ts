@@ -1,5 +1,7 @@
-import type { Invariant, NodeId, SimEvent } from "#lib/sim";
+import type { Invariant, NodeId, SimEvent, Violation } from "#lib/sim";
 import type { ProxyMessage, Request, Response } from "#protocol/01-first-node";
+import { anomalies } from "../rules.ts";
+import { classifyOutcome } from "./outcomes.ts";
 import { batchAllowanceMs, PendingRequest } from "./pending-request.ts";
 
 /* Invariants for the learner's proxy, checked from its messages alone. */
@@ -18,7 +20,7 @@ export function createProxyInvariants(setup: ProxySetup): Invariant[] {
   const isAtProxy = (event: SimEvent) => event.node === proxy;
   return [
     {
-      name: "a response matches the backend's (invariants 1 and 4)",
+      anomaly: anomalies.wrongOutcome,
       onEvent: (event) => {
         if (event.node === backend)
           for (const { message } of listResponses(event))
@@ -27,11 +29,11 @@ export function createProxyInvariants(setup: ProxySetup): Invariant[] {
       },
     },
     {
-      name: "a forwarded timeout fits within the budget (invariant 8)",
+      anomaly: anomalies.exceededBudget,
       onEvent: (event) => (isAtProxy(event) ? checkForwarding(event, budgets, setup) : undefined),
     },
     {
-      name: "a pending request gets one response, on time (invariant 5)",
+      anomaly: anomalies.missedDeadline,
       onEvent: (event) => (isAtProxy(event) ? checkResponses(event, pending, marginMs) : undefined),
     },
   ];
@@ -53,17 +55,26 @@ function checkOutcome(
   event: SimEvent,
   backendResponses: ReadonlyMap<string, Response>,
   backend: NodeId,
-): string | undefined {
+): Violation | undefined {
   for (const { to, message } of listResponses(event)) {
     if (to !== message.client)
-      return `Misrouted response: ${event.node} sent ${to} the response to ${describeRequest(message)}`;
+      return {
+        anomaly: anomalies.mismatchedReply.of(message.client, message.requestId),
+        text: `${event.node} sent ${to} the response to ${describeRequest(message)}`,
+      };
     if (message.outcome === "unknown") continue;
     const original = backendResponses.get(describeRequest(message));
     if (original === undefined) {
-      return `${event.node} reported "${message.outcome}" for ${describeRequest(message)}, but ${backend} has never responded to it`;
+      return {
+        anomaly: classifyOutcome(message).of(message.client, message.requestId),
+        text: `${event.node} reported "${message.outcome}" for ${describeRequest(message)}, but ${backend} has never responded to it`,
+      };
     }
     if (original.outcome !== message.outcome || original.value !== message.value) {
-      return `${event.node} altered ${backend}'s response to ${describeRequest(message)}. Expected "${original.outcome}" with value ${original.value}, got "${message.outcome}" with value ${message.value}`;
+      return {
+        anomaly: classifyOutcome(message, original).of(message.client, message.requestId),
+        text: `${event.node} altered ${backend}'s response to ${describeRequest(message)}. Expected "${original.outcome}" with value ${original.value}, got "${message.outcome}" with value ${message.value}`,
+      };
     }
   }
   return undefined;
@@ -74,7 +85,7 @@ function checkForwarding(
   event: SimEvent,
   budgets: Map<string, number[]>,
   { backend, marginMs }: ProxySetup,
-): string | undefined {
+): Violation | undefined {
   const received = event.kind === "message" ? (event.message as ProxyMessage) : undefined;
   if (received?.type === "Request" && received.timeoutMs > marginMs) {
     const name = describeRequest(received);
@@ -85,9 +96,18 @@ function checkForwarding(
     const request = effect.message as Request;
     const unused = budgets.get(describeRequest(request)) ?? [];
     if (unused.length === 0)
-      return `${event.node} sent ${backend} ${describeRequest(request)}, although no new attempt with a positive budget had arrived`;
+      return {
+        anomaly: anomalies.needlessForward.of(request.client, request.requestId),
+        text: `${event.node} sent ${backend} ${describeRequest(request)}, although no new attempt with a positive budget had arrived`,
+      };
     if (!unused.includes(request.timeoutMs))
-      return `${event.node} forwarded ${describeRequest(request)}. With a margin of ${marginMs} ms, expected a timeout of ${unused.at(-1)} ms, got ${request.timeoutMs} ms`;
+      return {
+        anomaly: (request.timeoutMs > Math.max(...unused)
+          ? anomalies.exceededBudget
+          : anomalies.malformedMessage
+        ).of(request.client, request.requestId),
+        text: `${event.node} forwarded ${describeRequest(request)}. With a margin of ${marginMs} ms, expected a timeout of ${unused.at(-1)} ms, got ${request.timeoutMs} ms`,
+      };
     unused.splice(unused.indexOf(request.timeoutMs), 1);
   }
   return undefined;
@@ -97,11 +117,11 @@ function checkResponses(
   event: SimEvent,
   pending: Map<string, PendingRequest>,
   marginMs: number,
-): string | undefined {
+): Violation | undefined {
   for (const [name, request] of pending) {
     if (event.kind === "crash") request.release();
     if (request.isOwed && event.ms > request.lastDueMs + batchAllowanceMs)
-      return `Missed deadline: ${event.node}'s response to ${name} is ${event.ms - request.lastDueMs} ms overdue`;
+      return `${event.node}'s response to ${name} is ${event.ms - request.lastDueMs} ms overdue`;
   }
   const message = event.message as ProxyMessage | undefined;
   if (event.kind === "message" && message?.type === "Request") {
@@ -113,9 +133,15 @@ function checkResponses(
     const name = describeRequest(response);
     const request = pending.get(name);
     if (!request)
-      return `${event.node} sent ${to} "${response.outcome}" for request ${response.requestId}, which was no longer pending`;
+      return {
+        anomaly: anomalies.extraOutcome.of(to, response.requestId),
+        text: `${event.node} sent ${to} "${response.outcome}" for request ${response.requestId}, which was no longer pending`,
+      };
     if (response.outcome === "unknown" && event.ms < request.firstDueMs)
-      return `${event.node} gave up on ${name} with ${request.firstDueMs - event.ms} ms of its budget left`;
+      return {
+        anomaly: anomalies.prematureTimeout.of(to, response.requestId),
+        text: `${event.node} gave up on ${name} with ${request.firstDueMs - event.ms} ms of its budget left`,
+      };
     request.recordResponse(event.ms);
     if (request.attempts.length === 0) pending.delete(name);
   }

@@ -50,7 +50,7 @@ export const twice = scenario<Exercise>({
       nodes: { s1: (work) => new work.Server() },
       applications: { c1 },
       shouldDrop: dropMessages({ from: "s1", to: "c1", n: [1] }),
-      eventually: requireCompletion([c1]),
+      eventually: [requireCompletion([c1])],
       history,
       completed: () => history.count("ok"),
     };
@@ -75,7 +75,7 @@ function createSingleCall(name: string, faults: Pick<Cluster<Exercise>, "script"
         nodes: { c1: (work) => new work.Client(clientConfig), s1: () => new TrustedServer(() => 10) },
         applications: { c1 },
         invariants: createClientInvariants(["c1"], "s1"),
-        eventually: requireCompletion([c1]),
+        eventually: [requireCompletion([c1])],
         completed: () => c1.completedCalls.size,
         ...faults,
       };
@@ -120,7 +120,7 @@ export const between = scenario<Exercise>({
       applications: { c1 },
       invariants: createServerInvariants(history, "s1"),
       shouldDrop: dropMessages({ from: "s1", to: "c1", n: [1] }),
-      eventually: requireCompletion([c1]),
+      eventually: [requireCompletion([c1])],
       history,
       completed: () => history.count("ok"),
       script: crashAfter(2),

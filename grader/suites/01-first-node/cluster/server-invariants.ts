@@ -1,6 +1,7 @@
 import type { History, Operation as Recorded } from "#lib/history";
 import type { Invariant, NodeId, SimEvent, Violation } from "#lib/sim";
 import type { Reply, ServerMessage } from "#protocol/01-first-node";
+import { anomalies } from "../rules.ts";
 import type { ClientRequest } from "./clients.ts";
 
 /*
@@ -23,17 +24,17 @@ export function countApplications(value: number): number[] {
 export function createServerInvariants(history: History<ClientRequest, number>, server: NodeId): Invariant[] {
   return [
     {
-      name: "an Add executes at most once (invariant 6)",
+      anomaly: anomalies.duplicateExecution,
       onEvent: (event) => checkAtMostOnce(history, event, server),
     },
     requireIdenticalReplies(server),
     requireDurability(history),
     {
-      name: "the history is linearizable (invariant 9)",
+      anomaly: anomalies.nonlinearizable,
       onEnd: () => checkTotalOrder(history),
     },
     {
-      name: "replies that are no longer needed are discarded (invariant 7)",
+      anomaly: anomalies.unboundedTable,
       onEnd: (sim) => checkSize(sim.disk(server), server),
     },
   ];
@@ -72,7 +73,11 @@ function checkAtMostOnce(
 ): Violation | undefined {
   for (const { to, reply } of listReplies(event, server)) {
     const recorded = findRequest(history, to, reply.requestId);
-    if (!recorded) return `${server} replied to ${to}'s request ${reply.requestId}, which ${to} never sent`;
+    if (!recorded)
+      return {
+        anomaly: anomalies.mismatchedReply.of(to, reply.requestId),
+        text: `${server} replied to ${to}'s request ${reply.requestId}, which ${to} never sent`,
+      };
     if (reply.type !== "Ok" || recorded.input.operation.counter !== "seats") continue;
     const digits = countApplications(reply.value);
     const adds = listSeatAdds(history);
@@ -83,11 +88,18 @@ function checkAtMostOnce(
         (candidate) => (candidate.input.operation as { amount: number }).amount === amount,
       );
       if (!add)
-        return `${server} returned seats = ${reply.value} to ${to}, which includes an Add of ${amount} that no client sent`;
+        return {
+          anomaly: anomalies.wrongResult.of(to, "seats"),
+          text: `${server} returned seats = ${reply.value} to ${to}, which includes an Add of ${amount} that no client sent`,
+        };
       if (digit > 1) {
         const { requestId } = add.input;
-        const text = `Duplicate execution: ${server} returned seats = ${reply.value} to ${to}, which includes ${add.process}'s request ${requestId} (add ${amount}) ${digit} times`;
-        return { text, operations: [add.id, recorded.id] };
+        const text = `${server} returned seats = ${reply.value} to ${to}, which includes ${add.process}'s request ${requestId} (add ${amount}) ${digit} times`;
+        return {
+          anomaly: anomalies.duplicateExecution.of(add.process, requestId),
+          text,
+          operations: [add.id, recorded.id],
+        };
       }
     }
   }
@@ -98,7 +110,7 @@ function requireIdenticalReplies(server: NodeId): Invariant {
   const replies = new Map<string, string>();
   const adds = new Set<string>();
   return {
-    name: "every reply to the same Add is identical (invariant 6)",
+    anomaly: anomalies.changedReply,
     onEvent: (event) => {
       const message = event.message as ServerMessage | undefined;
       if (event.node === server && message?.type === "Add") adds.add(`${event.from}/${message.requestId}`);
@@ -107,7 +119,10 @@ function requireIdenticalReplies(server: NodeId): Invariant {
         const text = reply.type === "Ok" ? `Ok ${reply.value}` : "Rejected";
         const before = replies.get(name) ?? text;
         if (before !== text && adds.has(name)) {
-          return `${server} replied ${before} to ${to}'s request ${reply.requestId}, but ${text} to its duplicate`;
+          return {
+            anomaly: anomalies.changedReply.of(to, reply.requestId),
+            text: `${server} replied ${before} to ${to}'s request ${reply.requestId}, but ${text} to its duplicate`,
+          };
         }
         replies.set(name, text);
       }
@@ -120,7 +135,7 @@ function requireIdenticalReplies(server: NodeId): Invariant {
 function requireDurability(history: History<ClientRequest, number>): Invariant {
   const checked = new Set<number>();
   return {
-    name: "an acknowledged write survives a crash (invariant 2)",
+    anomaly: anomalies.lostWrite,
     onEvent: () => {
       // Only recent operations can still be in flight, so older ones have already been checked.
       for (let i = history.operations.length - 1; i >= 0 && i > history.operations.length - 30; i--) {
@@ -152,8 +167,8 @@ function findLostWrite(
       (digit, index) => digit > (digits[index] ?? 0),
     );
     if (lost < 0) continue;
-    const text = `Lost write: ${earlier.process} saw seats = ${earlier.output} at ${earlier.returnedMs} ms. ${later.process}'s operation, invoked at ${later.invokedMs} ms, returned ${value}, which lacks the Add of ${getUniqueAmount(lost)}`;
-    return { text, operations: [earlier.id, later.id] };
+    const text = `${earlier.process} saw seats = ${earlier.output} at ${earlier.returnedMs} ms. ${later.process}'s operation, invoked at ${later.invokedMs} ms, returned ${value}, which lacks the Add of ${getUniqueAmount(lost)}`;
+    return { anomaly: anomalies.lostWrite.of("seats"), text, operations: [earlier.id, later.id] };
   }
   return undefined;
 }
@@ -170,8 +185,8 @@ function checkTotalOrder(history: History<ClientRequest, number>): Violation | u
     ];
     const digits = countApplications(higher.output as number);
     if (countApplications(lower.output as number).some((digit, index) => digit > (digits[index] ?? 0))) {
-      const text = `No single order fits: ${lower.process} saw seats = ${lower.output} and ${higher.process} saw ${higher.output}, and each value includes an Add that the other lacks`;
-      return { text, operations: [lower.id, higher.id] };
+      const text = `${lower.process} saw seats = ${lower.output} and ${higher.process} saw ${higher.output}, and each value includes an Add that the other lacks`;
+      return { anomaly: anomalies.nonlinearizable.of("seats"), text, operations: [lower.id, higher.id] };
     }
   }
   const adds = listSeatAdds(history);
@@ -180,7 +195,7 @@ function checkTotalOrder(history: History<ClientRequest, number>): Violation | u
     const index = Math.round(Math.log2((operation as { amount: number }).amount) / 2);
     if (countApplications(add.output as number)[index] !== 1) {
       const text = `${add.process}'s request ${requestId} returned Ok ${add.output}, which doesn't include its own Add exactly once`;
-      return { text, operations: [add.id] };
+      return { anomaly: anomalies.wrongResult.of(add.process, requestId), text, operations: [add.id] };
     }
   }
   return undefined;
@@ -195,5 +210,5 @@ function checkSize(
 ): string | undefined {
   const size = JSON.stringify([...disk.records]).length + JSON.stringify(disk.entries).length;
   if (size <= maxDiskCharacters) return undefined;
-  return `The deduplication table keeps growing. With two counters and three clients, expected at most ${maxDiskCharacters} characters on ${server}'s disk, got ${size}`;
+  return `with two counters and three clients, expected at most ${maxDiskCharacters} characters on ${server}'s disk, got ${size}`;
 }

@@ -1,6 +1,8 @@
 import { formatMessage, formatValue } from "#lib/trace";
-import type { Call, Done, Reply, ServerRequest } from "#protocol/01-first-node";
-import { AssertionFailure } from "../../../testkit/index.ts";
+import type { Call, ClientMessage, Done, Reply, ServerRequest } from "#protocol/01-first-node";
+import { fail, type NodeDriver } from "../../../testkit/index.ts";
+import { classifyOutcome, toOutcome } from "../cluster/outcomes.ts";
+import { anomalies } from "../rules.ts";
 
 /** The state of one call, as the model has observed it. */
 export interface TrackedCall {
@@ -24,14 +26,16 @@ export interface TrackedCall {
 export function checkFirstIncomplete(
   { requestId, firstIncomplete }: ServerRequest,
   active: readonly TrackedCall[],
-  nowMs: number,
+  { nowMs, gradesMinorRules }: NodeDriver<ClientMessage>,
 ): void {
   const waiting = active.filter(({ replies, deadlineMs }) => replies.length === 0 && nowMs < deadlineMs);
   const max = Math.min(...waiting.flatMap((call) => call.requestId ?? []));
   const min = Math.min(...active.map((call) => call.requestId ?? call.previousId + 1));
-  if (firstIncomplete >= min && firstIncomplete <= max) return;
-  throw new AssertionFailure(
-    `Wrong firstIncomplete in request ${requestId}: expected the lowest ID in flight, ${Math.min(max, requestId)}, got ${formatValue(firstIncomplete)} (invariant 7)`,
+  const isLow = firstIncomplete < min;
+  if (firstIncomplete <= max && !(isLow && gradesMinorRules)) return;
+  fail(
+    (isLow ? anomalies.lowFirstIncomplete : anomalies.highFirstIncomplete).of(requestId),
+    `in request ${requestId}, expected the lowest ID in flight, ${Math.min(max, requestId)}, got ${formatValue(firstIncomplete)}`,
   );
 }
 
@@ -43,14 +47,14 @@ export function finishCall(
 ): void {
   if (!tracked || tracked.doneMs !== undefined) {
     const state = tracked ? `had already finished at ${tracked.doneMs} ms` : "the application never made";
-    throw new AssertionFailure(
-      `Extra Done: c1 reported "${outcome}" for ${callId}, which ${state}. Expected exactly one Done per call (invariant 5)`,
+    fail(
+      anomalies.extraOutcome.of(callId),
+      `c1 reported "${outcome}" for ${callId}, which ${state}. Expected exactly one Done per call`,
     );
   }
   tracked.doneMs = nowMs;
-  const allowed = tracked.replies.map((reply) =>
-    reply.type === "Ok" ? formatOutcome("ok", reply.value) : formatOutcome("fail", null),
-  );
+  const outcomes = tracked.replies.map(toOutcome);
+  const allowed = outcomes.map((result) => formatOutcome(result.outcome, result.value));
   const timeout = formatOutcome("unknown", null);
   if (nowMs >= tracked.deadlineMs || tracked.isAbandoned) allowed.push(timeout);
   const actual = formatOutcome(outcome, value);
@@ -59,11 +63,10 @@ export function finishCall(
   const situation = reply
     ? `got ${formatMessage(reply)}`
     : `has had no reply, and its deadline is at ${tracked.deadlineMs} ms`;
-  // A premature "unknown" is unhelpful, but it isn't false.
-  const isFalse = outcome !== "unknown" && !(outcome === "fail" && reply?.type === "Rejected");
-  const citation = isFalse ? ` (invariant ${outcome === "ok" ? 1 : 4})` : "";
-  throw new AssertionFailure(
-    `Wrong outcome: ${callId} ${situation}. At ${nowMs} ms, expected ${allowed[0] ?? "no Done yet"}, got ${actual}${citation}`,
+
+  fail(
+    classifyOutcome({ outcome, value }, outcomes[0]).of(callId),
+    `${callId} ${situation}. At ${nowMs} ms, expected ${allowed[0] ?? "no Done yet"}, got ${actual}`,
   );
 }
 

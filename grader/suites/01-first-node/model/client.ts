@@ -10,14 +10,15 @@ import type {
   ServerRequest,
 } from "#protocol/01-first-node";
 import {
-  AssertionFailure,
   type Choices,
   drawKeys,
+  fail,
   type ModelEvent,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { checkFirstIncomplete, finishCall, type TrackedCall } from "./client-calls.ts";
 
 /** The faults and the load of a run. */
@@ -119,8 +120,8 @@ export class ClientModel implements NodeModel<ClientMessage> {
     this.#node.expectWithin(
       0,
       () => tracked.doneMs !== undefined,
-      () =>
-        `c1 received ${formatMessage(reply)} for ${tracked.call.callId}. Expected a Done, got none (invariant 5)`,
+      anomalies.missingOutcome.of(tracked.call.callId),
+      () => `c1 received ${formatMessage(reply)} for ${tracked.call.callId}. Expected a Done, got none`,
     );
   }
 
@@ -140,8 +141,8 @@ export class ClientModel implements NodeModel<ClientMessage> {
     this.#node.expectWithin(
       call.timeoutMs,
       () => tracked.doneMs !== undefined,
-      () =>
-        `Missed deadline: ${call.callId}'s timeout of ${call.timeoutMs} ms has passed. Expected a Done, got none (invariant 5)`,
+      anomalies.missedDeadline.of(call.callId),
+      () => `${call.callId}'s timeout of ${call.timeoutMs} ms has passed. Expected a Done, got none`,
     );
   }
 
@@ -152,10 +153,11 @@ export class ClientModel implements NodeModel<ClientMessage> {
     this.#node.expectWithin(
       withinMs,
       () => tracked.attemptCount > attemptCount || tracked.replies.length > 0 || tracked.doneMs !== undefined,
+      (attemptCount === 0 ? anomalies.unsentRequest : anomalies.lateRetry).of(call.callId),
       () =>
         attemptCount === 0
-          ? `The application made ${call.callId}. Expected c1 to send its request at once, got nothing`
-          : `Late retry: attempt ${attemptCount} at ${call.callId} got no reply. With baseMs ${baseMs} and capMs ${capMs}, expected another within ${withinMs} ms, got none`,
+          ? `the application made ${call.callId}. Expected c1 to send its request at once, got nothing`
+          : `attempt ${attemptCount} at ${call.callId} got no reply. With baseMs ${baseMs} and capMs ${capMs}, expected another within ${withinMs} ms, got none`,
     );
   }
 
@@ -167,7 +169,8 @@ export class ClientModel implements NodeModel<ClientMessage> {
   onSend(to: NodeId, message: ClientMessage): void {
     const expected = message?.type === "Done" ? app : this.#config.server;
     if (to !== expected || !["Done", "Add", "Read"].includes(message?.type)) {
-      throw new AssertionFailure(
+      fail(
+        (to === expected ? anomalies.malformedMessage : anomalies.misdirectedMessage).of(to),
         `c1 sent ${formatMessage(message)} to ${to}. Expected only Done messages to \`app\`, and requests to config.server, which is ${this.#config.server}`,
       );
     }
@@ -178,45 +181,53 @@ export class ClientModel implements NodeModel<ClientMessage> {
   #onAttempt(request: ServerRequest): void {
     const { nowMs, harness } = this.#node;
     const tracked = this.#identifyCall(request);
+    if (!tracked) return checkFirstIncomplete(request, this.#active, this.#node);
     // Two attempts from one handler are a batch, which can hide the delay between them.
     if (tracked.lastAttempt?.ms === nowMs && tracked.lastAttempt.effects !== harness.effects)
-      throw new AssertionFailure(
+      fail(
+        anomalies.missingBackoff.of(request.requestId),
         `c1 retried request ${request.requestId} immediately. Expected a delay of at least 1 ms, got 0 ms`,
       );
     tracked.lastAttempt = { ms: nowMs, effects: harness.effects };
-    checkFirstIncomplete(request, this.#active, nowMs);
+    checkFirstIncomplete(request, this.#active, this.#node);
     const { baseMs, capMs } = this.#config;
     this.#expectAttempt(tracked, ++tracked.attemptCount === 1 ? Math.min(3 * baseMs, capMs) : capMs);
   }
 
-  /** Returns the call that an attempt belongs to, and checks the attempt's ID. */
-  #identifyCall({ requestId, firstIncomplete: _, ...fields }: ServerRequest): TrackedCall {
+  /** Returns the call that an attempt belongs to, or undefined if that call is over, and checks the attempt's ID. */
+  #identifyCall({ requestId, firstIncomplete: _, ...fields }: ServerRequest): TrackedCall | undefined {
     const operation = canonical(fields);
     const [owner, unsent] = [this.#byRequestId.get(requestId), this.#findUnsent(operation)];
     if (owner?.operation === operation && this.#active.includes(owner)) return owner;
-    if (owner && (unsent || owner.operation !== operation)) {
-      throw new AssertionFailure(
-        `Reused request ID: c1 sent request ${requestId} for ${owner.call.callId}${owner.isAbandoned ? " before it crashed" : ""}, and then used the same ID for ${unsent?.call.callId ?? formatValue(fields)} (invariant 3)`,
+    // Without a crash, a request that is identical to a finished one may be a needless retry of it.
+    if (owner && ((unsent && owner.isAbandoned) || owner.operation !== operation)) {
+      fail(
+        anomalies.reusedId.of(requestId),
+        `c1 sent request ${requestId} for ${owner.call.callId}${owner.isAbandoned ? " before it crashed" : ""}, and then used the same ID for ${unsent?.call.callId ?? formatValue(fields)}`,
       );
     }
     if (owner) {
+      if (!this.#node.gradesMinorRules) return undefined;
       const reason =
         owner.doneMs === undefined ? "was abandoned in a crash" : `finished at ${owner.doneMs} ms`;
-      throw new AssertionFailure(
+      fail(
+        anomalies.needlessRetry.of(owner.call.callId),
         `${owner.call.callId} ${reason}. Expected no more attempts, got one at ${this.#node.nowMs} ms`,
       );
     }
     if (!unsent) {
       const retried = this.#active.find((call) => call.operation === operation);
-      throw new AssertionFailure(
+      fail(
+        retried ? anomalies.changedId.of(retried.call.callId) : anomalies.malformedMessage.of(requestId),
         retried
-          ? `A retry changed its ID, so the server can't recognize it as a duplicate. For ${retried.call.callId}, expected request ${retried.requestId}, got ${requestId} (invariant 3)`
+          ? `the server can't recognize this retry as a duplicate. For ${retried.call.callId}, expected request ${retried.requestId}, got ${requestId}`
           : `c1 sent a request for ${formatValue(fields)}. Expected the operation of a call in flight, with only requestId and firstIncomplete added`,
       );
     }
     if (!Number.isInteger(requestId) || requestId <= unsent.previousId)
-      throw new AssertionFailure(
-        `Request IDs must increase. For ${unsent.call.callId}, expected an integer above ${unsent.previousId}, got ${formatValue(requestId)}`,
+      fail(
+        anomalies.unorderedId.of(requestId),
+        `for ${unsent.call.callId}, expected an integer above ${unsent.previousId}, got ${formatValue(requestId)}`,
       );
     unsent.requestId = requestId;
     this.#byRequestId.set(requestId, unsent);

@@ -1,17 +1,20 @@
 import { canonical, type NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { Exercise, ProxyConfig, ProxyMessage, Request, Response } from "#protocol/01-first-node";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
 import {
-  AssertionFailure,
   type Choices,
   drawKeys,
+  fail,
   type ModelEvent,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
+import { classifyOutcome } from "../cluster/outcomes.ts";
 import { PendingRequest } from "../cluster/pending-request.ts";
 import { describeRequest } from "../cluster/proxy-invariants.ts";
+import { anomalies } from "../rules.ts";
 
 /** The faults and the load of a run. */
 export interface ProxyModelOptions {
@@ -30,6 +33,15 @@ interface TrackedRequest {
   respondedMs?: number;
   /** The attempts that the proxy has yet to forward, as the backend should receive them. */
   unforwarded: Request[];
+}
+
+/** Names the anomaly of a forwarded request that isn't the expected one. */
+export function classifyForward(actual: Request, expected: Request): DeclaredAnomaly {
+  const isChanged = (field: keyof Request) =>
+    actual[field] !== undefined && actual[field] !== expected[field];
+  if (isChanged("client") || isChanged("requestId")) return anomalies.changedId;
+  if (isChanged("counter") || isChanged("amount")) return anomalies.alteredRequest;
+  return actual.timeoutMs > expected.timeoutMs ? anomalies.exceededBudget : anomalies.malformedMessage;
 }
 
 /** The contract of the proxy. The model plays the clients and the backend. */
@@ -115,8 +127,11 @@ export class ProxyModel implements NodeModel<ProxyMessage> {
   #getTracked(message: ProxyMessage): TrackedRequest {
     const tracked = message && this.#requests.get(describeRequest(message));
     if (tracked) return tracked;
-    throw new AssertionFailure(
-      `f1 sent ${formatMessage(message)}. Expected the client and requestId of a request that it had received (invariant 1)`,
+    const hasId = typeof message?.client === "string" && typeof message.requestId === "number";
+    const wrongId = message?.type === "Request" ? anomalies.changedId : anomalies.mismatchedReply;
+    fail(
+      hasId ? wrongId.of(message.client, message.requestId) : anomalies.malformedMessage,
+      `f1 sent ${formatMessage(message)}. Expected the client and requestId of a request that it had received`,
     );
   }
 
@@ -125,6 +140,7 @@ export class ProxyModel implements NodeModel<ProxyMessage> {
     const tracked = this.#getTracked(message);
     const { pending } = tracked;
     const name = describeRequest(message);
+    const subjects = [message.client, message.requestId];
     if (message.type === "Response") {
       tracked.respondedMs = node.nowMs;
       const waiting = pending.attempts.find(
@@ -133,8 +149,9 @@ export class ProxyModel implements NodeModel<ProxyMessage> {
       node.expectWithin(
         0,
         () => !waiting?.isOwed,
+        anomalies.missingOutcome.of(...subjects),
         () =>
-          `The backend responded to ${name}, which was pending. Expected f1 to relay the response, got nothing (invariant 5)`,
+          `the backend responded to ${name}, which was pending. Expected f1 to relay the response, got nothing`,
       );
       return;
     }
@@ -144,15 +161,20 @@ export class ProxyModel implements NodeModel<ProxyMessage> {
     node.expectWithin(
       lastDueMs - node.nowMs,
       () => !attempt.isOwed || pending.attempts.at(-1) !== attempt,
-      () =>
-        `Missed deadline: the budget for ${name} ran out at ${lastDueMs} ms. Expected a Response, got none (invariant 5)`,
+      anomalies.missedDeadline.of(...subjects),
+      () => `the budget for ${name} ran out at ${lastDueMs} ms. Expected a Response, got none`,
     );
     if (budgetMs <= 0) return;
     const forwarded = { ...message, timeoutMs: budgetMs };
     tracked.unforwarded.push(forwarded);
+    // Repeating the backend's earlier response is harmless.
+    const mayCache = tracked.respondedMs !== undefined && !node.gradesMinorRules;
     node.expectWithin(
       0,
-      () => !tracked.unforwarded.includes(forwarded),
+      () => !tracked.unforwarded.includes(forwarded) || (mayCache && !attempt.isOwed),
+      (tracked.respondedMs === undefined || mayCache ? anomalies.unsentRequest : anomalies.cachedResponse).of(
+        ...subjects,
+      ),
       () =>
         `f1 received ${name} with a budget of ${budgetMs} ms. Expected it to forward every attempt, got nothing`,
     );
@@ -169,9 +191,10 @@ export class ProxyModel implements NodeModel<ProxyMessage> {
     const tracked = this.#getTracked(message);
     const expected = message.type === "Request" ? this.#settings.backend : message.client;
     if (to !== expected) {
-      const citation = message.type === "Response" ? " (invariant 1)" : "";
-      throw new AssertionFailure(
-        `Misrouted ${message.type} for ${describeRequest(message)}: expected it to go to ${expected}, got ${to}${citation}`,
+      const anomaly = message.type === "Response" ? anomalies.mismatchedReply : anomalies.misdirectedMessage;
+      fail(
+        anomaly.of(message.client, message.requestId),
+        `f1 sent ${to} the ${message.type} for ${describeRequest(message)}. Expected it to go to ${expected}`,
       );
     }
     if (message.type === "Request") this.#onForward(tracked, message);
@@ -186,13 +209,15 @@ export class ProxyModel implements NodeModel<ProxyMessage> {
     }
     const [name, expected] = [describeRequest(request), unforwarded[0]];
     if (!expected) {
-      throw new AssertionFailure(
+      fail(
+        anomalies.needlessForward.of(request.client, request.requestId),
         `f1 sent the backend ${name} with a timeout of ${request.timeoutMs} ms. Expected nothing, since no new attempt with a positive budget had arrived, and only the client may retry`,
       );
     }
-    const citation = request.timeoutMs > expected.timeoutMs ? " (invariant 8)" : "";
-    throw new AssertionFailure(
-      `f1 forwarded ${name} incorrectly. With a margin of ${this.#settings.marginMs} ms, expected ${formatMessage(expected)}, got ${formatMessage(request)}${citation}`,
+
+    fail(
+      classifyForward(request, expected).of(request.client, request.requestId),
+      `f1 forwarded ${name} incorrectly. With a margin of ${this.#settings.marginMs} ms, expected ${formatMessage(expected)}, got ${formatMessage(request)}`,
     );
   }
 
@@ -201,26 +226,33 @@ export class ProxyModel implements NodeModel<ProxyMessage> {
     pending.discardExpired(nowMs);
     const [oldest] = pending.attempts;
     const summary = `f1 reported "${actual.outcome}" with value ${actual.value} for ${describeRequest(actual)}`;
-    if (!oldest)
-      throw new AssertionFailure(
-        `Extra response: ${summary}, which was no longer pending. Expected exactly one Response (invariant 5)`,
-      );
-    if (actual.outcome === "unknown") {
-      if (nowMs < pending.firstDueMs)
-        throw new AssertionFailure(
-          `Premature timeout: ${summary} at ${nowMs} ms. Expected it to wait until the budget ran out, at ${pending.firstDueMs} ms`,
-        );
-      if (actual.value !== null) throw new AssertionFailure(`${summary}. Expected value null`);
-    } else if (respondedMs === undefined || canonical(actual) !== canonical(response)) {
+    const subjects = [actual.client, actual.requestId];
+    const anomaly = classifyOutcome(actual, respondedMs === undefined ? undefined : response).of(...subjects);
+    if (
+      actual.outcome !== "unknown" &&
+      (respondedMs === undefined || canonical(actual) !== canonical(response))
+    ) {
       const expected =
         respondedMs === undefined
           ? 'No response had arrived from the backend, so expected "unknown" or nothing'
           : `Expected the backend's "${response.outcome}" with value ${response.value}`;
-      throw new AssertionFailure(
-        `Wrong outcome: ${summary}. ${expected} (invariant ${actual.outcome === "fail" ? 4 : 1})`,
+      fail(anomaly, `${summary}. ${expected}`);
+    }
+    if (!oldest)
+      fail(
+        anomalies.extraOutcome.of(...subjects),
+        `${summary}, which was no longer pending. Expected exactly one Response`,
       );
-    } else if (respondedMs + maxBatchMs < oldest.arrivedMs) {
-      throw new AssertionFailure(
+    if (actual.outcome === "unknown") {
+      if (actual.value !== null) fail(anomaly, `${summary}. Expected value null`);
+      if (nowMs < pending.firstDueMs)
+        fail(
+          anomaly,
+          `${summary} at ${nowMs} ms. Expected it to wait until the budget ran out, at ${pending.firstDueMs} ms`,
+        );
+    } else if (this.#node.gradesMinorRules && respondedMs! + maxBatchMs < oldest.arrivedMs) {
+      fail(
+        anomalies.cachedResponse.of(...subjects),
         `${summary}, using a response from before the client's retry. Expected it to ask the backend again, since deduplication is the backend's job`,
       );
     }

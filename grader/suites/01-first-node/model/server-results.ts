@@ -1,4 +1,6 @@
-import { AssertionFailure } from "../../../testkit/index.ts";
+import type { ServerMessage } from "#protocol/01-first-node";
+import { fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { type CounterResult, CounterStates } from "./counter-states.ts";
 import type { ClientAttempt } from "./server-workload.ts";
 
@@ -30,6 +32,14 @@ export function createCounter(): TrackedCounter {
   return { states: new CounterStates(), hasCrashed: false, hasDuplicate: false };
 }
 
+/** Returns the result in a reply, or fails if it is malformed. `summary` says what the server sent. */
+export function readResult(reply: ServerMessage, summary: string): CounterResult {
+  const result = reply?.type === "Ok" ? reply.value : reply?.type;
+  if ((result === "Rejected" || typeof result === "number") && typeof reply.requestId === "number")
+    return result;
+  fail(anomalies.malformedMessage, `${summary}. Expected Ok with a number, or Rejected, and a requestId`);
+}
+
 /** Checks the first reply to a request against the counter's possible states. */
 export function checkResult(received: ReceivedRequest, result: CounterResult): void {
   const { request, counter, operation } = received;
@@ -38,12 +48,14 @@ export function checkResult(received: ReceivedRequest, result: CounterResult): v
   const expected = states.complete(operation, result);
   if (expected) {
     const isLost = hasCrashed && !hasDuplicate && hasBeenWritten;
+    const wrong = result === "Rejected" ? anomalies.wrongRejection : anomalies.wrongResult;
     const events = [hasCrashed && "crashed", hasDuplicate && "received a duplicate or stale Add"].filter(
       Boolean,
     );
     const since = events.length > 0 ? `, and then s1 ${events.join(" and ")}` : "";
-    throw new AssertionFailure(
-      `${isLost ? "Lost write" : "Wrong result"}: ${JSON.stringify(request.counter)} was ${states.values.join(" or ")}${since}. For ${describeRequest(received)}, expected ${formatResults(expected)}, got ${formatResults([result])} (invariant ${isLost ? 2 : 11})`,
+    fail(
+      (isLost ? anomalies.lostWrite : wrong).of(request.counter),
+      `${JSON.stringify(request.counter)} was ${states.values.join(" or ")}${since}. For ${describeRequest(received)}, expected ${formatResults(expected)}, got ${formatResults([result])}`,
     );
   }
   // A rejection doesn't reveal the value.
@@ -56,8 +68,9 @@ export function checkRepeatedRead(received: ReceivedRequest, result: CounterResu
   const allowed = states.listValuesSince(received.pastValueCount);
   states.forget(received.operation);
   if (result !== "Rejected" && allowed.includes(result)) return;
-  throw new AssertionFailure(
-    `Wrong result: s1 received ${describeRequest(received)} more than once. Expected ${formatResults(allowed)}, got ${formatResults([result])} (invariant 11)`,
+  fail(
+    anomalies.wrongResult.of(received.request.counter),
+    `s1 received ${describeRequest(received)} more than once. Expected ${formatResults(allowed)}, got ${formatResults([result])}`,
   );
 }
 

@@ -24,7 +24,7 @@ export class ServerWorkload {
   constructor(random: Choices) {
     this.#random = random;
     this.#clientCount = random.between(1, 3);
-    this.counters = drawKeys(random, random.between(1, 3), { allowUnusual: true, allowInherited: true });
+    this.counters = drawKeys(random, random.between(1, 3), { allowUnusual: true });
     // Some runs cross from 9 to 10 or from 99 to 100, where numbers and strings sort differently.
     for (const client of this.clients) this.#latestRequestIds.set(client, random.pick([0, 0, 7, 97]));
   }

@@ -2,13 +2,14 @@ import type { Node, NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { ServerMessage, ServerRequest } from "#protocol/01-first-node";
 import {
-  AssertionFailure,
   type Choices,
+  fail,
   type ModelEvent,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import type { CounterResult } from "./counter-states.ts";
 import {
   checkRepeatedRead,
@@ -17,6 +18,7 @@ import {
   describeRequest,
   formatResults,
   type ReceivedRequest,
+  readResult,
   type TrackedCounter,
 } from "./server-results.ts";
 import { type ClientAttempt, ServerWorkload } from "./server-workload.ts";
@@ -44,7 +46,10 @@ export class ServerModel implements NodeModel<ServerMessage> {
   readonly #workload: ServerWorkload;
   readonly #counters = new Map<string, TrackedCounter>();
   readonly #received = new Map<string, ReceivedRequest>();
-  /** The bounds on each client's low-water mark, which a server may or may not raise for Reads and duplicates. */
+  /**
+   * The bounds on each client's low-water mark, which a server may or may not raise for Reads and duplicates. Unless
+   * conventions are graded, the lower bound stays at 0, since a server that still has a reply can safely send it.
+   */
   readonly #minMarks = new Map<NodeId, number>();
   readonly #maxMarks = new Map<NodeId, number>();
   #operationCount = 0;
@@ -128,7 +133,8 @@ export class ServerModel implements NodeModel<ServerMessage> {
     this.#node.expectWithin(
       0,
       () => received.replyCount > replyCount || isBelow(this.#maxMarks, from, request),
-      () => `s1 received ${describeRequest(received)}. Expected a reply, got none (invariant 10)`,
+      anomalies.missingReply.of(from, request.requestId),
+      () => `s1 received ${describeRequest(received)}. Expected a reply, got none`,
     );
   }
 
@@ -181,39 +187,44 @@ export class ServerModel implements NodeModel<ServerMessage> {
   }
 
   onSend(to: NodeId, reply: ServerMessage): void {
-    const received = this.#received.get(`${to} ${reply?.requestId}`);
-    if (!received) {
-      throw new AssertionFailure(
-        `Mismatched reply: s1 sent ${to} ${formatMessage(reply)}. Expected the ID of a request from ${to} (invariant 1)`,
+    const summary = `s1 sent ${to} ${formatMessage(reply)}`;
+    const result = readResult(reply, summary);
+    const received = this.#received.get(`${to} ${reply.requestId}`);
+    if (!received)
+      fail(
+        anomalies.mismatchedReply.of(to, reply.requestId),
+        `${summary}. Expected the ID of a request from ${to}`,
       );
-    }
-    const result = reply.type === "Ok" ? reply.value : reply.type;
-    if (result !== "Rejected" && typeof result !== "number") {
-      throw new AssertionFailure(
-        `s1 answered ${describeRequest(received)} with ${formatMessage(reply)}. Expected Ok with a number, or Rejected`,
-      );
-    }
     const { request, result: original } = received;
     if (this.#options.isIdempotent && request.type === "Add" && (original ?? result) !== result) {
-      throw new AssertionFailure(
-        `Changed reply: s1 had already answered ${describeRequest(received)}. For its duplicate, expected ${formatResults([original ?? result])} again${isBelow(this.#maxMarks, to, request) ? " or no reply" : ""}, got ${formatResults([result])} (invariant 6)`,
+      fail(
+        anomalies.changedReply.of(to, request.requestId),
+        `s1 had already answered ${describeRequest(received)}. For its duplicate, expected ${formatResults([original ?? result])} again${isBelow(this.#maxMarks, to, request) ? " or no reply" : ""}, got ${formatResults([result])}`,
       );
     }
-    if (received.openCount === 0) throw new AssertionFailure(this.#describeExtraReply(received, result));
+    if (received.openCount === 0) return this.#checkExtraReply(received, result);
     received.openCount--;
     received.replyCount++;
     if (request.type === "Read" && received.deliveryCount > 1) checkRepeatedRead(received, result);
     else if (original === undefined) checkResult(received, result);
     received.result = result;
-    if (this.#options.isIdempotent && request.type === "Add")
+    if (this.#options.isIdempotent && request.type === "Add" && this.#node.gradesMinorRules)
       raiseMark(this.#minMarks, to, received.firstIncomplete);
   }
 
-  #describeExtraReply(received: ReceivedRequest, result: CounterResult): string {
+  /** Checks a reply that no delivery is waiting for. Repeating a reply is harmless, since the network may do so too. */
+  #checkExtraReply(received: ReceivedRequest, result: CounterResult): void {
     const { from, request } = received;
     if (request.type === "Add" && isBelow(this.#minMarks, from, request))
-      return `Stale request answered: ${describeRequest(received)} is below ${from}'s low-water mark of ${this.#minMarks.get(from)}. Expected no reply, got ${formatResults([result])}`;
-    return `Extra reply: s1 sent ${formatResults([result])} for ${describeRequest(received)}, which wasn't waiting for one. Expected exactly one reply per request`;
+      fail(
+        anomalies.staleReply.of(from, request.requestId),
+        `${describeRequest(received)} is below ${from}'s low-water mark of ${this.#minMarks.get(from)}. Expected no reply, got ${formatResults([result])}`,
+      );
+    if (result !== received.result)
+      fail(
+        anomalies.strayReply.of(from, request.requestId),
+        `s1 sent ${formatResults([result])} for ${describeRequest(received)}, which wasn't waiting for a reply`,
+      );
   }
 
   /** Repeats some requests and reads every counter, after a crash if there are any. */

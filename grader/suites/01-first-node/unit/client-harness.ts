@@ -1,6 +1,7 @@
 import { app, NodeHarness } from "#lib/sim";
 import type { ClientConfig, ClientMessage, Done, Exercise, Reply } from "#protocol/01-first-node";
 import { assertThat, maxBatchMs, vary } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 
 /** Runs one client, with the test playing both its application and the server, s1. */
 export class ClientHarness {
@@ -30,7 +31,8 @@ export class ClientHarness {
     const requestId = [...this.attempts.keys()][knownCount];
     assertThat(
       requestId !== undefined,
-      `The application made ${callId}. Expected a request to s1 with a new ID, got none`,
+      anomalies.unsentRequest.of(callId),
+      `the application made ${callId}. Expected a request to s1 with a new ID, got none`,
     );
     return requestId;
   }

@@ -1,30 +1,50 @@
+import type { Anomaly } from "#lib/sim";
 import type { CounterHistory, RecordedOperation } from "#protocol/01-first-node";
+import { anomalies } from "../rules.ts";
 
 /* A brute-force linearizability checker for small counter histories, which explains its rejections. */
 
-/** Returns the reason that `order` isn't a linearization of `history`, or undefined if it is one. */
-export function findViolation(history: CounterHistory, order: readonly string[]): string | undefined {
+/** The reason that an order isn't a linearization, and the anomaly of accepting it. */
+interface OrderViolation {
+  readonly anomaly: Anomaly;
+  readonly text: string;
+}
+
+/** Says why `order` isn't a linearization of `history`, or returns undefined if it is one. */
+export function findViolation(history: CounterHistory, order: readonly string[]): OrderViolation | undefined {
   const placed: RecordedOperation[] = [];
   for (const name of order) {
     const operation = history.find((candidate) => candidate.name === name);
-    if (!operation) return `the history has no operation "${name}"`;
-    if (placed.includes(operation)) return `${name} appears twice`;
+    if (!operation)
+      return { anomaly: anomalies.invalidOrder.of(name), text: `the history has no operation "${name}"` };
+    if (placed.includes(operation))
+      return { anomaly: anomalies.invalidOrder.of(name), text: `${name} appears twice` };
     placed.push(operation);
   }
   const omitted = history.find((candidate) => candidate.returnedMs !== null && !placed.includes(candidate));
-  if (omitted) return `${omitted.name} completed, but the order leaves it out`;
+  if (omitted)
+    return {
+      anomaly: anomalies.omittedOperation.of(omitted.name),
+      text: `${omitted.name} completed, but the order leaves it out`,
+    };
   for (let i = 0; i < placed.length; i++) {
     const misplaced = placed
       .slice(0, i)
       .find((candidate) => returnedBefore(placed[i] as RecordedOperation, candidate));
     if (misplaced)
-      return `${misplaced.name} comes first, although it was invoked after ${placed[i]?.name} returned`;
+      return {
+        anomaly: anomalies.ignoredRealTime.of(misplaced.name, placed[i]?.name),
+        text: `${misplaced.name} comes first, although it was invoked after ${placed[i]?.name} returned`,
+      };
   }
   let value = 0;
   for (const operation of placed) {
     value += operation.amount;
     if (operation.result !== null && operation.result !== value) {
-      return `${operation.name} would return ${value} in this order, but it returned ${operation.result}`;
+      return {
+        anomaly: anomalies.invalidOrder.of(operation.name),
+        text: `${operation.name} would return ${value} in this order, but it returned ${operation.result}`,
+      };
     }
   }
   return undefined;

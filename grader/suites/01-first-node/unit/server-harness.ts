@@ -1,13 +1,16 @@
-import type { Effect, Node, NodeId, SentMessage } from "#lib/sim";
+import type { Anomaly, Effect, Node, NodeId, SentMessage } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { Add, ServerMessage } from "#protocol/01-first-node";
 import {
-  AssertionFailure,
+  assertThat,
   crashPoints,
   createMany,
+  fail,
   RestartableHarness,
   vary,
 } from "../../../testkit/index.ts";
+import { formatResults, readResult } from "../model/server-results.ts";
+import { anomalies } from "../rules.ts";
 
 /** Enough clients to expose a server that caps how many it remembers. */
 export const manyClients = createMany((i) => `guest-${i + 1}`);
@@ -39,7 +42,7 @@ export class ServerHarness extends RestartableHarness<ServerMessage> {
     counter = this.seats,
   ): string {
     const add: Add = { type: "Add", requestId, firstIncomplete, counter, amount };
-    return formatReplies(this.receiveAndSettle(from, add), from, requestId);
+    return readReply(this.receiveAndSettle(from, add), from, requestId);
   }
 
   /** Reads through a separate client, so that the other clients' request IDs are unaffected. */
@@ -51,7 +54,7 @@ export class ServerHarness extends RestartableHarness<ServerMessage> {
       firstIncomplete: requestId,
       counter,
     });
-    return formatReplies(sent, "reader", requestId);
+    return readReply(sent, "reader", requestId);
   }
 }
 
@@ -76,26 +79,38 @@ export function* crashEverywhere(create: () => ServerHarness, request: (harness:
   }
 }
 
-/** Formats the replies to a request, with their recipients and IDs only where those are wrong. */
-function formatReplies(
-  sent: readonly SentMessage<ServerMessage>[],
-  client: NodeId,
-  requestId: number,
-): string {
+/** Checks that the messages answer the request and agree with each other, and returns the reply as a string. */
+function readReply(sent: readonly SentMessage<ServerMessage>[], client: NodeId, requestId: number): string {
+  const request = `${client}'s request ${requestId}`;
   const replies = sent.map(({ to, message }) => {
-    if (to !== client || message?.requestId !== requestId)
-      return `${formatMessage(message)} sent to ${to} (the request was ${client}'s request ${requestId})`;
-    return message.type === "Ok" ? `Ok ${JSON.stringify(message.value)}` : message.type;
+    const summary = `for ${request}, s1 sent ${to} ${formatMessage(message)}`;
+    const result = readResult(message, summary);
+    assertThat(
+      to === client && message.requestId === requestId,
+      anomalies.mismatchedReply.of(client, requestId),
+      `${summary}. Expected a reply to ${client} with requestId = ${requestId}`,
+    );
+    return formatResults([result]);
   });
-  return replies.join(" and ") || "no reply";
+  const [reply = "no reply", other] = new Set(replies);
+  assertThat(
+    other === undefined,
+    anomalies.conflictingReplies.of(client, requestId),
+    `s1 answered ${request} with both ${reply} and ${other}. Expected one reply`,
+  );
+  return reply;
 }
 
 /**
- * Checks a reply from a `ServerHarness`. `situation` says what happened, in full sentences. The invariant is cited only
- * for a well-formed reply with the wrong contents, because silence breaks no safety rule.
+ * Checks a reply from a `ServerHarness`.
+ *
+ * @param anomaly What a different reply would show. Silence is reported as such, because it breaks no safety rule.
+ * @param situation Says what happened, in full sentences. It follows the anomaly's name.
  */
-export function assertReply(actual: string, expected: string, situation: string, invariant?: number): void {
+export function assertReply(actual: string, expected: string, anomaly: Anomaly, situation: string): void {
   if (actual === expected) return;
-  const citation = invariant && /^(Ok \S+|Rejected)$/.test(actual) ? ` (invariant ${invariant})` : "";
-  throw new AssertionFailure(`${situation} Expected ${expected}, got ${actual}${citation}`);
+  fail(
+    actual === "no reply" ? anomalies.missingReply.of(...anomaly.subjects) : anomaly,
+    `${situation} Expected ${expected}, got ${actual}`,
+  );
 }
