@@ -11,8 +11,16 @@ import type {
   UpdateOrDelete,
 } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { assertEqual, assertThat, type Choices, checkProperty, drawKeys, vary } from "../../testkit/index.ts";
-import { fail } from "./model/shared.ts";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  checkProperty,
+  drawKeys,
+  fail,
+  vary,
+} from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 
 const { applyBatch, isDeterministic }: Exercise = work;
 
@@ -78,10 +86,12 @@ function checkDeterminism(statement: Statement): void {
   const reason = findNondeterminism(statement);
   const actual: unknown = isDeterministic(statement);
   if (actual === (reason === undefined)) return;
+  const wrong = reason === undefined ? anomalies.falseNondeterminism : anomalies.missedNondeterminism;
   fail(
+    typeof actual === "boolean" ? wrong : anomalies.malformedResult,
     reason === undefined
       ? `${formatStatement(statement)} has the same effect on every replica. isDeterministic: expected true, got ${actual}`
-      : `${formatStatement(statement)} is nondeterministic, because ${reason}. isDeterministic: expected false, got ${actual} (invariant 1)`,
+      : `${formatStatement(statement)} is nondeterministic, because ${reason}. isDeterministic: expected false, got ${actual}`,
   );
 }
 
@@ -97,7 +107,7 @@ test("a LIMIT is deterministic only if it selects the same rows on every replica
 
 function drawIds(random: Choices): string[] {
   const count = random.chance(0.03) ? 150 : random.between(1, 6);
-  return drawKeys(random, count, { allowUnusual: true, allowInherited: true });
+  return drawKeys(random, count, { allowUnusual: true });
 }
 
 function drawRow(random: Choices, id: string): Row {
@@ -117,21 +127,19 @@ function drawReplica(random: Choices, ids: readonly string[]): Replica {
   return { nextIndex: random.size(0, 100_000), rows };
 }
 
-/** Calls `applyBatch`, and checks the result row by row. */
+/** Calls `applyBatch` with copies of the arguments, and checks the result row by row. */
 function checkBatch(replica: Replica, batch: Batch): Replica {
-  const before = JSON.stringify([replica, batch]);
-  const next = applyBatch(replica, batch);
-  assertThat(
-    JSON.stringify([replica, batch]) === before,
-    "applyBatch mutated the replica or the batch that it was given. Return a new replica instead",
-  );
+  const next = applyBatch(...(JSON.parse(JSON.stringify([replica, batch])) as [Replica, Batch]));
   const isNext = batch.index === replica.nextIndex;
-  const summary = `Batch ${batch.index} reached a replica that needs batch ${replica.nextIndex}`;
-  assertEqual(next?.nextIndex, replica.nextIndex + Number(isNext), `${summary} (invariant 2). Its nextIndex`);
+  const summary = `batch ${batch.index} reached a replica that needs batch ${replica.nextIndex}`;
   assertThat(
-    Array.isArray(next.rows),
-    `${summary}. Expected an array of rows, got ${formatValue(next.rows)}`,
+    typeof next?.nextIndex === "number" && Array.isArray(next.rows),
+    anomalies.malformedResult,
+    `${summary}. Expected a nextIndex and an array of rows, got ${formatValue(next)}`,
   );
+  const wrongIndex =
+    next.nextIndex === replica.nextIndex ? anomalies.unappliedBatch : anomalies.misorderedBatch;
+  assertEqual(next.nextIndex, replica.nextIndex + Number(isNext), wrongIndex, `${summary}. Its nextIndex`);
   for (const id of new Set([...replica.rows, ...batch.changes, ...next.rows].map((row) => row?.id))) {
     const change = isNext ? batch.changes.find((candidate) => candidate.id === id) : undefined;
     const expected = change ? change.row : replica.rows.find((row) => row.id === id);
@@ -139,7 +147,8 @@ function checkBatch(replica: Replica, batch: Batch): Replica {
     if (canonical(actual) === canonical(expected ? [expected] : [])) continue;
     const action = change ? (change.row ? "writes" : "deletes") : "must not affect";
     fail(
-      `${summary}, and ${action} the row ${JSON.stringify(id)}. Expected ${expected ? formatValue(expected) : "no such row"}, got ${actual.map((row) => formatValue(row)).join(" and ") || "none"} (invariant ${isNext ? 1 : 2})`,
+      (isNext ? anomalies.wrongRow : anomalies.misorderedBatch).of(id),
+      `${summary}, and ${action} the row ${JSON.stringify(id)}. Expected ${expected ? formatValue(expected) : "no such row"}, got ${actual.map((row) => formatValue(row)).join(" and ") || "none"}`,
     );
   }
   return next;
@@ -166,4 +175,22 @@ test("a replica applies batches exactly once and in order, despite duplicates an
     });
   };
   checkProperty(property, { runs: 40 });
+});
+
+// # Costs and conventions
+
+test("applyBatch doesn't mutate its arguments", () => {
+  const property = (random: Choices) => {
+    const ids = drawIds(random).slice(0, 6);
+    const replica = drawReplica(random, ids);
+    const batch = drawBatch(random, ids, replica.nextIndex);
+    const before = JSON.stringify([replica, batch]);
+    applyBatch(replica, batch);
+    assertThat(
+      JSON.stringify([replica, batch]) === before,
+      anomalies.mutatedArgument,
+      "applyBatch changed the replica or the batch that it was given. Return a new replica instead",
+    );
+  };
+  checkProperty(property, { runs: 20 });
 });

@@ -9,10 +9,11 @@ import {
   type Choices,
   checkProperty,
   drawNodeIds,
+  fail,
   vary,
 } from "../../testkit/index.ts";
 import { roundTripMs, timeWrites } from "./cluster/wan.ts";
-import { fail } from "./model/shared.ts";
+import { anomalies } from "./rules.ts";
 
 const { canAcknowledge, guaranteesOf, writeLatencyMs }: Exercise = work;
 
@@ -21,7 +22,7 @@ const waits = ["any", "first", "any", "first", "none"] as const;
 
 /** Formats a policy, such as "FIRST 1 (n2, n3) until flushed". */
 function formatPolicy(policy: SyncPolicy): string {
-  if (policy.wait === "none") return "Asynchronous policy";
+  if (policy.wait === "none") return "an asynchronous policy";
   return `${policy.wait.toUpperCase()} ${policy.count} (${policy.followers.join(", ")}) until ${policy.until}`;
 }
 
@@ -64,8 +65,10 @@ function checkAcknowledgment(random: Choices, wait: SyncPolicy["wait"]): void {
   const actual: unknown = canAcknowledge(policy, lsn, Object.fromEntries(progress));
   if (actual === expected) return;
   const connected = [...progress].map(([id, lsns]) => `${id} at ${formatValue(lsns)}`);
+  const wrong = expected ? anomalies.missingAck : anomalies.earlyAck;
   fail(
-    `${formatPolicy(policy)}, with ${connected.join(", ") || "no follower"} connected. canAcknowledge for LSN ${lsn}: expected ${expected}, got ${actual}${expected ? "" : " (invariant 4)"}`,
+    typeof actual === "boolean" ? wrong : anomalies.malformedResult,
+    `${formatPolicy(policy)}, with ${connected.join(", ") || "no follower"} connected. canAcknowledge for LSN ${lsn}: expected ${expected}, got ${actual}`,
   );
 }
 
@@ -86,6 +89,7 @@ test("a policy guarantees what it waits for, and no more", () => {
     assertEqual(
       guaranteesOf(policy),
       { survivesLeaderLoss: stage >= 0, survivesPowerLoss: stage >= 1, visibleOnFollowers: stage >= 2 },
+      anomalies.wrongGuarantees,
       `${formatPolicy(policy)}. Its guarantees`,
     );
   });
@@ -104,6 +108,7 @@ test("write latency is set by the slowest follower that the leader must wait for
     assertEqual(
       writeLatencyMs(policy, diskMs, trips),
       diskMs + Math.min(...[0, ...Object.values(trips)].filter(isDone)),
+      anomalies.wrongLatency,
       `${formatPolicy(policy)}, with a ${diskMs} ms local disk and the round trips ${formatValue(trips, 200)}. The write latency`,
     );
   });
@@ -115,11 +120,13 @@ test("the measured latency matches the formula", () => {
     const { measuredMs, failure } = timeWrites(policy, work);
     if (failure)
       fail(
+        anomalies.missingAck,
         `${formatPolicy(policy)}. A leader using your canAcknowledge left writes unacknowledged: ${failure}`,
       );
     const formula = writeLatencyMs(policy, 0, roundTripMs);
     assertThat(
       measuredMs === formula,
+      anomalies.wrongLatency,
       `${formatPolicy(policy)}, with the round trips ${formatValue(roundTripMs)}. writeLatencyMs predicts ${formula} ms, but a leader using your canAcknowledge took ${measuredMs} ms`,
     );
   };

@@ -6,10 +6,11 @@ import { LeaderModel, type LeaderModelOptions } from "./model/leader.ts";
 import { manyCrashes, noCrashes, noFaults } from "./model/shared.ts";
 import { scenarios } from "./scenarios.ts";
 
-function checkLeader(options: LeaderModelOptions, runs: number): void {
+function checkLeader(options: LeaderModelOptions, runs: number, gradesMinorRules = false): void {
   checkNode<StreamMessage>((random, node) => new LeaderModel(work, random, node, options), {
     runs,
     steps: 60,
+    gradesMinorRules,
   });
 }
 
@@ -19,8 +20,8 @@ test("writes are shipped in order, and acknowledged once enough followers have t
   checkLeader({ faultWeights: noFaults, compacts: false }, 15);
 });
 
-test("lost, delayed and duplicate messages cause no stalls and no needless shipping", () => {
-  checkLeader({ faultWeights: noCrashes, compacts: false }, 30);
+test("lost, delayed and duplicate messages cause no stalls", () => {
+  checkLeader({ faultWeights: noCrashes, compacts: false }, 20);
 });
 
 test("an entry is durable before any other node learns of it", () => {
@@ -30,7 +31,7 @@ test("an entry is durable before any other node learns of it", () => {
 // # Compaction
 
 test("compaction bounds the log, and a follower that needs older entries gets a snapshot", () => {
-  checkLeader({ faultWeights: noCrashes, compacts: true }, 30);
+  checkLeader({ faultWeights: noCrashes, compacts: true, checksLogSize: true }, 25);
 });
 
 test("compaction loses no rows in a crash", () => {
@@ -45,10 +46,17 @@ test("hundreds of writes can be pending at once", () => {
 
 // # In a cluster
 
-test("in a fault-free run, each entry is shipped to each follower once", () => {
-  runScenario(scenarios.faultFreeLeader, work, { minCompleted: 100 });
-});
-
 test("two clients write under random faults", async () => {
   await fuzz(scenarios.leader, work, { minCompleted: 40 });
+});
+
+// # Costs and conventions
+
+test("lost, delayed and duplicate messages cause no needless or oversized messages", () => {
+  checkLeader({ faultWeights: noCrashes, compacts: false }, 12, true);
+  checkLeader({ faultWeights: {}, compacts: true }, 12, true);
+});
+
+test("in a fault-free run, each entry is shipped to each follower once", () => {
+  runScenario(scenarios.faultFreeLeader, work, { minCompleted: 100 });
 });

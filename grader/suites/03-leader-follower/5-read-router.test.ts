@@ -6,16 +6,17 @@ import { ReadRouterModel, type RouterModelOptions } from "./model/read-router.ts
 import { noCrashes, noFaults } from "./model/shared.ts";
 import { scenarios } from "./scenarios.ts";
 
-function checkRouter(options: RouterModelOptions, runs: number): void {
+function checkRouter(options: RouterModelOptions, runs: number, gradesMinorRules = false): void {
   checkNode<ReadRouterMessage>((random, node) => new ReadRouterModel(work, random, node, options), {
     runs,
     steps: 35,
+    gradesMinorRules,
   });
 }
 
 // # Routing
 
-test("reads try the nearest follower first, and are monotonic", () => {
+test("reads are monotonic", () => {
   checkRouter({ faultWeights: noFaults, hasWrites: false, hasMaxLag: false }, 15);
 });
 
@@ -46,4 +47,10 @@ test("in a fault-free run, followers serve most reads", () => {
 
 test("the session guarantees hold under random faults", async () => {
   await fuzz(scenarios.reader, work, { minCompleted: 60 });
+});
+
+// # Costs and conventions
+
+test("a read tries the servers in order, with the lowest minLsn and no needless retries", () => {
+  checkRouter({ faultWeights: noCrashes, hasWrites: true, hasMaxLag: true }, 15, true);
 });

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise, LogSummary } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { type Choices, checkProperty, drawNodeIds, vary } from "../../testkit/index.ts";
+import { type Choices, checkProperty, drawNodeIds, fail, vary } from "../../testkit/index.ts";
 import { drawLogs, formatLog, getEpochAt, rankLog } from "./model/logs.ts";
-import { fail } from "./model/shared.ts";
+import { anomalies } from "./rules.ts";
 
 const { divergencePoint, findMostUpToDate }: Exercise = work;
 
@@ -17,7 +17,8 @@ function checkMostUpToDate(random: Choices, maxEpochs: number): void {
   if (expected.includes(actual)) return;
   const descriptions = ids.map((id, i) => `${id} has ${formatLog(logs[i]!)}`);
   fail(
-    `${descriptions.join("; ")}. findMostUpToDate: expected ${expected.join(" or ")}, got ${actual} (invariant 11)`,
+    ids.includes(actual) ? anomalies.wrongLeader.of(actual) : anomalies.malformedResult,
+    `${descriptions.join("; ")}. findMostUpToDate: expected ${expected.join(" or ")}, got ${actual}`,
   );
 }
 
@@ -45,8 +46,10 @@ function checkDivergence(random: Choices, maxEpochs: number): void {
   ] as const) {
     const actual = divergencePoint(one, other);
     if (actual === expected) continue;
+    const wrong = actual > expected ? anomalies.missedDivergence : anomalies.earlyDivergence;
     fail(
-      `One server has ${formatLog(one)}, and the other has ${formatLog(other)}. divergencePoint: expected ${expected}, got ${actual} (invariant 13)`,
+      Number.isFinite(actual) ? wrong : anomalies.malformedResult,
+      `one server has ${formatLog(one)}, and the other has ${formatLog(other)}. divergencePoint: expected ${expected}, got ${actual}`,
     );
   }
 }

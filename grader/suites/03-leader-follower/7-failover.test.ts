@@ -6,10 +6,11 @@ import { FailoverModel, type FailoverModelOptions } from "./model/failover.ts";
 import { manyCrashes, noCrashes } from "./model/shared.ts";
 import { scenarios } from "./scenarios.ts";
 
-function checkManager(options: FailoverModelOptions, runs: number): void {
+function checkManager(options: FailoverModelOptions, runs: number, gradesMinorRules = false): void {
   checkNode<FailoverMessage>((random, node) => new FailoverModel(work, random, node, options), {
     runs,
     steps: 30,
+    gradesMinorRules,
   });
 }
 
@@ -51,4 +52,10 @@ test("competing managers lose no acknowledged write under random faults", async 
 
 test("with asynchronous replication, competing managers report every possible loss", async () => {
   await fuzz(scenarios.asynchronous, work, { minCompleted: 15 });
+});
+
+// # Costs and conventions
+
+test("a manager reports each epoch once, and sends Follow only to servers that need it", () => {
+  checkManager({ faultWeights: {}, allowLoss: false, hasRival: false }, 8, true);
 });

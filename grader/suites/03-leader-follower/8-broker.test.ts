@@ -1,6 +1,6 @@
 import { test } from "vitest";
 import { type InjectedFault, run, type Scenario, type ScenarioContext } from "#lib/nemesis";
-import type { Invariant } from "#lib/sim";
+
 import type { Trace } from "#lib/trace";
 import type { Exercise } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
@@ -14,7 +14,7 @@ import {
   runScenario,
   selectCaseRuns,
 } from "../../testkit/index.ts";
-import { createLogCluster, scheduleCrash } from "./cluster/broker.ts";
+import { createLogCluster, type Observer, scheduleCrash } from "./cluster/broker.ts";
 import { brokers, type Operation } from "./cluster/broker-clients.ts";
 import { loadRecordCount, planLoad } from "./cluster/broker-scenarios.ts";
 import { watchTakeoverSyncs } from "./cluster/broker-takeover.ts";
@@ -26,24 +26,24 @@ import { scenarios } from "./scenarios.ts";
 function measureLoad() {
   let [messageCount, byteCount] = [0, 0];
   let listLatencies = (): number[] => [];
-  const meter: Invariant = {
-    name: "traffic between brokers is counted",
-    onEvent({ node, effects }) {
-      if (!brokers.includes(node)) return;
-      for (const effect of effects) {
-        if (effect.effect !== "send" || effect.to === node || !brokers.includes(effect.to)) continue;
-        messageCount++;
-        byteCount += new TextEncoder().encode(JSON.stringify(effect.message)).length;
-      }
-      return undefined;
-    },
+  const meter: Observer = ({ node, effects }) => {
+    if (!brokers.includes(node)) return;
+    for (const effect of effects) {
+      if (effect.effect !== "send" || effect.to === node || !brokers.includes(effect.to)) continue;
+      messageCount++;
+      byteCount += new TextEncoder().encode(JSON.stringify(effect.message)).length;
+    }
   };
   const build = (setting: ScenarioContext) => {
     const cluster = createLogCluster(setting, planLoad(setting));
     listLatencies = cluster.listLatencies;
-    return { ...cluster, invariants: [...(cluster.invariants ?? []), meter] };
+    return cluster;
   };
-  runScenario({ ...scenarios.logLoad, build }, work, { minCompleted: loadRecordCount });
+  runScenario(
+    addObserver({ ...scenarios.logLoad, build }, () => meter),
+    work,
+    { minCompleted: loadRecordCount },
+  );
   return {
     messages: messageCount / loadRecordCount,
     bytes: byteCount / loadRecordCount,
@@ -51,12 +51,19 @@ function measureLoad() {
   };
 }
 
-function addObserver(scenario: Scenario<Exercise>, createObserver: () => Invariant): Scenario<Exercise> {
+function addObserver(scenario: Scenario<Exercise>, createObserver: () => Observer): Scenario<Exercise> {
   return {
     ...scenario,
     build(setting) {
       const cluster = scenario.build(setting);
-      return { ...cluster, invariants: [...(cluster.invariants ?? []), createObserver()] };
+      const observe = createObserver();
+      return {
+        ...cluster,
+        script(sim, event) {
+          observe(event);
+          cluster.script?.(sim, event);
+        },
+      };
     },
   };
 }
@@ -107,7 +114,7 @@ function checkRequestSequence(random: Choices, trace?: Trace): void {
   const options = { seed: 1, ...(trace && { recorder: trace }) };
   const { failure } = run({ ...scenarios.logHandover, build }, work, options);
   if (!failure) return;
-  throw failure.error ?? new AssertionFailure(failure.message, { invariant: failure.invariant });
+  throw AssertionFailure.fromRun(failure);
 }
 
 // # The log

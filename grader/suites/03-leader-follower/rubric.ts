@@ -1,9 +1,10 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "03-leader-follower",
   title: "Single-leader replication",
-  safetyInvariants: [1, 2, 3, 4, 5, 6, 8, 9, 10, 11, 15, 16, 17, 18],
+  rules,
   parts: [
     {
       part: "03.1",
@@ -42,6 +43,7 @@ export default rubric({
       title: "Shipping the write-ahead log",
       points: 18,
       file: "leader.ts",
+      teaches: ["cost"],
       hints: [
         "The leader ships entry 7 to n2 and crashes before syncing. After the restart, which write gets LSN 7, and what does n2 have there?",
         "An entry must be durable before anyone sees it; see “Sync before you ship”. Beyond that, all you need is each follower's highest acknowledged LSN and a list of pending writes.",
@@ -76,6 +78,7 @@ export default rubric({
       title: "Read replicas and replication lag",
       points: 14,
       file: "read-router.ts",
+      teaches: ["cost"],
       hints: [
         "An application reads a new price from n3, and then reads the same key from n2, which lags behind n3. What would n2 need to know in order to refuse?",
         "The whole session fits in one number, the highest LSN that the application has seen. Reads raise it as well as writes. See “Read-your-writes and monotonic reads”.",

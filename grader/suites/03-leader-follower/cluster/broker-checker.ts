@@ -1,14 +1,7 @@
-import type { Invariant, NodeId, Violation } from "#lib/sim";
+import type { Anomaly, Invariant, NodeId, Violation } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Append, BrokerReply, BrokerRequest, Fetch, Poll } from "#protocol/03-leader-follower";
-
-const rules = {
-  reply: "every reply matches its request, as broker-api.ts describes",
-  stable: "an offset that was acknowledged or polled holds the same record forever (invariant 15)",
-  once: "each append adds at most one record, and offsets have no gaps (invariant 16)",
-  order: "an append follows every record that was revealed before it was sent (invariant 17)",
-  committed: "a group's offset is its highest commit, and never goes back (invariant 18)",
-} as const;
+import { anomalies } from "../rules.ts";
 
 const replyTypes = { Append: "Appended", Poll: "Polled", Commit: "Committed", Fetch: "Fetched" } as const;
 
@@ -42,7 +35,7 @@ const quote = JSON.stringify;
 
 /** Judges each reply as a client receives it, including late and duplicate ones. It never sees the brokers. */
 export class LogChecker {
-  readonly invariant: Invariant = { name: rules.reply, onEvent: () => this.#violation };
+  readonly invariant: Invariant = { anomaly: anomalies.malformedMessage, onEvent: () => this.#violation };
   readonly #partitions: PartitionHistory[] = [];
   #violation: Violation | undefined;
 
@@ -70,7 +63,10 @@ export class LogChecker {
       const context = call
         ? `in reply to ${quote(call.request)}`
         : "to a client that has no request with that ID";
-      this.#fail("reply", `Malformed reply: ${from} sent ${quote(reply).slice(0, 200)} ${context}.`);
+      this.#fail(
+        anomalies.malformedMessage.of(from),
+        `${from} sent ${quote(reply).slice(0, 200)} ${context}.`,
+      );
       return false;
     }
     const { request } = call;
@@ -92,8 +88,8 @@ export class LogChecker {
     const subject = `${call.client}'s append ${id} of ${quote(value)} to partition ${partition}`;
     if (call.offset !== undefined && call.offset !== offset)
       this.#fail(
-        "once",
-        `Two offsets: ${subject} was acknowledged at offset ${call.offset}, and again at ${offset}.`,
+        anomalies.twoOffsets.of(call.client, id, value),
+        `${subject} was acknowledged at offset ${call.offset}, and again at ${offset}.`,
       );
     call.offset = offset;
     this.#reveal(partition, offset, value, `${call.client} was told that it had appended`);
@@ -103,13 +99,16 @@ export class LogChecker {
     if (slot.owner !== call) {
       const other = `${slot.owner.client}'s append ${slot.owner.request.id}`;
       this.#fail(
-        "stable",
-        `Shared offset: ${subject} got offset ${offset}, which already belongs to ${other}.`,
+        anomalies.sharedOffset.of(call.client, id, value),
+        `${subject} got offset ${offset}, which already belongs to ${other}.`,
       );
     }
     if (offset < call.minOffset) {
       const reason = `offset ${call.minOffset - 1} was revealed before it was sent`;
-      this.#fail("order", `Reordered append: ${subject} got offset ${offset}, although ${reason}.`);
+      this.#fail(
+        anomalies.reorderedAppend.of(call.client, id, value),
+        `${subject} got offset ${offset}, although ${reason}.`,
+      );
     }
   }
 
@@ -121,18 +120,21 @@ export class LogChecker {
     const remaining = unplaced.get(value);
     if (slot) {
       this.#fail(
-        "stable",
-        `Changed record: ${claim}, but earlier ${slot.source} ${quote(slot.value)} there.`,
+        anomalies.changedRecord.of(value, slot.value),
+        `${claim}, but earlier ${slot.source} ${quote(slot.value)} there.`,
       );
     } else if (remaining === undefined) {
-      this.#fail("once", `Unknown record: ${claim}, but nobody appended that value to it.`);
+      this.#fail(anomalies.unknownRecord.of(value), `${claim}, but nobody appended that value to it.`);
     } else if (remaining === 0) {
       const earlier = slots.findIndex((other) => other?.value === value);
-      this.#fail("once", `Duplicate record: ${claim}, but that record is already at offset ${earlier}.`);
+      this.#fail(
+        anomalies.duplicateRecord.of(value),
+        `${claim}, but that record is already at offset ${earlier}.`,
+      );
     } else if (offset >= appendCount) {
       this.#fail(
-        "once",
-        `Gap or duplicate: ${claim}, which has been sent only ${pluralize(appendCount, "append")}.`,
+        anomalies.gap.of(value),
+        `${claim}, which has been sent only ${pluralize(appendCount, "append")}.`,
       );
     } else {
       unplaced.set(value, remaining - 1);
@@ -144,11 +146,14 @@ export class LogChecker {
     const group = this.#getPartition(partition).getGroup(name);
     const claim = `${client} fetched ${offset} for group ${quote(name)} in partition ${partition}`;
     if (!group.requested.has(offset))
-      this.#fail("committed", `Unknown offset: ${claim}, but nobody committed that offset there.`);
+      this.#fail(
+        anomalies.unknownOffset.of(client, name),
+        `${claim}, but nobody committed that offset there.`,
+      );
     if (offset < minOffset)
       this.#fail(
-        "committed",
-        `Offset went back: ${claim}, but ${minOffset} was acknowledged or fetched before it asked.`,
+        anomalies.regressedOffset.of(client, name),
+        `${claim}, but ${minOffset} was acknowledged or fetched before it asked.`,
       );
     group.revealed = Math.max(group.revealed, offset);
   }
@@ -158,8 +163,8 @@ export class LogChecker {
     return this.#partitions[index];
   }
 
-  #fail(rule: keyof typeof rules, text: string): void {
-    this.#violation ??= { invariant: rules[rule], text };
+  #fail(anomaly: Anomaly, text: string): void {
+    this.#violation ??= { anomaly, text };
   }
 }
 

@@ -1,5 +1,6 @@
-import type { Application, Context, NodeId } from "#lib/sim";
+import type { Application, Context, NodeId, Violation } from "#lib/sim";
 import type { BrokerReply, BrokerRequest } from "#protocol/03-leader-follower";
+import { anomalies } from "../rules.ts";
 import type { Call, LogChecker } from "./broker-checker.ts";
 
 export const brokers: readonly NodeId[] = ["b1", "b2", "b3"];
@@ -52,9 +53,12 @@ abstract class LogClient implements Application<unknown, ClientTimer> {
   }
 
   /** Describes a request that is still unanswered, if there is one. */
-  describePending(): string | undefined {
+  describePending(): Violation | undefined {
     for (const { call, startMs } of this.pending.values())
-      return `Unanswered request: ${call.client} has been retrying ${JSON.stringify(call.request)} since ${startMs} ms.`;
+      return {
+        anomaly: anomalies.unansweredRequest.of(call.client, call.request.id),
+        text: `${call.client} has been retrying ${JSON.stringify(call.request)} since ${startMs} ms.`,
+      };
     return undefined;
   }
 
@@ -181,11 +185,14 @@ export class Auditor extends LogClient {
   }
 
   /** Describes why the audit isn't over, if it isn't. */
-  describeRemaining(): string | undefined {
-    if (!this.#hasStarted) return "The final audit has not started.";
+  describeRemaining(): Violation | undefined {
+    if (!this.#hasStarted) return "the final audit has not started.";
     for (const [partition, offset] of this.#unread) {
       if (this.#stalled.has(partition) && offset < this.checker.getEnd(partition))
-        return `Unreadable record: polls of partition ${partition} get no further than offset ${offset}, although offset ${this.checker.getEnd(partition) - 1} was acknowledged.`;
+        return {
+          anomaly: anomalies.unreadableRecord,
+          text: `polls of partition ${partition} get no further than offset ${offset}, although offset ${this.checker.getEnd(partition) - 1} was acknowledged.`,
+        };
     }
     return this.describePending();
   }

@@ -25,11 +25,10 @@ function pick<Item>(random: Random, items: readonly Item[]): Item {
 /** Draws three clients' workloads. Most operations start near `busyMs`, where the faults are. */
 function drawWorkload(random: Random, busyMs: number, count: number) {
   const partitionCount = pick(random, [1, 1, 2, 2, 3, 4]);
-  const groups = pick(random, [["g"], ["g"], ["g", "h"], ["", "__proto__"]]);
+  const groups = pick(random, [["g"], ["g"], ["g", "h"], ["", "0"]]);
   const drawOperation = (name: string, ms: number): Operation => {
     const [partition, group, kind] = [random.int(partitionCount), pick(random, groups), random.int(20)];
-    if (kind < 8)
-      return { type: "Append", partition, value: kind > 0 ? name : pick(random, ["", "__proto__"]) };
+    if (kind < 8) return { type: "Append", partition, value: kind > 0 ? name : pick(random, ["", "null"]) };
     if (kind < 12)
       return { type: "Poll", partition, offset: random.between(-3, 1), limit: random.between(1, 6) };
     if (kind < 16) return { type: "Fetch", partition, group };

@@ -1,7 +1,13 @@
 import { type InjectedFault, type ScenarioContext, scenario } from "#lib/nemesis";
-import type { Invariant, NodeId } from "#lib/sim";
+import type { NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/03-leader-follower";
-import { createLogCluster, type LogClusterOptions, scheduleBlock, scheduleCrash } from "./broker.ts";
+import {
+  createLogCluster,
+  type LogClusterOptions,
+  type Observer,
+  scheduleBlock,
+  scheduleCrash,
+} from "./broker.ts";
 import { brokers, planAppend } from "./broker-clients.ts";
 
 const lossMs = 500;
@@ -43,22 +49,18 @@ export const logTakeover = scenario<Exercise>({
 });
 
 /** Returns an observer that adds to `crashes`, for each sync of the takeover, the faults that crash its broker right after it. */
-export function watchTakeoverSyncs(crashes: InjectedFault[][]): Invariant {
+export function watchTakeoverSyncs(crashes: InjectedFault[][]): Observer {
   const callCounts = new Map<NodeId, number>();
-  return {
-    name: "the syncs of the takeover are recorded",
-    onEvent({ node, effects, ms }) {
-      const count = callCounts.get(node) ?? 0;
-      callCounts.set(node, count + 1);
-      if (ms < lossMs || ms >= takeoverEndMs) return;
-      for (const [i, { effect }] of effects.entries()) {
-        if (effect !== "sync" || crashes.length === maxCrashPoints) continue;
-        crashes.push([
-          { kind: "crash", entity: node, count, value: i + 1 },
-          { kind: "down", entity: node, count: 0, value: 5 },
-        ]);
-      }
-      return undefined;
-    },
+  return ({ node, effects, ms }) => {
+    const count = callCounts.get(node) ?? 0;
+    callCounts.set(node, count + 1);
+    if (ms < lossMs || ms >= takeoverEndMs) return;
+    for (const [i, { effect }] of effects.entries()) {
+      if (effect !== "sync" || crashes.length === maxCrashPoints) continue;
+      crashes.push([
+        { kind: "crash", entity: node, count, value: i + 1 },
+        { kind: "down", entity: node, count: 0, value: 5 },
+      ]);
+    }
   };
 }

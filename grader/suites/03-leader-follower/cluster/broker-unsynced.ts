@@ -1,7 +1,13 @@
 import { type InjectedFault, type ScenarioContext, scenario } from "#lib/nemesis";
-import type { Invariant, NodeId } from "#lib/sim";
+import type { NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/03-leader-follower";
-import { createLogCluster, type LogClusterOptions, scheduleBlock, scheduleDelay } from "./broker.ts";
+import {
+  createLogCluster,
+  type LogClusterOptions,
+  type Observer,
+  scheduleBlock,
+  scheduleDelay,
+} from "./broker.ts";
 import { brokers, planAppend } from "./broker-clients.ts";
 
 /** The time of the append that the brokers are handling when they crash. */
@@ -55,29 +61,25 @@ export const logUnsynced = scenario<Exercise>({
  * sends a message while it has unsynced writes. That can be legal, so it only adds to `faults` a crash right after the
  * send, for the next run to inject.
  */
-export function watchUnsyncedSends(faults: InjectedFault[]): Invariant {
+export function watchUnsyncedSends(faults: InjectedFault[]): Observer {
   const callCounts = new Map<NodeId, number>();
   const dirty = new Set<NodeId>();
   let isFound = false;
-  return {
-    name: "sends that precede a sync are recorded",
-    onEvent({ node, effects, ms }) {
-      if (isFound || !brokers.includes(node) || faults.some(({ entity }) => entity === node)) return;
-      const count = callCounts.get(node) ?? 0;
-      callCounts.set(node, count + 1);
-      let value = 0;
-      for (const [i, { effect }] of effects.entries()) {
-        if (effect === "write") dirty.add(node);
-        if (effect === "sync") dirty.delete(node);
-        if (effect === "send" && dirty.has(node)) value = i + 1;
-      }
-      isFound = value > 0 && ms >= appendMs && ms < endMs;
-      if (isFound)
-        faults.push(
-          { kind: "crash", entity: node, count, value },
-          { kind: "down", entity: node, count: 0, value: 5 },
-        );
-      return undefined;
-    },
+  return ({ node, effects, ms }) => {
+    if (isFound || !brokers.includes(node) || faults.some(({ entity }) => entity === node)) return;
+    const count = callCounts.get(node) ?? 0;
+    callCounts.set(node, count + 1);
+    let value = 0;
+    for (const [i, { effect }] of effects.entries()) {
+      if (effect === "write") dirty.add(node);
+      if (effect === "sync") dirty.delete(node);
+      if (effect === "send" && dirty.has(node)) value = i + 1;
+    }
+    isFound = value > 0 && ms >= appendMs && ms < endMs;
+    if (isFound)
+      faults.push(
+        { kind: "crash", entity: node, count, value },
+        { kind: "down", entity: node, count: 0, value: 5 },
+      );
   };
 }

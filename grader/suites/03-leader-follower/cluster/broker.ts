@@ -1,8 +1,12 @@
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Application, NodeId, SimEvent, Simulation } from "#lib/sim";
 import type { BrokerLost, Exercise } from "#protocol/03-leader-follower";
+import { anomalies } from "../rules.ts";
 import { LogChecker } from "./broker-checker.ts";
 import { Auditor, brokers, PlannedClient, type PlannedOperation } from "./broker-clients.ts";
+
+/** Watches the events of a run, without judging them. */
+export type Observer = (event: SimEvent) => void;
 
 export interface LogClusterOptions {
   readonly partitionCount: number;
@@ -60,15 +64,18 @@ export function createLogCluster(setting: ScenarioContext, options: LogClusterOp
       ...(auditor && { audit: auditor }),
     } as never,
     invariants: [checker.invariant],
-    eventually: {
-      "once the faults stop, every request is answered and every record can be read (invariant 19)": () => {
-        const busy = clients.find((client) => !client.isDone);
-        return (
-          (busy ? (busy.describePending() ?? "A client has more to do.") : auditor?.describeRemaining()) ??
-          true
-        );
+    eventually: [
+      {
+        anomaly: anomalies.unansweredRequest,
+        check: () => {
+          const busy = clients.find((client) => !client.isDone);
+          return (
+            (busy ? (busy.describePending() ?? "a client has more to do.") : auditor?.describeRemaining()) ??
+            true
+          );
+        },
       },
-    },
+    ],
     script(sim, event) {
       if (event.index > 0) return react?.(event);
       react = options.injectFaults?.(sim, (broker) => {

@@ -1,5 +1,6 @@
 import type { Invariant, NodeId, SimEvent, Simulation, Violation } from "#lib/sim";
 import type { FailoverDone } from "#protocol/03-leader-follower";
+import { anomalies } from "../rules.ts";
 import { type OrderEntry, readOrders, type ServerMessage, servers } from "./server.ts";
 
 interface CheckerOptions {
@@ -11,12 +12,6 @@ interface Accepted {
   readonly order: number;
   readonly epoch: number;
 }
-
-const invariantNames = {
-  oneLeader: "each epoch has at most one leader (invariant 10)",
-  noSilentLoss: "unless possibleLoss is reported, the new leader has every acknowledged write (invariant 11)",
-  noFalseWarning: "possibleLoss is reported only if a write may have been lost (invariant 12)",
-};
 
 /** Checks invariants 10 to 13 by tracking each epoch's leader and inspecting the reference servers' disks. */
 export class FailoverChecker {
@@ -37,13 +32,13 @@ export class FailoverChecker {
   }
 
   get invariants(): Invariant[] {
-    return [{ name: invariantNames.oneLeader, onEvent: (event, sim) => this.#onEvent(event, sim) }];
+    return [{ anomaly: anomalies.splitBrain, onEvent: (event, sim) => this.#onEvent(event, sim) }];
   }
 
   /** Returns true if every server has the latest leader's log, and otherwise describes one that doesn't. */
   checkConverged(): true | string {
     const sim = this.#sim;
-    if (!sim) return "Nothing has happened yet.";
+    if (!sim) return "nothing has happened yet.";
     const epoch = Math.max(...this.#leaders.keys());
     const leader = this.#leaders.get(epoch)!;
     const readLog = (id: NodeId) => sim.disk(id).entries as unknown as readonly OrderEntry[];
@@ -79,7 +74,11 @@ export class FailoverChecker {
   #onPromoted(node: NodeId, epoch: number, sim: Simulation): Violation | undefined {
     const other = this.#leaders.get(epoch);
     if (other === node) return undefined;
-    if (other !== undefined) return `Split brain: ${other} and ${node} both lead epoch ${epoch}.`;
+    if (other !== undefined)
+      return {
+        anomaly: anomalies.splitBrain.of(other, node),
+        text: `${other} and ${node} both lead epoch ${epoch}.`,
+      };
     this.#leaders.set(epoch, node);
     // A delayed Promote can start an epoch that is already over, whose leader needn't have newer writes.
     const present = readOrders(sim, node);
@@ -94,24 +93,27 @@ export class FailoverChecker {
   #onFailoverDone(node: NodeId, { epoch, leader, possibleLoss }: FailoverDone): Violation | undefined {
     if (this.#leaders.get(epoch) !== leader) {
       const actual = this.#leaders.get(epoch) ?? "no server";
-      return `${node} reported that ${leader} leads epoch ${epoch}, but ${actual} does.`;
+      return {
+        anomaly: anomalies.falseLeader.of(node, leader),
+        text: `${node} reported that ${leader} leads epoch ${epoch}, but ${actual} does.`,
+      };
     }
     const lost = (this.#lost.get(epoch) ?? []).filter((order) => !this.#excused.has(order));
     if (possibleLoss) for (const order of lost) this.#excused.add(order);
     if (lost.length > 0 && !possibleLoss) {
       const sample = `${lost.slice(0, 3).join(", ")}${lost.length > 3 ? ", …" : ""}`;
-      const text = `Lost writes: ${node} reported that ${leader} leads epoch ${epoch} with no loss, but ${leader} lacks ${lost.length === 1 ? "an acknowledged order" : `${lost.length} acknowledged orders`}: ${sample}.`;
-      return { text, invariant: invariantNames.noSilentLoss };
+      const text = `${node} reported that ${leader} leads epoch ${epoch} with no loss, but ${leader} lacks ${lost.length === 1 ? "an acknowledged order" : `${lost.length} acknowledged orders`}: ${sample}.`;
+      return { text, anomaly: anomalies.lostWrites.of(leader, ...lost.slice(0, 3)) };
     }
     const { syncFollowers, allowLoss } = this.#options;
     if (syncFollowers === 0 && !possibleLoss) {
       const text = `${node} reported no loss, but syncFollowers is 0, so the old leader may have acknowledged orders that no follower has.`;
-      return { text, invariant: invariantNames.noSilentLoss };
+      return { text, anomaly: anomalies.silentLoss.of(node) };
     }
     if (!possibleLoss || syncFollowers === 0 || allowLoss) return undefined;
     return {
       text: `${node} reported a possible loss, although replication is synchronous and allowLoss is false.`,
-      invariant: invariantNames.noFalseWarning,
+      anomaly: anomalies.falseAlarm.of(node),
     };
   }
 }

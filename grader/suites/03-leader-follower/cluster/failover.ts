@@ -2,6 +2,7 @@ import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Application, Context, NodeId } from "#lib/sim";
 import type { Exercise, FailoverDone } from "#protocol/03-leader-follower";
+import { anomalies } from "../rules.ts";
 import { FailoverChecker } from "./failover-checker.ts";
 import { CoordinationService, Server, type ServerMessage, servers } from "./server.ts";
 
@@ -51,14 +52,20 @@ export function createFailoverCluster(
     },
     applications: Object.fromEntries([...clients, ...operators]) as never,
     invariants: checker.invariants,
-    eventually: {
-      "once the faults stop, every StartFailover is answered (invariant 14)": () =>
-        operators.map(([, operator]) => operator.checkDone()).find((result) => result !== true) ?? true,
-      "after a failover, every server converges on the new leader's log (invariant 13)": () => {
-        const isBusy = clients.some(([, client]) => !client.isDone);
-        return isBusy ? "An application still has orders to place." : checker.checkConverged();
+    eventually: [
+      {
+        anomaly: anomalies.stalledFailover,
+        check: () =>
+          operators.map(([, operator]) => operator.checkDone()).find((result) => result !== true) ?? true,
       },
-    },
+      {
+        anomaly: anomalies.strandedServer,
+        check: () => {
+          const isBusy = clients.some(([, client]) => !client.isDone);
+          return isBusy ? "an application still has orders to place." : checker.checkConverged();
+        },
+      },
+    ],
     history: history as never,
     completed: () =>
       history.count("ok") + operators.reduce((sum, [, operator]) => sum + operator.reports.length, 0),
@@ -105,7 +112,7 @@ class Operator implements Application<ServerMessage, "retry"> {
 
   checkDone(): true | string {
     if (this.#index === this.#pauses.length) return true;
-    return `The operator of ${this.#self} sent StartFailover, but never got FailoverDone.`;
+    return `the operator of ${this.#self} sent StartFailover, but never got FailoverDone.`;
   }
 
   onStart(ctx: Context<ServerMessage, "retry">): void {

@@ -1,6 +1,7 @@
 import { type Scenario, scenario } from "#lib/nemesis";
 import type { Application } from "#lib/sim";
 import type { Exercise, StreamMessage } from "#protocol/03-leader-follower";
+import { anomalies } from "../rules.ts";
 import { ReferenceFollower } from "./reference-nodes.ts";
 
 /* A fault-free scenario for one of the chapter's interactive figures, to which the reader adds faults. */
@@ -34,7 +35,7 @@ function createWriteScenario(name: string): Scenario<Exercise> {
           n3: () => new ReferenceFollower("n1", 500) as never,
         },
         applications: { c: client as never },
-        eventually: { "the write is acknowledged": () => isWritten || "c never got a WriteAck." },
+        eventually: [{ anomaly: anomalies.missingAck, check: () => isWritten || "c never got a WriteAck." }],
         completed: () => Number(isWritten),
       };
     },

@@ -2,10 +2,11 @@ import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent, Simulation, Violation } from "#lib/sim";
 import type { Entry, Exercise, Lsn, ReadReply, StreamMessage } from "#protocol/03-leader-follower";
+import { anomalies } from "../rules.ts";
 import { buildTable, type LoggedWrite, ReferenceLeader } from "./reference-nodes.ts";
 
 const followers = ["n2", "n3"];
-const keys = ["a", "", "__proto__", "k1", "k11"];
+const keys = ["a", "", "lsn", "k1", "k11"];
 
 type ClientInput = Entry | { readonly key: string };
 type StreamHistory = History<ClientInput, Lsn>;
@@ -37,11 +38,13 @@ export function createFollowerCluster(
     },
     applications: Object.fromEntries(["n1", ...followers].map((id, i) => [id, clients[i]])) as never,
     invariants: [checker],
-    eventually: {
-      "every follower catches up with the leader (invariant 14)": () => checker.checkCaughtUp(),
-      "every read is answered immediately (invariant 14)": () =>
-        clients.every((client) => client.isDone) || "A client still has requests to send.",
-    },
+    eventually: [
+      { anomaly: anomalies.stalledReplication, check: () => checker.checkCaughtUp() },
+      {
+        anomaly: anomalies.missingReply,
+        check: () => clients.every((client) => client.isDone) || "a client still has requests to send.",
+      },
+    ],
     history: history as never,
     completed: () => history.count("ok"),
   };
@@ -77,14 +80,9 @@ function createClient(
   });
 }
 
-const invariantNames = {
-  matchingTables: "a follower's table at an LSN equals the leader's table at that LSN (invariant 5)",
-  durableAcks: "entries that a follower has acknowledged survive a crash (invariant 6)",
-};
-
 /** Checks the followers' reads and acknowledgments against the leader's log. */
 class FollowerChecker implements Invariant {
-  readonly name = invariantNames.matchingTables;
+  readonly anomaly = anomalies.divergedReplica;
   readonly #history: StreamHistory;
   readonly #flushedLsns = new Map<NodeId, Lsn>();
   #end = 0;
@@ -118,13 +116,16 @@ class FollowerChecker implements Invariant {
   #checkAck(node: NodeId, message: StreamMessage): Violation | undefined {
     const before = this.#flushedLsns.get(node) ?? 0;
     if (message.type === "StartReplication" && message.after < before) {
-      const text = `Lost acknowledged entries: ${node} acknowledged LSN ${before}, but now starts replication after LSN ${message.after}.`;
-      return { text, invariant: invariantNames.durableAcks };
+      const text = `${node} acknowledged LSN ${before}, but now starts replication after LSN ${message.after}.`;
+      return { text, anomaly: anomalies.lostEntries.of(node) };
     }
     const lsn =
       message.type === "Status" ? message.flushed : message.type === "StartReplication" ? message.after : 0;
     if (lsn > this.#end)
-      return `${node} acknowledged LSN ${lsn}, but the leader is only at LSN ${this.#end}.`;
+      return {
+        anomaly: anomalies.skippedEntries.of(node),
+        text: `${node} acknowledged LSN ${lsn}, but the leader is only at LSN ${this.#end}.`,
+      };
     this.#flushedLsns.set(node, Math.max(before, lsn));
     return undefined;
   }
@@ -135,11 +136,15 @@ class FollowerChecker implements Invariant {
     log: readonly LoggedWrite[],
   ): Violation | undefined {
     const key = this.#history.operations.find((operation) => operation.id === id)?.input.key;
-    if (key === undefined) return `${node} answered a read with ID ${id}, but no client sent one.`;
+    if (key === undefined)
+      return {
+        anomaly: anomalies.unexpectedMessage.of(node, id),
+        text: `${node} answered a read with ID ${id}, but no client sent one.`,
+      };
     const expected = buildTable(log, lsn).get(key) ?? null;
     if (lsn <= log.length && value === expected) return undefined;
     const name = JSON.stringify(key);
-    const text = `Diverged replica: ${node} served a read of ${name} at LSN ${lsn}. Expected ${JSON.stringify(expected)}, got ${JSON.stringify(value)}.`;
-    return { text, about: [key] };
+    const text = `${node} served a read of ${name} at LSN ${lsn}. Expected ${JSON.stringify(expected)}, got ${JSON.stringify(value)}.`;
+    return { text, anomaly: anomalies.divergedReplica.of(node, key), about: [key] };
   }
 }

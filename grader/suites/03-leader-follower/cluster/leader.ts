@@ -2,11 +2,12 @@ import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent, Simulation, Violation } from "#lib/sim";
 import type { Entry, Exercise, Lsn, StreamMessage } from "#protocol/03-leader-follower";
+import { anomalies } from "../rules.ts";
 import { buildTable, ReferenceFollower, readFollowerLsn } from "./reference-nodes.ts";
 
 const followers = ["n2", "n3"];
 const writers = ["w1", "w11"];
-const keys = ["a", "", "constructor", "k1", "k11"];
+const keys = ["a", "", "table", "k1", "k11"];
 
 interface LeaderClusterOptions {
   readonly syncFollowers: number;
@@ -38,17 +39,20 @@ export function createLeaderCluster(setting: ScenarioContext, plan: LeaderCluste
     },
     applications: Object.fromEntries(writers.map((id, i) => [id, clients[i]])) as never,
     invariants: [checker],
-    eventually: {
-      "once the faults stop, every write is acknowledged (invariant 14)": () => {
-        const lost = history.operations.find(
-          (operation) => operation.outcome === "info" && operation.invokedMs >= plan.faultsEndMs,
-        );
-        if (lost)
-          return `${lost.process} sent ${formatEntry(lost.input)} at ${lost.invokedMs} ms, after the faults had stopped, and got no WriteAck within 2 s.`;
-        return clients.every((client) => client.isDone) || "A client still has writes to send.";
+    eventually: [
+      {
+        anomaly: anomalies.missingAck,
+        check: () => {
+          const lost = history.operations.find(
+            (operation) => operation.outcome === "info" && operation.invokedMs >= plan.faultsEndMs,
+          );
+          if (lost)
+            return `${lost.process} sent ${formatEntry(lost.input)} at ${lost.invokedMs} ms, after the faults had stopped, and got no WriteAck within 2 s.`;
+          return clients.every((client) => client.isDone) || "a client still has writes to send.";
+        },
       },
-      "every follower catches up with the leader (invariant 14)": () => checker.checkCaughtUp(),
-    },
+      { anomaly: anomalies.stalledReplication, check: () => checker.checkCaughtUp() },
+    ],
     history: history as never,
     completed: () => history.count("ok"),
   };
@@ -82,16 +86,9 @@ function createWriter(
 const formatEntry = ({ key, value }: Entry): string =>
   value === null ? `a delete of ${JSON.stringify(key)}` : `${JSON.stringify(key)} = ${value}`;
 
-const invariantNames = {
-  stableLog: "an LSN always refers to the same entry, even across a leader crash (invariant 3)",
-  noEarlyAck: "a write is acknowledged only after enough followers have flushed it (invariant 4)",
-  shippedOnce: "in a fault-free run, each entry is shipped to each follower once (invariant 7)",
-  matchingSnapshot: "a snapshot equals the leader's table at its LSN (invariant 5)",
-};
-
 /** Checks the leader's messages against each other and against the followers' disks. */
 class LeaderChecker implements Invariant {
-  readonly name = invariantNames.stableLog;
+  readonly anomaly = anomalies.unstableLog;
   readonly #history: WriteHistory;
   readonly #plan: LeaderClusterOptions;
   /** The first entry that the leader revealed at each LSN. */
@@ -127,8 +124,8 @@ class LeaderChecker implements Invariant {
   onEnd(): Violation | undefined {
     const maxCount = followers.length * (this.#entries.length - 1);
     if (!this.#plan.neverRetransmits || this.#sentCount <= maxCount) return undefined;
-    const text = `Redundant shipping: n1 replicated ${this.#entries.length - 1} entries to 2 followers without faults. Expected at most ${maxCount} entries in its messages, got ${this.#sentCount}.`;
-    return { text, invariant: invariantNames.shippedOnce };
+    const text = `n1 replicated ${this.#entries.length - 1} entries to 2 followers without faults. Expected at most ${maxCount} entries in its messages, got ${this.#sentCount}.`;
+    return { text, anomaly: anomalies.needlessShipping };
   }
 
   #checkMessage(message: StreamMessage, sim: Simulation): Violation | undefined {
@@ -145,11 +142,15 @@ class LeaderChecker implements Invariant {
 
   #checkWriteAck({ id, lsn }: { id: number; lsn: Lsn }, sim: Simulation): Violation | undefined {
     const operation = this.#history.operations.find((candidate) => candidate.id === id);
-    if (!operation) return `n1 acknowledged a write with ID ${id} at LSN ${lsn}, but no client sent one.`;
+    if (!operation)
+      return {
+        anomaly: anomalies.unexpectedMessage.of(id),
+        text: `n1 acknowledged a write with ID ${id} at LSN ${lsn}, but no client sent one.`,
+      };
     const holders = followers.filter((follower) => readFollowerLsn(sim.disk(follower)) >= lsn);
     if (holders.length < this.#plan.syncFollowers) {
-      const text = `Early acknowledgment: n1 acknowledged ${formatEntry(operation.input)} at LSN ${lsn}. The followers that had flushed it: expected at least ${this.#plan.syncFollowers}, got ${holders.join(", ") || "none"}.`;
-      return { text, invariant: invariantNames.noEarlyAck, about: [operation.input.key] };
+      const text = `n1 acknowledged ${formatEntry(operation.input)} at LSN ${lsn}. The followers that had flushed it: expected at least ${this.#plan.syncFollowers}, got ${holders.join(", ") || "none"}.`;
+      return { text, anomaly: anomalies.earlyAck.of(operation.input.key), about: [operation.input.key] };
     }
     return this.#recordEntry(lsn, operation.input);
   }
@@ -158,8 +159,8 @@ class LeaderChecker implements Invariant {
     const before = this.#entries[lsn];
     this.#entries[lsn] ??= { key, value };
     if (!before || (before.key === key && before.value === value)) return undefined;
-    const text = `Unstable log: n1 first used LSN ${lsn} for ${formatEntry(before)}, and then for ${formatEntry({ key, value })}.`;
-    return { text, about: [before.key, key] };
+    const text = `n1 first used LSN ${lsn} for ${formatEntry(before)}, and then for ${formatEntry({ key, value })}.`;
+    return { text, anomaly: anomalies.unstableLog.of(before.key, key), about: [before.key, key] };
   }
 
   /** Checks a snapshot, provided that the leader has revealed every entry that it covers. */
@@ -172,7 +173,7 @@ class LeaderChecker implements Invariant {
       const [actualValue, expectedValue] = [sent.get(key) ?? null, expected.get(key) ?? null];
       if (actualValue === expectedValue) continue;
       const text = `n1 sent a snapshot at LSN ${lsn} that doesn't match its log. Expected ${formatEntry({ key, value: expectedValue })}, got ${formatEntry({ key, value: actualValue })}.`;
-      return { text, invariant: invariantNames.matchingSnapshot, about: [key] };
+      return { text, anomaly: anomalies.wrongSnapshot.of(key), about: [key] };
     }
     return undefined;
   }

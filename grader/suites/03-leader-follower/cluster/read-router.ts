@@ -1,8 +1,9 @@
 import { historyInvariant, type SessionInput, sessions } from "#lib/check";
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
-import type { Invariant, Json, NodeId } from "#lib/sim";
+import type { Invariant, Json, NodeId, SimEvent, Violation } from "#lib/sim";
 import type { Exercise, GetReply, Lsn, ReadRouterMessage } from "#protocol/03-leader-follower";
+import { anomalies } from "../rules.ts";
 import { ReferenceFollower, ReferenceLeader } from "./reference-nodes.ts";
 import { Watermark } from "./watermark.ts";
 
@@ -13,7 +14,6 @@ const followersByRouter: { readonly [router: NodeId]: readonly NodeId[] } = {
 const keys = ["x", "y"];
 /** A router may not have looked yet at a reply that is more recent than this. */
 const batchMs = 5;
-const sessionInvariant = "every session has read-your-writes and monotonic reads (invariant 8)";
 
 interface RouterClusterOptions {
   readonly operations: number;
@@ -50,18 +50,21 @@ export function createRouterCluster(setting: ScenarioContext, plan: RouterCluste
     immuneNodes: ids,
     invariants: [
       checker,
-      historyInvariant(sessionInvariant, () =>
+      historyInvariant(anomalies.brokenSession, () =>
         sessions(history.operations, ["read-your-writes", "monotonic-reads"]),
       ),
     ],
-    eventually: {
-      "once the faults stop, every request is answered (invariant 14)": () => {
-        const open = history.operations.find((operation) => operation.outcome === "open");
-        if (open)
-          return `${open.process}'s ${open.input.type} of ${open.input.key} has been pending since ${open.invokedMs} ms.`;
-        return clients.every((client) => client.isDone) || "An application still has requests to send.";
+    eventually: [
+      {
+        anomaly: anomalies.missingReply,
+        check: () => {
+          const open = history.operations.find((operation) => operation.outcome === "open");
+          if (open)
+            return `${open.process}'s ${open.input.type} of ${open.input.key} has been pending since ${open.invokedMs} ms.`;
+          return clients.every((client) => client.isDone) || "an application still has requests to send.";
+        },
       },
-    },
+    ],
     history: history as never,
     completed: () => history.count("ok"),
   };
@@ -105,7 +108,7 @@ function createClient(
 
 /** Checks the staleness and the cost of reads. */
 class ReadChecker implements Invariant {
-  readonly name = "a read misses at most maxLag of the entries that its router knows of (invariant 9)";
+  readonly anomaly = anomalies.exceededLag;
   readonly #plan: RouterClusterOptions;
   readonly #knownLsns = new Map(Object.keys(followersByRouter).map((id) => [id, new Watermark()]));
   /** The key of each pending read, and each application's last result for each key. */
@@ -123,9 +126,7 @@ class ReadChecker implements Invariant {
     this.#plan = plan;
   }
 
-  onEvent(
-    event: Parameters<NonNullable<Invariant["onEvent"]>>[0],
-  ): ReturnType<NonNullable<Invariant["onEvent"]>> {
+  onEvent(event: SimEvent): Violation | undefined {
     const { node, inApp, effects, ms } = event;
     const known = this.#knownLsns.get(node);
     if (inApp || !known) return undefined;
@@ -150,11 +151,11 @@ class ReadChecker implements Invariant {
       this.#readCount++;
       const about = [this.#keys.get(sent.id) ?? node];
       const violation = this.#checkMonotonic(node, sent);
-      if (violation) return { text: violation, invariant: sessionInvariant, about };
+      if (violation) return { text: violation, anomaly: anomalies.brokenSession.of(node, ...about), about };
       const bound = this.#bounds.get(sent.id);
       if (!bound || sent.lsn >= bound.minLsn) continue;
-      const text = `Staleness bound exceeded: ${node} knew of LSN ${bound.knownLsn} when it got a read with maxLag = ${bound.maxLag}. Expected a result at LSN ${bound.minLsn} or later, got one at LSN ${sent.lsn}.`;
-      return { text, about };
+      const text = `${node} knew of LSN ${bound.knownLsn} when it got a read with maxLag = ${bound.maxLag}. Expected a result at LSN ${bound.minLsn} or later, got one at LSN ${sent.lsn}.`;
+      return { text, anomaly: anomalies.exceededLag.of(node, ...about), about };
     }
     return undefined;
   }
@@ -171,23 +172,23 @@ class ReadChecker implements Invariant {
     this.#lastReplies.set(`${node} ${key}`, now);
     if (!last || now.lsn >= last.lsn || now.value === last.value) return undefined;
     const formatRead = ({ value, lsn }: GetReply) => `${key} = ${JSON.stringify(value)} at LSN ${lsn}`;
-    return `Monotonic reads violated: ${node}'s application read ${formatRead(last)}, and then ${formatRead(now)}.`;
+    return `${node}'s application read ${formatRead(last)}, and then ${formatRead(now)}.`;
   }
 
-  onEnd(): ReturnType<NonNullable<Invariant["onEnd"]>> {
+  onEnd(): Violation | undefined {
     const { budget } = this.#plan;
     if (!budget) return undefined;
-    const costInvariant = "followers serve most reads, with few retries (invariant 7)";
+
     const cost = `${this.#readCount} reads took ${this.#messageCount} Read messages, ${this.#leaderMessageCount} of them to the leader`;
     if (this.#leaderMessageCount > budget.leaderShare * this.#readCount)
       return {
         text: `${cost}. Expected at most ${100 * budget.leaderShare}% of the reads to reach the leader.`,
-        invariant: costInvariant,
+        anomaly: anomalies.overloadedLeader,
       };
     if (this.#messageCount > budget.messagesPerRead * this.#readCount)
       return {
         text: `${cost}. Expected at most ${budget.messagesPerRead} messages per read.`,
-        invariant: costInvariant,
+        anomaly: anomalies.needlessRetry,
       };
     return undefined;
   }

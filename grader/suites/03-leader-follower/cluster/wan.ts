@@ -1,6 +1,7 @@
 import { type Cluster, run, scenario } from "#lib/nemesis";
 import type { Application, Context, NodeId, Simulation } from "#lib/sim";
 import type { Exercise, StreamMessage, SyncPolicy } from "#protocol/03-leader-follower";
+import { anomalies } from "../rules.ts";
 import { ReferenceFollower, ReferenceLeader } from "./reference-nodes.ts";
 
 /** The round-trip time from the leader to each follower. */
@@ -61,10 +62,13 @@ function createWanCluster(policy: SyncPolicy, client: TimingClient): Cluster<Exe
       ...Object.fromEntries(followers.map((id) => [id, () => new ReferenceFollower("n1", 60_000) as never])),
     },
     applications: { n1: client as never },
-    eventually: {
-      "five writes are acknowledged": () =>
-        client.latenciesMs.length === 5 || `${client.latenciesMs.length} of 5 writes are acknowledged.`,
-    },
+    eventually: [
+      {
+        anomaly: anomalies.missingAck,
+        check: () =>
+          client.latenciesMs.length === 5 || `${client.latenciesMs.length} of 5 writes are acknowledged.`,
+      },
+    ],
     completed: () => client.latenciesMs.length,
     script(sim: Simulation) {
       if (hasDelays) return;

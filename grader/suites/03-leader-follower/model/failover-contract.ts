@@ -7,10 +7,11 @@ import type {
   Fenced,
   Follow,
 } from "#protocol/03-leader-follower";
-import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { EpochAttempt, LossWarnings } from "./failover-epoch.ts";
 import { type ObservedPhase, PhaseStep } from "./failover-step.ts";
-import { fail, uncertainMs } from "./shared.ts";
+import { uncertainMs } from "./shared.ts";
 
 /**
  * The contract of a failover manager.
@@ -73,9 +74,9 @@ export class FailoverContract {
     if (this.#resumable.has("idle")) return;
     const describe = () =>
       reportedBy === undefined
-        ? `Abandoned failover: m restarted before it had finished epoch ${epoch}. Expected RequestEpoch, got none (invariant 14)`
-        : `Abandoned failover: m reported that ${leader} leads epoch ${epoch}, and then restarted. Expected it to resume sending Follow, but it didn't (invariant 13)`;
-    this.#step.expect(this.#config.retryMs, describe, isDone);
+        ? `m restarted before it had finished epoch ${epoch}. Expected RequestEpoch, got none`
+        : `m reported that ${leader} leads epoch ${epoch}, and then restarted. Expected it to resume sending Follow, but it didn't`;
+    this.#step.expect(this.#config.retryMs, anomalies.abandonedFailover, describe, isDone);
   }
 
   onDeliver(from: NodeId, message: FailoverMessage): void {
@@ -86,7 +87,8 @@ export class FailoverContract {
     if (type === "EpochGranted" && step.phase === "requestEpoch" && epoch > this.#seenEpoch)
       step.expect(
         0,
-        () => `Stalled failover: m was granted epoch ${epoch}. Expected Fence, got none (invariant 14)`,
+        anomalies.stalledFailover,
+        () => `m was granted epoch ${epoch}. Expected Fence, got none`,
       );
     this.#seenEpoch = Math.max(this.#seenEpoch, epoch);
     if (type === "StaleEpoch" && epoch > attempt.epoch) {
@@ -109,8 +111,8 @@ export class FailoverContract {
     this.#node.expectWithin(
       phase === "restart" ? this.#config.retryMs : 0,
       () => step.isOver || step.staleCount > staleCount,
-      () =>
-        "Ignored request: m got StartFailover with no failover under way. Expected RequestEpoch, got none (invariant 14)",
+      anomalies.ignoredRequest,
+      () => "m got StartFailover with no failover under way. Expected RequestEpoch, got none",
     );
   }
 
@@ -119,12 +121,17 @@ export class FailoverContract {
     if (attempt.fenced.some((reply) => reply.server === server)) return;
     const count = attempt.fenced.push({ server, log, atMs: nowMs });
     const describe = (reason: string) => () =>
-      `Stalled failover: ${attempt.describeFenced()}. ${reason}, so expected Promote, got none (invariant 14)`;
-    if (attempt.isQuorum(count)) return this.#step.expect(0, describe("That is a quorum"));
+      `${attempt.describeFenced()}. ${reason}, so expected Promote, got none`;
+    if (attempt.isQuorum(count))
+      return this.#step.expect(0, anomalies.missedQuorum, describe("That is a quorum"));
     if (!this.#config.allowLoss || count > 1) return;
     const remainingMs = attempt.timeoutMs - nowMs;
     const withinMs = remainingMs > uncertainMs ? remainingMs : this.#config.phaseTimeoutMs;
-    this.#step.expect(withinMs, describe("The phase has timed out with allowLoss set"));
+    this.#step.expect(
+      withinMs,
+      anomalies.stalledFailover,
+      describe("The phase has timed out with allowLoss set"),
+    );
   }
 
   #onPromoted(): void {
@@ -137,8 +144,8 @@ export class FailoverContract {
         attempt.reportedBy !== undefined ||
         step.staleCount > 0 ||
         !["promote", "follow"].includes(this.#step.phase),
-      () =>
-        `Stalled failover: ${attempt.leader} replied Promoted for epoch ${attempt.epoch}. Expected FailoverDone, got none (invariant 14)`,
+      anomalies.stalledFailover.of(attempt.leader),
+      () => `${attempt.leader} replied Promoted for epoch ${attempt.epoch}. Expected FailoverDone, got none`,
     );
   }
 
@@ -147,7 +154,8 @@ export class FailoverContract {
     const { yielded, hasYielded } = this.#step;
     if (hasYielded && this.#listRecent("StartFailover").length === 0) {
       fail(
-        `Competing managers: m was in epoch ${this.#attempt.epoch}, and got StaleEpoch with epoch ${yielded?.epoch}. Expected it to stay idle until the next StartFailover, but it sent ${to} ${formatMessage(message)}`,
+        anomalies.competingManagers.of(to),
+        `m was in epoch ${this.#attempt.epoch}, and got StaleEpoch with epoch ${yielded?.epoch}. Expected it to stay idle until the next StartFailover, but it sent ${to} ${formatMessage(message)}`,
       );
     }
     if (message.type === "FailoverDone" && to === app) return this.#checkReport(message);
@@ -155,7 +163,11 @@ export class FailoverContract {
     else if (message.type === "Fence" && servers.includes(to)) this.#checkFence(message.epoch);
     else if (message.type === "Promote" && servers.includes(to)) this.#checkPromote(to, message.epoch);
     else if (message.type === "Follow" && servers.includes(to)) this.#checkFollow(to, message);
-    else fail(`m sent ${formatMessage(message)} to ${to}, which doesn't handle that message`);
+    else
+      fail(
+        anomalies.unexpectedMessage.of(to),
+        `m sent ${formatMessage(message)} to ${to}, which doesn't handle that message`,
+      );
     // Repeating a request of an earlier phase is harmless, and doesn't count for this one.
     if (this.#step.phase.toLowerCase() !== message.type.toLowerCase()) return;
     this.#step.recordRequest(to);
@@ -199,7 +211,7 @@ export class FailoverContract {
       follow: `has had no StartFailover since epoch ${epoch} got its leader`,
       requestEpoch: "",
     }[phase];
-    fail(`Needless failover: m ${state}. Expected no RequestEpoch, got one`);
+    fail(anomalies.needlessFailover, `m ${state}. Expected no RequestEpoch, got one`);
   }
 
   #checkFence(epoch: number): void {
@@ -208,15 +220,18 @@ export class FailoverContract {
     if (epoch === lastEpoch && ["fence", "promote", "follow"].includes(phase)) return;
     if (!(epoch > lastEpoch))
       fail(
-        `Reused epoch: m had already used epoch ${lastEpoch}. Expected its next Fence to have a higher one, got ${epoch} (invariant 10)`,
+        typeof epoch === "number" ? anomalies.reusedEpoch : anomalies.malformedMessage,
+        `m had already used epoch ${lastEpoch}. Expected its next Fence to have a higher one, got ${epoch}`,
       );
     if (!this.#listRecent("EpochGranted").includes(epoch))
       fail(
-        `Wrong epoch: m sent Fence for epoch ${epoch}. Expected an epoch that it had just been granted (invariant 10)`,
+        anomalies.wrongEpoch,
+        `m sent Fence for epoch ${epoch}. Expected an epoch that it had just been granted`,
       );
     if (phase !== "requestEpoch" && !this.#mayStartOver())
       fail(
-        `Needless failover: m wasn't waiting for an epoch. Expected it to ignore the grant of epoch ${epoch}, but it sent Fence`,
+        anomalies.needlessFailover,
+        `m wasn't waiting for an epoch. Expected it to ignore the grant of epoch ${epoch}, but it sent Fence`,
       );
     this.#enter("requestEpoch");
     this.#attempt = new EpochAttempt(epoch, this.#config, this.#node.nowMs);
@@ -230,17 +245,20 @@ export class FailoverContract {
     if (epoch === attempt.epoch && to === attempt.leader) return;
     if (epoch === attempt.epoch && attempt.leader !== undefined)
       fail(
-        `Split brain: m sent Promote for epoch ${epoch} to ${attempt.leader}, and then to ${to}. Expected one server per epoch (invariant 10)`,
+        anomalies.splitBrain.of(attempt.leader, to),
+        `m sent Promote for epoch ${epoch} to ${attempt.leader}, and then to ${to}. Expected one server per epoch`,
       );
     if (epoch !== attempt.epoch || this.#step.phase !== "fence")
       fail(
+        anomalies.unexpectedMessage.of(to),
         `m sent ${to} Promote for epoch ${epoch}. Expected a promotion only from that epoch's fence phase, but m was in the ${this.#step.phase} phase after fencing epoch ${attempt.epoch}`,
       );
     this.#warnings.onPromote(epoch, attempt.checkChoice(to, nowMs));
     this.#enter("promote").expect(
       this.#config.phaseTimeoutMs,
+      anomalies.stalledFailover.of(to),
       () =>
-        `Stalled failover: ${to} hasn't answered Promote for phaseTimeoutMs. Expected m to start over with RequestEpoch, but it didn't (invariant 14)`,
+        `${to} hasn't answered Promote for phaseTimeoutMs. Expected m to start over with RequestEpoch, but it didn't`,
       () => attempt.isPromoted,
     );
   }
@@ -250,7 +268,8 @@ export class FailoverContract {
     const [attempt, { phase }] = [this.#attempt, this.#step];
     if (epoch !== attempt.epoch || leader !== attempt.leader || !attempt.isPromoted) {
       fail(
-        `False leader: m's latest epoch is ${attempt.epoch}, for which ${attempt.isPromoted ? attempt.leader : "no server"} has replied Promoted. Expected it to announce no other leader, but its ${type} says that ${leader} leads epoch ${epoch} (invariant 10)`,
+        anomalies.falseLeader.of(leader),
+        `m's latest epoch is ${attempt.epoch}, for which ${attempt.isPromoted ? attempt.leader : "no server"} has replied Promoted. Expected it to announce no other leader, but its ${type} says that ${leader} leads epoch ${epoch}`,
       );
     }
     if (phase !== "promote" && phase !== "restart") return;
@@ -260,21 +279,31 @@ export class FailoverContract {
 
   #checkFollow(to: NodeId, follow: Follow): void {
     this.#checkAnnouncement(follow);
-    const { nowMs } = this.#node;
+    const { nowMs, gradesMinorRules } = this.#node;
+    if (!gradesMinorRules) return;
     if (to === follow.leader)
-      fail(`m told ${to} to follow itself. Expected Follow to go only to the other servers`);
+      fail(
+        anomalies.needlessFollow.of(to),
+        `m told ${to} to follow itself. Expected Follow to go only to the other servers`,
+      );
     const ageMs = nowMs - (this.#step.followingMs.get(to) ?? nowMs);
     if (this.#step.phase === "follow" && ageMs > uncertainMs)
       fail(
-        `Needless retransmission: ${to} replied Following for epoch ${follow.epoch} ${ageMs} ms ago, but m sent it Follow again`,
+        anomalies.needlessFollow.of(to),
+        `${to} replied Following for epoch ${follow.epoch} ${ageMs} ms ago, but m sent it Follow again`,
       );
   }
 
   #checkReport(report: FailoverDone): void {
     const [attempt, { incarnation }] = [this.#attempt, this.#node];
     this.#checkAnnouncement(report);
-    if (attempt.reportedBy === incarnation)
-      fail(`Duplicate report: m sent FailoverDone for epoch ${report.epoch} twice. Expected exactly one`);
+    if (attempt.reportedBy === incarnation) {
+      if (!this.#node.gradesMinorRules) return;
+      fail(
+        anomalies.duplicateReport,
+        `m sent FailoverDone for epoch ${report.epoch} twice. Expected exactly one`,
+      );
+    }
     this.#warnings.checkReport(report, attempt.reportedBy !== undefined);
     attempt.reportedBy = incarnation;
     const isRequested = this.#listRecent("StartFailover").length > 0 || this.#step.phase === "requestEpoch";

@@ -1,9 +1,10 @@
 import type { NodeId } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { FailoverConfig, FailoverDone, LogSummary } from "#protocol/03-leader-follower";
-import { maxBatchMs } from "../../../testkit/index.ts";
+import { fail, maxBatchMs } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { formatLog, rankLog } from "./logs.ts";
-import { fail, uncertainMs } from "./shared.ts";
+import { uncertainMs } from "./shared.ts";
 
 /** The rules for choosing a leader in one epoch, which begins with the manager's first Fence. */
 export class EpochAttempt {
@@ -50,7 +51,8 @@ export class EpochAttempt {
     if (counts.length === 0) {
       const { allowLoss, servers, syncFollowers } = this.#config;
       fail(
-        `Premature promotion: ${this.describeFenced()}. Expected it to wait for ${pluralize(servers.length - syncFollowers, "server")}${allowLoss ? " or for phaseTimeoutMs" : ""}, but it sent Promote to ${leader} (invariant 11)`,
+        anomalies.prematurePromotion.of(leader),
+        `${this.describeFenced()}. Expected it to wait for ${pluralize(servers.length - syncFollowers, "server")}${allowLoss ? " or for phaseTimeoutMs" : ""}, but it sent Promote to ${leader}`,
       );
     }
     const chosen = fenced.find(({ server }) => server === leader);
@@ -61,7 +63,8 @@ export class EpochAttempt {
     if (valid.length === 0) {
       const best = fenced.reduce((a, b) => (rankLog(b.log) > rankLog(a.log) ? b : a));
       fail(
-        `Wrong leader: in epoch ${this.epoch}, expected m to promote the most up-to-date fenced server, ${best.server} (${formatLog(best.log)}), got ${leader} (${chosen ? formatLog(chosen.log) : "not fenced"}) (invariant 11)`,
+        anomalies.wrongLeader.of(leader, best.server),
+        `in epoch ${this.epoch}, expected m to promote the most up-to-date fenced server, ${best.server} (${formatLog(best.log)}), got ${leader} (${chosen ? formatLog(chosen.log) : "not fenced"})`,
       );
     }
     this.leader = leader;
@@ -100,15 +103,16 @@ export class LossWarnings {
     const summary = `In the FailoverDone for epoch ${epoch}, expected possibleLoss = ${!possibleLoss}, got ${possibleLoss}`;
     if (this.#isAsynchronous) {
       if (possibleLoss === true) return;
-      fail(`Silent loss: syncFollowers is 0, so any failover may lose writes. ${summary} (invariant 11)`);
+      fail(anomalies.silentLoss, `syncFollowers is 0, so any failover may lose writes. ${summary}`);
     }
     if (this.#owedEpoch !== undefined && !possibleLoss) {
       fail(
-        `Silent loss: m sent Promote without a quorum in epoch ${this.#owedEpoch}, and hasn't warned the operator since. ${summary} (invariant 11)`,
+        anomalies.silentLoss,
+        `m sent Promote without a quorum in epoch ${this.#owedEpoch}, and hasn't warned the operator since. ${summary}`,
       );
     }
     if (possibleLoss && !this.#mayWarn)
-      fail(`False alarm: every promotion that m hasn't reported yet had a quorum. ${summary} (invariant 12)`);
+      fail(anomalies.falseAlarm, `every promotion that m hasn't reported yet had a quorum. ${summary}`);
     [this.#owedEpoch, this.#mayWarn] = [undefined, false];
     if (!isRepeat) this.#wasLastWarning = possibleLoss;
   }

@@ -1,6 +1,7 @@
-import type { NodeId } from "#lib/sim";
+import type { Anomaly, NodeId } from "#lib/sim";
 import type { FailoverMessage } from "#protocol/03-leader-follower";
 import type { NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { uncertainMs } from "./shared.ts";
 
 /** The stub's phases, and `restart`, which lasts until a restarted manager shows which phase it has resumed. */
@@ -30,8 +31,13 @@ export class PhaseStep {
   }
 
   /** Sets a deadline, which lapses if the manager moves to another phase or may have yielded. */
-  expect(withinMs: number, describe: () => string, isMet: () => boolean = () => false): void {
-    this.#node.expectWithin(withinMs, () => this.isOver || this.staleCount > 0 || isMet(), describe);
+  expect(
+    withinMs: number,
+    anomaly: Anomaly,
+    describe: () => string,
+    isMet: () => boolean = () => false,
+  ): void {
+    this.#node.expectWithin(withinMs, () => this.isOver || this.staleCount > 0 || isMet(), anomaly, describe);
   }
 
   recordRequest(to: NodeId): void {
@@ -41,13 +47,14 @@ export class PhaseStep {
   /** Requires this phase's request to be sent to a peer, or sent again, unless the peer answers first. */
   expectRequest(to: NodeId, request: string, withinMs: number, isAnswered: () => boolean): void {
     const count = this.#sendCounts.get(to);
-    const invariant = this.phase === "follow" ? 13 : 14;
+    const anomaly = this.phase === "follow" ? anomalies.strandedServer : anomalies.stalledFailover;
     this.expect(
       withinMs,
+      anomaly.of(to),
       () =>
         count === undefined
-          ? `Stalled failover: m is in the ${this.phase} phase. Expected it to send ${request} to ${to}, but it didn't (invariant ${invariant})`
-          : `Stalled failover: ${to} hasn't answered ${request} for ${withinMs} ms. Expected a retransmission, got none (invariant ${invariant})`,
+          ? `m is in the ${this.phase} phase. Expected it to send ${request} to ${to}, but it didn't`
+          : `${to} hasn't answered ${request} for ${withinMs} ms. Expected a retransmission, got none`,
       () => this.#sendCounts.get(to) !== count || isAnswered(),
     );
   }

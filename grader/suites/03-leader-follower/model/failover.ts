@@ -1,16 +1,17 @@
 import { app, type NodeId } from "#lib/sim";
 import type { Exercise, FailoverConfig, FailoverMessage } from "#protocol/03-leader-follower";
-import { type Choices, drawNodeIds, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
+import {
+  type Choices,
+  drawNodeIds,
+  fail,
+  ModelBase,
+  type NodeDriver,
+  type NodeModel,
+} from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { FailoverContract } from "./failover-contract.ts";
 import { coordinationService, FailoverPeers } from "./failover-peers.ts";
-import {
-  drawSurvivors,
-  type FaultWeights,
-  fail,
-  longOutageRetries,
-  planCrash,
-  uncertainMs,
-} from "./shared.ts";
+import { drawSurvivors, type FaultWeights, longOutageRetries, planCrash, uncertainMs } from "./shared.ts";
 
 export interface FailoverModelOptions {
   readonly faultWeights: FaultWeights;
@@ -19,7 +20,10 @@ export interface FailoverModelOptions {
 }
 
 /** Surrounds a failover manager with an operator, failing servers and a rival, and holds it to its contract. */
-export class FailoverModel implements NodeModel<FailoverMessage> {
+export class FailoverModel
+  extends ModelBase<Exercise, FailoverMessage, FailoverModelOptions>
+  implements NodeModel<FailoverMessage>
+{
   readonly self = "m";
   readonly peers: readonly NodeId[];
   readonly timeScaleMs: number;
@@ -28,13 +32,10 @@ export class FailoverModel implements NodeModel<FailoverMessage> {
     startFailover: { weight: 1, run: () => this.#startFailover() },
     interruptFailover: { weight: 6, run: () => this.#interruptFailover() },
     recover: { weight: 1, run: () => this.#cluster.recover() },
-    waitOutPhase: { weight: 0.5, run: () => this.#node.advance(this.#config.phaseTimeoutMs) },
+    waitOutPhase: { weight: 0.5, run: () => this.node.advance(this.#config.phaseTimeoutMs) },
     repeatReplies: { weight: 0.5, run: () => this.#repeatReplies() },
   };
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<FailoverMessage>;
-  readonly #hasRival: boolean;
+
   readonly #config: FailoverConfig;
   readonly #cluster: FailoverPeers;
   readonly #contract: FailoverContract;
@@ -47,7 +48,7 @@ export class FailoverModel implements NodeModel<FailoverMessage> {
     node: NodeDriver<FailoverMessage>,
     options: FailoverModelOptions,
   ) {
-    [this.#work, this.#random, this.#node, this.#hasRival] = [work, random, node, options.hasRival];
+    super(work, random, node, options);
     this.#mayCrash = options.faultWeights.crash !== 0;
     const servers = drawNodeIds(random, random.chance(0.05) ? 12 : random.pick([3, 3, 3, 2, 4, 4, 5]));
     const syncFollowers = random.chance(0.3)
@@ -71,16 +72,16 @@ export class FailoverModel implements NodeModel<FailoverMessage> {
   }
 
   createNode() {
-    return new this.#work.FailoverManager(this.#config);
+    return new this.work.FailoverManager(this.#config);
   }
 
   #startFailover(): void {
-    this.#node.deliver(app, { type: "StartFailover" });
+    this.node.deliver(app, { type: "StartFailover" });
   }
 
   /** Runs a failover until the manager sends a certain message, and then disturbs it. */
   #interruptFailover(): void {
-    const [random, node] = [this.#random, this.#node];
+    const [random, node] = [this.random, this.node];
     const type = random.pick(["FailoverDone", "FailoverDone", "Promote", "Promote", "Fence", "RequestEpoch"]);
     this.#sentTypes.clear();
     this.#startFailover();
@@ -89,7 +90,7 @@ export class FailoverModel implements NodeModel<FailoverMessage> {
     if (!node.runHealthy(2.5 * this.#config.phaseTimeoutMs, () => this.#sentTypes.has(type)))
       this.#cluster.recover();
     if (this.#mayCrash && random.chance(0.3)) node.crash(drawSurvivors(random));
-    if (this.#hasRival && random.chance(0.25)) {
+    if (this.options.hasRival && random.chance(0.25)) {
       const rejection = this.#cluster.startRivalFailover();
       if (rejection && random.chance(0.5)) {
         node.deliver(rejection.server, { type: "StaleEpoch", epoch: rejection.epoch });
@@ -102,8 +103,8 @@ export class FailoverModel implements NodeModel<FailoverMessage> {
 
   /** Redelivers the latest replies, which often belong to an earlier phase or epoch. */
   #repeatReplies(): void {
-    const replies = this.#node.network.delivered.filter(({ to }) => to === this.self);
-    for (const envelope of replies.slice(-12)) this.#node.transmit(envelope);
+    const replies = this.node.network.delivered.filter(({ to }) => to === this.self);
+    for (const envelope of replies.slice(-12)) this.node.transmit(envelope);
   }
 
   onStart(): void {
@@ -114,8 +115,8 @@ export class FailoverModel implements NodeModel<FailoverMessage> {
     this.#contract.onDeliver(from, message);
     // Few handlers write to the disk, and the one for Promoted has the most steps to get in order.
     const probability = this.#config.allowLoss ? 0.75 : 0.4;
-    if (this.#mayCrash && message.type === "Promoted" && this.#random.chance(probability))
-      planCrash(this.#random, this.#node, 1);
+    if (this.#mayCrash && message.type === "Promoted" && this.random.chance(probability))
+      planCrash(this.random, this.node, 1);
   }
 
   onSend(to: NodeId, message: FailoverMessage): void {
@@ -135,16 +136,17 @@ export class FailoverModel implements NodeModel<FailoverMessage> {
   finish(): void {
     const roundMs = 2 * this.#config.phaseTimeoutMs;
     this.#mayCrash = false;
-    if (this.#random.chance(this.#sentTypes.has("Follow") ? 0.25 : 0.08))
-      this.#node.runOutage(longOutageRetries * this.timeScaleMs);
+    if (this.random.chance(this.#sentTypes.has("Follow") ? 0.25 : 0.08))
+      this.node.runOutage(longOutageRetries * this.timeScaleMs);
     this.#cluster.heal();
     this.#sentTypes.clear();
     for (let round = 0; round < 5; round++) {
       this.#startFailover();
-      if (this.#node.runHealthy(roundMs, () => this.#sentTypes.has("FailoverDone"))) return;
+      if (this.node.runHealthy(roundMs, () => this.#sentTypes.has("FailoverDone"))) return;
     }
     fail(
-      `Stalled failover: the faults stopped, and the operator sent StartFailover five times in ${5 * roundMs} ms. Expected FailoverDone, got none (invariant 14)`,
+      anomalies.stalledFailover,
+      `the faults stopped, and the operator sent StartFailover five times in ${5 * roundMs} ms. Expected FailoverDone, got none`,
     );
   }
 }

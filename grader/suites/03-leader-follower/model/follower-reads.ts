@@ -1,6 +1,8 @@
 import type { NodeId } from "#lib/sim";
 import type { Entry, Lsn, Read, ReadReply } from "#protocol/03-leader-follower";
-import { fail, formatRange } from "./shared.ts";
+import { fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
+import { formatRange } from "./shared.ts";
 
 /** An unanswered read, with the least that the follower knew when it arrived. */
 export interface OpenRead {
@@ -23,18 +25,22 @@ export function checkReadResult(
   const summary = () =>
     `n2 is at LSN ${lsn}, and got a read of ${JSON.stringify(read.key)} with minLsn = ${read.minLsn}`;
   if (behind !== isBehind)
-    fail(`${summary()}. Expected behind = ${isBehind}, got ${behind}${isBehind ? " (invariant 8)" : ""}`);
-  if (isBehind && value !== null)
-    fail(`${summary()}. Expected a refusal with a null value, got ${JSON.stringify(value)}`);
+    fail(
+      (isBehind ? anomalies.staleRead : anomalies.needlessRefusal).of(read.key),
+      `${summary()}. Expected behind = ${isBehind}, got ${behind}`,
+    );
+
   const expected = log.findLast(({ key }, i) => i < lsn && key === read.key)?.value ?? null;
   if (!isBehind && value !== expected)
     fail(
-      `Diverged replica: ${summary()}. Expected ${JSON.stringify(expected)}, got ${JSON.stringify(value)} (invariant 5)`,
+      (value === undefined ? anomalies.malformedMessage : anomalies.divergedReplica).of(read.key),
+      `${summary()}. Expected ${JSON.stringify(expected)}, got ${JSON.stringify(value)}`,
     );
   const min = Math.max(lsn, minLogEnd);
   if (logEnd >= min && logEnd <= maxLogEnd) return;
   fail(
-    `Wrong logEnd: n2 is at LSN ${lsn}, and has seen logEnd = ${minLogEnd} since it started. Expected its ReadReply to report logEnd = ${formatRange(min, maxLogEnd)}, got ${logEnd}${logEnd < min ? " (invariant 9)" : ""}`,
+    anomalies.wrongLogEnd,
+    `n2 is at LSN ${lsn}, and has seen logEnd = ${minLogEnd} since it started. Expected its ReadReply to report logEnd = ${formatRange(min, maxLogEnd)}, got ${logEnd}`,
   );
 }
 
@@ -43,13 +49,16 @@ export function checkReportedLsn(type: string, lsn: Lsn, minLsn: Lsn, maxLsn: Ls
   if (lsn >= minLsn && lsn <= maxLsn) return;
   if (lsn < durableLsn)
     fail(
-      `Lost acknowledged entries: n2 acknowledged LSN ${durableLsn}, and then crashed. Expected at least that LSN in its ${type}, got ${lsn} (invariant 6)`,
+      anomalies.lostEntries,
+      `n2 acknowledged LSN ${durableLsn}, and then crashed. Expected at least that LSN in its ${type}, got ${lsn}`,
     );
   if (lsn > maxLsn)
     fail(
-      `Skipped entries: n2 has never received entry ${maxLsn + 1}. Expected at most LSN ${maxLsn} in its ${type}, got ${lsn} (invariant 5)`,
+      anomalies.skippedEntries,
+      `n2 has never received entry ${maxLsn + 1}. Expected at most LSN ${maxLsn} in its ${type}, got ${lsn}`,
     );
   fail(
-    `Outdated LSN: n2 has received the log up to LSN ${minLsn} without a gap. Expected at least that LSN in its ${type}, got ${lsn}`,
+    anomalies.outdatedLsn,
+    `n2 has received the log up to LSN ${minLsn} without a gap. Expected at least that LSN in its ${type}, got ${lsn}`,
   );
 }

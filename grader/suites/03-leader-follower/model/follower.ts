@@ -12,18 +12,20 @@ import type {
 import {
   type Choices,
   drawKeys,
+  fail,
+  ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
 import { Watermark } from "../cluster/watermark.ts";
+import { anomalies } from "../rules.ts";
 import { appendBulkLoad, createSnapshot } from "./follower-log.ts";
 import { checkReadResult, checkReportedLsn, type OpenRead } from "./follower-reads.ts";
 import {
   drawEntry,
   drawSurvivors,
   type FaultWeights,
-  fail,
   longOutageRetries,
   planCrash,
   uncertainMs,
@@ -46,7 +48,10 @@ const metadataKeys = ["lsn", "rows", "table", "row/a", "row:a", "logEnd", "appli
  * Its LSN lies in a range. It must have applied whatever arrived in order, and it may also have kept entries that
  * arrived early. A crash lowers the minimum to what it has acknowledged.
  */
-export class FollowerModel implements NodeModel<StreamMessage> {
+export class FollowerModel
+  extends ModelBase<Exercise, StreamMessage, FollowerModelOptions>
+  implements NodeModel<StreamMessage>
+{
   readonly self = "n2";
   readonly peers = [...leaders, ...clients];
   readonly timeScaleMs: number;
@@ -54,8 +59,12 @@ export class FollowerModel implements NodeModel<StreamMessage> {
   readonly events = {
     append: { weight: 4, run: () => this.#append() },
     shipAnyEntries: { weight: 3, run: () => this.#shipAnyEntries() },
-    shipSnapshot: { weight: 1.5, isEnabled: () => this.#hasSnapshots, run: () => this.#shipSnapshot() },
-    read: { weight: 3, run: () => this.#read(this.#random.pick(this.#keys), this.#drawNearbyLsn()) },
+    shipSnapshot: {
+      weight: 1.5,
+      isEnabled: () => this.options.hasSnapshots,
+      run: () => this.#shipSnapshot(),
+    },
+    read: { weight: 3, run: () => this.#read(this.random.pick(this.#keys), this.#drawNearbyLsn()) },
     readAll: { weight: 1, run: () => this.#readAll() },
     crashInApply: {
       weight: 4,
@@ -64,10 +73,7 @@ export class FollowerModel implements NodeModel<StreamMessage> {
     },
     failover: { weight: 0.3, isEnabled: () => this.faultWeights.crash !== 0, run: () => this.#failOver() },
   };
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<StreamMessage>;
-  readonly #hasSnapshots: boolean;
+
   readonly #keys: readonly string[];
   readonly #maxBurst: number;
   #leader = "n1";
@@ -94,22 +100,21 @@ export class FollowerModel implements NodeModel<StreamMessage> {
     node: NodeDriver<StreamMessage>,
     options: FollowerModelOptions,
   ) {
-    [this.#work, this.#random, this.#node] = [work, random, node];
+    super(work, random, node, options);
     const { isLarge } = options;
-    const keys = drawKeys(random, isLarge ? 60 : 3, { allowUnusual: true, allowInherited: true });
+    const keys = drawKeys(random, isLarge ? 60 : 3, { allowUnusual: true });
     this.#keys = [...keys, random.pick(["lsn", random.pick(metadataKeys)])];
     this.#maxBurst = isLarge ? 150 : 5;
     this.timeScaleMs = random.pick([100, 40, 1000]);
     this.faultWeights = { deliver: 150, wait: 35, clockJump: 15, ...options.faultWeights };
-    this.#hasSnapshots = options.hasSnapshots;
   }
 
   createNode() {
-    return new this.#work.Follower({ leader: this.#leader, retryMs: this.timeScaleMs });
+    return new this.work.Follower({ leader: this.#leader, retryMs: this.timeScaleMs });
   }
 
   #createEntries(after: Lsn, minCount = 1): Entries {
-    const count = this.#random.between(minCount, this.#maxBurst);
+    const count = this.random.between(minCount, this.#maxBurst);
     return {
       type: "Entries",
       after,
@@ -120,30 +125,30 @@ export class FollowerModel implements NodeModel<StreamMessage> {
 
   #append(): void {
     const log = this.#log;
-    this.#random.list(1, this.#maxBurst, () => log.push(drawEntry(this.#random, this.#keys, log.length + 1)));
-    if (this.#random.chance(0.7)) this.#node.enqueue(this.#leader, this.#createEntries(this.#ackedLsn, 0));
+    this.random.list(1, this.#maxBurst, () => log.push(drawEntry(this.random, this.#keys, log.length + 1)));
+    if (this.random.chance(0.7)) this.node.enqueue(this.#leader, this.#createEntries(this.#ackedLsn, 0));
   }
 
   #drawNearbyLsn(): Lsn {
-    const offset = this.#random.pick([1, -1]) * this.#random.size(0, 2 * this.#maxBurst);
+    const offset = this.random.pick([1, -1]) * this.random.size(0, 2 * this.#maxBurst);
     return Math.max(0, Math.min(this.#log.length, this.#minLsn.value + offset));
   }
 
   /** Delivers what a pipelining leader or a delayed message could: entries that overlap, repeat or leave a gap. */
   #shipAnyEntries(): void {
     const message = this.#createEntries(this.#drawNearbyLsn(), 0);
-    const logEnd = this.#random.pick([message.logEnd, message.after + message.entries.length]);
-    this.#node.deliver(this.#leader, { ...message, logEnd });
+    const logEnd = this.random.pick([message.logEnd, message.after + message.entries.length]);
+    this.node.deliver(this.#leader, { ...message, logEnd });
   }
 
   #shipSnapshot(): void {
-    if (this.#random.chance(0.15)) this.#log.push(...this.#keys.map((key) => ({ key, value: null })));
-    const lsn = this.#random.chance(0.5) ? this.#drawNearbyLsn() : this.#log.length;
-    this.#node.deliver(this.#leader, createSnapshot(this.#log, lsn));
+    if (this.random.chance(0.15)) this.#log.push(...this.#keys.map((key) => ({ key, value: null })));
+    const lsn = this.random.chance(0.5) ? this.#drawNearbyLsn() : this.#log.length;
+    this.node.deliver(this.#leader, createSnapshot(this.#log, lsn));
   }
 
   #read(key: string, minLsn: Lsn): void {
-    this.#node.deliver(this.#random.pick(clients), { type: "Read", id: this.#readCount++, key, minLsn });
+    this.node.deliver(this.random.pick(clients), { type: "Read", id: this.#readCount++, key, minLsn });
   }
 
   #readAll(): void {
@@ -152,7 +157,7 @@ export class FollowerModel implements NodeModel<StreamMessage> {
 
   /** Crashes the follower in or after a burst of updates, some of which it may not have synced. */
   #crashInApply(): void {
-    const [random, node] = [this.#random, this.#node];
+    const [random, node] = [this.random, this.node];
     const isInHandler = random.chance(0.6);
     if (isInHandler) planCrash(random, node, 1);
     random.list(isInHandler ? 1 : 2, 3, () => {
@@ -167,36 +172,37 @@ export class FollowerModel implements NodeModel<StreamMessage> {
   /** Crashes the follower while it applies one message with more rows than it may want to write at once. */
   #crashInBulkLoad(isSnapshot: boolean): void {
     const [log, after] = [this.#log, this.#minLsn.value];
-    const keys = appendBulkLoad(this.#random, log);
+    const keys = appendBulkLoad(this.random, log);
     const entries: Entries = { type: "Entries", after, entries: log.slice(after), logEnd: log.length };
-    planCrash(this.#random, this.#node, 1);
-    this.#node.deliver(this.#leader, isSnapshot ? createSnapshot(log, log.length) : entries);
-    this.#node.settle();
+    planCrash(this.random, this.node, 1);
+    this.node.deliver(this.#leader, isSnapshot ? createSnapshot(log, log.length) : entries);
+    this.node.settle();
     for (const key of keys) this.#read(key, 0);
   }
 
   /** Restarts the follower under a new leader, which reuses the LSNs that never reached the follower. */
   #failOver(): void {
-    const { network } = this.#node;
+    const { network } = this.node;
     this.#leader = leaders.find((id) => id !== this.#leader)!;
     this.#log.splice(Math.max(this.#maxLsn, ...this.#received));
-    this.#node.note(this.#leader, `takes over at LSN ${this.#log.length}`);
+    this.node.note(this.#leader, `takes over at LSN ${this.#log.length}`);
     network.inFlight.length = 0;
     network.delivered.length = 0;
-    this.#node.crash();
+    this.node.crash();
   }
 
   onPeerReceive(peer: NodeId, message: StreamMessage): void {
-    if (message.type === "StartReplication") this.#node.enqueue(peer, this.#createEntries(message.after));
+    if (message.type === "StartReplication") this.node.enqueue(peer, this.#createEntries(message.after));
     if (message.type === "Status" && message.flushed < this.#log.length)
-      this.#node.enqueue(peer, this.#createEntries(message.flushed));
+      this.node.enqueue(peer, this.#createEntries(message.flushed));
   }
 
   onStart(): void {
-    this.#node.expectWithin(
+    this.node.expectWithin(
       0,
       () => this.#hasStarted,
-      () => "Stalled replication: n2 has started. Expected StartReplication, got none (invariant 14)",
+      anomalies.missingRetry,
+      () => "n2 has started. Expected StartReplication, got none",
     );
   }
 
@@ -219,32 +225,33 @@ export class FollowerModel implements NodeModel<StreamMessage> {
   #onEntries({ after, entries, logEnd }: Entries): void {
     const end = after + entries.length;
     for (let lsn = after + 1; lsn <= end; lsn++) this.#received.add(lsn);
-    this.#minLogEnd.raise(logEnd, this.#node.nowMs);
+    this.#minLogEnd.raise(logEnd, this.node.nowMs);
     this.#maxLogEnd = Math.max(this.#maxLogEnd, logEnd);
     if (after <= this.#minLsn.value) this.#expectStatus(end, `the entries after LSN ${after}, up to ${end}`);
   }
 
   #onRead(client: NodeId, read: Read): void {
-    const settledMs = this.#node.nowMs - maxBatchMs;
+    const settledMs = this.node.nowMs - maxBatchMs;
     const [minLsn, minLogEnd] = [this.#minLsn.getValueAt(settledMs), this.#minLogEnd.getValueAt(settledMs)];
     const open = { client, read, minLsn, minLogEnd };
     this.#reads.push(open);
-    this.#node.expectWithin(
+    this.node.expectWithin(
       0,
       () => !this.#reads.includes(open),
-      () => `n2 got ${formatMessage(read)}. Expected an immediate ReadReply, got none (invariant 14)`,
+      anomalies.missingReply.of(client, read.key),
+      () => `n2 got ${formatMessage(read)}. Expected an immediate ReadReply, got none`,
     );
   }
 
   #expectStatus(lsn: Lsn, description: string): void {
     const before = this.#minLsn.value;
     if (lsn <= before) return;
-    this.#minLsn.raise(lsn, this.#node.nowMs);
-    this.#node.expectWithin(
+    this.#minLsn.raise(lsn, this.node.nowMs);
+    this.node.expectWithin(
       0,
       () => this.#statusLsn >= lsn,
-      () =>
-        `Stalled replication: n2 was at LSN ${before}, and got ${description}. Expected a Status for LSN ${lsn}, got none (invariant 14)`,
+      anomalies.stalledReplication,
+      () => `n2 was at LSN ${before}, and got ${description}. Expected a Status for LSN ${lsn}, got none`,
     );
     this.#expectRetry(2);
   }
@@ -253,11 +260,12 @@ export class FollowerModel implements NodeModel<StreamMessage> {
   #expectRetry(periods: number): void {
     const count = ++this.#retryCount;
     const ms = periods * this.timeScaleMs;
-    this.#node.expectWithin(
+    this.node.expectWithin(
       ms,
       () => this.#retryCount > count,
+      anomalies.missingRetry,
       () =>
-        `Stalled replication: retryMs is ${this.timeScaleMs}, and n2 has been at LSN ${this.#minLsn.value} for at least ${ms} ms. Expected it to retransmit StartReplication, but it didn't (invariant 14)`,
+        `retryMs is ${this.timeScaleMs}, and n2 has been at LSN ${this.#minLsn.value} for at least ${ms} ms. Expected it to retransmit StartReplication, but it didn't`,
     );
   }
 
@@ -265,32 +273,37 @@ export class FollowerModel implements NodeModel<StreamMessage> {
     if (message.type === "ReadReply") return this.#checkReadReply(to, message);
     if (to !== this.#leader || (message.type !== "Status" && message.type !== "StartReplication"))
       fail(
+        anomalies.unexpectedMessage.of(to),
         `n2 sent ${to} ${formatMessage(message)}. Expected StartReplication or Status, to its leader ${this.#leader}`,
       );
     const lsn = message.type === "Status" ? message.flushed : message.after;
-    const minLsn = this.#minLsn.getValueAt(this.#node.nowMs - uncertainMs - 1);
+    const minLsn = this.#minLsn.getValueAt(this.node.nowMs - uncertainMs - 1);
     checkReportedLsn(message.type, lsn, minLsn, this.#maxLsn, this.#durableLsn);
     if (message.type === "StartReplication") this.#expectRetry(1);
     else if (lsn > this.#statusLsn) this.#expectRetry(2);
     if (message.type === "Status" || !this.#hasStarted) this.#statusLsn = Math.max(this.#statusLsn, lsn);
     this.#hasStarted ||= message.type === "StartReplication";
     this.#ackedLsn = Math.max(this.#ackedLsn, lsn);
-    this.#minLsn.raise(lsn, this.#node.nowMs);
+    this.#minLsn.raise(lsn, this.node.nowMs);
   }
 
   #checkReadReply(to: NodeId, reply: ReadReply): void {
     const index = this.#reads.findIndex(({ client, read }) => client === to && read.id === reply.id);
-    if (index < 0) fail(`n2 sent ${to} ${formatMessage(reply)}, but has no such read to answer`);
+    if (index < 0)
+      fail(
+        anomalies.unexpectedMessage.of(to),
+        `n2 sent ${to} ${formatMessage(reply)}, but has no such read to answer`,
+      );
     const open = this.#reads.splice(index, 1)[0]!;
     checkReportedLsn("ReadReply", reply.lsn, open.minLsn, this.#maxLsn, this.#durableLsn);
     checkReadResult(open, reply, this.#log, Math.max(this.#maxLsn, this.#maxLogEnd));
   }
 
   finish(): void {
-    if (this.#random.chance(0.04)) this.#node.runOutage(longOutageRetries * this.timeScaleMs);
+    if (this.random.chance(0.04)) this.node.runOutage(longOutageRetries * this.timeScaleMs);
     this.#readAll();
     if (this.faultWeights.crash === 0) return;
-    this.#node.crash();
+    this.node.crash();
     this.#readAll();
     if (this.#maxBurst > 5) for (const isSnapshot of [true, false, true]) this.#crashInBulkLoad(isSnapshot);
   }

@@ -1,22 +1,25 @@
 import type { DiskImage, NodeId } from "#lib/sim";
 import { formatValue, pluralize } from "#lib/trace";
 import type { Entries, Entry, Lsn, ReadReply, Snapshot, StreamMessage } from "#protocol/03-leader-follower";
-import { type Choices, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { type Choices, fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { buildTable } from "../cluster/reference-nodes.ts";
-import { drawSurvivors, fail, formatEntry, planCrash } from "./shared.ts";
+import { anomalies } from "../rules.ts";
+import { drawSurvivors, formatEntry, planCrash } from "./shared.ts";
 
 /** Checks that a crash lost nothing that the leader still needs, and returns the last LSN that survived. */
 export function checkRecoveredLog({ first, entries, records }: DiskImage, revealedLsn: Lsn): Lsn {
   const end = first + entries.length;
   if (end < revealedLsn) {
     fail(
-      `Unstable log: n1 revealed entry ${revealedLsn} to another node, and then lost it in a crash. Expected the entry to be durable first, but the log now ends at LSN ${end} (invariant 3)`,
+      anomalies.unstableLog,
+      `n1 revealed entry ${revealedLsn} to another node, and then lost it in a crash. Expected the entry to be durable first, but the log now ends at LSN ${end}`,
     );
   }
   const snapshotLsn = (records.get("table") as { lsn?: Lsn } | undefined)?.lsn ?? 0;
   if (snapshotLsn < first) {
     fail(
-      `Lost rows: after a crash, n1's log starts after LSN ${first}. Expected the stored snapshot to reach that LSN, but it covers only ${pluralize(snapshotLsn, "entry", "entries")} (invariant 3)`,
+      anomalies.lostRows,
+      `after a crash, n1's log starts after LSN ${first}. Expected the stored snapshot to reach that LSN, but it covers only ${pluralize(snapshotLsn, "entry", "entries")}`,
     );
   }
   return end;
@@ -25,7 +28,8 @@ export function checkRecoveredLog({ first, entries, records }: DiskImage, reveal
 export function checkRetention({ first, entries }: DiskImage, retainedEntries: number): void {
   if (first === 0 || entries.length >= retainedEntries) return;
   fail(
-    `Early compaction: retainedEntries is ${retainedEntries}. Expected at least that many entries in n1's log, got ${entries.length} (invariant 7)`,
+    anomalies.earlyCompaction,
+    `retainedEntries is ${retainedEntries}. Expected at least that many entries in n1's log, got ${entries.length}`,
   );
 }
 
@@ -37,7 +41,8 @@ export function checkSnapshotRows(log: readonly Entry[], follower: NodeId, { lsn
       (table) => JSON.stringify(table.get(key)) ?? "no row",
     );
     fail(
-      `Wrong snapshot: n1 sent ${follower} its table at LSN ${lsn}. For the key ${JSON.stringify(key)}, expected ${expectedText}, got ${actualText} (invariant 5)`,
+      anomalies.wrongSnapshot.of(follower, key),
+      `n1 sent ${follower} its table at LSN ${lsn}. For the key ${JSON.stringify(key)}, expected ${expectedText}, got ${actualText}`,
     );
   }
 }
@@ -66,7 +71,8 @@ export function checkShippedEntries(
     const write = log[after + offset];
     if (write && entry?.key === write.key && entry.value === write.value) continue;
     fail(
-      `Wrong entry: n1 shipped entry ${after + offset + 1} to ${follower}. Expected ${write ? formatEntry(write) : "no such entry"}, got ${formatValue(entry)} (invariant 3)`,
+      anomalies.wrongEntry.of(follower, write?.key),
+      `n1 shipped entry ${after + offset + 1} to ${follower}. Expected ${write ? formatEntry(write) : "no such entry"}, got ${formatValue(entry)}`,
     );
   }
 }
@@ -75,6 +81,7 @@ export function checkReadValue(log: readonly Entry[], key: string, { lsn, value 
   const expected = buildTable(log, lsn).get(key) ?? null;
   if (value === expected) return;
   fail(
-    `Wrong value: n1 served a read of ${JSON.stringify(key)} at LSN ${lsn}. Expected ${JSON.stringify(expected)}, got ${JSON.stringify(value)} (invariant 5)`,
+    anomalies.wrongValue.of(key),
+    `n1 served a read of ${JSON.stringify(key)} at LSN ${lsn}. Expected ${JSON.stringify(expected)}, got ${JSON.stringify(value)}`,
   );
 }

@@ -16,11 +16,14 @@ import {
   type Choices,
   drawKeys,
   drawNodeIds,
+  fail,
+  ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
 import { Watermark } from "../cluster/watermark.ts";
+import { anomalies } from "../rules.ts";
 import {
   checkReadValue,
   checkRecoveredLog,
@@ -30,12 +33,14 @@ import {
   crashInWrite,
 } from "./leader-disk.ts";
 import { loseReplies, ReplicationStream } from "./replication-stream.ts";
-import { drawEntry, type FaultWeights, fail, formatRange, uncertainMs } from "./shared.ts";
+import { drawEntry, type FaultWeights, formatRange, uncertainMs } from "./shared.ts";
 
 export interface LeaderModelOptions {
   readonly faultWeights: FaultWeights;
   /** Whether `retainedEntries` is small enough for the log to need compaction. */
   readonly compacts: boolean;
+  /** Whether to check that the log holds between `retainedEntries` and twice as many entries. */
+  readonly checksLogSize?: true;
   readonly isLarge?: true;
 }
 
@@ -52,26 +57,26 @@ const clients = ["c1", "c11"] as const;
  * Writes get their LSNs in order of arrival. The stub fixes where the log is stored, so after a crash the model reads
  * from the disk how many of them survived.
  */
-export class LeaderModel implements NodeModel<StreamMessage> {
+export class LeaderModel
+  extends ModelBase<Exercise, StreamMessage, LeaderModelOptions>
+  implements NodeModel<StreamMessage>
+{
   readonly self = "n1";
   readonly peers: readonly NodeId[];
   readonly timeScaleMs = 100;
   readonly faultWeights: FaultWeights;
   readonly events = {
     write: { weight: 6, run: () => this.#write() },
-    writeMany: { weight: 1, run: () => this.#random.list(1, this.#maxBurst, () => this.#write()) },
-    startReplication: { weight: 4, run: () => this.#startReplication(this.#random.pick(this.#streams)) },
+    writeMany: { weight: 1, run: () => this.random.list(1, this.#maxBurst, () => this.#write()) },
+    startReplication: { weight: 4, run: () => this.#startReplication(this.random.pick(this.#streams)) },
     reconnect: { weight: 1, isEnabled: () => this.faultWeights.drop !== 0, run: () => this.#reconnect() },
     crashInWrite: {
       weight: 2,
       isEnabled: () => this.faultWeights.crash !== 0,
-      run: () => crashInWrite(this.#random, this.#node, () => this.#write()),
+      run: () => crashInWrite(this.random, this.node, () => this.#write()),
     },
-    read: { weight: 1, run: () => this.#read(this.#random.pick(this.#keys)) },
+    read: { weight: 1, run: () => this.#read(this.random.pick(this.#keys)) },
   };
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<StreamMessage>;
   readonly #config: LeaderConfig;
   readonly #keys: readonly string[];
   readonly #maxBurst: number;
@@ -87,13 +92,13 @@ export class LeaderModel implements NodeModel<StreamMessage> {
   readonly #nextIds = { c1: 0, c11: 0 };
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<StreamMessage>, options: LeaderModelOptions) {
-    [this.#work, this.#random, this.#node] = [work, random, node];
+    super(work, random, node, options);
     const followers = drawNodeIds(random, random.between(1, 4), "f");
     const { isLarge } = options;
     this.peers = [...followers, ...clients];
     this.faultWeights = { healthyPeriod: 50, ...options.faultWeights };
     this.#streams = followers.map((id) => new ReplicationStream(id, node));
-    this.#keys = drawKeys(random, isLarge ? 60 : 4, { allowUnusual: true, allowInherited: true });
+    this.#keys = drawKeys(random, isLarge ? 60 : 4, { allowUnusual: true });
     this.#maxBurst = isLarge ? 70 : 8;
     this.#config = {
       syncFollowers: random.between(isLarge ? 1 : 0, followers.length),
@@ -103,24 +108,24 @@ export class LeaderModel implements NodeModel<StreamMessage> {
   }
 
   createNode() {
-    return new this.#work.Leader(this.#config);
+    return new this.work.Leader(this.#config);
   }
 
   #write(): void {
-    const client = this.#random.pick(clients);
-    const entry = drawEntry(this.#random, this.#keys, this.#log.length + 1);
-    this.#node.deliver(client, { type: "Write", id: this.#nextIds[client]++, ...entry });
+    const client = this.random.pick(clients);
+    const entry = drawEntry(this.random, this.#keys, this.#log.length + 1);
+    this.node.deliver(client, { type: "Write", id: this.#nextIds[client]++, ...entry });
   }
 
   #read(key: string): void {
-    this.#node.deliver("c1", { type: "Read", id: this.#nextIds.c1++, key, minLsn: this.#revealedLsn });
+    this.node.deliver("c1", { type: "Read", id: this.#nextIds.c1++, key, minLsn: this.#revealedLsn });
   }
 
   #startReplication({ follower, lsn }: ReplicationStream): void {
-    const isDelayed = this.faultWeights.duplicate !== 0 && this.#random.chance(0.3);
-    this.#node.deliver(follower, {
+    const isDelayed = this.faultWeights.duplicate !== 0 && this.random.chance(0.3);
+    this.node.deliver(follower, {
       type: "StartReplication",
-      after: isDelayed ? this.#random.int(lsn + 1) : lsn,
+      after: isDelayed ? this.random.int(lsn + 1) : lsn,
     });
   }
 
@@ -128,8 +133,8 @@ export class LeaderModel implements NodeModel<StreamMessage> {
   #reconnect(): void {
     this.#write();
     for (const stream of this.#streams) this.#startReplication(stream);
-    loseReplies(this.#node);
-    this.#random.list(0, this.#maxBurst, () => this.#write());
+    loseReplies(this.node);
+    this.random.list(0, this.#maxBurst, () => this.#write());
     for (const stream of this.#streams) this.#startReplication(stream);
   }
 
@@ -144,11 +149,11 @@ export class LeaderModel implements NodeModel<StreamMessage> {
     if (message.type === "Snapshot") stream.lsn = Math.max(before, message.lsn);
     if (message.type === "Entries" && message.after <= before)
       stream.lsn = Math.max(before, message.after + message.entries.length);
-    if (stream.lsn > before) this.#node.enqueue(peer, { type: "Status", flushed: stream.lsn });
+    if (stream.lsn > before) this.node.enqueue(peer, { type: "Status", flushed: stream.lsn });
   }
 
   onDeliver(from: NodeId, message: StreamMessage): void {
-    const settledEnd = this.#logEnd.getValueAt(this.#node.nowMs - maxBatchMs);
+    const settledEnd = this.#logEnd.getValueAt(this.node.nowMs - maxBatchMs);
     const stream = this.#findStream(from);
     if (message.type === "Write") this.#onWrite(from, message);
     if (message.type === "StartReplication")
@@ -161,22 +166,28 @@ export class LeaderModel implements NodeModel<StreamMessage> {
   #onRead(read: Read, minLsn: Lsn): void {
     const open = { read, minLsn };
     this.#reads.push(open);
-    const describe = () => `n1 got ${formatMessage(read)}. Expected a ReadReply, got none (invariant 14)`;
-    this.#node.expectWithin(0, () => !this.#reads.includes(open), describe);
+    const describe = () => `n1 got ${formatMessage(read)}. Expected a ReadReply, got none`;
+    this.node.expectWithin(
+      0,
+      () => !this.#reads.includes(open),
+      anomalies.missingReply.of(read.key),
+      describe,
+    );
   }
 
   #onWrite(client: NodeId, write: Write): void {
     const lsn = this.#log.push({ ...write, client, isAcknowledged: false });
-    this.#logEnd.raise(lsn, this.#node.nowMs);
+    this.#logEnd.raise(lsn, this.node.nowMs);
     for (const stream of this.#streams) if (stream.heardLsn === lsn - 1) stream.expectEntry(lsn);
     const { retainedEntries } = this.#config;
-    if (lsn <= 2 * retainedEntries) return;
-    const countEntries = () => this.#node.harness.bufferedDisk.entries.length;
-    this.#node.expectWithin(
+    if (!this.options.checksLogSize || lsn <= 2 * retainedEntries) return;
+    const countEntries = () => this.node.harness.bufferedDisk.entries.length;
+    this.node.expectWithin(
       0,
       () => countEntries() <= 2 * retainedEntries,
+      anomalies.unboundedLog,
       () =>
-        `Unbounded log: retainedEntries is ${retainedEntries}. After the write at LSN ${lsn}, expected at most ${2 * retainedEntries} entries in n1's log, got ${countEntries()} (invariant 7)`,
+        `retainedEntries is ${retainedEntries}. After the write at LSN ${lsn}, expected at most ${2 * retainedEntries} entries in n1's log, got ${countEntries()}`,
     );
   }
 
@@ -188,16 +199,17 @@ export class LeaderModel implements NodeModel<StreamMessage> {
     this.#dueLsn += writes.length;
     const findWaiting = () => writes.find(({ isAcknowledged }) => !isAcknowledged);
     const describe = (write: ReceivedWrite) =>
-      `Missing acknowledgment: syncFollowers is ${syncFollowers}, and ${write.client}'s write ${write.id} at LSN ${this.#log.indexOf(write) + 1} has enough followers. Expected a WriteAck, got none (invariant 14)`;
-    this.#node.expectWithin(
+      `syncFollowers is ${syncFollowers}, and ${write.client}'s write ${write.id} at LSN ${this.#log.indexOf(write) + 1} has enough followers. Expected a WriteAck, got none`;
+    this.node.expectWithin(
       0,
       () => !findWaiting(),
+      anomalies.missingAck,
       () => describe(findWaiting()!),
     );
   }
 
   onCrash(): void {
-    const end = checkRecoveredLog(this.#node.harness.disk, this.#revealedLsn);
+    const end = checkRecoveredLog(this.node.harness.disk, this.#revealedLsn);
     this.#log.splice(end);
     this.#logEnd = new Watermark(this.#log.length);
     this.#dueLsn = this.#log.length;
@@ -206,7 +218,7 @@ export class LeaderModel implements NodeModel<StreamMessage> {
   }
 
   check(): void {
-    checkRetention(this.#node.harness.disk, this.#config.retainedEntries);
+    if (this.options.checksLogSize) checkRetention(this.node.harness.disk, this.#config.retainedEntries);
   }
 
   onSend(to: NodeId, message: StreamMessage): void {
@@ -216,6 +228,7 @@ export class LeaderModel implements NodeModel<StreamMessage> {
     if (stream && message.type === "Entries") return this.#checkEntries(stream, message);
     if (stream && message.type === "Snapshot") return this.#checkSnapshot(stream, message);
     fail(
+      anomalies.unexpectedMessage.of(to),
       `n1 sent ${to} ${formatMessage(message)}. Expected only followers to get the log, and clients replies`,
     );
   }
@@ -223,7 +236,8 @@ export class LeaderModel implements NodeModel<StreamMessage> {
   #reveal(lsn: Lsn): void {
     if (!(lsn <= this.#log.length))
       fail(
-        `n1 sent a message about LSN ${lsn}, but has received only ${pluralize(this.#log.length, "write")} (invariant 3)`,
+        typeof lsn === "number" ? anomalies.wrongLsn : anomalies.malformedMessage,
+        `n1 sent a message about LSN ${lsn}, but has received only ${pluralize(this.#log.length, "write")}`,
       );
     this.#revealedLsn = Math.max(this.#revealedLsn, lsn);
   }
@@ -234,15 +248,20 @@ export class LeaderModel implements NodeModel<StreamMessage> {
     if (write?.client !== client || write.id !== id) {
       const owner = write ? `${write.client}'s write ${write.id}` : "no write";
       fail(
-        `Wrong LSN: ${summary}. Expected each Write to get the next LSN, which gives this one to ${owner} (invariant 3)`,
+        typeof lsn === "number" ? anomalies.wrongLsn.of(client, id) : anomalies.malformedMessage,
+        `${summary}. Expected each Write to get the next LSN, which gives this one to ${owner}`,
       );
     }
-    if (write.isAcknowledged)
-      fail(`Duplicate acknowledgment: ${summary} twice. Expected exactly one WriteAck per write`);
+    if (write.isAcknowledged && this.node.gradesMinorRules)
+      fail(
+        anomalies.duplicateAck.of(client, id),
+        `${summary} twice. Expected exactly one WriteAck per write`,
+      );
     const holders = this.#streams.filter(({ ackedLsn }) => ackedLsn >= lsn).map(({ follower }) => follower);
     if (holders.length < this.#config.syncFollowers) {
       fail(
-        `Early acknowledgment: ${summary}. Expected ${pluralize(this.#config.syncFollowers, "follower")} to have acknowledged it first, got ${holders.length === 0 ? "none" : `only ${holders.join(" and ")}`} (invariant 4)`,
+        anomalies.earlyAck.of(client, id),
+        `${summary}. Expected ${pluralize(this.#config.syncFollowers, "follower")} to have acknowledged it first, got ${holders.length === 0 ? "none" : `only ${holders.join(" and ")}`}`,
       );
     }
     write.isAcknowledged = true;
@@ -252,19 +271,21 @@ export class LeaderModel implements NodeModel<StreamMessage> {
   #checkEntries(stream: ReplicationStream, message: Entries): void {
     const { after, entries, logEnd } = message;
     const { entriesPerMessage } = this.#config;
-    if (entries.length > entriesPerMessage)
+    if (entries.length > entriesPerMessage && this.node.gradesMinorRules)
       fail(
-        `Oversized message: entriesPerMessage is ${entriesPerMessage}, but n1 sent ${stream.follower} ${entries.length} entries at once`,
+        anomalies.oversizedMessage.of(stream.follower),
+        `entriesPerMessage is ${entriesPerMessage}, but n1 sent ${stream.follower} ${entries.length} entries at once`,
       );
     this.#reveal(after + entries.length);
     checkShippedEntries(this.#log, stream.follower, message);
     const minEnd = Math.max(
       after + entries.length,
-      this.#logEnd.getValueAt(this.#node.nowMs - uncertainMs - 1),
+      this.#logEnd.getValueAt(this.node.nowMs - uncertainMs - 1),
     );
     if (!(logEnd >= minEnd && logEnd <= this.#log.length))
       fail(
-        `Wrong logEnd: n1 sent ${stream.follower} Entries after LSN ${after}. Expected logEnd to be its last LSN, ${this.#log.length}, got ${logEnd}`,
+        anomalies.wrongLogEnd.of(stream.follower),
+        `n1 sent ${stream.follower} Entries after LSN ${after}. Expected logEnd to be its last LSN, ${this.#log.length}, got ${logEnd}`,
       );
     stream.checkEntries(message);
   }
@@ -278,11 +299,16 @@ export class LeaderModel implements NodeModel<StreamMessage> {
   #checkReadReply(reply: ReadReply): void {
     const { id, behind, lsn, logEnd } = reply;
     const index = this.#reads.findIndex(({ read }) => read.id === id);
-    if (index < 0) fail(`n1 sent ${formatMessage(reply)}, but has no such read to answer`);
+    if (index < 0)
+      fail(
+        anomalies.unexpectedMessage.of(id),
+        `n1 sent ${formatMessage(reply)}, but has no such read to answer`,
+      );
     const { read, minLsn } = this.#reads.splice(index, 1)[0]!;
     if (behind !== false || !(lsn >= minLsn && logEnd >= lsn && logEnd <= this.#log.length))
       fail(
-        `Expected n1 to serve a read at LSN ${formatRange(minLsn, this.#log.length)}, got ${formatMessage(reply)}`,
+        (!behind && lsn < read.minLsn ? anomalies.staleRead : anomalies.malformedMessage).of(read.key),
+        `expected n1 to serve a read at LSN ${formatRange(minLsn, this.#log.length)}, got ${formatMessage(reply)}`,
       );
     this.#reveal(lsn);
     checkReadValue(this.#log, read.key, reply);
@@ -290,10 +316,10 @@ export class LeaderModel implements NodeModel<StreamMessage> {
 
   /** Lets every follower catch up, which makes the remaining writes due and reveals the whole log. */
   finish(): void {
-    if (this.faultWeights.crash !== 0) this.#node.crash();
-    if (this.#maxBurst > 8) this.#random.list(130, 130, () => this.#write());
+    if (this.faultWeights.crash !== 0) this.node.crash();
+    if (this.#maxBurst > 8) this.random.list(130, 130, () => this.#write());
     for (const stream of this.#streams) this.#startReplication(stream);
-    this.#node.runHealthy(this.timeScaleMs);
+    this.node.runHealthy(this.timeScaleMs);
     this.#read(this.#keys[0]!);
   }
 }

@@ -13,15 +13,18 @@ import type {
 import {
   type Choices,
   drawNodeIds,
+  fail,
+  ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
 import { Watermark } from "../cluster/watermark.ts";
+import { anomalies } from "../rules.ts";
 import { RouterPeers } from "./router-peers.ts";
 import { checkFreshness, formatRequest, type RoutedRequest } from "./router-request.ts";
-import { drawEntry, type FaultWeights, fail, longOutageRetries, uncertainMs } from "./shared.ts";
+import { drawEntry, type FaultWeights, longOutageRetries, uncertainMs } from "./shared.ts";
 
 export interface RouterModelOptions {
   readonly faultWeights: FaultWeights;
@@ -36,7 +39,10 @@ export interface RouterModelOptions {
  * A router may give its Reads IDs of its own, so the model recognizes them by key. Most Gets have a key to themselves.
  * The others share a few, and are judged only by their results.
  */
-export class ReadRouterModel implements NodeModel<ReadRouterMessage> {
+export class ReadRouterModel
+  extends ModelBase<Exercise, ReadRouterMessage, RouterModelOptions>
+  implements NodeModel<ReadRouterMessage>
+{
   readonly self = "r";
   /** The servers in the order in which a read tries them, so the leader is last. */
   readonly peers: readonly NodeId[];
@@ -45,12 +51,8 @@ export class ReadRouterModel implements NodeModel<ReadRouterMessage> {
   readonly events = {
     get: { weight: 6, run: () => this.#get() },
     overtake: { weight: 2, isEnabled: () => this.faultWeights.duplicate !== 0, run: () => this.#overtake() },
-    write: { weight: 3, isEnabled: () => this.#options.hasWrites, run: () => this.#write() },
+    write: { weight: 3, isEnabled: () => this.options.hasWrites, run: () => this.#write() },
   };
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<ReadRouterMessage>;
-  readonly #options: RouterModelOptions;
   readonly #leader: NodeId;
   readonly #sharedKeys = [vary("x"), ""];
   readonly #servers: RouterPeers;
@@ -71,7 +73,7 @@ export class ReadRouterModel implements NodeModel<ReadRouterMessage> {
     node: NodeDriver<ReadRouterMessage>,
     options: RouterModelOptions,
   ) {
-    [this.#work, this.#random, this.#node, this.#options] = [work, random, node, options];
+    super(work, random, node, options);
     this.peers = drawNodeIds(random, random.pick([3, 3, 2, 4, 1, 6]));
     this.#leader = this.peers.at(-1)!;
     this.#servers = new RouterPeers(this.peers, random, node);
@@ -82,25 +84,25 @@ export class ReadRouterModel implements NodeModel<ReadRouterMessage> {
 
   createNode() {
     const config = { leader: this.#leader, followers: this.peers.slice(0, -1), retryMs: this.timeScaleMs };
-    return new this.#work.ReadRouter(config);
+    return new this.work.ReadRouter(config);
   }
 
   #overtake(): void {
-    const isWrite = this.#options.hasWrites && this.#random.chance(0.5);
+    const isWrite = this.options.hasWrites && this.random.chance(0.5);
     const request = () => (isWrite ? this.#write() : this.#get(true));
     this.#servers.overtake(request, (isShared) => this.#get(isShared));
   }
 
-  #get(isShared = this.#random.chance(0.2)): void {
-    const [random, id] = [this.#random, this.#nextId++];
+  #get(isShared = this.random.chance(0.2)): void {
+    const [random, id] = [this.random, this.#nextId++];
     const key = isShared ? random.pick(this.#sharedKeys) : vary(`k${id}`);
-    const maxLag = this.#options.hasMaxLag && random.chance(0.7) ? random.size(0, 60) : null;
-    this.#node.deliver(app, { type: "Get", id, key, maxLag });
+    const maxLag = this.options.hasMaxLag && random.chance(0.7) ? random.size(0, 60) : null;
+    this.node.deliver(app, { type: "Get", id, key, maxLag });
   }
 
   #write(): void {
     const id = this.#nextId++;
-    this.#node.deliver(app, { type: "Write", id, ...drawEntry(this.#random, this.#sharedKeys, id) });
+    this.node.deliver(app, { type: "Write", id, ...drawEntry(this.random, this.#sharedKeys, id) });
   }
 
   onPeerReceive(peer: NodeId, message: ReadRouterMessage): void {
@@ -122,7 +124,7 @@ export class ReadRouterModel implements NodeModel<ReadRouterMessage> {
   }
 
   #onRequest(message: Get | Write): void {
-    const knownLsn = this.#knownLsn.getValueAt(this.#node.nowMs - maxBatchMs);
+    const knownLsn = this.#knownLsn.getValueAt(this.node.nowMs - maxBatchMs);
     const sessionLsn = this.#sessionLsn;
     const request: RoutedRequest = {
       message,
@@ -141,10 +143,10 @@ export class ReadRouterModel implements NodeModel<ReadRouterMessage> {
   #onReadReply(from: NodeId, reply: ReadReply): void {
     const read = this.#servers.readsByReply.get(reply)!;
     const request = this.#getsByKey.get(read.key);
-    this.#knownLsn.raise(reply.logEnd, this.#node.nowMs);
+    this.#knownLsn.raise(reply.logEnd, this.node.nowMs);
     this.#maxKnownLsn = Math.max(this.#maxKnownLsn, reply.logEnd);
     if (reply.behind) {
-      request?.refusalMs.set(from, this.#node.nowMs);
+      request?.refusalMs.set(from, this.node.nowMs);
       const last = request?.attempts.at(-1);
       if (request && last?.sent === read && last.to === from)
         this.#expectAttempt(request, 0, `was refused by ${from}`);
@@ -159,11 +161,12 @@ export class ReadRouterModel implements NodeModel<ReadRouterMessage> {
     if (!request || request.answeredMs !== undefined) return;
     request.hasResult = true;
     this.#maxSessionLsn = Math.max(this.#maxSessionLsn, reply.lsn);
-    this.#node.expectWithin(
+    this.node.expectWithin(
       0,
       () => request.answeredMs !== undefined,
+      anomalies.missingReply.of(request.message.key),
       () =>
-        `Unanswered request: ${from} completed ${formatRequest(request)} at LSN ${reply.lsn}. Expected r to reply to its application, but it didn't (invariant 14)`,
+        `${from} completed ${formatRequest(request)} at LSN ${reply.lsn}. Expected r to reply to its application, but it didn't`,
     );
   }
 
@@ -173,11 +176,12 @@ export class ReadRouterModel implements NodeModel<ReadRouterMessage> {
 
   #expectAttempt(request: RoutedRequest, withinMs: number, reason: string): void {
     const count = request.attempts.length;
-    this.#node.expectWithin(
+    this.node.expectWithin(
       withinMs,
       () => request.attempts.length > count || request.hasResult,
+      anomalies.missingRetry.of(request.message.key),
       () =>
-        `Stalled request: ${formatRequest(request)} ${reason}. Expected r to send it to ${this.#findNextServer(request)}, but it didn't (invariant 14)`,
+        `${formatRequest(request)} ${reason}. Expected r to send it to ${this.#findNextServer(request)}, but it didn't`,
     );
   }
 
@@ -185,49 +189,63 @@ export class ReadRouterModel implements NodeModel<ReadRouterMessage> {
     if (to === app && (message.type === "GetReply" || message.type === "WriteAck"))
       return this.#checkReply(message);
     if (to !== app && message.type === "Read" && this.#sharedKeys.includes(message.key)) return;
-    if (message.type !== "Read" && message.type !== "Write")
+    if (!this.peers.includes(to) || (message.type !== "Read" && message.type !== "Write"))
       fail(
+        anomalies.unexpectedMessage.of(to),
         `r sent ${to} ${formatMessage(message)}. Expected servers to get only Read and Write, and the application only GetReply and WriteAck`,
       );
     const request =
       message.type === "Read" ? this.#getsByKey.get(message.key) : this.#requests.get(message.id);
     if (!request || (message.type === "Write" && canonical(message) !== canonical(request.message)))
-      fail(`r sent ${to} ${formatMessage(message)}, which matches no request from its application`);
-    const { nowMs } = this.#node;
-    if (nowMs - (request.answeredMs ?? nowMs) > uncertainMs)
       fail(
-        `Needless retry: r answered ${formatRequest(request)} ${nowMs - request.answeredMs!} ms ago, but sent it to ${to} again (invariant 7)`,
+        anomalies.unexpectedMessage.of(to),
+        `r sent ${to} ${formatMessage(message)}, which matches no request from its application`,
+      );
+    const { nowMs, gradesMinorRules } = this.node;
+    if (gradesMinorRules && nowMs - (request.answeredMs ?? nowMs) > uncertainMs)
+      fail(
+        anomalies.needlessRetry.of(request.message.key),
+        `r answered ${formatRequest(request)} ${nowMs - request.answeredMs!} ms ago, but sent it to ${to} again`,
       );
     const expected = this.#findNextServer(request);
-    if (to !== expected) {
+    const isWrite = message.type === "Write";
+    if (to !== expected && (isWrite || gradesMinorRules)) {
       fail(
-        `Wrong server: the followers are [${this.peers.slice(0, -1).join(", ")}], and the leader is ${this.#leader}. Expected attempt ${request.attempts.length + 1} at ${formatRequest(request)} to go to ${expected}, got ${to}`,
+        (isWrite ? anomalies.unexpectedMessage : anomalies.wrongServer).of(to, message.key),
+        `the followers are [${this.peers.slice(0, -1).join(", ")}], and the leader is ${this.#leader}. Expected attempt ${request.attempts.length + 1} at ${formatRequest(request)} to go to ${expected}, got ${to}`,
       );
     }
-    if (message.type === "Read") this.#checkRead(request as RoutedRequest<Get>, message);
+    if (message.type === "Read") this.#checkRead(request as RoutedRequest<Get>, to, message);
     request.attempts.push({ to, sent: message, atMs: nowMs });
     this.#expectAttempt(request, this.timeScaleMs, "has gone unanswered for retryMs");
   }
 
-  #checkRead(request: RoutedRequest<Get>, { minLsn }: Read): void {
-    checkFreshness(request, minLsn, "the minLsn of its Read");
+  #checkRead(request: RoutedRequest<Get>, to: NodeId, { minLsn }: Read): void {
+    // The leader is never behind, so it needs no minLsn.
+    if (to !== this.#leader) checkFreshness(request, minLsn, "the minLsn of its Read");
+    if (!this.node.gradesMinorRules) return;
     const last = request.attempts.at(-1);
     if (!last) {
       const { maxLag } = request.message;
       const max = Math.max(this.#maxSessionLsn, this.#maxKnownLsn - (maxLag ?? this.#maxKnownLsn));
       if (minLsn <= max) return;
       fail(
-        `Needlessly strict read: ${formatRequest(request)} has maxLag = ${maxLag}, and the application has seen at most LSN ${this.#maxSessionLsn}. Expected a minLsn of at most ${max}, got ${minLsn} (invariant 7)`,
+        anomalies.strictRead.of(request.message.key),
+        `${formatRequest(request)} has maxLag = ${maxLag}, and the application has seen at most LSN ${this.#maxSessionLsn}. Expected a minLsn of at most ${max}, got ${minLsn}`,
       );
     }
     const previous = (last.sent as Read).minLsn;
     if (minLsn !== previous)
-      fail(`r retried ${formatRequest(request)}. Expected the same minLsn, ${previous}, got ${minLsn}`);
-    const { nowMs } = this.#node;
+      fail(
+        anomalies.changedMinLsn.of(request.message.key),
+        `r retried ${formatRequest(request)}. Expected the same minLsn, ${previous}, got ${minLsn}`,
+      );
+    const { nowMs } = this.node;
     const isRefused = (request.refusalMs.get(last.to) ?? Number.NEGATIVE_INFINITY) >= nowMs - uncertainMs;
     if (isRefused || nowMs - last.atMs >= this.timeScaleMs - maxBatchMs) return;
     fail(
-      `Needless retry: r sent ${formatRequest(request)} to ${last.to} ${nowMs - last.atMs} ms ago. Expected it to wait for ${last.to}'s reply or for ${this.timeScaleMs} ms, but it tried the next server (invariant 7)`,
+      anomalies.needlessRetry.of(request.message.key),
+      `r sent ${formatRequest(request)} to ${last.to} ${nowMs - last.atMs} ms ago. Expected it to wait for ${last.to}'s reply or for ${this.timeScaleMs} ms, but it tried the next server`,
     );
   }
 
@@ -235,38 +253,42 @@ export class ReadRouterModel implements NodeModel<ReadRouterMessage> {
     const request = this.#requests.get(reply.id);
     const summary = () => `r sent its application ${formatMessage(reply)}`;
     if (request?.message.type !== (reply.type === "GetReply" ? "Get" : "Write"))
-      fail(`${summary()}, but has no such request to answer`);
+      fail(anomalies.unexpectedMessage.of(reply.id), `${summary()}, but has no such request to answer`);
     if (request.answeredMs !== undefined)
       fail(
-        `Duplicate reply: ${summary()}, but had already answered that request. Expected exactly one reply`,
+        anomalies.extraReply.of(reply.id),
+        `${summary()}, but had already answered that request. Expected exactly one reply`,
       );
     if (reply.type === "GetReply") {
       if (!this.#results.has(JSON.stringify([request.message.key, reply.lsn, reply.value])))
         fail(
-          `Wrong result: ${summary()}. Expected a value and LSN that a server had served for ${formatRequest(request)} (invariant 8)`,
+          anomalies.wrongValue.of(request.message.key),
+          `${summary()}. Expected a value and LSN that a server had served for ${formatRequest(request)}`,
         );
       checkFreshness(request as RoutedRequest<Get>, reply.lsn, "the LSN of its result");
     } else if (!request.hasResult || reply.lsn !== this.#servers.writeLsns.get(reply.id)) {
       fail(
-        `False acknowledgment: ${summary()}, but has received no such WriteAck from the leader (invariant 4)`,
+        anomalies.falseAck.of(reply.id),
+        `${summary()}, but has received no such WriteAck from the leader`,
       );
     }
-    request.answeredMs = this.#node.nowMs;
+    request.answeredMs = this.node.nowMs;
     this.#sessionLsn = Math.max(this.#sessionLsn, reply.lsn);
   }
 
   finish(): void {
-    if (this.#options.isLarge) this.#random.list(100, 200, () => this.#get());
-    if (this.#options.hasWrites) this.#write();
+    if (this.options.isLarge) this.random.list(100, 200, () => this.#get());
+    if (this.options.hasWrites) this.#write();
     const findPending = () => [...this.#requests.values()].find(({ answeredMs }) => answeredMs === undefined);
     const ms = 3 * this.peers.length * this.timeScaleMs;
-    if (this.faultWeights.outage !== 0 && this.#random.chance(0.12))
-      this.#node.runOutage(longOutageRetries * this.timeScaleMs);
-    this.#node.runHealthy(ms);
+    if (this.faultWeights.outage !== 0 && this.random.chance(0.12))
+      this.node.runOutage(longOutageRetries * this.timeScaleMs);
+    this.node.runHealthy(ms);
     const pending = findPending();
     if (pending)
       fail(
-        `Unanswered request: after ${ms} ms without faults, ${formatRequest(pending)} is still pending (invariant 14)`,
+        anomalies.missingReply.of(pending.message.key),
+        `after ${ms} ms without faults, ${formatRequest(pending)} is still pending`,
       );
   }
 }

@@ -1,7 +1,8 @@
 import type { NodeId } from "#lib/sim";
 import type { Entries, Lsn, Snapshot, StreamMessage } from "#protocol/03-leader-follower";
-import type { NodeDriver } from "../../../testkit/index.ts";
-import { fail, uncertainMs } from "./shared.ts";
+import { fail, type NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
+import { uncertainMs } from "./shared.ts";
 
 /** A StartReplication that has no reply yet. */
 interface OpenRequest {
@@ -44,8 +45,9 @@ export class ReplicationStream {
     this.#node.expectWithin(
       0,
       () => !this.#open.includes(request),
+      anomalies.stalledReplication.of(this.follower),
       () =>
-        `Stalled replication: n1 is at LSN ${logEnd}, and got StartReplication after LSN ${after} from ${this.follower}. Expected ${request.needsEntries ? `a reply that includes entry ${after + 1}` : "Entries in reply, even if empty"}, got none (invariant 14)`,
+        `n1 is at LSN ${logEnd}, and got StartReplication after LSN ${after} from ${this.follower}. Expected ${request.needsEntries ? `a reply that includes entry ${after + 1}` : "Entries in reply, even if empty"}, got none`,
     );
     if (after >= this.ackedLsn && after < logEnd) this.expectEntry(after + 1);
     this.#recordAck(after);
@@ -71,8 +73,9 @@ export class ReplicationStream {
     this.#node.expectWithin(
       0,
       () => Math.max(this.#shippedLsn, this.ackedLsn) >= lsn,
+      anomalies.stalledReplication.of(this.follower),
       () =>
-        `Stalled replication: ${this.follower} has acknowledged LSN ${lsn - 1}, and n1 has entry ${lsn}. Expected n1 to ship it immediately, but it didn't (invariant 14)`,
+        `${this.follower} has acknowledged LSN ${lsn - 1}, and n1 has entry ${lsn}. Expected n1 to ship it immediately, but it didn't`,
     );
   }
 
@@ -84,14 +87,17 @@ export class ReplicationStream {
 
   checkEntries({ after, entries }: Entries): void {
     const isEmpty = entries.length === 0;
-    if (isEmpty && !this.#requested.includes(after)) {
+    const { gradesMinorRules } = this.#node;
+    if (gradesMinorRules && isEmpty && !this.#requested.includes(after)) {
       fail(
-        `Needless message: n1 sent ${this.follower} an empty Entries after LSN ${after}. Expected one only in reply to a StartReplication with that LSN (invariant 7)`,
+        anomalies.needlessShipping.of(this.follower),
+        `n1 sent ${this.follower} an empty Entries after LSN ${after}. Expected one only in reply to a StartReplication with that LSN`,
       );
     }
-    if (!this.#usePosition(after)) {
+    if (!this.#usePosition(after) && gradesMinorRules) {
       fail(
-        `Needless shipping: ${this.follower} has acknowledged LSN ${this.ackedLsn}, and was already sent the log up to LSN ${this.#shippedLsn}. Expected n1 to continue from there or answer a new request, but it shipped the entries after LSN ${after} (invariant 7)`,
+        anomalies.needlessShipping.of(this.follower),
+        `${this.follower} has acknowledged LSN ${this.ackedLsn}, and was already sent the log up to LSN ${this.#shippedLsn}. Expected n1 to continue from there or answer a new request, but it shipped the entries after LSN ${after}`,
       );
     }
     this.#open = this.#open.filter((open) => open.after !== after || (isEmpty && open.needsEntries));
@@ -101,13 +107,17 @@ export class ReplicationStream {
   /** @param retainedAfter The LSN after which the leader must still have every entry. */
   checkSnapshot({ lsn }: Snapshot, retainedAfter: Lsn): void {
     const after = Math.min(...this.#requested, ...this.#cursors);
-    if (after >= retainedAfter) {
+    const { gradesMinorRules } = this.#node;
+    if (gradesMinorRules && after >= retainedAfter) {
       fail(
-        `Needless snapshot: ${this.follower} has acknowledged LSN ${this.ackedLsn}, and n1 must retain every entry after LSN ${retainedAfter}. Expected a Snapshot only in reply to a new request for older entries, got one at LSN ${lsn} (invariant 7)`,
+        anomalies.needlessSnapshot.of(this.follower),
+        `${this.follower} has acknowledged LSN ${this.ackedLsn}, and n1 must retain every entry after LSN ${retainedAfter}. Expected a Snapshot only in reply to a new request for older entries, got one at LSN ${lsn}`,
       );
     }
     this.#usePosition(after);
-    this.#open = this.#open.filter((open) => open.after >= Math.min(lsn, retainedAfter));
+    // A needless snapshot is wasteful, but it does answer a request.
+    const answeredBelow = gradesMinorRules ? Math.min(lsn, retainedAfter) : lsn;
+    this.#open = this.#open.filter((open) => open.after >= answeredBelow);
     this.#recordShipment(lsn);
   }
 

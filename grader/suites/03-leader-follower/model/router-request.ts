@@ -1,6 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import type { Get, Lsn, Read, Write } from "#protocol/03-leader-follower";
-import { fail } from "./shared.ts";
+import { fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 
 /** A request from the application. */
 export interface RoutedRequest<Message extends Get | Write = Get | Write> {
@@ -20,12 +21,14 @@ export function checkFreshness(request: RoutedRequest<Get>, lsn: Lsn, subject: s
   const { sessionLsn, knownLsn, message } = request;
   if (!(lsn >= sessionLsn)) {
     fail(
-      `Session guarantee violated: the application had seen LSN ${sessionLsn} before ${formatRequest(request)}. Expected ${subject} to be at least that, got ${lsn} (invariant 8)`,
+      (typeof lsn === "number" ? anomalies.brokenSession : anomalies.malformedMessage).of(message.key),
+      `the application had seen LSN ${sessionLsn} before ${formatRequest(request)}. Expected ${subject} to be at least that, got ${lsn}`,
     );
   }
   if (message.maxLag === null || lsn >= knownLsn - message.maxLag) return;
   fail(
-    `Staleness bound exceeded: a reply had told r of LSN ${knownLsn} before ${formatRequest(request)}, which has maxLag = ${message.maxLag}. Expected ${subject} to be at least ${knownLsn - message.maxLag}, got ${lsn} (invariant 9)`,
+    anomalies.exceededLag.of(message.key),
+    `a reply had told r of LSN ${knownLsn} before ${formatRequest(request)}, which has maxLag = ${message.maxLag}. Expected ${subject} to be at least ${knownLsn - message.maxLag}, got ${lsn}`,
   );
 }
 

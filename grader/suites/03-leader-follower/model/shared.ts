@@ -1,12 +1,5 @@
 import type { Entry } from "#protocol/03-leader-follower";
-import {
-  AssertionFailure,
-  type Choices,
-  maxBatchMs,
-  type NodeDriver,
-  type NodeModel,
-  vary,
-} from "../../../testkit/index.ts";
+import { type Choices, maxBatchMs, type NodeDriver, type NodeModel, vary } from "../../../testkit/index.ts";
 
 export type FaultWeights = NonNullable<NodeModel<unknown>["faultWeights"]>;
 
@@ -29,10 +22,6 @@ export const drawSurvivors = (random: Choices): number => random.pick([0, -1, 1,
 export function planCrash<Message>(random: Choices, node: NodeDriver<Message>, minWrites: number): void {
   const position = random.chance(0.3) ? 5039 : random.int(5040);
   node.plannedCrash = { minWrites, position, survivingWrites: drawSurvivors(random), downMs: 0 };
-}
-
-export function fail(message: string): never {
-  throw new AssertionFailure(message);
 }
 
 /** Draws a write to one of the keys. Its value is usually unique to `serial`, and sometimes null or empty. */

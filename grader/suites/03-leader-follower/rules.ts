@@ -1,0 +1,222 @@
+import { defineRules } from "../../course/rules.ts";
+
+export const { rules, anomalies } = defineRules({
+  convergence: {
+    class: "safety",
+    invariant: [1, "convergence"],
+    statement: "a replica that applies the leader's changes ends up with the leader's rows",
+    anomalies: { missedNondeterminism: "Missed nondeterminism", wrongRow: "Wrong row" },
+  },
+  orderedApply: {
+    class: "safety",
+    invariant: [2, "ordered apply"],
+    statement: "a replica applies each batch exactly once, in order",
+    anomalies: { misorderedBatch: "Out-of-order batch" },
+  },
+  stableLog: {
+    class: "safety",
+    invariant: [3, "stable log"],
+    statement: "an LSN that a leader has revealed always refers to the same entry",
+    anomalies: {
+      unstableLog: "Unstable log",
+      lostRows: "Lost rows",
+      wrongLsn: "Wrong LSN",
+      wrongEntry: "Wrong entry",
+    },
+  },
+  noEarlyAck: {
+    class: "safety",
+    invariant: [4, "no early acknowledgment"],
+    statement: "a write is acknowledged only once enough followers have it",
+    anomalies: { earlyAck: "Early acknowledgment", falseAck: "False acknowledgment" },
+  },
+  matchingTables: {
+    class: "safety",
+    invariant: [5, "matching tables"],
+    statement: "a follower's table at an LSN equals the leader's table at that LSN",
+    anomalies: {
+      divergedReplica: "Diverged replica",
+      skippedEntries: "Skipped entries",
+      wrongSnapshot: "Wrong snapshot",
+      missedDivergence: "Missed divergence",
+    },
+  },
+  durability: {
+    class: "safety",
+    invariant: [6, "durability"],
+    statement: "entries that a follower has acknowledged survive a crash",
+    anomalies: { lostEntries: "Lost acknowledged entries" },
+  },
+  cost: {
+    class: "cost",
+    invariant: [7, "cost"],
+    statement:
+      "the log stays bounded, nothing is sent needlessly, and followers serve their share of the reads",
+    anomalies: {
+      unboundedLog: "Unbounded log",
+      earlyCompaction: "Early compaction",
+      needlessShipping: "Needless shipping",
+      needlessSnapshot: "Needless snapshot",
+      needlessRetry: "Needless retry",
+      strictRead: "Needlessly strict read",
+      overloadedLeader: "Overloaded leader",
+    },
+  },
+  sessionGuarantees: {
+    class: "safety",
+    invariant: [8, "session guarantees"],
+    statement: "every application gets read-your-writes and monotonic reads",
+    anomalies: { brokenSession: "Session guarantee violated", staleRead: "Stale read" },
+  },
+  boundedStaleness: {
+    class: "safety",
+    invariant: [9, "bounded staleness"],
+    statement: "a read misses at most maxLag of the entries that its router knows of",
+    anomalies: { exceededLag: "Staleness bound exceeded" },
+  },
+  oneLeader: {
+    class: "safety",
+    invariant: [10, "one leader per epoch"],
+    statement: "no two servers ever lead the same epoch, and a manager announces only the one that does",
+    anomalies: {
+      splitBrain: "Split brain",
+      reusedEpoch: "Reused epoch",
+      wrongEpoch: "Wrong epoch",
+      falseLeader: "False leader",
+    },
+  },
+  noSilentLoss: {
+    class: "safety",
+    invariant: [11, "no silent loss"],
+    statement: "unless the operator is warned, the new leader has every acknowledged write",
+    anomalies: { wrongLeader: "Wrong leader", silentLoss: "Silent loss", lostWrites: "Lost writes" },
+  },
+  noFalseAlarms: {
+    class: "progress",
+    invariant: [12, "no false alarms"],
+    statement: "the operator is warned only if a write may have been lost",
+    anomalies: { falseAlarm: "False alarm" },
+  },
+  rejoining: {
+    class: "progress",
+    invariant: [13, "rejoining"],
+    statement: "after a failover, every server converges on the new leader's log",
+    anomalies: { strandedServer: "Stranded server" },
+  },
+  liveness: {
+    class: "progress",
+    invariant: [14, "liveness"],
+    statement: "once the faults stop, every request is answered and every follower catches up",
+    anomalies: {
+      unappliedBatch: "Unapplied batch",
+      missingAck: "Missing acknowledgment",
+      missingReply: "Missing reply",
+      missingRetry: "Missing retry",
+      stalledReplication: "Stalled replication",
+      stalledFailover: "Stalled failover",
+      missedQuorum: "Missed quorum",
+      abandonedFailover: "Abandoned failover",
+      ignoredRequest: "Ignored request",
+    },
+  },
+  stableOffsets: {
+    class: "safety",
+    invariant: [15, "stable offsets"],
+    statement: "an offset that was acknowledged or polled holds the same record forever",
+    anomalies: { changedRecord: "Changed record", sharedOffset: "Shared offset" },
+  },
+  idempotentAppends: {
+    class: "safety",
+    invariant: [16, "idempotent appends"],
+    statement: "each append adds at most one record, and offsets have no gaps",
+    anomalies: {
+      twoOffsets: "Two offsets",
+      unknownRecord: "Unknown record",
+      duplicateRecord: "Duplicate record",
+      gap: "Gap or duplicate",
+    },
+  },
+  appendOrder: {
+    class: "safety",
+    invariant: [17, "append order"],
+    statement: "an append follows every record that was revealed before it was sent",
+    anomalies: { reorderedAppend: "Reordered append" },
+  },
+  consumerOffsets: {
+    class: "safety",
+    invariant: [18, "monotonic consumer offsets"],
+    statement: "a group's offset is its highest commit, and never goes back",
+    anomalies: { unknownOffset: "Unknown offset", regressedOffset: "Offset went back" },
+  },
+  brokerProgress: {
+    class: "progress",
+    invariant: [19, "progress"],
+    statement: "once the faults stop, every request is answered and every record can be read",
+    anomalies: { unansweredRequest: "Unanswered request", unreadableRecord: "Unreadable record" },
+  },
+  // The testkit reports a violation itself, as "Over budget".
+  brokerCost: {
+    class: "cost",
+    invariant: [20, "cost"],
+    statement: "messages, traffic and latency are within their budgets",
+    anomalies: {},
+  },
+  correctReads: {
+    class: "safety",
+    statement: "a read returns the value that its key had at the LSN that it reports",
+    anomalies: { wrongValue: "Wrong value" },
+  },
+  quorum: {
+    class: "safety",
+    statement: "a manager promotes without a quorum only if allowLoss is set and the phase has timed out",
+    anomalies: { prematurePromotion: "Premature promotion" },
+  },
+  oneFailover: {
+    class: "progress",
+    statement: "a manager starts a failover only when it needs one, and yields to a higher epoch",
+    anomalies: { needlessFailover: "Needless failover", competingManagers: "Competing managers" },
+  },
+  calculations: {
+    class: "progress",
+    statement: "each function returns what its comment specifies",
+    anomalies: {
+      falseNondeterminism: "False nondeterminism",
+      wrongGuarantees: "Wrong guarantees",
+      wrongLatency: "Wrong latency",
+      earlyDivergence: "Early divergence point",
+      malformedResult: "Malformed result",
+    },
+  },
+  wellFormedMessages: {
+    class: "progress",
+    statement: "each message has the fields and the recipient that its definition gives it",
+    anomalies: {
+      malformedMessage: "Malformed message",
+      unexpectedMessage: "Unexpected message",
+      extraReply: "Extra reply",
+      wrongLogEnd: "Wrong logEnd",
+      outdatedLsn: "Outdated LSN",
+      needlessRefusal: "Needless refusal",
+    },
+  },
+  immutability: {
+    class: "convention",
+    statement: "applyBatch doesn't mutate its arguments",
+    anomalies: { mutatedArgument: "Mutated argument" },
+  },
+  tidyLeader: {
+    class: "convention",
+    statement: "a leader acknowledges each write once, and ships at most entriesPerMessage entries at a time",
+    anomalies: { duplicateAck: "Duplicate acknowledgment", oversizedMessage: "Oversized message" },
+  },
+  readOrder: {
+    class: "convention",
+    statement: "a read tries the followers in order and then the leader, always with the same minLsn",
+    anomalies: { wrongServer: "Wrong server", changedMinLsn: "Changed minLsn" },
+  },
+  tidyManager: {
+    class: "convention",
+    statement: "a manager reports each epoch once, and sends Follow only to servers that need it",
+    anomalies: { duplicateReport: "Duplicate report", needlessFollow: "Needless Follow" },
+  },
+});
