@@ -80,6 +80,8 @@ export class FollowerModel
   readonly #log: Entry[] = [];
   /** The LSNs of all the entries that have reached the follower. */
   readonly #received = new Set<Lsn>();
+  /** The messages that the current leader has put in flight. */
+  readonly #shipped: Entries[] = [];
   #minLsn = new Watermark();
   #maxLsn = 0;
   #minLogEnd = new Watermark();
@@ -123,10 +125,16 @@ export class FollowerModel
     };
   }
 
+  #ship(leader: NodeId, after: Lsn, minCount = 1): void {
+    const message = this.#createEntries(after, minCount);
+    this.#shipped.push(message);
+    this.node.enqueue(leader, message);
+  }
+
   #append(): void {
     const log = this.#log;
     this.random.list(1, this.#maxBurst, () => log.push(drawEntry(this.random, this.#keys, log.length + 1)));
-    if (this.random.chance(0.7)) this.node.enqueue(this.#leader, this.#createEntries(this.#ackedLsn, 0));
+    if (this.random.chance(0.7)) this.#ship(this.#leader, this.#ackedLsn, 0);
   }
 
   #drawNearbyLsn(): Lsn {
@@ -184,7 +192,12 @@ export class FollowerModel
   #failOver(): void {
     const { network } = this.node;
     this.#leader = leaders.find((id) => id !== this.#leader)!;
-    this.#log.splice(Math.max(this.#maxLsn, ...this.#received));
+    // A message that has left the network may have been held back, and arrive after the failover.
+    const inFlight = new Set(network.inFlight.map(({ message }) => message));
+    const ends = this.#shipped
+      .splice(0)
+      .map((message) => (inFlight.has(message) ? 0 : message.after + message.entries.length));
+    this.#log.splice(Math.max(this.#maxLsn, ...this.#received, ...ends));
     this.node.note(this.#leader, `takes over at LSN ${this.#log.length}`);
     network.inFlight.length = 0;
     network.delivered.length = 0;
@@ -192,9 +205,8 @@ export class FollowerModel
   }
 
   onPeerReceive(peer: NodeId, message: StreamMessage): void {
-    if (message.type === "StartReplication") this.node.enqueue(peer, this.#createEntries(message.after));
-    if (message.type === "Status" && message.flushed < this.#log.length)
-      this.node.enqueue(peer, this.#createEntries(message.flushed));
+    if (message.type === "StartReplication") this.#ship(peer, message.after);
+    if (message.type === "Status" && message.flushed < this.#log.length) this.#ship(peer, message.flushed);
   }
 
   onStart(): void {
@@ -218,15 +230,17 @@ export class FollowerModel
       this.#maxLsn = Math.max(this.#maxLsn, message.lsn);
       this.#expectStatus(message.lsn, `a snapshot at LSN ${message.lsn}`);
     }
-    if (message.type === "Entries") this.#onEntries(message);
+    if (message.type === "Entries") this.#onEntries(from, message);
     while (this.#received.has(this.#maxLsn + 1)) this.#maxLsn++;
   }
 
-  #onEntries({ after, entries, logEnd }: Entries): void {
+  #onEntries(from: NodeId, { after, entries, logEnd }: Entries): void {
     const end = after + entries.length;
     for (let lsn = after + 1; lsn <= end; lsn++) this.#received.add(lsn);
-    this.#minLogEnd.raise(logEnd, this.node.nowMs);
     this.#maxLogEnd = Math.max(this.#maxLogEnd, logEnd);
+    // A follower may ignore its previous leader.
+    if (from !== this.#leader) return;
+    this.#minLogEnd.raise(logEnd, this.node.nowMs);
     if (after <= this.#minLsn.value) this.#expectStatus(end, `the entries after LSN ${after}, up to ${end}`);
   }
 
