@@ -5,6 +5,7 @@ import * as work from "#work/04-quorum-store";
 import { assertEqual, assertThat, type Choices, checkProperty, drawNodeIds } from "../../testkit/index.ts";
 import { formatRow, formatVersion, isNewerThan, rowsEqual } from "./cluster/rows.ts";
 import { createVersionSource, drawResponses, findNewest } from "./model/inputs.ts";
+import { anomalies } from "./rules.ts";
 
 const { hasQuorumAfterLoss, isNewer, isQuorum, newest, guaranteesOf, smallestConfig }: Exercise = work;
 
@@ -32,7 +33,8 @@ test("quorums intersect exactly when W + R > N", () =>
     assertEqual(
       guaranteesOf(config).quorumsIntersect,
       expected,
-      `With ${formatConfig(config)}, ${situation}. quorumsIntersect`,
+      anomalies.wrongIntersection,
+      `with ${formatConfig(config)}, ${situation}. quorumsIntersect`,
     );
   }));
 
@@ -40,8 +42,18 @@ test("an operation tolerates the failure of every replica outside its quorum", (
   checkProperty((random) => {
     const config = drawConfig(random);
     const { writeFaultTolerance, readFaultTolerance } = guaranteesOf(config);
-    assertEqual(writeFaultTolerance, config.n - config.w, `writeFaultTolerance for ${formatConfig(config)}`);
-    assertEqual(readFaultTolerance, config.n - config.r, `readFaultTolerance for ${formatConfig(config)}`);
+    assertEqual(
+      writeFaultTolerance,
+      config.n - config.w,
+      anomalies.wrongTolerance,
+      `writeFaultTolerance for ${formatConfig(config)}`,
+    );
+    assertEqual(
+      readFaultTolerance,
+      config.n - config.r,
+      anomalies.wrongTolerance,
+      `readFaultTolerance for ${formatConfig(config)}`,
+    );
   }));
 
 test("an acknowledged write survives the loss of all but one of its W disks", () =>
@@ -50,6 +62,7 @@ test("an acknowledged write survives the loss of all but one of its W disks", ()
     assertEqual(
       guaranteesOf(config).toleratedDiskLosses,
       config.w - 1,
+      anomalies.wrongTolerance,
       `toleratedDiskLosses for ${formatConfig(config)}, where an acknowledged write may be on only W disks`,
     );
   }));
@@ -63,7 +76,8 @@ test("smallestConfig finds the fewest replicas that tolerate the given failures"
     assertEqual(
       smallestConfig(writeFailures, readFailures),
       best,
-      `The smallest configuration with intersecting quorums, in which writes tolerate ${pluralize(writeFailures, "failure")} and reads tolerate ${readFailures}`,
+      anomalies.wrongIntersection,
+      `the smallest configuration with intersecting quorums, in which writes tolerate ${pluralize(writeFailures, "failure")} and reads tolerate ${readFailures}`,
     );
   }));
 
@@ -74,19 +88,18 @@ function countFewestSurvivors([first, ...rest]: readonly number[], zonesLost: nu
   return zonesLost === 0 ? ifKept : Math.min(ifKept, countFewestSurvivors(rest, zonesLost - 1));
 }
 
-test("hasQuorumAfterLoss assumes the worst failures, and doesn't mutate its argument", () =>
+test("hasQuorumAfterLoss assumes the worst failures", () =>
   checkProperty((random) => {
     const zoneSizes = random.list(1, 6, () => random.size(1, 120));
     const [zonesLost, extraLost] = [random.size(0, zoneSizes.length), random.size(0, 5)];
     const survivors = Math.max(0, countFewestSurvivors(zoneSizes, zonesLost) - extraLost);
     const quorumSize = Math.max(1, survivors + random.pick([0, 1, 0, 1, -1, 2]));
-    const argument = [...zoneSizes];
     assertEqual(
-      hasQuorumAfterLoss(argument, quorumSize, zonesLost, extraLost),
+      hasQuorumAfterLoss([...zoneSizes], quorumSize, zonesLost, extraLost),
       survivors >= quorumSize,
-      `The zones have ${zoneSizes.join(", ")} replicas, and the quorum is ${quorumSize}. Losing ${pluralize(zonesLost, "zone")} and ${pluralize(extraLost, "other replica")} leaves ${survivors} in the worst case. hasQuorumAfterLoss`,
+      anomalies.wrongZoneLoss,
+      `the zones have ${zoneSizes.join(", ")} replicas, and the quorum is ${quorumSize}. Losing ${pluralize(zonesLost, "zone")} and ${pluralize(extraLost, "other replica")} leaves ${survivors} in the worst case. hasQuorumAfterLoss`,
     );
-    assertEqual(argument, zoneSizes, "hasQuorumAfterLoss mutated zoneSizes");
   }));
 
 // # Versions and replies
@@ -101,7 +114,8 @@ test("versions are ordered by counter, then by node ID", () =>
       const [expected, actual] = [isNewerThan(version, other), isNewer(version, other)];
       assertThat(
         actual === expected,
-        `isNewer(${formatVersion(version)}, ${other && formatVersion(other)}): expected ${expected}, got ${actual} (invariant 5)`,
+        anomalies.wrongOrder,
+        `isNewer(${formatVersion(version)}, ${other && formatVersion(other)}): expected ${expected}, got ${actual}`,
       );
     },
     { runs: 600 },
@@ -113,7 +127,8 @@ test("the newest row wins, regardless of its position and of how many rows are o
     const [expected, actual] = [findNewest(rows), newest([...rows])];
     assertThat(
       actual !== undefined && rowsEqual(actual, expected),
-      `newest([${rows.map(formatRow).join("; ")}]): expected ${expected && formatRow(expected)}, got ${actual && formatRow(actual)} (invariant 5)`,
+      anomalies.wrongOrder,
+      `newest([${rows.map(formatRow).join("; ")}]): expected ${expected && formatRow(expected)}, got ${actual && formatRow(actual)}`,
     );
   }));
 
@@ -131,8 +146,17 @@ test("a quorum counts distinct members, and needs no more than its size", () =>
       const [expected, actual] = [count >= quorumSize, isQuorum(responders, members, quorumSize)];
       assertThat(
         actual === expected,
-        `The quorum is ${quorumSize} of ${members.join(", ")}, and the responders are [${responders.join(", ")}]. isQuorum: expected ${expected}, got ${actual}${actual === true ? " (invariant 1)" : ""}`,
+        actual === true ? anomalies.miscountedQuorum : anomalies.missedQuorum,
+        `the quorum is ${quorumSize} of ${members.join(", ")}, and the responders are [${responders.join(", ")}]. isQuorum: expected ${expected}, got ${actual}`,
       );
     },
     { runs: 400 },
   ));
+
+// # Costs and conventions
+
+test("hasQuorumAfterLoss doesn't mutate its argument", () => {
+  const zoneSizes = [2, 3, 1];
+  hasQuorumAfterLoss(zoneSizes, 2, 1, 0);
+  assertEqual(zoneSizes, [2, 3, 1], anomalies.modifiedInput, "zoneSizes after hasQuorumAfterLoss");
+});

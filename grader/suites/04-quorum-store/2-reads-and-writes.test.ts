@@ -16,6 +16,7 @@ import {
 } from "./cluster/rows.ts";
 import { checkReplica } from "./model/replica.ts";
 import { slackMs } from "./model/setup.ts";
+import { anomalies } from "./rules.ts";
 import { diskLossScenarios, scenarios } from "./scenarios.ts";
 import { ReplicaHarness } from "./unit/replica-harness.ts";
 
@@ -32,13 +33,17 @@ test("a replica stores any string as a key", () => {
     const before = n1.readRow(row.key);
     assertThat(
       before === null,
-      `Key collision: n1 has stored the keys ${JSON.stringify(trickyKeys.slice(0, i))}, and received a ReplicaRead for ${JSON.stringify(row.key)}. Expected no row, got ${formatValue(before)}. Any string is a valid key`,
+      anomalies.keyCollision.of(row.key),
+      `n1 has stored the keys ${JSON.stringify(trickyKeys.slice(0, i))}, and received a ReplicaRead for ${JSON.stringify(row.key)}. Expected no row, got ${formatValue(before)}. Any string is a valid key`,
     );
     n1.writeRows([row]);
   }
   for (const [i, actual] of n1.readRows(trickyKeys).entries()) {
     assertThat(
       rowsEqual(actual, rows[i]),
+      (actual?.key === trickyKeys[i] || !actual ? anomalies.lostWrite : anomalies.keyCollision).of(
+        trickyKeys[i],
+      ),
       `n1 has stored the keys ${JSON.stringify(trickyKeys)}, and received a ReplicaRead for ${JSON.stringify(trickyKeys[i])}. Expected ${formatRow(rows[i])}, got ${formatRow(actual)}`,
     );
   }
@@ -59,6 +64,7 @@ test("hundreds of concurrent operations don't queue or interfere", () => {
       const reply = n1.findReply(ids[i] as number);
       assertThat(
         reply?.outcome === "ok" && (reply.type === "WriteReply" || reply.value === value),
+        (reply?.outcome === "ok" ? anomalies.wrongRead : anomalies.stalledOperation).of(key),
         `n1 received ${ids.length} ${type}s at once, and forms a quorum with n2. Expected the one for ${quoteIfAmbiguous(key)} to ${type === "Put" ? "succeed" : `return ${quoteIfAmbiguous(value)}`}, got ${formatReply(reply)}`,
       );
     }
@@ -68,7 +74,8 @@ test("hundreds of concurrent operations don't queue or interfere", () => {
   const unanswered = ids.filter((id) => !n1.findReply(id));
   assertThat(
     unanswered.length === 0,
-    `n1 is partitioned, and received ${ids.length} requests at once. Expected a reply to each by the ${timeoutMs} ms timeout, but ${unanswered.length} have none (invariant 8)`,
+    anomalies.missedTimeout.of("n1"),
+    `n1 is partitioned, and received ${ids.length} requests at once. Expected a reply to each by the ${timeoutMs} ms timeout, but ${unanswered.length} have none`,
   );
 });
 
@@ -80,7 +87,8 @@ test("a write counts only acks for its own key and version", () => {
   const version = n1.listSent("ReplicaWrite")[0]?.version;
   assertThat(
     version !== undefined,
-    `Every replica responded to the read phase of put ${x} = a. Expected a ReplicaWrite, got none`,
+    anomalies.stalledOperation.of(x),
+    `every replica responded to the read phase of put ${x} = a. Expected a ReplicaWrite, got none`,
   );
   const older = [
     { counter: version.counter - 1, node: "n3" },
@@ -91,7 +99,8 @@ test("a write counts only acks for its own key and version", () => {
   n1.advance(slackMs);
   assertThat(
     n1.findReply(id)?.outcome !== "ok",
-    `Write without a quorum: put ${x} = a has version ${formatVersion(version)}, but the only acks were for ${y}, and for the older versions ${older.map(formatVersion).join(" and ")}. Expected no reply yet, got ${formatReply(n1.findReply(id))} (invariant 3)`,
+    anomalies.writeWithoutQuorum.of(x),
+    `put ${x} = a has version ${formatVersion(version)}, but the only acks were for ${y}, and for the older versions ${older.map(formatVersion).join(" and ")}. Expected no reply yet, got ${formatReply(n1.findReply(id))}`,
   );
 });
 
@@ -113,13 +122,15 @@ test("an opId is never reused", () => {
     const [first, second] = [other.split("/"), key.split("/")];
     assertThat(
       other === key,
-      `opId reused: n6 gave the ID ${opId} to operation ${first[2]} of incarnation ${first[1]}, and to operation ${second[2]} of incarnation ${second[1]}. A delayed response to one could be counted for the other (invariant 4)`,
+      anomalies.reusedOpId.of(opId),
+      `n6 gave the ID ${opId} to operation ${first[2]} of incarnation ${first[1]}, and to operation ${second[2]} of incarnation ${second[1]}. A delayed response to one could be counted for the other`,
     );
     keyByOpId.set(opId, key);
   }
   assertThat(
     keyByOpId.size > 0,
-    "n6 received hundreds of Gets. Expected ReplicaReads, got none (invariant 8)",
+    anomalies.stalledOperation.of("n6"),
+    "n6 received hundreds of Gets. Expected ReplicaReads, got none",
   );
 });
 
@@ -152,3 +163,8 @@ test("an acknowledged write survives the loss of any W - 1 disks", () => {
 test("reads see every acknowledged write under random faults", async () => {
   await fuzz(scenarios.quorum, work, { minCompleted: 13 });
 });
+
+// # Costs and conventions
+
+test("a coordinator retries only silent replicas, stops at the timeout, and sends no extra fields", () =>
+  checkReplica(exercise, { role: "coordinator", faults: "network", gradesMinorRules: true }, 25));

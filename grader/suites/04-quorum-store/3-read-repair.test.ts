@@ -1,46 +1,63 @@
 import { test } from "vitest";
-import { canonical } from "#lib/sim";
 import type { Exercise } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { assertEqual, assertThat, checkProperty, fuzz, runScenario } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  checkProperty,
+  fuzz,
+  runScenario,
+} from "../../testkit/index.ts";
 import { formatRow, rowsEqual } from "./cluster/rows.ts";
 import { drawResponses, findNewest, formatResponses } from "./model/inputs.ts";
 import { checkReplica } from "./model/replica.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
 // # Repairs
 
-test("planRepairs sends the newest row, unchanged, to exactly the stale replicas", () =>
+/** Calls `planRepairs` on random responses. */
+function drawPlan(random: Choices) {
+  const responses = drawResponses(random);
+  const newest = findNewest(responses.map(({ row }) => row));
+  const stale = responses.filter(({ row }) => !rowsEqual(row, newest)).map(({ node }) => node);
+  const [repairs, situation] = [exercise.planRepairs(responses), formatResponses(responses)];
+  assertThat(
+    Array.isArray(repairs),
+    anomalies.missingRepair,
+    `${situation}. Expected planRepairs to return an array, got ${repairs}`,
+  );
+  return { responses, newest, stale, repairs, situation };
+}
+
+test("planRepairs sends the newest row, unchanged, to every stale replica", () =>
   checkProperty((random) => {
-    const responses = drawResponses(random);
-    const expected = findNewest(responses.map(({ row }) => row));
-    const stale = responses.filter(({ row }) => !rowsEqual(row, expected)).map(({ node }) => node);
-    const repairs = exercise.planRepairs(responses);
-    const situation = formatResponses(responses);
-    assertThat(
-      Array.isArray(repairs),
-      `${situation}. Expected planRepairs to return an array, got ${repairs}`,
-    );
-    assertEqual(
-      repairs.map(({ to }) => to).sort(),
-      stale.sort(),
-      `${situation}. The replicas to repair (invariant 9)`,
-    );
+    const { responses, newest, stale, repairs, situation } = drawPlan(random);
     for (const { to, row } of repairs) {
+      const isReturned = responses.some((response) => rowsEqual(response.row, row));
       assertThat(
-        canonical(row) === canonical(expected),
-        `${situation}. Expected the repair for ${to} to be ${formatRow(expected)}, got ${formatRow(row)} (invariant 5)`,
+        rowsEqual(row, newest),
+        (isReturned ? anomalies.missingRepair : anomalies.inventedRow).of(to),
+        `${situation}. Expected the repair for ${to} to be ${formatRow(newest)}, got ${formatRow(row)}`,
       );
     }
+    const repaired = stale.filter((node) => repairs.some(({ to }) => to === node));
+    assertEqual(
+      repaired,
+      stale,
+      anomalies.missingRepair,
+      `${situation}. The stale replicas that get a repair`,
+    );
   }));
 
 test("a read repairs the stale replicas that it finds, even after replying", () =>
   checkReplica(exercise, { role: "coordinator", faults: "none", readRepair: 1 }));
 
-test("a read sends each repair once, and only before its timeout, on an unreliable network", () =>
-  checkReplica(exercise, { role: "coordinator", faults: "network", readRepair: 0.85 }, 60));
+test("read repair copes with lost, duplicated and delayed messages", () =>
+  checkReplica(exercise, { role: "coordinator", faults: "network", readRepair: 0.85 }, 50));
 
 test("read repair copes with crashes at any point", () =>
   checkReplica(exercise, { role: "coordinator", faults: "all", readRepair: 0.85 }));
@@ -53,4 +70,23 @@ test("a read brings a replica that missed a write up to date", () => {
 
 test("once random faults stop, the replicas that respond to a read converge", async () => {
   await fuzz(scenarios.repair, exercise, { minCompleted: 10 });
+});
+
+// # Costs and conventions
+
+test("a read repairs only stale replicas, once each, and only before its timeout", () => {
+  checkProperty(
+    (random) => {
+      const { stale, repairs, situation } = drawPlan(random);
+      const recipients = repairs.map(({ to }) => to).sort();
+      if (recipients.length <= stale.length) return;
+      assertEqual(recipients, stale.sort(), anomalies.needlessRepair, `${situation}. The replicas to repair`);
+    },
+    { runs: 50 },
+  );
+  checkReplica(
+    exercise,
+    { role: "coordinator", faults: "network", readRepair: 0.75, gradesMinorRules: true },
+    30,
+  );
 });

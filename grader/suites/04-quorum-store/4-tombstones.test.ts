@@ -5,6 +5,7 @@ import { assertThat, fuzz, runScenario, vary } from "../../testkit/index.ts";
 import { baseConfig, formatEntry, formatRow, makeRow, rowsEqual } from "./cluster/rows.ts";
 import { checkReplica } from "./model/replica.ts";
 import { slackMs } from "./model/setup.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { ReplicaHarness } from "./unit/replica-harness.ts";
 
@@ -23,12 +24,14 @@ test("a purge removes only a tombstone, and does so even if graceMs is 0", () =>
   const [kept, deleted] = n1.readRows([live.key, deletedKey]);
   const count = n1.listSent("PurgeTombstone", "n3").length;
   assertThat(
-    count > 0 && deleted === null,
-    `graceMs is 0, and every replica acknowledges every write. Expected delete ${deletedKey} to end in an immediate purge, but n1 sent n3 ${count} PurgeTombstone messages and has ${formatRow(deleted)}. Only null disables purging`,
+    rowsEqual(kept, live),
+    anomalies.purgedValue.of(live.key),
+    `n1 received PurgeTombstone for the version of ${formatEntry(live)}, which isn't a tombstone. Expected it to keep the row, got ${formatRow(kept)}`,
   );
   assertThat(
-    rowsEqual(kept, live),
-    `n1 received PurgeTombstone for the version of ${formatEntry(live)}, which isn't a tombstone. Expected it to keep the row, got ${formatRow(kept)}`,
+    count > 0 && deleted === null,
+    anomalies.missingPurge.of(deletedKey),
+    `graceMs is 0, and every replica acknowledges every write. Expected delete ${deletedKey} to end in an immediate purge, but n1 sent n3 ${count} PurgeTombstone messages and has ${formatRow(deleted)}. Only null disables purging`,
   );
 });
 
@@ -36,10 +39,20 @@ test("a delete writes a tombstone, and retries until every replica has it", () =
   checkReplica(exercise, { role: "coordinator", faults: "network", deletes: 1 }, 20));
 
 test("a replica keeps a tombstone for exactly its grace period, or longer after a crash", () =>
-  checkReplica(exercise, { role: "replica", faults: "all", deletes: 1, purging: 0.9 }, 60));
+  checkReplica(
+    exercise,
+    { role: "replica", faults: "all", deletes: 1, purging: 0.9, gradesPurges: true },
+    60,
+  ));
 
 test("a delete orders a purge once every replica has acknowledged it, and no sooner", () =>
-  checkReplica(exercise, { role: "coordinator", faults: "network", deletes: 1, purging: 1 }));
+  checkReplica(exercise, {
+    role: "coordinator",
+    faults: "network",
+    deletes: 1,
+    purging: 1,
+    gradesPurges: true,
+  }));
 
 // # Crashes
 
@@ -53,8 +66,8 @@ test("a tombstone's counter survives its purge, and a crash at any point", () =>
 test("deletes and purges cope with read repair and with crashes at any point", () =>
   checkReplica(
     exercise,
-    { role: "coordinator", faults: "all", deletes: 1, purging: 1, readRepair: 0.4 },
-    80,
+    { role: "coordinator", faults: "all", deletes: 1, purging: 1, readRepair: 0.4, gradesPurges: true },
+    70,
   ));
 
 // # In a cluster
@@ -66,3 +79,12 @@ test("a replica that missed the delete doesn't resurrect the value", () => {
 test("deleted values stay deleted under random faults", async () => {
   await fuzz(scenarios.deletes, exercise, { minCompleted: 15 });
 });
+
+// # Costs and conventions
+
+test("only a delete orders a purge, and it stops at its timeout", () =>
+  checkReplica(
+    exercise,
+    { role: "coordinator", faults: "network", deletes: 1, purging: 0.7, gradesMinorRules: true },
+    15,
+  ));

@@ -14,6 +14,7 @@ import {
 import { baseConfig, formatReply, formatRow, makeRow, rowsEqual, trickyKeys } from "./cluster/rows.ts";
 import { checkReplica } from "./model/replica.ts";
 import { slackMs } from "./model/setup.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { ReplicaHarness } from "./unit/replica-harness.ts";
 
@@ -36,12 +37,16 @@ test("a fallback node serves and hands off each of hundreds of hints, whatever i
   assertEqual(
     counts,
     [rows.length, 1],
-    `n4 holds ${rows.length} hints for n2, which is down, and one for n3. The numbers of keys handed off to each within ${config.handoffMs} ms (invariant 11)`,
+    anomalies.undeliveredHint.of("n4"),
+    `n4 holds ${rows.length} hints for n2, which is down, and one for n3. The numbers of keys handed off to each within ${config.handoffMs} ms`,
   );
   for (const [i, actual] of n4.readRows(trickyKeys).entries()) {
     assertThat(
       rowsEqual(actual, rows[i]),
-      `The quorum is sloppy, and n4 holds hints for ${JSON.stringify(trickyKeys)}. Expected a ReplicaRead for ${JSON.stringify(trickyKeys[i])} to return ${formatRow(rows[i])}, got ${formatRow(actual)}`,
+      (actual && actual.key !== trickyKeys[i] ? anomalies.keyCollision : anomalies.hiddenHint).of(
+        trickyKeys[i],
+      ),
+      `the quorum is sloppy, and n4 holds hints for ${JSON.stringify(trickyKeys)}. Expected a ReplicaRead for ${JSON.stringify(trickyKeys[i])} to return ${formatRow(rows[i])}, got ${formatRow(actual)}`,
     );
   }
 });
@@ -55,7 +60,8 @@ test("a fallback node never gives up on a hint", () => {
   n4.advance(config.handoffMs + slackMs);
   assertThat(
     n4.listSent("ReplicaWrite", "n3").length > before,
-    `Undelivered hint: n4 holds a hint for n3, which has been down for ${outageMs} ms. Expected a ReplicaWrite every ${config.handoffMs} ms, but n4 stopped after ${before} (invariant 11)`,
+    anomalies.undeliveredHint.of("n4", "n3"),
+    `n4 holds a hint for n3, which has been down for ${outageMs} ms. Expected a ReplicaWrite every ${config.handoffMs} ms, but n4 stopped after ${before}`,
   );
 });
 
@@ -71,12 +77,14 @@ test("a fallback node counts once toward a sloppy quorum, even with hints for tw
   const first = n6.listSent("Hint", "n4").at(-1)?.intendedReplica;
   assertThat(
     first !== undefined,
-    `No replica has acknowledged put ${vary("x")} = a for ${3 * retryMs} ms. Expected a Hint to n4, got none (invariant 11)`,
+    anomalies.missingHint.of("n4"),
+    `no replica has acknowledged put ${vary("x")} = a for ${3 * retryMs} ms. Expected a Hint to n4, got none`,
   );
   n6.run([first, "n4"], 3 * retryMs);
   assertThat(
     n6.findReply(id)?.outcome !== "ok",
-    `Write without a quorum: W is 3, and put ${vary("x")} = a is on only two disks: ${first}'s, and n4's as hints. Expected no reply yet, got ${formatReply(n6.findReply(id))} (invariant 1)`,
+    anomalies.miscountedQuorum.of("n4"),
+    `W is 3, and put ${vary("x")} = a is on only two disks: ${first}'s, and n4's as hints. Expected no reply yet, got ${formatReply(n6.findReply(id))}`,
   );
 });
 
@@ -88,10 +96,11 @@ test("each unresponsive replica gets its own fallback node, until there are none
     const responded = random.list(0, nodes.length, () => random.pick(nodes));
     const silent = replicas.filter((node) => !responded.includes(node));
     const pairs = exercise.assignFallbacks([...replicas], [...responded], [...fallbacks]);
-    const situation = `The replicas are [${replicas.join(", ")}], the responders [${responded.join(", ")}], and the fallback nodes [${fallbacks.join(", ")}]`;
+    const situation = `the replicas are [${replicas.join(", ")}], the responders [${responded.join(", ")}], and the fallback nodes [${fallbacks.join(", ")}]`;
     assertThat(
       Array.isArray(pairs) &&
         pairs.every((pair) => silent.includes(pair?.intendedReplica) && fallbacks.includes(pair.fallback)),
+      anomalies.wrongAssignment,
       `${situation}. Expected each pair to match an unresponsive replica with a fallback node, got ${formatValue(pairs, 200)}`,
     );
     const count = Math.min(silent.length, fallbacks.length);
@@ -100,6 +109,7 @@ test("each unresponsive replica gets its own fallback node, until there are none
     assertEqual(
       [pairs.length, covered.size, used.size],
       [count, count, count],
+      anomalies.wrongAssignment,
       `${situation}. The numbers of pairs, distinct replicas and distinct fallback nodes`,
     );
   }));
@@ -141,4 +151,12 @@ test("hints don't resurrect a deleted value", () => {
 
 test("every hint is delivered under random faults", async () => {
   await fuzz(scenarios.sloppy, exercise, { minCompleted: 9 });
+});
+
+// # Costs and conventions
+
+test("a fallback node is used only for a silent replica, and deletes the hints that it has delivered", () => {
+  const features = { faults: "network", hints: 1, sloppy: 0.7, gradesMinorRules: true } as const;
+  checkReplica(exercise, { ...features, role: "fallback" }, 15);
+  checkReplica(exercise, { ...features, role: "coordinator" }, 10);
 });

@@ -3,11 +3,11 @@ import { canonical } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { assertThat, checkModel, checkProperty, fuzz, runScenario, vary } from "../../testkit/index.ts";
+import { assertThat, checkModel, checkProperty, fail, fuzz, runScenario, vary } from "../../testkit/index.ts";
 import { baseConfig, formatEntry, makeRow, rowsEqual } from "./cluster/rows.ts";
 import { checkReplica } from "./model/replica.ts";
 import { createPairModel } from "./model/replica-pair.ts";
-import { fail } from "./model/setup.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { makeVariedRows, ReplicaPair, withChangedRows } from "./unit/6-pair-harness.ts";
 import { ReplicaHarness } from "./unit/replica-harness.ts";
@@ -45,7 +45,8 @@ test("any difference between two sets of rows changes the root hash", () => {
       const root = merkleTree([...shared, row])?.[""];
       if (seen.has(root))
         fail(
-          `Undetected difference: ${sharedCount > 0 ? `apart from ${sharedCount} identical rows, ` : ""}one replica has ${seen.get(root)} and the other has ${formatEntry(row)}. Expected different root hashes, got ${root} for both (invariant 12)`,
+          anomalies.undetectedDifference,
+          `${sharedCount > 0 ? `apart from ${sharedCount} identical rows, ` : ""}one replica has ${seen.get(root)} and the other has ${formatEntry(row)}. Expected different root hashes, got ${root} for both`,
         );
       seen.set(root, formatEntry(row));
     }
@@ -60,18 +61,21 @@ test("a row affects only the hashes on its path to the root, and the order of th
       const count = pluralize(rows.length, "row");
       assertThat(
         typeof before?.[""] === "string" && before[""] !== "",
+        anomalies.undetectedDifference,
         `merkleTree of ${count} has no root hash. Expected a nonempty string at the path ""`,
       );
       const cut = random.int(rows.length);
       assertThat(
         canonical(merkleTree([...rows.slice(cut), ...rows.slice(0, cut)].reverse())) === canonical(before),
+        anomalies.unstableHash,
         `merkleTree depends on the order of its input: reordering ${count} changed the hashes`,
       );
       const after = merkleTree(rows.map((row, i) => (i === cut ? { ...row, value: "changed" } : row)));
       const changed = Object.keys({ ...before, ...after }).filter((path) => before[path] !== after[path]);
       assertThat(
         changed.includes("") && changed.length <= 16,
-        `The value of one of ${count} was changed. Expected the root and at most 15 other hashes to change, got ${changed.length} changes${changed.includes("") ? "" : " and the same root (invariant 12)"}`,
+        changed.includes("") ? anomalies.unstableHash : anomalies.undetectedDifference,
+        `the value of one of ${count} was changed. Expected the root and at most 15 other hashes to change, got ${changed.length} changes${changed.includes("") ? "" : " and the same root"}`,
       );
     },
     { runs: 16 },
@@ -96,7 +100,8 @@ test("anti-entropy traffic grows with the difference, not with the data", () => 
     const maxBytes = differing === 0 ? 300 : 1000 + 3000 * differing;
     assertThat(
       pair.bytes > 0 && pair.bytes <= maxBytes,
-      `n1 and n2 differ in ${differing} of ${count} rows. Expected ${differing === 0 ? "a round" : "two rounds"} to take 1 to ${maxBytes} bytes, got ${pair.bytes} in ${pluralize(pair.messageCount, "message")} (invariant 12)`,
+      pair.bytes > 0 ? anomalies.costlyRound : anomalies.missingRound,
+      `n1 and n2 differ in ${differing} of ${count} rows. Expected ${differing === 0 ? "a round" : "two rounds"} to take 1 to ${maxBytes} bytes, got ${pair.bytes} in ${pluralize(pair.messageCount, "message")}`,
     );
   }
 });
@@ -113,9 +118,10 @@ test("a replica keeps starting rounds with every other replica", () => {
       for (const peer of config.replicas) {
         assertThat(
           rounds.some(({ to }) => to === peer) === (peer !== self),
+          peer === self ? anomalies.misdirectedMessage.of(self) : anomalies.missingRound.of(self, peer),
           peer === self
-            ? `${self} sent MerkleHashes to itself instead of another replica (invariant 12)`
-            : `antiEntropyMs is ${antiEntropyMs}. Expected ${self} to send MerkleHashes to ${peer} within ${40 * antiEntropyMs} ms${when}, got none (invariant 12)`,
+            ? `${self} sent MerkleHashes to itself instead of another replica`
+            : `antiEntropyMs is ${antiEntropyMs}. Expected ${self} to send MerkleHashes to ${peer} within ${40 * antiEntropyMs} ms${when}, got none`,
         );
       }
       if (when === "") harness.crashAndRestart();
@@ -123,10 +129,18 @@ test("a replica keeps starting rounds with every other replica", () => {
   }
   const n6 = new ReplicaHarness(Replica, config, "n6");
   n6.advance(2 * antiEntropyMs);
-  assertThat(n6.listSent("MerkleHashes").length === 0, "n6 isn't a replica, but it sent MerkleHashes");
+  assertThat(
+    n6.listSent("MerkleHashes").length === 0,
+    anomalies.misdirectedMessage.of("n6"),
+    "n6 isn't a replica, but it sent MerkleHashes",
+  );
   const alone = new ReplicaHarness(Replica, { ...config, replicas: ["n1"], w: 1, r: 1 });
   alone.advance(2 * antiEntropyMs);
-  assertThat(alone.listSent("MerkleHashes").length === 0, "n1 is the only replica, but it sent MerkleHashes");
+  assertThat(
+    alone.listSent("MerkleHashes").length === 0,
+    anomalies.misdirectedMessage.of("n1"),
+    "n1 is the only replica, but it sent MerkleHashes",
+  );
 });
 
 test("two replicas converge, durably, once each has started a round", () =>
@@ -145,7 +159,8 @@ test("anti-entropy transfers rows of any size", () => {
     const actual = pair.harnesses[1].readRow(row.key);
     assertThat(
       rowsEqual(actual, row),
-      `Replicas didn't converge: only n1 had a row with a key of length ${row.key.length} and a value of length ${row.value?.length}. Each started a round. Expected n2 to have that row, got ${actual ? "a different one" : "no row"} (invariant 12)`,
+      anomalies.divergence.of("n1", "n2"),
+      `only n1 had a row with a key of length ${row.key.length} and a value of length ${row.value?.length}. Each started a round. Expected n2 to have that row, got ${actual ? "a different one" : "no row"}`,
     );
   }
 });

@@ -1,30 +1,34 @@
 import { test } from "vitest";
-import { canonical } from "#lib/sim";
 import type { Exercise } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { assertThat, checkProperty, fuzz, runScenario } from "../../testkit/index.ts";
+import { assertThat, type Choices, checkProperty, fuzz, runScenario } from "../../testkit/index.ts";
 import { formatRow, rowsEqual } from "./cluster/rows.ts";
 import { drawResponses, findNewest, formatResponses } from "./model/inputs.ts";
 import { checkReplica } from "./model/replica.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
 // # Write-back
 
+/** Checks `rowToWriteBack` on random responses, in which the newest row either has a write quorum or lacks one. */
+function checkRowToWriteBack(random: Choices, hasQuorum: boolean): void {
+  const distinct = drawResponses(random);
+  const responses = [...distinct, ...distinct.filter(() => random.chance(0.15))];
+  const newest = findNewest(distinct.map(({ row }) => row));
+  const holderCount = distinct.filter(({ row }) => rowsEqual(row, newest)).length;
+  const w = Math.max(1, holderCount + (hasQuorum ? -random.int(2) : random.between(1, 2)));
+  const [expected, actual] = [hasQuorum ? null : newest, exercise.rowToWriteBack(responses, w)];
+  assertThat(
+    rowsEqual(actual, expected),
+    hasQuorum ? anomalies.needlessWriteBack : anomalies.incompleteWriteBack,
+    `W is ${w}, and ${formatResponses(responses)}. rowToWriteBack: expected ${expected && formatRow(expected)}, got ${actual && formatRow(actual)}`,
+  );
+}
+
 test("the newest row is written back unless W replicas are known to have it", () =>
-  checkProperty((random) => {
-    const distinct = drawResponses(random);
-    const responses = [...distinct, ...distinct.filter(() => random.chance(0.15))];
-    const newest = findNewest(distinct.map(({ row }) => row));
-    const holderCount = distinct.filter(({ row }) => rowsEqual(row, newest)).length;
-    const w = Math.max(1, holderCount + random.between(-1, 2));
-    const [expected, actual] = [holderCount < w ? newest : null, exercise.rowToWriteBack(responses, w)];
-    assertThat(
-      canonical(actual) === canonical(expected),
-      `W is ${w}. ${formatResponses(responses)}. rowToWriteBack: expected ${expected && formatRow(expected)}, got ${actual && formatRow(actual)}${expected ? " (invariant 13)" : ""}`,
-    );
-  }));
+  checkProperty((random) => checkRowToWriteBack(random, false)));
 
 test("a read doesn't return a row until it is durable on W replicas", () =>
   checkReplica(exercise, { role: "coordinator", faults: "none", writeBack: 1 }));
@@ -54,4 +58,15 @@ test("the store is linearizable under random faults", async () => {
 
 test("the store stays linearizable with read repair and purges", async () => {
   await fuzz(scenarios.everything, exercise, { minCompleted: 13 });
+});
+
+// # Costs and conventions
+
+test("a row that W replicas returned isn't written back, and a write-back orders no purge", () => {
+  checkProperty((random) => checkRowToWriteBack(random, true), { runs: 50 });
+  checkReplica(
+    exercise,
+    { role: "coordinator", faults: "none", writeBack: 1, deletes: 1, purging: 1, gradesMinorRules: true },
+    20,
+  );
 });

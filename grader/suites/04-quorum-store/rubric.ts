@@ -1,9 +1,10 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "04-quorum-store",
   title: "Leaderless replication",
-  safetyInvariants: [1, 2, 3, 4, 5, 6, 7, 10, 13],
+  rules,
   parts: [
     {
       part: "04.1",
@@ -64,6 +65,7 @@ export default rubric({
       points: 26,
       file: "tombstones.ts",
       also: ["replica.ts", "storage.ts"],
+      teaches: ["garbageCollection"],
       hints: [
         "One of three replicas missed a delete and still has the value. Which of your steps could remove the last row that is newer than that value?",
         "A tombstone is an ordinary row until it is purged, and purging has three conditions. See “Purging tombstones safely”.",
@@ -102,6 +104,7 @@ export default rubric({
       stretch: true,
       file: "anti-entropy.ts",
       also: ["replica.ts"],
+      teaches: ["merkleTraffic"],
       hints: [
         "Two replicas have 4,000 rows each, and differ in one. What is the least that one must send for the other to narrow the search to a sixteenth of the rows?",
         "Descend the tree only where the hashes differ, and make sure that a row's hash covers everything that could differ. See “Anti-entropy with Merkle trees”.",

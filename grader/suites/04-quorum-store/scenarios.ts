@@ -47,7 +47,6 @@ const deleteWorkload: Workload = {
   finalPhaseMs: faultsMs + 2 * graceMs,
 };
 
-const convergence = "all replicas converge (invariant 12)";
 const antiEntropyWorkload: Workload = {
   ...repairWorkload,
   config: { ...baseConfig, antiEntropyMs: 600 },
@@ -137,15 +136,14 @@ export const scenarios = {
     name: "04/fault-free-anti-entropy",
     faultsMs: 0,
     healMs: 20_000,
-    build: (scenarioCtx) =>
-      withConvergenceCheck(scenarioCtx, { ...antiEntropyWorkload, healedMs: 0 }, convergence),
+    build: (scenarioCtx) => withConvergenceCheck(scenarioCtx, { ...antiEntropyWorkload, healedMs: 0 }),
   }),
   antiEntropy: scenario<Exercise>({
     name: "04/anti-entropy",
     faults: faultKinds,
     faultsMs,
     healMs: 20_000,
-    build: (scenarioCtx) => withConvergenceCheck(scenarioCtx, antiEntropyWorkload, convergence),
+    build: (scenarioCtx) => withConvergenceCheck(scenarioCtx, antiEntropyWorkload),
   }),
   newThenOld: scenario<Exercise>({
     name: "04/new-then-old",

@@ -2,6 +2,7 @@ import { History } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import { app, type NodeId } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
+import { anomalies } from "../rules.ts";
 import { Client, randomSteps, type Step } from "./clients.ts";
 import { InvariantMonitor } from "./invariant-monitor.ts";
 import {
@@ -99,21 +100,24 @@ function livenessCheck(
   history: KeyHistory,
   healedMs: number,
 ): Eventually {
-  return {
-    "every operation completes, and succeeds if there are no faults (invariant 8)": () => {
-      const open = history.operations.find(({ outcome }) => outcome === "open");
-      if (open)
-        return `${open.process}'s ${formatAction(open.input)}, invoked at ${open.invokedMs} ms, never got a reply.`;
-      const failed = history.operations.find(
-        (operation) => operation.invokedMs >= healedMs && operation.outcome !== "ok",
-      );
-      if (failed)
-        return `${failed.process}'s ${formatAction(failed.input)} began at ${failed.invokedMs} ms, with no faults active. Expected ok, got ${formatOutcome(failed)}.`;
-      return (
-        [...clients.values()].every((client) => client.isDone) || "A client hasn't finished its workload."
-      );
+  return [
+    {
+      anomaly: anomalies.stalledOperation,
+      check: () => {
+        const open = history.operations.find(({ outcome }) => outcome === "open");
+        if (open)
+          return `${open.process}'s ${formatAction(open.input)}, invoked at ${open.invokedMs} ms, never got a reply.`;
+        const failed = history.operations.find(
+          (operation) => operation.invokedMs >= healedMs && operation.outcome !== "ok",
+        );
+        if (failed)
+          return `${failed.process}'s ${formatAction(failed.input)} began at ${failed.invokedMs} ms, with no faults active. Expected ok, got ${formatOutcome(failed)}.`;
+        return (
+          [...clients.values()].every((client) => client.isDone) || "a client hasn't finished its workload."
+        );
+      },
     },
-  };
+  ];
 }
 
 /** Has n1 read every key after the workload, and checks that the replicas that responded converge. */
@@ -159,18 +163,21 @@ export function withFinalReads(scenarioCtx: ScenarioContext, workload: Workload)
       const responders = contacted.get(open.input.key);
       if (responders && responders.size < workload.config.r) responders.add(first);
     },
-    eventually: {
-      ...cluster.eventually,
-      "the replicas that respond to a read converge (invariant 9)": () => {
-        for (const [key, nodes] of contacted) {
-          // Shrinking may have removed the final read.
-          if (!isFinalRead(history, findLastRead(history, first, key), workload.healedMs)) continue;
-          const text = findDivergence(prober, key, [...nodes]);
-          if (text) return `${first} has read ${key}. ${text}`;
-        }
-        return isDone() || `${first} hasn't finished reading every key.`;
+    eventually: [
+      ...(cluster.eventually ?? []),
+      {
+        anomaly: anomalies.missingRepair,
+        check: () => {
+          for (const [key, nodes] of contacted) {
+            // Shrinking may have removed the final read.
+            if (!isFinalRead(history, findLastRead(history, first, key), workload.healedMs)) continue;
+            const text = findDivergence(prober, key, [...nodes]);
+            if (text) return `${first} has read ${key}, but ${text}`;
+          }
+          return isDone() || `${first} hasn't finished reading every key.`;
+        },
       },
-    },
+    ],
   };
 }
 
@@ -205,42 +212,43 @@ export function withPurgeCheck(scenarioCtx: ScenarioContext, workload: Workload)
   return {
     ...cluster,
     applications: { ...cluster.applications, p: prober as never },
-    eventually: {
-      ...cluster.eventually,
-      "a fully replicated tombstone is eventually purged": () => {
-        if (clients.get(first)?.isDone && !isDeleted()) return true; // Shrinking removed the delete.
-        const node = workload.config.replicas.find((id) => prober.lastRowOf(id, "brief") !== null);
-        if (node === undefined) return true;
-        return `n1 deleted the key "brief" with no faults active, and the grace period has passed. Expected ${node} to have no row, got ${formatRow(prober.lastRowOf(node, "brief"))}.`;
+    eventually: [
+      ...(cluster.eventually ?? []),
+      {
+        anomaly: anomalies.missingPurge,
+        check: () => {
+          if (clients.get(first)?.isDone && !isDeleted()) return true; // Shrinking removed the delete.
+          const node = workload.config.replicas.find((id) => prober.lastRowOf(id, "brief") !== null);
+          if (node === undefined) return true;
+          return `n1 deleted the key "brief" with no faults active, and the grace period has passed. Expected ${node} to have no row, got ${formatRow(prober.lastRowOf(node, "brief"))}.`;
+        },
       },
-    },
+    ],
   };
 }
 
 /** Checks that all replicas eventually agree on every key. */
-export function withConvergenceCheck(
-  scenarioCtx: ScenarioContext,
-  workload: Workload,
-  checkName: string,
-  extraKeys?: readonly string[],
-): Cluster<Exercise> {
+export function withConvergenceCheck(scenarioCtx: ScenarioContext, workload: Workload): Cluster<Exercise> {
   const { cluster, clients } = buildCluster(scenarioCtx, workload);
-  const keys = [...workload.keys, ...(extraKeys ?? [])];
+  const { keys } = workload;
   const isDone = () => [...clients.values()].every((client) => client.isDone);
   const prober = new Prober(workload.config.replicas, keys, isDone);
   return {
     ...cluster,
     applications: { ...cluster.applications, p: prober as never },
-    eventually: {
-      ...cluster.eventually,
-      [checkName]: () => {
-        for (const key of keys) {
-          const text = findDivergence(prober, key, workload.config.replicas);
-          if (text) return text;
-        }
-        return true;
+    eventually: [
+      ...(cluster.eventually ?? []),
+      {
+        anomaly: anomalies.divergence,
+        check: () => {
+          for (const key of keys) {
+            const text = findDivergence(prober, key, workload.config.replicas);
+            if (text) return text;
+          }
+          return true;
+        },
       },
-    },
+    ],
   };
 }
 
@@ -248,13 +256,13 @@ export function withConvergenceCheck(
 function findDivergence(prober: Prober, key: string, nodes: readonly NodeId[]): string | undefined {
   const [first, ...rest] = nodes.filter((node) => prober.lastRowOf(node, key) !== undefined);
   if (first === undefined || rest.length + 1 < nodes.length)
-    return `Not every replica has responded to a ReplicaRead for ${key}.`;
+    return `not every replica has responded to a ReplicaRead for ${key}.`;
   const mine = prober.lastRowOf(first, key) ?? null;
   for (const node of rest) {
     const theirs = prober.lastRowOf(node, key) ?? null;
     const isSameRow = versionsEqual(mine?.version, theirs?.version) && mine?.value === theirs?.value;
     if (!isSameRow)
-      return `The replicas diverge on ${key}: ${first} has ${formatRow(mine)}, and ${node} has ${formatRow(theirs)}.`;
+      return `the replicas diverge on ${key}: ${first} has ${formatRow(mine)}, and ${node} has ${formatRow(theirs)}.`;
   }
   return undefined;
 }

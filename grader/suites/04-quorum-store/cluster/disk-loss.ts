@@ -1,7 +1,8 @@
 import { History } from "#lib/history";
 import { type Cluster, type Scenario, scenario } from "#lib/nemesis";
-import type { NodeId, Simulation } from "#lib/sim";
+import type { NodeId, Simulation, Violation } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
+import { anomalies } from "../rules.ts";
 import { always, Client, getScriptedKey } from "./clients.ts";
 import { InvariantMonitor } from "./invariant-monitor.ts";
 import {
@@ -59,10 +60,7 @@ function diskLossScenario({ config, missed, lost }: DiskLoss): Scenario<Exercise
           isLost = true;
           for (const id of lost) loseDisk(sim, id);
         },
-        eventually: {
-          "an acknowledged write survives the loss of any W - 1 disks (invariant 3)": () =>
-            checkDurability(history, lost),
-        },
+        eventually: [{ anomaly: anomalies.stalledOperation, check: () => checkDurability(history, lost) }],
         history: history as never,
         completed: () => history.count("ok"),
       } satisfies Cluster<Exercise>;
@@ -79,15 +77,16 @@ function loseDisk(sim: Simulation, id: NodeId): void {
   sim.note(id, `${id} fails permanently and loses its disk`);
 }
 
-function checkDurability(history: KeyHistory, lost: readonly NodeId[]): true | string {
+function checkDurability(history: KeyHistory, lost: readonly NodeId[]): true | Violation {
   const [first] = history.operations;
   const unknown = history.operations.find(({ outcome }) => outcome !== "ok");
   if (!first || unknown || history.operations.length < 4) {
-    return `${unknown ? `Expected ${unknown.process}'s ${formatAction(unknown.input)} to succeed, got ${formatOutcome(unknown)}` : "Fewer than 4 operations ran"}.`;
+    return `${unknown ? `expected ${unknown.process}'s ${formatAction(unknown.input)} to succeed, got ${formatOutcome(unknown)}` : "fewer than 4 operations ran"}.`;
   }
   for (const { input, output } of history.operations.slice(2)) {
     if (output?.value === `${input.key}.1`) continue;
-    return `Lost write: n1 acknowledged put ${input.key} = ${input.key}.1. After the disk loss at ${lost.join(" and ")}, n6's get ${input.key} returned ${formatValueOrNull(output?.value ?? null)}.`;
+    const text = `n1 acknowledged put ${input.key} = ${input.key}.1. After the disk loss at ${lost.join(" and ")}, n6's get ${input.key} returned ${formatValueOrNull(output?.value ?? null)}.`;
+    return { anomaly: anomalies.writeWithoutQuorum.of(input.key, ...lost), text };
   }
   return true;
 }

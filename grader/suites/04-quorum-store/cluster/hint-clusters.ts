@@ -1,6 +1,7 @@
 import { History } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Exercise } from "#protocol/04-quorum-store";
+import { anomalies } from "../rules.ts";
 import { always, Client, getScriptedKey, type Step } from "./clients.ts";
 import { buildCluster, type Workload } from "./clusters.ts";
 import { InvariantMonitor } from "./invariant-monitor.ts";
@@ -30,10 +31,10 @@ export function sloppyCluster(
   return {
     ...cluster,
     applications: { ...cluster.applications, p: prober as never },
-    eventually: {
-      ...cluster.eventually,
-      "every hint reaches its intended replica (invariant 11)": () => findUndeliveredHint(prober, monitor),
-    },
+    eventually: [
+      ...(cluster.eventually ?? []),
+      { anomaly: anomalies.undeliveredHint, check: () => findUndeliveredHint(prober, monitor) },
+    ],
   };
 }
 
@@ -41,7 +42,7 @@ function findUndeliveredHint(prober: Prober, monitor: InvariantMonitor): true | 
   for (const { intendedReplica, key, version } of monitor.ackedHints) {
     const row = prober.lastRowOf(intendedReplica, key);
     if (row && !isOlder(row.version, version)) continue;
-    return `Undelivered hint: a fallback node acknowledged ${key} ${formatVersion(version)} for ${intendedReplica}, which still has ${formatRow(row)}.`;
+    return `a fallback node acknowledged ${key} ${formatVersion(version)} for ${intendedReplica}, which still has ${formatRow(row)}.`;
   }
   return true;
 }
@@ -82,22 +83,31 @@ export function twoReplicasPartitioned(scenarioCtx: ScenarioContext): Cluster<Ex
       if (done() === 3) healMs = Math.min(healMs, nowMs + 2 * config.timeoutMs);
       isDelivered ||= done() >= 3 && config.replicas.every((id) => prober.lastRowOf(id, key)?.value === "b");
     },
-    eventually: {
-      "a sloppy write succeeds and eventually reaches its replicas (invariant 11)": () => {
-        const failed = history.operations.find((operation) => operation.outcome !== "ok");
-        if (failed)
-          return `With n2 and n3 partitioned, expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`;
-        if (nowMs < healMs) return "n2 and n3 are still partitioned.";
-        if (!isDelivered) {
-          const stale = config.replicas.find((id) => prober.lastRowOf(id, key)?.value !== "b");
-          return `Put ${key} = b was acknowledged during the partition, which has now healed. Expected ${stale} to have b, got ${formatRow(prober.lastRowOf(stale ?? "", key))}.`;
-        }
-        const last = history.operations[3];
-        if (last?.output && last.output.value !== "b")
-          return `Every replica has b, but n3's get ${key} returned ${formatValueOrNull(last.output.value)}.`;
-        return done() === 4 || `Only ${done()} of 4 operations completed.`;
+    eventually: [
+      {
+        anomaly: anomalies.undeliveredHint,
+        check: () => {
+          const failed = history.operations.find((operation) => operation.outcome !== "ok");
+          if (failed)
+            return {
+              anomaly: anomalies.stalledOperation.of(key),
+              text: `with n2 and n3 partitioned, expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`,
+            };
+          if (nowMs < healMs) return "n2 and n3 are still partitioned.";
+          if (!isDelivered) {
+            const stale = config.replicas.find((id) => prober.lastRowOf(id, key)?.value !== "b");
+            return `put ${key} = b was acknowledged during the partition, which has now healed. Expected ${stale} to have b, got ${formatRow(prober.lastRowOf(stale ?? "", key))}.`;
+          }
+          const last = history.operations[3];
+          if (last?.output && last.output.value !== "b")
+            return {
+              anomaly: anomalies.wrongRead.of(key),
+              text: `every replica has b, but n3's get ${key} returned ${formatValueOrNull(last.output.value)}.`,
+            };
+          return done() === 4 || `only ${done()} of 4 operations completed.`;
+        },
       },
-    },
+    ],
     history: history as never,
     completed: done,
   };

@@ -9,6 +9,8 @@ import type {
   Version,
   WriteReply,
 } from "#protocol/04-quorum-store";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { anomalies } from "../rules.ts";
 import {
   formatAction,
   formatOutcome,
@@ -18,22 +20,18 @@ import {
 } from "./key-history.ts";
 import { formatVersion, isOlder, versionsEqual } from "./rows.ts";
 
-const invariantNames = {
-  durable: "an acknowledged write is durable on W nodes (invariants 1 and 3)",
-  kept: "a replica never regresses from a row that it has acknowledged or returned (invariants 2 and 6)",
-  version: "each write has exactly one version, which no other write shares (invariant 5)",
-  newer: "a write is newer than every write acknowledged before it began (invariant 5)",
-  sees: "a read sees every write acknowledged before it began (invariant 4)",
-  deleted: "deleted data stays deleted (invariant 10)",
-  failed: "a write that was reported as failed never takes effect (invariant 7)",
-  once: "a request gets exactly one reply (invariant 8)",
-} as const;
+/** Sloppy quorums needn't intersect, so they permit these. */
+const sloppyAnomalies = [anomalies.staleRead, anomalies.resurrection, anomalies.lowVersion];
 
 /** The newest version of a key that a replica has acknowledged or returned. */
 interface ObservedRow {
   readonly version: Version;
   readonly value: string | null | undefined;
   readonly how: string;
+  /** Whether the replica has crashed since it last showed this version. */
+  hasCrashed: boolean;
+  /** The older versions that it acknowledged after that, and before any crash. */
+  threats: Version[];
 }
 
 /**
@@ -45,7 +43,7 @@ export class InvariantMonitor {
   readonly ackedHints: HintAck[] = [];
   readonly #config: ReplicaConfig;
   readonly #history: KeyHistory;
-  readonly #violations = new Map<string, Violation>();
+  #violation: Violation | undefined;
   /** The value of every row sent so far, by key and version. */
   readonly #values = new Map<string, string | null>();
   readonly #versions = new Map<string, Version>();
@@ -59,26 +57,24 @@ export class InvariantMonitor {
     this.#history = history;
   }
 
-  /** Returns the invariants to check. Sloppy quorums needn't intersect, so they are exempt from three. */
+  /** Returns the invariant to check. Each of its violations names its own anomaly. */
   invariants(): Invariant[] {
-    const { sees, deleted, newer } = invariantNames;
-    const exempt: readonly string[] = this.#config.sloppy ? [sees, deleted, newer] : [];
-    const applicable = Object.values(invariantNames).filter((name) => !exempt.includes(name));
-    return applicable.map((name, i) => ({
-      name,
-      onEvent: (event) => {
-        if (i === 0) this.#watch(event);
-        return this.#violations.get(name);
-      },
-    }));
+    const onEvent = (event: SimEvent) => {
+      this.#watch(event);
+      return this.#violation;
+    };
+    return [{ anomaly: anomalies.staleRead, onEvent }];
   }
 
-  #report(name: string, text: string, key: string): void {
-    if (!this.#violations.has(name)) this.#violations.set(name, { text, about: [key] });
+  #report(anomaly: DeclaredAnomaly, text: string, key: string): void {
+    if (this.#config.sloppy && sloppyAnomalies.includes(anomaly)) return;
+    this.#violation ??= { anomaly: anomaly.of(key), text, about: [key] };
   }
 
   #watch(event: SimEvent): void {
     if (event.inApp) return;
+    if (event.kind === "restart")
+      for (const [name, known] of this.#known) if (name.startsWith(`${event.node} `)) known.hasCrashed = true;
     for (const effect of event.effects) {
       if (effect.effect !== "send") continue;
       const message = effect.message as Message;
@@ -91,13 +87,13 @@ export class InvariantMonitor {
 
   #onClientReply(node: NodeId, reply: WriteReply | ReadReply): void {
     const { input, outcome } = this.#history.operations[reply.id] as KeyOperation;
-    if (this.#repliedIds.has(reply.id)) {
-      const text = `Duplicate reply: ${node} had already replied ${formatOutcome({ outcome })} to ${formatAction(input)}, and now replies ${reply.outcome}.`;
-      this.#report(invariantNames.once, text, input.key);
-    }
-    this.#repliedIds.add(reply.id);
     if (reply.type === "WriteReply") this.#onWriteReply(node, reply);
     else this.#onReadReply(node, reply);
+    if (this.#repliedIds.has(reply.id)) {
+      const text = `${node} had already replied ${formatOutcome({ outcome })} to ${formatAction(input)}, and now replies ${reply.outcome}.`;
+      this.#report(anomalies.secondReply, text, input.key);
+    }
+    this.#repliedIds.add(reply.id);
   }
 
   #onPeerMessage(node: NodeId, message: Message): void {
@@ -128,22 +124,22 @@ export class InvariantMonitor {
     const known = this.#values.get(name);
     if (this.#values.has(name) && known === value) return;
     if (this.#values.has(name)) {
-      const text = `Version reused: ${sender} sent ${key} = ${formatValueOrNull(value)} with version ${formatVersion(version)}, which belongs to ${key} = ${formatValueOrNull(known ?? null)}.`;
-      return this.#report(invariantNames.version, text, key);
+      const text = `${sender} sent ${key} = ${formatValueOrNull(value)} with version ${formatVersion(version)}, which belongs to ${key} = ${formatValueOrNull(known ?? null)}.`;
+      return this.#report(anomalies.reusedVersion, text, key);
     }
     this.#values.set(name, value);
     if (value === null) return this.#onTombstone(sender, key, version);
     const first = this.#versions.get(`${key} ${value}`);
     if (first) {
       const text = `${sender} changed the version of ${key} = ${value}. Expected ${formatVersion(first)}, got ${formatVersion(version)}.`;
-      return this.#report(invariantNames.version, text, key);
+      return this.#report(anomalies.changedVersion, text, key);
     }
     this.#versions.set(`${key} ${value}`, version);
     const put = this.#history.operations.find(
       ({ input }) => input.op === "put" && input.key === key && input.value === value,
     );
     if (!put)
-      this.#report(invariantNames.version, `${sender} sent ${key} = ${value}, which no client wrote.`, key);
+      this.#report(anomalies.inventedRow, `${sender} sent ${key} = ${value}, which no client wrote.`, key);
     if (put && this.#failed.has(put.id)) this.#reportFailedWrite(put, sender);
   }
 
@@ -157,7 +153,7 @@ export class InvariantMonitor {
     ).length;
     if (versions.size <= deletes) return;
     const text = `${sender} sent a tombstone for ${key} with version ${formatVersion(version)}. That makes ${pluralize(versions.size, "tombstone")} from ${version.node}, which coordinated ${pluralize(deletes, "delete")} of the key.`;
-    this.#report(invariantNames.version, text, key);
+    this.#report(anomalies.inventedRow, text, key);
   }
 
   #holdersOf(key: string, version: Version): Set<NodeId> {
@@ -180,8 +176,12 @@ export class InvariantMonitor {
 
   #recordRow(node: NodeId, key: string, version: Version, how: string): void {
     const name = `${node} ${key}`;
-    if (!isOlder(this.#known.get(name)?.version, version)) return;
-    this.#known.set(name, { version, value: this.#values.get(versionKeyOf(key, version)), how });
+    const known = this.#known.get(name);
+    if (!known || isOlder(known.version, version)) {
+      const value = this.#values.get(versionKeyOf(key, version));
+      this.#known.set(name, { version, value, how, hasCrashed: false, threats: [] });
+    } else if (how === "returned") Object.assign(known, { hasCrashed: false, threats: [] });
+    else if (!known.hasCrashed) known.threats.push(version);
   }
 
   #onReadResponse(node: NodeId, key: string, row: Row | null): void {
@@ -195,8 +195,9 @@ export class InvariantMonitor {
     if (known && isOlder(row?.version, known.version)) {
       if (row === null && this.#mayBePurged(key, known.version)) return;
       const now = row ? `${formatValueOrNull(row.value)}, version ${formatVersion(row.version)}` : "no row";
-      const text = `${node} had ${known.how} ${key} = ${formatValueOrNull(known.value ?? null)}, version ${formatVersion(known.version)}, but now returns ${now}.`;
-      return this.#report(invariantNames.kept, text, key);
+      const isLost = known.hasCrashed && !known.threats.some((threat) => versionsEqual(threat, row?.version));
+      const text = `${node} had ${known.how} ${key} = ${formatValueOrNull(known.value ?? null)}, version ${formatVersion(known.version)}, but ${isLost ? "has crashed since, and " : ""}now returns ${now}.`;
+      return this.#report(isLost ? anomalies.lostWrite : anomalies.regressedReplica, text, key);
     }
     if (row) this.#recordRow(node, key, row.version, "returned");
   }
@@ -233,20 +234,20 @@ export class InvariantMonitor {
     if (holders.size < w) {
       const where = holders.size > 0 ? `only on ${[...holders].sort().join(" and ")}` : "on no node";
       const text = `${node} acknowledged ${formatAction(input)}, version ${formatVersion(version)}, with W = ${w}, but the write is known to be durable ${where}.`;
-      this.#report(invariantNames.durable, text, key);
+      this.#report(anomalies.writeWithoutQuorum, text, key);
     }
     const before = this.#acknowledgedBefore(operation).find(
       (operation) => !isOlder(operation.output?.version, version),
     );
     if (before) {
       const text = `${before.process}'s ${formatAction(before.input)} was acknowledged at ${before.returnedMs} ms with version ${formatVersion(before.output?.version)}. ${node}'s ${formatAction(input)} began at ${operation.invokedMs} ms. Expected a newer version, got ${formatVersion(version)}.`;
-      this.#report(invariantNames.newer, text, key);
+      this.#report(anomalies.lowVersion, text, key);
     }
   }
 
   #reportFailedWrite({ process, input }: KeyOperation, sender: NodeId): void {
     const text = `${process} reported that ${formatAction(input)} failed, but ${sender} has sent the value to another node, where a client could read it.`;
-    this.#report(invariantNames.failed, text, input.key);
+    this.#report(anomalies.falseFailure, text, input.key);
   }
 
   #acknowledgedBefore({ input, invokedAt }: KeyOperation): KeyOperation[] {
@@ -271,8 +272,8 @@ export class InvariantMonitor {
       if (!before || versionsEqual(before, version) || !isOlder(version, before)) continue;
       if (version === null && this.#mayBePurged(key, before)) continue;
       const isResurrection = write.input.op === "delete" && value !== null;
-      const text = `${isResurrection ? "Resurrection" : "Stale read"}: ${write.process}'s ${formatAction(write.input)} was acknowledged at ${write.returnedMs} ms with version ${formatVersion(before)}, but ${situation}`;
-      this.#report(isResurrection ? invariantNames.deleted : invariantNames.sees, text, key);
+      const text = `${write.process}'s ${formatAction(write.input)} was acknowledged at ${write.returnedMs} ms with version ${formatVersion(before)}, but ${situation}`;
+      this.#report(isResurrection ? anomalies.resurrection : anomalies.staleRead, text, key);
     }
   }
 }

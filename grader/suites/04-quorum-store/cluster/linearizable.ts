@@ -4,6 +4,7 @@ import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Stream } from "#lib/random";
 import { canonical, type Json } from "#lib/sim";
 import type { Exercise, Message } from "#protocol/04-quorum-store";
+import { anomalies } from "../rules.ts";
 import { always, Client, getScriptedKey } from "./clients.ts";
 import { buildCluster, type Workload } from "./clusters.ts";
 import { InvariantMonitor } from "./invariant-monitor.ts";
@@ -28,9 +29,7 @@ function toKvOperations(history: KeyHistory): Operation<KvInput, Json>[] {
 
 /** Checks that the clients' history is linearizable. */
 const linearizability = (history: KeyHistory) =>
-  historyInvariant("the history is linearizable (invariant 13)", () =>
-    linearizable(toKvOperations(history), kv),
-  );
+  historyInvariant(anomalies.nonlinearizable, () => linearizable(toKvOperations(history), kv));
 
 /** The fraction of ReplicaWrites dropped on top of other faults, to provoke partial writes. */
 const writeLossRate = 0.6;
@@ -99,18 +98,21 @@ export function newThenOld(scenarioCtx: ScenarioContext, writeBack: boolean): Cl
       const { records: cells, entries } = sim.disk("n1");
       isHalfWritten ||= canonical([[...cells], entries]).includes('"new"');
     },
-    eventually: {
-      "every operation completes (invariant 8)": () => {
-        const open = history.operations.find(({ outcome }) => outcome === "open");
-        if (open) return `${open.process}'s ${formatAction(open.input)} never got a reply.`;
-        const failed = history.operations.find(
-          ({ input, outcome }) => input.op === "get" && outcome !== "ok",
-        );
-        if (failed)
-          return `Expected ${failed.process}'s get ${key} to succeed, got ${formatOutcome(failed)}.`;
-        return gets() === 2 || "The reads haven't started.";
+    eventually: [
+      {
+        anomaly: anomalies.stalledOperation,
+        check: () => {
+          const open = history.operations.find(({ outcome }) => outcome === "open");
+          if (open) return `${open.process}'s ${formatAction(open.input)} never got a reply.`;
+          const failed = history.operations.find(
+            ({ input, outcome }) => input.op === "get" && outcome !== "ok",
+          );
+          if (failed)
+            return `expected ${failed.process}'s get ${key} to succeed, got ${formatOutcome(failed)}.`;
+          return gets() === 2 || "the reads haven't started.";
+        },
       },
-    },
+    ],
     history: history as never,
     completed: () => history.count("ok"),
   };

@@ -2,6 +2,7 @@ import { History } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
+import { anomalies } from "../rules.ts";
 import { always, Client, getScriptedKey } from "./clients.ts";
 import { InvariantMonitor } from "./invariant-monitor.ts";
 import {
@@ -67,14 +68,17 @@ export function missedDelete(
       nowMs = sim.now;
       if (done() === 2) deletedMs = Math.min(deletedMs, nowMs);
     },
-    eventually: {
-      "every operation succeeds (invariant 8)": () => {
-        const failed = history.operations.find(({ outcome }) => outcome !== "ok");
-        if (failed)
-          return `Expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`;
-        return done() === 5 || `Only ${done()} of 5 operations completed.`;
+    eventually: [
+      {
+        anomaly: anomalies.stalledOperation,
+        check: () => {
+          const failed = history.operations.find(({ outcome }) => outcome !== "ok");
+          if (failed)
+            return `expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`;
+          return done() === 5 || `only ${done()} of 5 operations completed.`;
+        },
       },
-    },
+    ],
     history: history as never,
     completed: done,
   };
@@ -122,14 +126,17 @@ export function staleHint(scenarioCtx: ScenarioContext): Cluster<Exercise> {
       if (isHint || nowMs > config.timeoutMs - 2 * config.retryMs) hintedMs = Math.min(hintedMs, nowMs);
       if (done() === 2) deletedMs = Math.min(deletedMs, nowMs);
     },
-    eventually: {
-      "every operation succeeds (invariant 8)": () => {
-        const failed = history.operations.find(({ outcome }) => outcome !== "ok");
-        if (failed)
-          return `Expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`;
-        return done() === 3 || `Only ${done()} of 3 operations completed.`;
+    eventually: [
+      {
+        anomaly: anomalies.stalledOperation,
+        check: () => {
+          const failed = history.operations.find(({ outcome }) => outcome !== "ok");
+          if (failed)
+            return `expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`;
+          return done() === 3 || `only ${done()} of 3 operations completed.`;
+        },
       },
-    },
+    ],
     history: history as never,
     completed: done,
   };
@@ -168,16 +175,19 @@ export function missedWrite(scenarioCtx: ScenarioContext): Cluster<Exercise> {
       nowMs = sim.now;
       if (done() === 2) healMs = Math.min(healMs, nowMs + 2 * config.timeoutMs);
     },
-    eventually: {
-      "the replicas that respond to a read converge (invariant 9)": () => {
-        const failed = history.operations.find(({ outcome }) => outcome !== "ok");
-        if (failed)
-          return `Expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`;
-        const row = prober.lastRowOf("n3", key);
-        if (row?.value === "b") return done() === 3 || `Only ${done()} of 3 operations completed.`;
-        return `Missing repair: n3 missed put ${key} = b, and then read ${key} from n1 and itself. Expected it to have b, got ${formatRow(row)}.`;
+    eventually: [
+      {
+        anomaly: anomalies.missingRepair,
+        check: () => {
+          const failed = history.operations.find(({ outcome }) => outcome !== "ok");
+          if (failed)
+            return `expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`;
+          const row = prober.lastRowOf("n3", key);
+          if (row?.value === "b") return done() === 3 || `only ${done()} of 3 operations completed.`;
+          return `n3 missed put ${key} = b, and then read ${key} from n1 and itself. Expected it to have b, got ${formatRow(row)}.`;
+        },
       },
-    },
+    ],
     history: history as never,
     completed: done,
   };

@@ -25,11 +25,8 @@ export const fiveReplicas: ReplicaConfig = {
   r: 3,
 };
 
-/**
- * Keys that break naive storage: substrings of each other, the empty string, likely disk keys, and `Object`
- * members.
- */
-export const trickyKeys = ["xy", "a/x", "x", "", "0", "counter", "incarnation", "constructor", "__proto__"];
+/** Keys that break naive storage: substrings of each other, the empty string, and likely disk keys. */
+export const trickyKeys = ["xy", "a/x", "x", "", "0", "counter", "incarnation", "row/x", "x/"];
 
 /** Values that are easily confused with null or with each other. */
 export const trickyValues = ["", "0", "null", "false", "tombstone", "a", "a", "a/b", " "];

@@ -1,13 +1,15 @@
 import { app, type NodeId } from "#lib/sim";
 import type { MerkleRows, Message, ReplicaReadReply, Row } from "#protocol/04-quorum-store";
+import { fail } from "../../../testkit/index.ts";
 import { formatEntry, toRow, versionsEqual } from "../cluster/rows.ts";
+import { anomalies } from "../rules.ts";
 import { MessageRules } from "./coordinator-messages.ts";
 import { ProgressRules } from "./coordinator-progress.ts";
 import { ReplyRules } from "./coordinator-replies.ts";
 import { HintStore } from "./hint-store.ts";
 import { LocalStore } from "./local-store.ts";
 import { OperationLog } from "./operations.ts";
-import { fail, getOrCreate, lagMs, type RunSetup } from "./setup.ts";
+import { getOrCreate, lagMs, type RunSetup } from "./setup.ts";
 import { VersionRules } from "./versions.ts";
 
 /**
@@ -49,7 +51,8 @@ export class ReplicaContract {
     while (this.#unmerged[0] && this.#unmerged[0].atMs + lagMs < node.nowMs) {
       const { row } = this.#unmerged[0];
       this.#unmerged.shift();
-      this.store.commit({ row, describe: () => `${self} received ${formatEntry(row)} in MerkleRows` });
+      const describe = () => `${self} received ${formatEntry(row)} in MerkleRows`;
+      this.store.expect({ row, describe, anomaly: anomalies.divergence, survivesCrash: true });
     }
   }
 
@@ -126,7 +129,10 @@ export class ReplicaContract {
     this.checkProgress();
     const isReply = message.type === "ReadReply" || message.type === "WriteReply";
     if (isReply !== (to === app))
-      fail(`${self} sent a ${message.type} to ${to}. Expected replies, and nothing else, to go to app`);
+      fail(
+        anomalies.misdirectedMessage.of(self, to),
+        `${self} sent a ${message.type} to ${to}. Expected replies, and nothing else, to go to app`,
+      );
     switch (message.type) {
       case "ReadReply":
       case "WriteReply":
@@ -149,9 +155,13 @@ export class ReplicaContract {
       case "PurgeTombstone":
         return this.#messages.checkPurge(to, message);
       case "MerkleHashes":
-        if (config.antiEntropyMs === null) fail(`antiEntropyMs is null, but ${self} sent MerkleHashes`);
+        if (config.antiEntropyMs === null)
+          fail(anomalies.misdirectedMessage.of(self), `antiEntropyMs is null, but ${self} sent MerkleHashes`);
         if (isReplica && otherReplicas.includes(to)) return;
-        return fail(`${self} sent MerkleHashes to ${to}, but ${isReplica ? to : self} isn't a replica`);
+        return fail(
+          anomalies.misdirectedMessage.of(self, to),
+          `${self} sent MerkleHashes to ${to}, but ${isReplica ? to : self} isn't a replica`,
+        );
       default:
         return;
     }

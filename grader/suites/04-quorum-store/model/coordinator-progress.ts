@@ -1,6 +1,8 @@
 import type { NodeId } from "#lib/sim";
 import type { Row, Version } from "#protocol/04-quorum-store";
+import { fail } from "../../../testkit/index.ts";
 import { formatEntry, formatRow, isNewerThan, isOlder, versionsEqual } from "../cluster/rows.ts";
+import { anomalies } from "../rules.ts";
 import type { LocalStore } from "./local-store.ts";
 import {
   type ClientOperation,
@@ -9,7 +11,7 @@ import {
   type ReadPhase,
   type WritePhase,
 } from "./operations.ts";
-import { fail, type RunSetup, slackMs } from "./setup.ts";
+import { type RunSetup, slackMs } from "./setup.ts";
 
 const never = Number.POSITIVE_INFINITY;
 
@@ -77,7 +79,8 @@ export class ProgressRules {
 
   #failToRetry(situation: string, message: string, peer: NodeId, silentMs: number): never {
     fail(
-      `Missing retry: ${situation}. Expected ${message} to ${peer} every ${this.#setup.config.retryMs} ms, got none for ${silentMs} ms (invariant 8)`,
+      anomalies.missingRetry.of(peer),
+      `${situation}. Expected ${message} to ${peer} every ${this.#setup.config.retryMs} ms, got none for ${silentMs} ms`,
     );
   }
 
@@ -92,7 +95,8 @@ export class ProgressRules {
     const oldest = isGet && config.writeBack ? this.#findOldestResult(operation) : undefined;
     if (oldest) return this.#checkWriteBack(operation, oldest, nowMs);
     fail(
-      `${this.#log.describeResponses(operation)}. That is a quorum. Expected ${self} to ${isGet ? "reply" : "send the write"}, but it hasn't after ${nowMs - quorumMs} ms (invariant 8)`,
+      anomalies.stalledOperation.of(operation.request.key),
+      `${this.#log.describeResponses(operation)}. That is a quorum. Expected ${self} to ${isGet ? "reply" : "send the write"}, but it hasn't after ${nowMs - quorumMs} ms`,
     );
   }
 
@@ -120,7 +124,8 @@ export class ProgressRules {
     const expected = Math.min(silent.length, config.fallbacks.length);
     if (asked.length < expected)
       fail(
-        `${this.#log.describeResponses(operation)}. The quorum is sloppy, and ${nowMs - startMs} ms have passed. Expected reads from ${expected} of the fallback nodes, got ${asked.length} (invariant 8)`,
+        anomalies.missingFallbackRead.of(operation.request.key),
+        `${this.#log.describeResponses(operation)}. The quorum is sloppy, and ${nowMs - startMs} ms have passed. Expected reads from ${expected} of the fallback nodes, got ${asked.length}`,
       );
   }
 
@@ -158,7 +163,8 @@ export class ProgressRules {
       );
     if (!write.isReported && nowMs > findAckedMs(otherMembers, config.w) + slackMs)
       fail(
-        `${this.#log.describeHolders(row)}. That is a quorum. Expected the reply ok, got none (invariant 8)`,
+        anomalies.stalledOperation.of(row.key),
+        `${this.#log.describeHolders(row)}. That is a quorum. Expected the reply ok, got none`,
       );
     const hasHints = row.value !== null && config.fallbacks.length > 0;
     if (write.isReported && row.value !== null && !hasHints) return;
@@ -173,11 +179,12 @@ export class ProgressRules {
       this.#failToRetry(situation, "a ReplicaWrite", peer, nowMs - lastMs);
     }
     if (hasHints) this.#checkHints(write, silent, nowMs);
-    if (!isPurging || row.value !== null) return;
+    if (!isPurging || !this.#setup.gradesPurges || row.value !== null) return;
     const missed = otherReplicas.find((peer) => !write.purged.has(peer));
     if (missed !== undefined && nowMs > findAckedMs(otherReplicas, config.replicas.length) + slackMs)
       fail(
-        `Missing purge: every other replica acknowledged ${formatEntry(row)} before the timeout. Expected ${self} to send ${missed} PurgeTombstone, got none`,
+        anomalies.missingPurge.of(row.key, missed),
+        `every other replica acknowledged ${formatEntry(row)} before the timeout. Expected ${self} to send ${missed} PurgeTombstone, got none`,
       );
   }
 
@@ -193,7 +200,8 @@ export class ProgressRules {
     );
     if (count < expected)
       fail(
-        `Missing hint: ${formatEntry(row)} hasn't been acknowledged by ${silent.join(" or ")}, and the fallback nodes are ${fallbacks.join(", ")}. Expected every retry to send Hints for ${expected} of the replicas, each to a different node, got ${count} (invariant 11)`,
+        anomalies.missingHint.of(row.key, ...silent),
+        `${formatEntry(row)} hasn't been acknowledged by ${silent.join(" or ")}, and the fallback nodes are ${fallbacks.join(", ")}. Expected every retry to send Hints for ${expected} of the replicas, each to a different node, got ${count}`,
       );
   }
 
@@ -221,14 +229,14 @@ export class ProgressRules {
     for (const peer of responders) {
       if (this.#log.isHolder(peer, row) || this.#hasSentSince(get, peer, row.version)) continue;
       fail(
-        `Missing repair: ${this.#log.describeResponses(get)}. Expected ${self} to send ${peer} ${formatRow(row)}, got no such ReplicaWrite (invariant 9)`,
+        anomalies.missingRepair.of(row.key, peer),
+        `${this.#log.describeResponses(get)}. Expected ${self} to send ${peer} ${formatRow(row)}, got no such ReplicaWrite`,
       );
     }
     if (!reply.includesSelf) return;
     const describe = () =>
-      `Missing repair: ${self} was in the read quorum of its own ${formatRequest(request)}, which found ${formatRow(row)}`;
-    if (isOlder(this.#store.getCommitment(row.key)?.row.version, row.version))
-      this.#store.commit({ row, describe, invariant: 9, isVolatile: true });
+      `${self} was in the read quorum of its own ${formatRequest(request)}, which found ${formatRow(row)}`;
+    this.#store.expect({ row, describe, anomaly: anomalies.missingRepair, survivesCrash: false });
   }
 
   #hasSentSince({ request, startMs }: ClientOperation, peer: NodeId, version: Version): boolean {

@@ -1,8 +1,10 @@
 import type { ReadReply, Reply, Request, Row, WriteReply } from "#protocol/04-quorum-store";
+import { fail } from "../../../testkit/index.ts";
 import { formatEntry, formatReply, formatRow, formatVersion } from "../cluster/rows.ts";
+import { anomalies } from "../rules.ts";
 import type { LocalStore } from "./local-store.ts";
 import { type ClientOperation, formatRequest, getWrittenValue, type OperationLog } from "./operations.ts";
-import { fail, lagMs, type RunSetup } from "./setup.ts";
+import { lagMs, type RunSetup } from "./setup.ts";
 import type { VersionRules } from "./versions.ts";
 
 /** The rules for what a coordinator may tell its application. */
@@ -27,8 +29,9 @@ export class ReplyRules {
     node.expectWithin(
       config.timeoutMs + lagMs / 2,
       () => operation.reply !== undefined,
+      anomalies.missedTimeout.of(request.key),
       () =>
-        `The ${config.timeoutMs} ms timeout of ${formatRequest(request)} has expired. Expected a reply, got none (invariant 8)`,
+        `the ${config.timeoutMs} ms timeout of ${formatRequest(request)} has expired. Expected a reply, got none`,
     );
   }
 
@@ -41,18 +44,23 @@ export class ReplyRules {
     const { node, self, config, otherMembers } = this.#setup;
     const operation = this.operations.get(reply.id);
     if (!operation || (operation.request.type === "Get") !== (reply.type === "ReadReply"))
-      fail(`${self} sent ${formatReply(reply)} with ID ${reply.id}, but has no such request (invariant 8)`);
+      fail(
+        anomalies.malformedMessage.of(self),
+        `${self} sent ${formatReply(reply)} with ID ${reply.id}, but has no such request`,
+      );
     const { request, startMs, deadlineMs } = operation;
     if (operation.reply)
       fail(
-        `Duplicate reply: expected exactly one reply to ${formatRequest(request)}, got ${formatReply(operation.reply.message)}, and then ${formatReply(reply)} (invariant 8)`,
-      );
-    if (reply.outcome !== "ok" && node.nowMs < deadlineMs)
-      fail(
-        `Premature timeout: ${formatRequest(request)} began ${node.nowMs - startMs} ms ago, and timeoutMs is ${config.timeoutMs}. Expected ${self} to keep trying, got ${formatReply(reply)} (invariant 8)`,
+        anomalies.secondReply.of(request.key),
+        `expected exactly one reply to ${formatRequest(request)}, got ${formatReply(operation.reply.message)}, and then ${formatReply(reply)}`,
       );
     if (reply.type === "WriteReply") this.#checkWriteReply(operation, reply);
     else if (reply.outcome === "ok") this.#checkReadReply(operation, reply);
+    if (reply.outcome !== "ok" && node.nowMs < deadlineMs)
+      fail(
+        anomalies.prematureTimeout.of(request.key),
+        `${formatRequest(request)} began ${node.nowMs - startMs} ms ago, and timeoutMs is ${config.timeoutMs}. Expected ${self} to keep trying, got ${formatReply(reply)}`,
+      );
     const responders = otherMembers.filter((peer) => this.#log.listResponses(operation, peer).length > 0);
     operation.reply = { message: reply, atMs: node.nowMs, includesSelf: responders.length < config.r };
   }
@@ -63,7 +71,8 @@ export class ReplyRules {
     const row = version ? { key: operation.request.key, version, value } : null;
     if (!this.#log.hasReadQuorum(operation))
       fail(
-        `Read without a quorum: ${this.#log.describeResponses(operation)}. Duplicates and responses to earlier operations don't count. Expected no reply yet, got ${formatReply(reply)} (invariant 4)`,
+        anomalies.readWithoutQuorum.of(operation.request.key),
+        `${this.#log.describeResponses(operation)}. Duplicates and responses to earlier operations don't count. Expected no reply yet, got ${formatReply(reply)}`,
       );
     // The node may have found a write of its own on its disk, before sending it anywhere.
     const isUnseen =
@@ -74,33 +83,40 @@ export class ReplyRules {
     if (row && isUnseen) this.#versions.identify(row, false);
     if ((!row && value !== null) || !this.#log.couldBeNewest(operation, row))
       fail(
-        `Wrong read: ${this.#log.describeResponses(operation)}. Expected the newest row of a read quorum, got ${formatReply(reply)} (invariant 4)`,
+        anomalies.wrongRead.of(operation.request.key),
+        `${this.#log.describeResponses(operation)}. Expected the newest row of a read quorum, got ${formatReply(reply)}`,
       );
     if (config.writeBack && row) this.#checkWriteQuorum(operation, row, reply);
   }
 
   #checkWriteReply(operation: ClientOperation, reply: WriteReply): void {
-    const { self } = this.#setup;
+    const { node, self } = this.#setup;
     const [{ request }, { outcome, version }] = [operation, reply];
-    if ((outcome === "ok") !== Boolean(version))
+    if (outcome === "ok" ? !version : version && node.gradesMinorRules)
       fail(
-        `The outcome of ${formatRequest(request)} is ${outcome}. Expected ${outcome === "ok" ? "a" : "a null"} version in the WriteReply, got ${formatVersion(version)}`,
+        (outcome === "ok" ? anomalies.malformedMessage : anomalies.extraField).of(request.key),
+        `the outcome of ${formatRequest(request)} is ${outcome}. Expected ${outcome === "ok" ? "a" : "a null"} version in the WriteReply, got ${formatVersion(version)}`,
       );
     if (outcome === "unknown") return;
-    const row = version && { key: request.key, version, value: getWrittenValue(request) ?? null };
+    const row =
+      outcome === "ok" && version
+        ? { key: request.key, version, value: getWrittenValue(request) ?? null }
+        : null;
     const own = row && this.#versions.identify(row, true);
     if (row && (!own?.candidates.includes(operation) || own.isReported))
       fail(
-        `Version reused: ${self} acknowledged ${formatRequest(request)} with version ${formatVersion(version)}, which belongs to another write (invariant 5)`,
+        anomalies.reusedVersion.of(request.key),
+        `${self} acknowledged ${formatRequest(request)} with version ${formatVersion(version)}, which belongs to another write`,
       );
     for (const write of this.#log.get(request.key).writes) {
       write.candidates =
         write === own ? [operation] : write.candidates.filter((other) => other !== operation);
       if (write.candidates.length > 0) continue;
       fail(
+        (own ? anomalies.changedVersion : anomalies.falseFailure).of(request.key),
         own
-          ? `Version changed: ${self} sent ${formatRow(write.row)} for ${formatRequest(request)}, but acknowledged it with version ${formatVersion(version)} (invariant 5)`
-          : `${self} had already sent ${formatEntry(write.row)}, so a later read may find it. Expected the outcome unknown, got fail (invariant 7)`,
+          ? `${self} sent ${formatRow(write.row)} for ${formatRequest(request)}, but acknowledged it with version ${formatVersion(version)}`
+          : `${self} had already sent ${formatEntry(write.row)}, so a later read may find it. Expected the outcome unknown, got fail`,
       );
     }
     if (!own) return;
@@ -112,15 +128,15 @@ export class ReplyRules {
   #checkWriteQuorum({ request }: ClientOperation, row: Row, reply: Reply): void {
     const { self, config, otherMembers, isReplica } = this.#setup;
     const missingCount = config.w - otherMembers.filter((peer) => this.#log.isHolder(peer, row)).length;
-    const [anomaly, invariant] =
-      request.type === "Get" ? ["Incomplete write-back", 13] : ["Write without a quorum", 3];
+    const anomaly = request.type === "Get" ? anomalies.incompleteWriteBack : anomalies.writeWithoutQuorum;
     if (missingCount > Number(isReplica))
       fail(
-        `${anomaly}: ${this.#log.describeHolders(row)}. Expected no reply to ${formatRequest(request)} yet, got ${formatReply(reply)} (invariant ${invariant})`,
+        anomaly.of(row.key),
+        `${this.#log.describeHolders(row)}. Expected no reply to ${formatRequest(request)} yet, got ${formatReply(reply)}`,
       );
     if (missingCount <= 0) return;
     const describe = () =>
-      `${self} counted itself toward W = ${config.w} for ${formatEntry(row)} when it replied to ${formatRequest(request)}`;
-    this.#store.commit({ row, describe, invariant });
+      `${self} replied ok to ${formatRequest(request)}, although W = ${config.w} was met only if it had stored ${formatEntry(row)} itself`;
+    this.#store.commit({ row, describe, anomaly });
   }
 }

@@ -1,7 +1,14 @@
 import type { NodeId } from "#lib/sim";
 import type { Hint, HintAck, ReplicaWriteAck, Row } from "#protocol/04-quorum-store";
+import { fail } from "../../../testkit/index.ts";
 import { formatEntry, formatRow, isOlder, rowsEqual, versionsEqual } from "../cluster/rows.ts";
-import { fail, lagMs, type RunSetup, slackMs } from "./setup.ts";
+import { anomalies } from "../rules.ts";
+import { lagMs, type RunSetup, slackMs } from "./setup.ts";
+
+interface Symptom {
+  readonly kind: "hiddenHint" | "undeliveredHint";
+  readonly text: string;
+}
 
 /** A hint that the node has received at least once. */
 interface HeldHint {
@@ -14,6 +21,11 @@ interface HeldHint {
   handoffMs: number;
   /** Whether the intended replica has ever acknowledged this row or a newer one. */
   isDelivered: boolean;
+  /**
+   * The first sign that the hint is missing. In a sloppy quorum, a hint that is neither served nor handed off is a
+   * lost write, so the verdict waits until both have been tried.
+   */
+  symptom?: Symptom;
   /** When such an ack obliged the node to delete the hint. A duplicate hint or a crash may bring it back. */
   deletedMs: number | undefined;
 }
@@ -23,7 +35,6 @@ export class HintStore {
   readonly #setup: RunSetup;
   readonly #held: HeldHint[] = [];
   readonly #open = new Set<{ readonly from: NodeId; readonly held: HeldHint }>();
-  #restartMs = -1;
 
   constructor(setup: RunSetup) {
     this.#setup = setup;
@@ -51,6 +62,7 @@ export class HintStore {
     node.expectWithin(
       0,
       () => !this.#open.has(open),
+      anomalies.missingHintAck.of(hint.key, self),
       () =>
         `${from} sent ${self} ${describeHint(hint)}. Expected a HintAck with that replica, key and version, got none. Duplicate and older hints need one too`,
     );
@@ -80,42 +92,60 @@ export class HintStore {
     const source = candidates.find(({ hint }) => rowsEqual(hint, row));
     if (!source)
       fail(
-        `${self} sent ${to} ${formatEntry(row)}, but has no such hint for it. Expected a handoff to carry a hinted row, unchanged, to its intended replica${this.hasReceived(row) ? "" : " (invariant 5)"}`,
+        (this.hasReceived(row) ? anomalies.misdirectedMessage : anomalies.inventedRow).of(row.key, to),
+        `${self} sent ${to} ${formatEntry(row)}, but has no such hint for it. Expected a handoff to carry a hinted row, unchanged, to its intended replica`,
       );
-    if (source.deletedMs !== undefined && node.nowMs > source.deletedMs + lagMs)
+    if (node.gradesMinorRules && source.deletedMs !== undefined && node.nowMs > source.deletedMs + lagMs)
       fail(
+        anomalies.leftoverHint.of(row.key, to),
         `${self} held ${describeHint(source.hint)}, which acknowledged that version or a newer one ${node.nowMs - source.deletedMs} ms ago. Expected ${self} to delete the hint, but it still sends it`,
       );
-    for (const held of candidates) if (!isOlder(row.version, held.hint.version)) held.handoffMs = node.nowMs;
+    for (const held of candidates.filter(({ hint }) => !isOlder(row.version, hint.version))) {
+      if (held.symptom) report(held.hint, held.symptom);
+      held.handoffMs = node.nowMs;
+    }
   }
 
   /** Checks that a sloppy read sees the hints that the node had acknowledged before it, and still holds. */
   checkReadReply(key: string, row: Row | null, readMs: number): void {
     const { config, self } = this.#setup;
     if (!config.sloppy) return;
-    for (const { hint, ackedMs = readMs, isDelivered } of this.#held) {
-      if (hint.key !== key || ackedMs >= readMs || isDelivered || !isOlder(row?.version, hint.version))
-        continue;
-      fail(
-        `The quorum is sloppy, and ${self} has acknowledged ${describeHint(hint)}, which hasn't been delivered. Expected a ReplicaRead to return that row or a newer one, got ${formatRow(row)} (invariant ${this.#restartMs >= ackedMs ? 2 : 11})`,
-      );
+    for (const held of this.#held) {
+      const { hint, ackedMs = readMs, isDelivered, symptom } = held;
+      if (hint.key !== key || ackedMs >= readMs) continue;
+      const isHidden = !isDelivered && isOlder(row?.version, hint.version);
+      if (isHidden) {
+        const text = `the quorum is sloppy, and ${self} has acknowledged ${describeHint(hint)}, which hasn't been delivered. Expected a ReplicaRead to return that row or a newer one, got ${formatRow(row)}`;
+        this.#addSymptom(held, { kind: "hiddenHint", text });
+      } else if (symptom?.kind === "undeliveredHint") report(hint, symptom);
     }
+  }
+
+  #addSymptom(held: HeldHint, symptom: Symptom): void {
+    const { hint } = held;
+    if (!this.#setup.config.sloppy) report(hint, symptom);
+    held.symptom ??= symptom;
+    if (held.symptom.kind === symptom.kind) return;
+    const { text } = symptom.kind === "hiddenHint" ? symptom : held.symptom;
+    fail(
+      anomalies.lostHint.of(hint.key, hint.intendedReplica),
+      `${text}. It has also stopped handing that hint off`,
+    );
   }
 
   checkProgress(): void {
     const { node, config, self } = this.#setup;
-    for (const { hint, ackedMs, handoffMs, isDelivered } of this.#held) {
+    for (const held of this.#held) {
+      const { hint, ackedMs, handoffMs, isDelivered } = held;
       if (ackedMs === undefined || isDelivered || node.nowMs - handoffMs <= config.handoffMs + slackMs)
         continue;
-      fail(
-        `Undelivered hint: ${self} accepted ${describeHint(hint)}, which hasn't acknowledged that version. Expected a ReplicaWrite to ${hint.intendedReplica} every ${config.handoffMs} ms, got none for ${node.nowMs - handoffMs} ms (invariant 11)`,
-      );
+      const text = `${self} accepted ${describeHint(hint)}, which hasn't acknowledged that version. Expected a ReplicaWrite to ${hint.intendedReplica} every ${config.handoffMs} ms, got none for ${node.nowMs - handoffMs} ms`;
+      this.#addSymptom(held, { kind: "undeliveredHint", text });
     }
   }
 
   onStart(): void {
     this.#open.clear();
-    if (this.#held.length > 0) this.#restartMs = this.#setup.node.nowMs;
     for (const held of this.#held) {
       held.handoffMs = this.#setup.node.nowMs;
       held.deletedMs = undefined;
@@ -125,4 +155,8 @@ export class HintStore {
 
 function describeHint(hint: Hint): string {
   return `a hint of ${formatEntry(hint)} for ${hint.intendedReplica}`;
+}
+
+function report(hint: Hint, { kind, text }: Symptom): never {
+  fail(anomalies[kind].of(hint.key, hint.intendedReplica), text);
 }

@@ -33,6 +33,6 @@ export function findNewest(rows: readonly (Row | null)[]): Row | null {
 
 export function formatResponses(responses: readonly ReadResponse[]): string {
   return (
-    responses.map(({ node, row }) => `${node} has ${formatRow(row)}`).join(", ") || "No replica has responded"
+    responses.map(({ node, row }) => `${node} has ${formatRow(row)}`).join(", ") || "no replica has responded"
   );
 }

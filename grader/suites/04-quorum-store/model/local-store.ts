@@ -1,29 +1,40 @@
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { ReplicaRead, ReplicaReadReply, ReplicaWriteAck, Row, Version } from "#protocol/04-quorum-store";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { fail } from "../../../testkit/index.ts";
 import {
   formatEntry,
   formatRow,
   formatVersion,
+  isNewerThan,
   isOlder,
   quoteIfAmbiguous,
   rowsEqual,
   toRow,
   versionsEqual,
 } from "../cluster/rows.ts";
+import { anomalies } from "../rules.ts";
 import type { HintStore } from "./hint-store.ts";
-import { fail, getOrCreate, lagMs, type RunSetup, slackMs } from "./setup.ts";
+import { getOrCreate, lagMs, type RunSetup, slackMs } from "./setup.ts";
 
-/** The node's obligation to have a row, or a newer one. */
+/** A row that the node has vouched for, so that it must have that row or a newer one. */
 export interface Commitment {
   readonly row: Row;
-  /** What the node did, as the start of a sentence. */
+  /** What the node did, as a clause. */
   readonly describe: () => string;
-  /** The invariant at stake, if the symptom doesn't determine it. */
-  readonly invariant?: number;
-  /** Whether a crash releases the node from it. */
-  readonly isVolatile?: boolean;
-  readonly incarnation: number;
+  /** The anomaly if the row turns out never to have been stored, where the symptom doesn't determine it. */
+  anomaly?: DeclaredAnomaly | undefined;
+  /** The last incarnation that is known to have had the row. */
+  incarnation: number;
+  /** The older rows that have reached that incarnation since it last showed the row. They may have replaced it. */
+  threats: Row[];
+}
+
+/** A row that the node ought to have stored, but hasn't vouched for. No other rule may assume that it did. */
+interface Expectation extends Pick<Commitment, "row" | "describe"> {
+  readonly anomaly: DeclaredAnomaly;
+  readonly survivesCrash: boolean;
 }
 
 /** The grace period of a tombstone that every replica has. */
@@ -38,8 +49,8 @@ interface GracePeriod {
 interface KeyState {
   /** The rows that the node has received or created, and so could have stored. */
   readonly known: Row[];
-  /** In ascending order of version. */
-  commitments: Commitment[];
+  commitment?: Commitment;
+  expectations: readonly Expectation[];
   readonly gracePeriods: GracePeriod[];
   /** The last time at which the node could have stored a tombstone that it had already purged. */
   rewriteMs: number;
@@ -50,6 +61,7 @@ interface OpenRead {
   readonly read: ReplicaRead;
   readonly atMs: number;
   readonly commitment: Commitment | undefined;
+  readonly expectations: readonly Expectation[];
 }
 
 /**
@@ -72,7 +84,7 @@ export class LocalStore {
   #get(key: string): KeyState {
     return getOrCreate(this.#keys, key, () => ({
       known: [],
-      commitments: [],
+      expectations: [],
       gracePeriods: [],
       rewriteMs: 0,
     }));
@@ -80,6 +92,12 @@ export class LocalStore {
 
   learn(row: Row): void {
     if (!this.knows(row)) this.#get(row.key).known.push(toRow(row));
+    const commitment = this.getCommitment(row.key);
+    if (
+      commitment?.incarnation === this.#setup.node.incarnation &&
+      isOlder(row.version, commitment.row.version)
+    )
+      commitment.threats.push(row);
   }
 
   knows(row: Row): boolean {
@@ -90,21 +108,28 @@ export class LocalStore {
     return this.#get(key).known;
   }
 
-  commit(commitment: Omit<Commitment, "incarnation">): void {
+  commit(commitment: Omit<Commitment, "incarnation" | "threats">): void {
     const { key, version } = commitment.row;
-    const { commitments } = this.#get(key);
-    if (commitments.some(({ row, isVolatile }) => !isVolatile && !isOlder(row.version, version))) return;
-    const position = commitments.findLastIndex(({ row }) => !isOlder(version, row.version)) + 1;
-    commitments.splice(position, 0, { ...commitment, incarnation: this.#setup.node.incarnation });
+    const state = this.#get(key);
+    if (isOlder(state.commitment?.row.version, version))
+      state.commitment = { ...commitment, incarnation: this.#setup.node.incarnation, threats: [] };
+  }
+
+  expect(expectation: Expectation): void {
+    const state = this.#get(expectation.row.key);
+    const isKnown = state.expectations.some(
+      ({ row, anomaly }) => anomaly === expectation.anomaly && rowsEqual(row, expectation.row),
+    );
+    if (!isKnown) state.expectations = [...state.expectations, expectation];
   }
 
   /** Returns the strongest commitment for a key, even if its row has since been purged. */
   getCommitment(key: string): Commitment | undefined {
-    return this.#get(key).commitments.at(-1);
+    return this.#get(key).commitment;
   }
 
   /** Returns the oldest version that a commitment still allows the node to have, or null for no row. */
-  getFloor(commitment: Commitment | undefined): Version | null {
+  getFloor(commitment: Pick<Commitment, "row"> | undefined): Version | null {
     if (!commitment) return null;
     const { key, version } = commitment.row;
     const mayBePurged = this.#get(key).gracePeriods.some(
@@ -159,8 +184,9 @@ export class LocalStore {
     node.expectWithin(
       0,
       () => !this.#openWrites.has(open),
+      anomalies.missingAck.of(row.key, self),
       () =>
-        `${from} sent ${self} a ReplicaWrite of ${formatEntry(row)}. Expected a ReplicaWriteAck, got none. A replica acknowledges every write, even a duplicate or an older one (invariant 8)`,
+        `${from} sent ${self} a ReplicaWrite of ${formatEntry(row)}. Expected a ReplicaWriteAck, got none. A replica acknowledges every write, even a duplicate or an older one`,
     );
   }
 
@@ -172,7 +198,8 @@ export class LocalStore {
     const row = open?.row ?? this.listKnown(key).find((known) => versionsEqual(known.version, version));
     if (!row)
       fail(
-        `${self} sent ${to} a ReplicaWriteAck for ${quoteIfAmbiguous(key)} ${formatVersion(version)}, a write that it never received (invariant 2)`,
+        anomalies.phantomAck.of(key, self),
+        `${self} sent ${to} a ReplicaWriteAck for ${quoteIfAmbiguous(key)} ${formatVersion(version)}, a write that it never received`,
       );
     if (open) this.#openWrites.delete(open);
     this.commit({ row, describe: () => `${self} acknowledged ${formatEntry(row)}` });
@@ -180,66 +207,85 @@ export class LocalStore {
 
   onRead(from: NodeId, read: ReplicaRead): void {
     const { node, self } = this.#setup;
-    const open = { from, read, atMs: node.nowMs, commitment: this.getCommitment(read.key) };
+    const { commitment, expectations } = this.#get(read.key);
+    const open = { from, read, atMs: node.nowMs, commitment, expectations };
     this.#openReads.add(open);
     node.expectWithin(
       0,
       () => !this.#openReads.has(open),
+      anomalies.missingResponse.of(read.key, self),
       () =>
-        `${from} sent ${self} a ReplicaRead for ${quoteIfAmbiguous(read.key)}. Expected a ReplicaReadReply with its opId and key, got none (invariant 8)`,
+        `${from} sent ${self} a ReplicaRead for ${quoteIfAmbiguous(read.key)}. Expected a ReplicaReadReply with its opId and key, got none`,
     );
   }
 
   checkReadReply(to: NodeId, { opId, key, row }: ReplicaReadReply): void {
-    const { self } = this.#setup;
+    const { node, self } = this.#setup;
     const open = [...this.#openReads].find(
       ({ from, read }) => from === to && read.opId === opId && read.key === key,
     );
     if (!open) return;
     this.#openReads.delete(open);
     const extraField = Object.keys(row ?? {}).find((name) => !["key", "version", "value"].includes(name));
-    if (extraField !== undefined)
+    if (node.gradesMinorRules && extraField !== undefined)
       fail(
-        `The row in ${self}'s ReplicaReadReply has an extra field, "${extraField}". Expected only key, version and value`,
+        anomalies.extraField.of(key),
+        `the row in ${self}'s ReplicaReadReply has an extra field, "${extraField}". Expected only key, version and value`,
       );
     if (row !== null && (row?.key !== key || !this.knows(row)))
       fail(
-        `${self} responded to a ReplicaRead for ${quoteIfAmbiguous(key)} with ${formatValue(row)}. Expected null or a row that was written to that key (invariant 5)`,
+        (row?.key === key ? anomalies.inventedRow : anomalies.keyCollision).of(key, self),
+        `${self} responded to a ReplicaRead for ${quoteIfAmbiguous(key)} with ${formatValue(row)}. Expected null or a row that was written to that key`,
       );
-    this.#checkCommitment(open.commitment, row);
+    if (open.commitment) this.#checkCommitment(open.commitment, row);
+    const unmet = open.expectations.find((expectation) =>
+      isNewerThan(this.getFloor(expectation), row?.version),
+    );
+    if (unmet) fail(unmet.anomaly.of(key, self), `${unmet.describe()}. ${describeOutcome(row)}`);
     this.#hints.checkReadReply(key, row, open.atMs);
     if (!row || this.#hints.hasReceived(row)) return;
     this.#checkPurged(row, open.atMs);
     this.commit({ row, describe: () => `${self} returned ${formatEntry(row)} to a reader` });
   }
 
-  #checkCommitment(commitment: Commitment | undefined, actual: Row | null): void {
-    const floor = this.getFloor(commitment);
-    if (!commitment || !floor || !isOlder(actual?.version, floor)) return;
-    const { node, config } = this.#setup;
-    const { row } = commitment;
+  #checkCommitment(commitment: Commitment, actual: Row | null): void {
+    const { node, self, config } = this.#setup;
+    const { row, anomaly, threats } = commitment;
+    if (!isNewerThan(this.getFloor(commitment), actual?.version)) {
+      // Nothing that has happened so far can be blamed for a later loss.
+      Object.assign(commitment, { anomaly: undefined, incarnation: node.incarnation, threats: [] });
+      return;
+    }
+    const outcome = describeOutcome(actual);
+    if (!anomaly && actual && threats.some((threat) => rowsEqual(threat, actual)))
+      fail(
+        anomalies.regressedReplica.of(row.key, self),
+        `${commitment.describe()}, and later received the older row ${formatRow(actual)}. ${outcome}`,
+      );
     const hasCrashed = commitment.incarnation !== node.incarnation;
     const history = `${commitment.describe()}${hasCrashed ? ", and later crashed and restarted" : ""}`;
-    const outcome = `Expected a ReplicaRead to return that row or a newer one, got ${formatRow(actual)}`;
-    if (commitment.invariant !== undefined)
-      fail(`${history}. ${outcome} (invariant ${commitment.invariant})`);
+    if (anomaly) fail(anomaly.of(row.key, self), `${history}. ${outcome}`);
     const endMs = this.#findGracePeriod(row)?.earliestMs ?? Number.POSITIVE_INFINITY;
     if (row.value === null && !actual && (Number.isFinite(endMs) || !hasCrashed)) {
       const status = Number.isFinite(endMs)
         ? `Its ${config.graceMs} ms grace period has ${endMs - node.nowMs} ms left`
         : "Its grace period hasn't started";
-      fail(`Premature purge: ${history}. ${status}. ${outcome} (invariant 10)`);
+      fail(anomalies.shortGracePeriod.of(row.key, self), `${history}. ${status}. ${outcome}`);
     }
-    fail(`Lost write: ${history}. ${outcome} (invariant ${hasCrashed ? 2 : 6})`);
+    fail(
+      (hasCrashed ? anomalies.lostWrite : anomalies.regressedReplica).of(row.key, self),
+      `${history}. ${outcome}`,
+    );
   }
 
   #checkPurged(row: Row, readMs: number): void {
-    const { self, config } = this.#setup;
+    const { self, config, gradesPurges } = this.#setup;
     const period = this.#findGracePeriod(row);
-    if (period?.latestMs === undefined || readMs <= period.latestMs) return;
+    if (!gradesPurges || period?.latestMs === undefined || readMs <= period.latestMs) return;
     if (this.#get(row.key).rewriteMs + lagMs >= period.earliestMs) return;
     fail(
-      `Missing purge: the ${config.graceMs} ms grace period of ${formatEntry(row)} ended ${readMs - period.latestMs + slackMs} ms ago. Expected ${self} to have no row for the key, but it still has the tombstone`,
+      anomalies.missingPurge.of(row.key, self),
+      `the ${config.graceMs} ms grace period of ${formatEntry(row)} ended ${readMs - period.latestMs + slackMs} ms ago. Expected ${self} to have no row for the key, but it still has the tombstone`,
     );
   }
 
@@ -247,8 +293,12 @@ export class LocalStore {
     this.#openReads.clear();
     this.#openWrites.clear();
     for (const state of this.#keys.values()) {
-      state.commitments = state.commitments.filter(({ isVolatile }) => !isVolatile);
+      state.expectations = state.expectations.filter(({ survivesCrash }) => survivesCrash);
       for (const period of state.gracePeriods) period.latestMs = undefined;
     }
   }
+}
+
+function describeOutcome(actual: Row | null): string {
+  return `Expected a ReplicaRead to return that row or a newer one, got ${formatRow(actual)}`;
 }

@@ -22,7 +22,7 @@ export interface ClientOperation {
   readonly request: Request;
   readonly startMs: number;
   readonly deadlineMs: number;
-  /** What the node had committed itself to storing when the request arrived. */
+  /** The row that the node had vouched for when the request arrived. */
   readonly commitment: Commitment | undefined;
   /** The highest counter that the node had used for the key by then. */
   readonly usedCounter: number;
@@ -169,8 +169,7 @@ export class OperationLog {
       return rows.size > 0 ? [`${peer} returned ${[...rows].join(" and ")}`] : [];
     });
     const { commitment } = operation;
-    const floor =
-      commitment && this.#store.getFloor(commitment) ? ` with at least ${formatRow(commitment.row)}` : "";
+    const floor = commitment && this.#store.getFloor(commitment) ? `. Earlier, ${commitment.describe()}` : "";
     const local = isReplica ? `${self} is a replica${floor}` : `${self} isn't a replica`;
     return `R is ${config.r}, and ${local}. In the read phase of ${formatRequest(operation.request)}, ${clauses.join(", ") || "no other node responded"}`;
   }

@@ -1,10 +1,18 @@
 import type { Exercise, Row } from "#protocol/04-quorum-store";
-import { type Choices, type ObjectModel, vary } from "../../../testkit/index.ts";
-import { formatRow, quoteIfAmbiguous, rowsEqual, trickyKeys, versionsEqual } from "../cluster/rows.ts";
+import { type Choices, fail, type ObjectModel, vary } from "../../../testkit/index.ts";
+import {
+  formatRow,
+  isNewerThan,
+  quoteIfAmbiguous,
+  rowsEqual,
+  trickyKeys,
+  versionsEqual,
+} from "../cluster/rows.ts";
+import { anomalies } from "../rules.ts";
 import { ReplicaPair } from "../unit/6-pair-harness.ts";
 import { createVersionSource, findNewest } from "./inputs.ts";
 import { drawString } from "./peers.ts";
-import { fail, getOrCreate } from "./setup.ts";
+import { getOrCreate } from "./setup.ts";
 
 /** Two replicas that receive different writes. After one clean round from each, both must have the newest rows. */
 export function createPairModel({ Replica }: Exercise, random: Choices): ObjectModel {
@@ -35,15 +43,18 @@ export function createPairModel({ Replica }: Exercise, random: Choices): ObjectM
     const starter = random.int(2);
     pair.runAntiEntropy(starter);
     pair.runAntiEntropy(1 - starter);
-    for (const harness of pair.harnesses) {
+    for (const [side, harness] of pair.harnesses.entries()) {
       const crashes = random.chance(0.3);
       if (crashes) harness.crashAndRestart();
       const after = harness.readRows(keys);
       for (const [i, key] of keys.entries()) {
         const expected = findNewest(written.get(key) ?? []);
         if (rowsEqual(after[i], expected)) continue;
+        const loss = crashes ? anomalies.lostWrite : anomalies.regressedReplica;
+        const hasRegressed = isNewerThan(before[side]?.[i]?.version, after[i]?.version);
         fail(
-          `Replicas didn't converge: for ${quoteIfAmbiguous(key)}, n1 had ${formatRow(before[0]?.[i])} and n2 had ${formatRow(before[1]?.[i])}. Each started a round, n${starter + 1} first${crashes ? `, and then ${harness.self} crashed and restarted` : ""}. Expected ${harness.self} to have the newest row written, ${formatRow(expected)}, got ${formatRow(after[i])} (invariant 12)`,
+          (hasRegressed ? loss : anomalies.divergence).of(key, harness.self),
+          `for ${quoteIfAmbiguous(key)}, n1 had ${formatRow(before[0]?.[i])} and n2 had ${formatRow(before[1]?.[i])}. Each started a round, n${starter + 1} first${crashes ? `, and then ${harness.self} crashed and restarted` : ""}. Expected ${harness.self} to have the newest row written, ${formatRow(expected)}, got ${formatRow(after[i])}`,
         );
       }
     }

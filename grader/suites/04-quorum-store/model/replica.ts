@@ -11,6 +11,7 @@ export function checkReplica(work: Exercise, features: Features, runs = 40): voi
   checkNode<Message>((random, node) => new ReplicaModel(work, features, random, node), {
     runs,
     steps: features.focus ? 10 : 20,
+    gradesMinorRules: features.gradesMinorRules ?? false,
   });
 }
 
@@ -81,6 +82,7 @@ class ReplicaModel implements NodeModel<Message> {
   check(): void {
     const { node, keys } = this.#setup;
     this.#contract.checkProgress();
+    this.#workload.readDoubtfulKeys();
     if (node.incarnation === this.#probedIncarnation) return;
     this.#probedIncarnation = node.incarnation;
     for (const key of keys) this.#workload.read(key);

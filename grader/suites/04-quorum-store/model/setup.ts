@@ -1,13 +1,6 @@
 import type { NodeId } from "#lib/sim";
 import type { Message, ReplicaConfig } from "#protocol/04-quorum-store";
-import {
-  AssertionFailure,
-  type Choices,
-  drawKeys,
-  drawNodeIds,
-  maxBatchMs,
-  type NodeDriver,
-} from "../../../testkit/index.ts";
+import { type Choices, drawKeys, drawNodeIds, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { trickyKeys } from "../cluster/rows.ts";
 
 /** The longest that a node's messages may lag behind its inputs, since it may batch both. */
@@ -31,6 +24,9 @@ export interface Features {
   readonly sloppy?: number;
   readonly antiEntropy?: number;
   readonly writeBack?: number;
+  /** Whether a purge that is due must happen. That is a cost, which only 04.4 teaches. */
+  readonly gradesPurges?: boolean;
+  readonly gradesMinorRules?: boolean;
 }
 
 /** Everything that stays the same during a run. */
@@ -48,6 +44,7 @@ export interface RunSetup {
   readonly hasDeletes: boolean;
   /** Whether the configuration lets tombstones be purged. */
   readonly isPurging: boolean;
+  readonly gradesPurges: boolean;
   readonly keys: readonly string[];
 }
 
@@ -99,13 +96,9 @@ export function drawSetup(random: Choices, node: NodeDriver<Message>, features: 
     isReplica,
     hasDeletes,
     isPurging: hasGracePeriod && !hasHints,
+    gradesPurges: features.gradesPurges ?? false,
     keys: random.chance(0.4) ? random.shuffle(trickyKeys).slice(0, keyCount) : drawKeys(random, keyCount),
   };
-}
-
-/** Fails the test. Unlike `assertThat`, it lets the caller build the message only when it is needed. */
-export function fail(message: string): never {
-  throw new AssertionFailure(message);
 }
 
 /** Returns the map's entry for a key, creating it if necessary. */

@@ -1,5 +1,8 @@
+import type { Anomaly } from "#lib/sim";
 import type { Row } from "#protocol/04-quorum-store";
+import { fail } from "../../../testkit/index.ts";
 import { formatEntry, formatRow, formatVersion, isOlder, versionsEqual } from "../cluster/rows.ts";
+import { anomalies } from "../rules.ts";
 import type { LocalStore } from "./local-store.ts";
 import {
   type ClientOperation,
@@ -8,7 +11,9 @@ import {
   type OperationLog,
   type WritePhase,
 } from "./operations.ts";
-import { fail, type RunSetup } from "./setup.ts";
+import type { RunSetup } from "./setup.ts";
+
+type Problem = readonly [anomaly: Anomaly, text: string];
 
 /** The rules for the versions that a coordinator chooses. */
 export class VersionRules {
@@ -30,7 +35,8 @@ export class VersionRules {
     if (row.version.node !== self) {
       if (this.#store.knows(row)) return undefined;
       fail(
-        `${self} sent ${formatEntry(row)}, which it never received. Expected a row to keep its original version and value, and a new write's version to have the node ID ${self} (invariant 5)`,
+        anomalies.inventedRow.of(row.key),
+        `${self} sent ${formatEntry(row)}, which it never received. Expected a row to keep its original version and value, and a new write's version to have the node ID ${self}`,
       );
     }
     const { writes } = this.#log.get(row.key);
@@ -38,7 +44,8 @@ export class VersionRules {
     if (!write) return this.#addWrite(row, isWriting);
     if (write.row.value !== row.value)
       fail(
-        `Version reused: ${self} sent ${formatEntry(row)}, but that version belongs to ${formatRow(write.row)} (invariant 5)`,
+        anomalies.reusedVersion.of(row.key),
+        `${self} sent ${formatEntry(row)}, but that version belongs to ${formatRow(write.row)}`,
       );
     return write;
   }
@@ -51,7 +58,7 @@ export class VersionRules {
     const plausible = isFresh ? live : origins;
     const problems = plausible.map((operation) => this.#findProblem(operation, row));
     const candidates = plausible.filter((_, i) => problems[i] === undefined);
-    if (candidates.length === 0) fail(problems.at(-1) as string);
+    if (candidates.length === 0) fail(...(problems.at(-1) as Problem));
     const write: WritePhase = {
       row,
       startMs: this.#setup.node.nowMs,
@@ -73,12 +80,16 @@ export class VersionRules {
     const { operations, writes } = this.#log.get(row.key);
     const matching = operations.filter(({ request }) => getWrittenValue(request) === row.value);
     if (matching.length === 0)
-      fail(`${self} created ${formatEntry(row)}, which none of its clients wrote (invariant 5)`);
+      fail(
+        anomalies.inventedRow.of(row.key),
+        `${self} created ${formatEntry(row)}, which none of its clients wrote`,
+      );
     const earlier = writes.filter((write) => write.row.value === row.value);
     const { request } = matching.at(-1) as ClientOperation;
     if (earlier.length >= matching.length)
       fail(
-        `Version changed: ${self} gave ${formatRequest(request)} the version ${formatVersion(earlier.at(-1)?.row.version)}, and has now used ${formatVersion(row.version)} for it. Expected each write to keep one version (invariant 5)`,
+        anomalies.changedVersion.of(row.key),
+        `${self} gave ${formatRequest(request)} the version ${formatVersion(earlier.at(-1)?.row.version)}, and has now used ${formatVersion(row.version)} for it. Expected each write to keep one version`,
       );
     const possible = matching.filter(({ reply }) => reply?.message.outcome !== "fail");
     const origins = possible.filter(
@@ -87,24 +98,37 @@ export class VersionRules {
     );
     if (earlier.length >= possible.length || origins.length === 0)
       fail(
-        `A failed write took effect: ${self} reported fail for ${formatRequest(request)}, and has now sent ${formatEntry(row)} (invariant 7)`,
+        anomalies.falseFailure.of(row.key),
+        `${self} reported fail for ${formatRequest(request)}, and has now sent ${formatEntry(row)}`,
       );
     return origins;
   }
 
   /** Says why an operation can't have chosen a row's version, or returns undefined if it can. */
-  #findProblem(operation: ClientOperation, { version }: Row): string | undefined {
+  #findProblem(operation: ClientOperation, { key, version }: Row): Problem | undefined {
     const { self, isPurging } = this.#setup;
     const { request, usedCounter, commitment } = operation;
-    const actual = `got ${formatVersion(version)} (invariant 5)`;
+    const actual = `got ${formatVersion(version)}`;
     if (!this.#log.hasReadQuorum(operation))
-      return `Write without a read quorum: ${this.#log.describeResponses(operation)}. Expected ${self} to wait before choosing a version, ${actual}`;
+      return [
+        anomalies.prematureVersion.of(key),
+        `${this.#log.describeResponses(operation)}. Expected ${self} to wait before choosing a version, ${actual}`,
+      ];
     if (!this.#log.hasReadQuorum(operation, (other) => (other?.counter ?? 0) < version.counter))
-      return `Version too low: ${this.#log.describeResponses(operation)}. Expected a positive counter above all those in the read quorum, ${actual}`;
+      return [
+        anomalies.lowVersion.of(key),
+        `${this.#log.describeResponses(operation)}. Expected a positive counter above all those in the read quorum, ${actual}`,
+      ];
     if (version.counter <= usedCounter)
-      return `Version too low: ${self} had already used counter ${usedCounter} for the key. Expected a higher one for ${formatRequest(request)}, ${actual}`;
+      return [
+        anomalies.lowVersion.of(key),
+        `${self} had already used counter ${usedCounter} for the key. Expected a higher one for ${formatRequest(request)}, ${actual}`,
+      ];
     if (isPurging && commitment && !isOlder(commitment.row.version, version))
-      return `Counter forgotten: ${commitment.describe()}. Even after a purge, expected a newer version for ${formatRequest(request)}, ${actual}`;
+      return [
+        anomalies.forgottenCounter.of(key),
+        `${commitment.describe()}. Even after a purge, expected a newer version for ${formatRequest(request)}, ${actual}`,
+      ];
     return undefined;
   }
 

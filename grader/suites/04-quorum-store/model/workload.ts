@@ -1,11 +1,12 @@
 import { app } from "#lib/sim";
 import type { Message, Request, Row } from "#protocol/04-quorum-store";
-import { type NodeModel, vary } from "../../../testkit/index.ts";
+import { fail, type NodeModel, vary } from "../../../testkit/index.ts";
 import { formatEntry, formatReply, isOlder } from "../cluster/rows.ts";
+import { anomalies } from "../rules.ts";
 import type { ReplicaContract } from "./contract.ts";
 import { formatRequest } from "./operations.ts";
 import { drawString, type Peers } from "./peers.ts";
-import { type Features, fail, type RunSetup, slackMs } from "./setup.ts";
+import { type Features, type RunSetup, slackMs } from "./setup.ts";
 
 /** The events of a run. Some string several steps together, to reach states that single steps rarely would. */
 export class Workload {
@@ -62,6 +63,7 @@ export class Workload {
 
   #request(type: Request["type"], key: string): void {
     const { random, node } = this.#setup;
+    this.readDoubtfulKeys();
     // The application numbers its requests from 1 again after a crash.
     const id = this.#contract.replies.operations.size + 1;
     if (type !== "Put") return node.deliver(app, { type, id, key });
@@ -144,7 +146,8 @@ export class Workload {
     for (const { request, reply, hasCrashed } of pending) {
       if (hasCrashed || reply?.message.outcome === "ok") continue;
       fail(
-        `Every replica has been reachable for ${ms} ms. Expected ${formatRequest(request)} to succeed, got ${formatReply(reply?.message)} (invariant 8)`,
+        anomalies.stalledOperation.of(request.key),
+        `every replica has been reachable for ${ms} ms. Expected ${formatRequest(request)} to succeed, got ${formatReply(reply?.message)}`,
       );
     }
   }
@@ -183,6 +186,14 @@ export class Workload {
     node.deliver("p", { type: "ReplicaRead", opId: vary(`p${++this.#probeCount}`), key });
   }
 
+  /** Reads the keys whose rows are in doubt, so that a later crash or operation isn't blamed for a missing one. */
+  readDoubtfulKeys(): void {
+    for (const key of this.#setup.keys) {
+      const commitment = this.#contract.store.getCommitment(key);
+      if (commitment?.anomaly || commitment?.threats.length) this.read(key);
+    }
+  }
+
   #hint(key: string): void {
     const { random, node, config, otherReplicas } = this.#setup;
     const row = this.#cluster.drawRow(key);
@@ -199,6 +210,7 @@ export class Workload {
     this.read(key);
     this.#acknowledge(random.pick([other, other, hinted]));
     node.advance(config.handoffMs + 2 * slackMs);
+    this.read(key);
   }
 
   /** Has a replica acknowledge a row, as it would if the node had written it in another role. */

@@ -2,6 +2,7 @@ import { canonical } from "#lib/sim";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
 import { assertThat, vary } from "../../../testkit/index.ts";
 import { baseConfig, makeRow, trickyKeys } from "../cluster/rows.ts";
+import { anomalies } from "../rules.ts";
 import { ReplicaHarness } from "./replica-harness.ts";
 
 /** Rounds are far apart, so that one starts only when the test waits for it. */
@@ -60,7 +61,8 @@ export class ReplicaPair {
     for (let hop = 0; !isQuiet(); hop++) {
       assertThat(
         hop < maxHops,
-        `n1 and n2 have exchanged ${this.messageCount} messages, and their round of anti-entropy hasn't ended (invariant 12)`,
+        anomalies.endlessRound.of("n1", "n2"),
+        `n1 and n2 have exchanged ${this.messageCount} messages, and their round of anti-entropy hasn't ended`,
       );
       const side = (starter + hop) % 2;
       const [sender, receiver] = [this.harnesses[side], this.harnesses[1 - side]] as [

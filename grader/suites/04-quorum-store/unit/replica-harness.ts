@@ -2,6 +2,7 @@ import { app, type NodeId, type SentMessage } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig, Reply, Row } from "#protocol/04-quorum-store";
 import { assertThat, maxBatchMs, RestartableHarness } from "../../../testkit/index.ts";
 import { isOlder, toRow } from "../cluster/rows.ts";
+import { anomalies } from "../rules.ts";
 
 type Sent = SentMessage<Message>;
 
@@ -95,7 +96,8 @@ export class ReplicaHarness extends RestartableHarness<Message> {
     const missing = keys.find((key) => !rowByKey.has(key));
     assertThat(
       missing === undefined,
-      `p sent ${this.self} a ReplicaRead for ${JSON.stringify(missing)}. Expected a ReplicaReadReply, got none (invariant 8)`,
+      anomalies.missingResponse.of(this.self, missing),
+      `p sent ${this.self} a ReplicaRead for ${JSON.stringify(missing)}. Expected a ReplicaReadReply, got none`,
     );
     return keys.map((key) => rowByKey.get(key) ?? null);
   }
