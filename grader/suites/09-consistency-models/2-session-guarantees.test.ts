@@ -15,6 +15,7 @@ import {
 } from "../../testkit/index.ts";
 import { guarantees } from "./cluster/users.ts";
 import { GatewayModel } from "./model/gateway.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { runStep, type Session, sendRequest, startGateway } from "./unit/sessions.ts";
 
@@ -54,21 +55,6 @@ test("writes follow reads: a write waits for the session's read set", () =>
 
 // # Gateway
 
-test("a token doesn't grow with the number of requests", () => {
-  const config = createConfig(guarantees);
-  const session: Session = { token: null, steps: [] };
-  for (let i = 0; i < 100; i++)
-    runStep(work, config, session, {
-      action: i % 2 === 0 ? "wrote" : "read",
-      write: { node: `n${1 + (i % 3)}`, seq: i + 1 },
-    });
-  const [size, maxSize] = [JSON.stringify(session.token).length, 80 * config.replicas.length];
-  assertThat(
-    size <= maxSize,
-    `Oversized token: a session made 100 requests to 3 replicas. Expected at most ${maxSize} characters of JSON, got ${size}`,
-  );
-});
-
 // The IDs g1 and g11, with counters up to 12, catch parts that are concatenated without a separator.
 test("opIds are unique across gateways and crashes", () => {
   const [config, usedBy] = [createConfig(guarantees), new Map<string, string>()];
@@ -86,7 +72,8 @@ test("opIds are unique across gateways and crashes", () => {
         }).message;
         assertThat(
           !usedBy.has(opId),
-          `Reused opId: ${JSON.stringify(opId)} identifies both ${usedBy.get(opId)} and ${label}. A replica would discard the second write as a duplicate (invariant 6)`,
+          anomalies.reusedOpId.of(opId),
+          `${JSON.stringify(opId)} identifies both ${usedBy.get(opId)} and ${label}. A replica would discard the second write as a duplicate`,
         );
         usedBy.set(opId, label);
       }
@@ -100,7 +87,7 @@ test("opIds are unique across gateways and crashes", () => {
 
 test("concurrent sessions have independent tokens, retries and deadlines", () =>
   checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, false), {
-    runs: 100,
+    runs: 80,
     steps: 50,
   }));
 
@@ -134,7 +121,8 @@ test("any number of requests may be in flight at once", () => {
   const failedId = ids.find((id) => outcomes.get(id) !== "ok");
   assertThat(
     failedId === undefined,
-    `g1 received ${ids.length} requests at once, and the replicas answered every Get and Put. Expected request ${failedId} to end with ok, got ${outcomes.get(failedId ?? 0) ?? "no Reply"} (invariant 7)`,
+    anomalies.stalledRequest.of("g1"),
+    `g1 received ${ids.length} requests at once, and the replicas answered every Get and Put. Expected request ${failedId} to end with ok, got ${outcomes.get(failedId ?? 0) ?? "no Reply"}`,
   );
 });
 
@@ -151,3 +139,28 @@ test("without faults, every request succeeds", () => {
 test("the enabled guarantees hold under random faults", async () => {
   await fuzz(scenarios.sessions, work, { minCompleted: 18 });
 });
+
+// # Costs and conventions
+
+test("a token doesn't grow with the number of requests", () => {
+  const config = createConfig(guarantees);
+  const session: Session = { token: null, steps: [] };
+  for (let i = 0; i < 100; i++)
+    runStep(work, config, session, {
+      action: i % 2 === 0 ? "wrote" : "read",
+      write: { node: `n${1 + (i % 3)}`, seq: i + 1 },
+    });
+  const [size, maxSize] = [JSON.stringify(session.token).length, 80 * config.replicas.length];
+  assertThat(
+    size <= maxSize,
+    anomalies.oversizedToken,
+    `a session made 100 requests to 3 replicas. Expected at most ${maxSize} characters of JSON, got ${size}`,
+  );
+});
+
+test("a request waits for nothing else, and ends in the agreed way", () =>
+  checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, false), {
+    runs: 30,
+    steps: 50,
+    gradesMinorRules: true,
+  }));

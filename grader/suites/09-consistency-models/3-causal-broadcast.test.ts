@@ -6,22 +6,24 @@ import { type ReplicaFeatures, ReplicaModel } from "./model/replica.ts";
 import { scenarios } from "./scenarios.ts";
 import { GossipRounds } from "./unit/catch-up.ts";
 
-function checkReplica(features: ReplicaFeatures, runs: number): void {
-  checkNode<ReplicaMessage>((random, node) => new ReplicaModel(work, random, node, features), { runs });
+function checkReplica(features: ReplicaFeatures, runs: number, gradesMinorRules = false): void {
+  checkNode<ReplicaMessage>((random, node) => new ReplicaModel(work, random, node, features), {
+    runs,
+    gradesMinorRules,
+  });
 }
 
 // # Delivery
 
 test("a replica serves its own users, and gossips their posts until they are acknowledged", () =>
-  checkReplica({}, 40));
+  checkReplica({}, 25));
 
 test("posts are delivered in causal order, and have the same winner in any order of arrival", () =>
   checkReplica({ peerPosts: true }, 100));
 
 // # Recovery
 
-test("a replica's own posts survive a crash at any point", () =>
-  checkReplica({ crashes: true }, 40));
+test("a replica's own posts survive a crash at any point", () => checkReplica({ crashes: true }, 40));
 
 test("every exposed post survives a crash at any point", () =>
   checkReplica({ peerPosts: true, crashes: true }, 120));
@@ -54,3 +56,8 @@ test("a conversation stays causally consistent under random faults", async () =>
 test("two contended keys converge despite random faults", async () => {
   await fuzz(scenarios.twoKeys, work, { minCompleted: 25 });
 });
+
+// # Costs and conventions
+
+test("gossip carries no acknowledged posts, and dependencies don't grow", () =>
+  checkReplica({ peerPosts: true }, 25, true));

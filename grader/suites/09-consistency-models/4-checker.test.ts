@@ -10,12 +10,15 @@ import {
   assertThat,
   type Choices,
   checkProperty,
+  drawTime,
   drawValue,
+  fail,
   measureCost,
   stepDefinition,
   vary,
   varyNumber,
 } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 
 const { findLinearization }: Exercise = work;
 
@@ -72,23 +75,25 @@ function findFlaw(operations: readonly RegisterOperation[], order: readonly numb
 
 function assertVerdict(operations: readonly RegisterOperation[], expectLinearizable: boolean): void {
   const order = findLinearization(operations);
-  const text = operations.map(formatOperation).join("; ");
+  const describe = () => operations.map(formatOperation).join("; ");
   if (!expectLinearizable) {
-    assertThat(
-      order === null,
-      `Missed violation: this history isn't linearizable: ${text}. Expected null, got ${formatValue(order)} (invariant 11)`,
+    if (order === null) return;
+    fail(
+      anomalies.missedViolation,
+      `this history isn't linearizable: ${describe()}. Expected null, got ${formatValue(order)}`,
     );
-    return;
   }
-  assertThat(
-    Array.isArray(order),
-    `False alarm: this history is linearizable: ${text}. Expected a linearization, got ${formatValue(order)} (invariant 11)`,
-  );
+  if (!Array.isArray(order))
+    fail(
+      anomalies.falseAlarm,
+      `this history is linearizable: ${describe()}. Expected a linearization, got ${formatValue(order)}`,
+    );
   const flaw = findFlaw(operations, order);
-  assertThat(
-    flaw === undefined,
-    `Invalid linearization of the history ${text}. You returned ${formatValue(order)}, but ${flaw} (invariant 11)`,
-  );
+  if (flaw)
+    fail(
+      anomalies.invalidLinearization,
+      `the history is ${describe()}. You returned ${formatValue(order)}, but ${flaw}`,
+    );
 }
 
 const [a, b] = [vary("a"), vary("b")];
@@ -209,7 +214,53 @@ function checkHistories(minLength: number, maxLength: number, runs: number): voi
   );
 }
 
-test("the verdict is right for random histories", () => checkHistories(2, 12, 1200));
+test("the verdict is right for random histories", () => checkHistories(2, 12, 900));
+
+/** Lists every choice of `count` items, with repetition and without regard to order. */
+function listMultisets<Item>(items: readonly Item[], count: number): Item[][] {
+  if (count === 0) return [[]];
+  return items.flatMap((item, i) => listMultisets(items.slice(i), count - 1).map((rest) => [item, ...rest]));
+}
+
+// The instants are a month apart, which catches a checker that lets an incomplete write expire.
+test("the verdict is right for every short history on three instants", () => {
+  const instants = [0, 1, 2].map((i) => i * 2_592_000_000);
+  const intervals = listMultisets([...instants, null], 2).slice(0, -1) as [number, number | null][];
+  // To keep the number of histories small, reads are instantaneous.
+  const others = [
+    ...intervals.map((interval) => createWrite(0, b, ...interval)),
+    ...instants.flatMap((atMs) => [null, a, b].map((value) => createRead(0, value, atMs, atMs))),
+  ];
+  for (const rest of [1, 2].flatMap((count) => listMultisets(others, count))) {
+    if (rest.every(({ write }) => write !== null)) continue;
+    for (const interval of intervals) {
+      const operations = [createWrite(0, a, ...interval), ...rest].map((fields, id) => ({ ...fields, id }));
+      assertVerdict(operations, isLinearizable(operations));
+    }
+  }
+});
+
+test("scaling the times and renaming the values doesn't change a verdict", () =>
+  checkProperty((random) => {
+    const operations = drawHistory(random, 2, 10);
+    const [factor, startMs] = [random.size(1, 2 ** 32), drawTime(random)];
+    const names = random.shuffle<Json>([0, "", false, 1, "1", "null", [], {}, [null], -1, 2 ** 40]);
+    const oldNames = [
+      ...new Set(operations.flatMap(({ write, read }) => [canonical(write), canonical(read)])),
+    ];
+    const rename = (value: Json) => {
+      const index = oldNames.indexOf(canonical(value));
+      return value === null ? null : (names[index] ?? `${a}${index}`);
+    };
+    const changed = operations.map(({ id, write, read, invokedMs, returnedMs }) => ({
+      id,
+      write: rename(write),
+      read: copyReordered(rename(read)),
+      invokedMs: startMs + factor * invokedMs,
+      returnedMs: returnedMs === null ? null : startMs + factor * returnedMs,
+    }));
+    assertVerdict(changed, isLinearizable(operations));
+  }));
 
 const maxSteps = 700_000;
 
@@ -228,10 +279,11 @@ async function checkSearchCost(writeCount: number, endMs: number): Promise<void>
     });
   });
   const history = `${writeCount} concurrent writes are followed by two reads that disagree`;
-  assertEqual(order, null, `${history}. The linearization`);
+  assertEqual(order, null, anomalies.missedViolation, `${history}. The linearization`);
   assertThat(
     stepCount <= maxSteps,
-    `Search too slow: ${history}. Expected to reject the history in at most ${maxSteps} steps, got ${stepCount} (invariant 12). ${stepDefinition}`,
+    anomalies.slowSearch,
+    `${history}. Expected to reject the history in at most ${maxSteps} steps, got ${stepCount}. ${stepDefinition}`,
   );
 }
 

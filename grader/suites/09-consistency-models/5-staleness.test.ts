@@ -1,8 +1,8 @@
 import { test } from "vitest";
-import { canonical } from "#lib/sim";
 import type { Delays, Exercise } from "#protocol/09-consistency-models";
 import * as work from "#work/09-consistency-models";
-import { assertEqual, assertThat, type Choices, checkProperty } from "../../testkit/index.ts";
+import { assertEqual, type Choices, checkProperty } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 
 const { countStaleReads }: Exercise = work;
 
@@ -29,7 +29,6 @@ function checkTrials(random: Choices, trialCount: number, maxMs: number): void {
   const trials = random.list(Math.min(1, trialCount), trialCount, () =>
     Array.from({ length: size }, drawDelays),
   );
-  const argument = structuredClone(trials);
   const formatTrial = (replicas: readonly Delays[]) =>
     replicas
       .map(
@@ -39,16 +38,13 @@ function checkTrials(random: Choices, trialCount: number, maxMs: number): void {
       .join("; ");
   const setup =
     trials.length === 1
-      ? `A trial has these delays in ms: ${formatTrial(trials[0]!)}`
-      : `There are ${trials.length} trials`;
+      ? `a trial has these delays in ms: ${formatTrial(trials[0]!)}`
+      : `there are ${trials.length} trials`;
   assertEqual(
-    countStaleReads(argument, w, r, gapMs),
+    countStaleReads(structuredClone(trials), w, r, gapMs),
     trials.filter((replicas) => isStaleTrial(replicas, w, r, gapMs)).length,
+    anomalies.wrongCount,
     `${setup}. With w = ${w}, r = ${r} and gapMs = ${gapMs}, the number of stale reads`,
-  );
-  assertThat(
-    canonical(argument) === canonical(trials),
-    "countStaleReads reordered its input, which can change how later calls break ties. Sort a copy instead",
   );
 }
 
@@ -62,3 +58,12 @@ test("ties between responses, and between a write and a read, are broken as spec
 
 test("every trial is counted", () =>
   checkProperty((random) => checkTrials(random, random.size(0, 100), 20), { runs: 40 }));
+
+// # Costs and conventions
+
+test("the trials aren't modified or reordered", () => {
+  const createTrial = () => [5, 9, 1].map((ms) => ({ write: ms, ack: ms, read: ms, response: ms }));
+  const trial = createTrial();
+  countStaleReads([trial], 2, 2, 0);
+  assertEqual(trial, createTrial(), anomalies.modifiedInput, "a trial after countStaleReads");
+});

@@ -1,9 +1,10 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "09-consistency-models",
   title: "Consistency models",
-  safetyInvariants: [1, 2, 3, 4, 6, 8, 9],
+  rules,
   parts: [
     {
       part: "09.1",
@@ -61,6 +62,7 @@ export default rubric({
       title: "A linearizability checker",
       points: 25,
       file: "checker.ts",
+      teaches: ["memoization"],
       hints: [
         "Three operations overlap, and a fourth begins after one of them has returned. Which of the four could be linearized first?",
         "Try each operation that real-time order allows to go next, backtrack at a dead end, and remember the dead ends. See “Backtracking search” and “Memoization”.",

@@ -5,6 +5,7 @@ import type { Random } from "#lib/random";
 import type { Invariant, Json, NodeId, Simulation, Violation } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, LocalReply } from "#protocol/09-consistency-models";
+import { anomalies } from "../rules.ts";
 import { ConvergenceProbe } from "./convergence-probe.ts";
 
 const replicas = ["n1", "n2", "n3"];
@@ -86,17 +87,18 @@ export function createDiscussionCluster(
       checkWhenDone(
         () => clients.every((client) => client.isDone),
         history,
-        historyInvariant("no post is visible without its causal dependencies (invariant 8)", () =>
-          causal(history.operations),
-        ),
+        historyInvariant(anomalies.causalityViolation, () => causal(history.operations)),
       ),
     ],
-    eventually: {
-      "the replicas converge once the faults stop (invariant 9)": () =>
-        clients.every((client) => client.isDone)
-          ? (findDivergence(probes, keys()) ?? true)
-          : "A user's requests are still unfinished.",
-    },
+    eventually: [
+      {
+        anomaly: anomalies.noConvergence,
+        check: () =>
+          clients.every((client) => client.isDone)
+            ? (findDivergence(probes, keys()) ?? true)
+            : "a user's requests are still unfinished.",
+      },
+    ],
     completed: () => history.count("ok"),
   };
 }
@@ -105,7 +107,11 @@ export function createDiscussionCluster(
  * Runs the check as soon as the users finish, so that a failing run ends early. The reported trace is narrowed to
  * the keys involved in the violation.
  */
-function checkWhenDone(isDone: () => boolean, history: PostHistory, { name, onEnd }: Invariant): Invariant {
+function checkWhenDone(
+  isDone: () => boolean,
+  history: PostHistory,
+  { anomaly, onEnd }: Invariant,
+): Invariant {
   let isChecked = false;
   const check = (sim: Simulation): Violation | undefined => {
     if (isChecked) return undefined;
@@ -118,14 +124,14 @@ function checkWhenDone(isDone: () => boolean, history: PostHistory, { name, onEn
       about: history.operations.filter(({ id }) => witnessIds.has(id)).map(({ input }) => input.key),
     };
   };
-  return { name, onEvent: (_event, sim) => (isDone() ? check(sim) : undefined), onEnd: check };
+  return { anomaly, onEvent: (_event, sim) => (isDone() ? check(sim) : undefined), onEnd: check };
 }
 
 function findDivergence(probes: readonly ConvergenceProbe[], keys: readonly string[]): string | undefined {
   for (const key of keys) {
     const values = probes.map(({ seen }) => (seen.has(key) ? formatValue(seen.get(key)) : "no reply yet"));
     if (new Set(values).size > 1 || !probes[0]?.seen.has(key)) {
-      return `The replicas disagree on ${key}: ${probes.map(({ self }, i) => `${self} returns ${values[i]}`).join(", ")}.`;
+      return `the replicas disagree on ${key}: ${probes.map(({ self }, i) => `${self} returns ${values[i]}`).join(", ")}.`;
     }
   }
   return undefined;

@@ -1,10 +1,11 @@
-import { historyInvariant, type SessionInput, sessions } from "#lib/check";
+import type { SessionInput } from "#lib/check";
 import { History, type Operation } from "#lib/history";
 import type { Cluster } from "#lib/nemesis";
 import type { Application, Json, NodeId } from "#lib/sim";
 import type { Exercise, GatewayMessage, Reply } from "#protocol/09-consistency-models";
+import { anomalies } from "../rules.ts";
 import { LaggingReplica } from "./store.ts";
-import { guarantees, toCheckerName, toHistoryOutcome } from "./users.ts";
+import { createSessionInvariant, guarantees, toHistoryOutcome } from "./users.ts";
 
 const replicas = ["n1", "n2", "n3"];
 
@@ -56,16 +57,15 @@ export function createReloadCluster(commentCount: number): Cluster<Exercise> {
       g2: createBrowser("g2", (index) => ({ type: "get", key: comment(index - 1) })),
     } as never,
     history: history as never,
-    invariants: [
-      historyInvariant("a user who reloads the page sees her own comment (invariant 1)", () =>
-        sessions(history.operations, guarantees.map(toCheckerName)),
-      ),
+    invariants: [createSessionInvariant(history, guarantees)],
+    eventually: [
+      {
+        anomaly: anomalies.stalledRequest,
+        check: () =>
+          history.count("ok") === requestCount ||
+          `only ${history.count("ok")} of Ann's ${requestCount} requests succeeded.`,
+      },
     ],
-    eventually: {
-      "every request succeeds (invariant 7)": () =>
-        history.count("ok") === requestCount ||
-        `Only ${history.count("ok")} of Ann's ${requestCount} requests succeeded.`,
-    },
     completed: () => history.count("ok"),
   };
 }

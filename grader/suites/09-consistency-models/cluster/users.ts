@@ -2,8 +2,9 @@ import { historyInvariant, type SessionGuarantee, type SessionInput, sessions } 
 import { History, type Operation, type OperationOutcome } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Stream } from "#lib/random";
-import type { Application, Context, Json, NodeId } from "#lib/sim";
+import type { Application, Context, Invariant, Json, NodeId } from "#lib/sim";
 import type { Exercise, GatewayMessage, Guarantee, Reply } from "#protocol/09-consistency-models";
+import { anomalies } from "../rules.ts";
 import { LaggingReplica } from "./store.ts";
 
 export const guarantees: readonly Guarantee[] = [
@@ -13,8 +14,37 @@ export const guarantees: readonly Guarantee[] = [
   "writes follow reads",
 ];
 
-export function toCheckerName(guarantee: Guarantee): SessionGuarantee {
+function toCheckerName(guarantee: Guarantee): SessionGuarantee {
   return guarantee.replaceAll(" ", "-") as SessionGuarantee;
+}
+
+/** The anomaly that each guarantee prevents. */
+export const sessionAnomalies = {
+  "read your writes": anomalies.missedOwnWrite,
+  "monotonic reads": anomalies.nonmonotonicRead,
+  "monotonic writes": anomalies.reorderedWrites,
+  "writes follow reads": anomalies.writeBeforeRead,
+} as const;
+
+/** Checks that every session gets the enabled guarantees, and reports the one that the checker's witness names. */
+export function createSessionInvariant(
+  history: History<SessionInput, Json>,
+  enabled: readonly Guarantee[],
+): Invariant {
+  const check = () => sessions(history.operations, enabled.map(toCheckerName));
+  const invariant = historyInvariant(anomalies.wrongValue, check);
+  return {
+    ...invariant,
+    onEnd(sim) {
+      const violation = invariant.onEnd?.(sim);
+      if (typeof violation !== "object") return violation;
+      const verdict = check();
+      const violated = verdict.ok === false ? verdict.witness.violated : [];
+      // A guarantee on writes is named together with monotonic reads, which only makes it observable.
+      const guarantee = guarantees.findLast((name) => violated.includes(toCheckerName(name)));
+      return guarantee ? { ...violation, anomaly: sessionAnomalies[guarantee] } : violation;
+    },
+  };
 }
 
 /**
@@ -137,7 +167,6 @@ export function createGatewayCluster(setting: ScenarioContext, workload: UserWor
   const history = new History<SessionInput, Json>();
   const users = ["u1", "u2", "u3"].map((id) => new User(id, setting, operations));
   const config = { replicas, guarantees: enabled, retryMs: 150, deadlineMs: 1_200 };
-  const names = enabled.length === 4 ? "all four" : enabled.join(" and ") || "none";
   return {
     nodes: {
       ...Object.fromEntries(replicas.map((id) => [id, () => new LaggingReplica(replicas, lagMs) as never])),
@@ -147,21 +176,20 @@ export function createGatewayCluster(setting: ScenarioContext, workload: UserWor
     },
     applications: Object.fromEntries(gateways.map((id) => [id, createBrowsers(id, users, history)])) as never,
     history: history as never,
-    invariants: [
-      historyInvariant(`every session gets the enabled guarantees: ${names} (invariants 1 to 4)`, () =>
-        sessions(history.operations, enabled.map(toCheckerName)),
-      ),
-    ],
-    eventually: {
-      "every request completes, and succeeds once the faults stop (invariant 7)": () => {
-        const failed = history.operations.find(
-          ({ invokedMs, outcome }) => invokedMs >= healedMs && outcome !== "ok" && outcome !== "open",
-        );
-        if (failed)
-          return `${failed.process}'s ${failed.input.type} of ${failed.input.key} began at ${failed.invokedMs} ms, with no faults active. Expected ok, got ${failed.outcome === "info" ? "unknown" : failed.outcome}.`;
-        return users.every((user) => user.isDone) || "A user's requests are still unfinished.";
+    invariants: [createSessionInvariant(history, enabled)],
+    eventually: [
+      {
+        anomaly: anomalies.stalledRequest,
+        check: () => {
+          const failed = history.operations.find(
+            ({ invokedMs, outcome }) => invokedMs >= healedMs && outcome !== "ok" && outcome !== "open",
+          );
+          if (failed)
+            return `${failed.process}'s ${failed.input.type} of ${failed.input.key} began at ${failed.invokedMs} ms, with no faults active. Expected ok, got ${failed.outcome === "info" ? "unknown" : failed.outcome}.`;
+          return users.every((user) => user.isDone) || "a user's requests are still unfinished.";
+        },
       },
-    },
+    ],
     completed: () => history.count("ok"),
   };
 }

@@ -11,6 +11,7 @@ import type {
   Write,
   WriteId,
 } from "#protocol/09-consistency-models";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
 import {
   assertEqual,
   assertThat,
@@ -18,16 +19,20 @@ import {
   drawJson,
   drawKeys,
   drawNodeIds,
+  fail,
+  ModelBase,
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
 import { guarantees } from "../cluster/users.ts";
+import { anomalies } from "../rules.ts";
 import { assertDeps, type Session } from "../unit/sessions.ts";
 
 interface PendingRequest {
   readonly request: Write | Read;
   readonly session: Session;
   readonly startMs: number;
+  readonly incarnation: number;
   /** The replica and opId of the first Put. */
   firstPut?: string;
   sendCount: number;
@@ -37,16 +42,13 @@ interface PendingRequest {
 }
 
 /** The contract of a gateway that serves several sessions at once. */
-export class GatewayModel implements NodeModel<GatewayMessage> {
+export class GatewayModel extends ModelBase<Exercise, GatewayMessage> implements NodeModel<GatewayMessage> {
   readonly self = "g1";
   readonly peers;
   readonly timeScaleMs;
   readonly events;
   readonly faultWeights;
   readonly replyTypes = ["GetReply", "PutReply"];
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<GatewayMessage>;
   readonly #config: GatewayConfig;
   readonly #keys: readonly string[];
   readonly #sessions: readonly Session[];
@@ -56,7 +58,7 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
   #lastId = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<GatewayMessage>, hasCrashes: boolean) {
-    [this.#work, this.#random, this.#node] = [work, random, node];
+    super(work, random, node);
     this.peers = drawNodeIds(random, random.pick([3, 1, 2, 5]));
     const retryMs = random.pick([100, 30]);
     const enabled = guarantees.filter(() => !random.chance(0.4));
@@ -80,11 +82,11 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
   }
 
   createNode() {
-    return new this.#work.Gateway(this.#config);
+    return new this.work.Gateway(this.#config);
   }
 
   #request(): void {
-    const random = this.#random;
+    const random = this.random;
     const session = random.pick(
       this.#sessions.filter((idle) => ![...this.#pending].some((open) => open.session === idle)),
     );
@@ -94,7 +96,8 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
       : { type: "Read", ...fields };
     // A Get or Put doesn't name its request, so those in flight must differ in their contents.
     if (this.#findPending(request)) return;
-    const open = { request, session, startMs: this.#node.nowMs, sendCount: 0, isAnswered: false };
+    const { nowMs: startMs, incarnation } = this.node;
+    const open = { request, session, startMs, incarnation, sendCount: 0, isAnswered: false };
     this.#pending.add(open);
     this.#expectTransmission(open, 0);
     const { deadlineMs } = this.#config;
@@ -102,22 +105,28 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
       open,
       deadlineMs,
       () => false,
+      anomalies.missedDeadline,
       `Expected a Reply at its deadline, ${deadlineMs} ms later, got none`,
     );
-    this.#node.deliver(app, request);
+    this.node.deliver(app, request);
   }
 
   #findPending(message: Read | Write | Get | Put): PendingRequest | undefined {
-    const summarize = (request: typeof message) =>
-      canonical("value" in request ? [request.key, request.value] : [request.key]);
     return [...this.#pending].find(({ request }) => summarize(request) === summarize(message));
   }
 
-  #expect(open: PendingRequest, ms: number, isMet: () => boolean, text: string): void {
-    this.#node.expectWithin(
+  #expect(
+    open: PendingRequest,
+    ms: number,
+    isMet: () => boolean,
+    anomaly: DeclaredAnomaly,
+    text: string,
+  ): void {
+    this.node.expectWithin(
       ms,
       () => !this.#pending.has(open) || isMet(),
-      () => `g1 received ${describe(open)} at ${open.startMs} ms. ${text} (invariant 7)`,
+      anomaly.of(open.request.key),
+      () => `g1 received ${describe(open)} at ${open.startMs} ms. ${text}`,
     );
   }
 
@@ -127,45 +136,78 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
       count === 0
         ? "Expected a request to a replica, got none"
         : `No replica responded. Expected a retransmission every ${this.#config.retryMs} ms, got none for ${ms} ms`;
-    this.#expect(open, ms, () => open.sendCount > count || open.isAnswered, text);
+    this.#expect(
+      open,
+      ms,
+      () => open.sendCount > count || open.isAnswered,
+      count === 0 ? anomalies.stalledRequest : anomalies.missingRetry,
+      text,
+    );
   }
 
   onSend(to: NodeId, message: GatewayMessage): void {
     if (message.type === "Reply") return this.#onReply(message);
     assertThat(
       message.type === "Get" || message.type === "Put",
+      anomalies.unexpectedMessage.of("g1"),
       `g1 sent ${message.type}. Expected only Get, Put and Reply`,
     );
-    const [open, owner] = [this.#findPending(message), this.#byOpId.get(message.opId)];
-    assertThat(
-      open !== undefined,
-      `g1 sent a ${message.type} of ${formatValue(message.key)}, which matches no request in flight. Expected nothing to be sent after a request's Reply (invariant 7)`,
-    );
-    if (owner && owner !== open)
-      assertThat(
-        false,
-        `Reused opId: ${formatValue(message.opId)} identifies both ${describe(owner)} and ${describe(open)}. A replica or a late reply would confuse the two (invariant 6)`,
+    const open = this.#identify(message);
+    const isPending = open !== undefined && this.#pending.has(open);
+    if (!isPending && this.node.gradesMinorRules)
+      fail(
+        anomalies.needlessRequest.of(message.key),
+        `g1 sent a ${message.type} of ${formatValue(message.key)}, which matches no request in flight. Expected nothing to be sent after a request's Reply`,
       );
+    if (!open) return;
     this.#byOpId.set(message.opId, open);
     if (message.type === "Put") {
       const target = `Put ${message.opId} to ${to}`;
       open.firstPut ??= target;
       assertThat(
         target === open.firstPut,
-        `Duplicate write: for a single Write, g1 sent ${open.firstPut} and ${target}, and both could be applied. Expected the same replica and opId every time (invariant 6)`,
+        anomalies.duplicateWrite.of(message.key),
+        `for a single Write, g1 sent ${open.firstPut} and ${target}, and both could be applied. Expected the same replica and opId every time`,
       );
     }
-    assertDeps(this.#config.guarantees, open.session, message);
+    if (!isPending) return;
+    assertDeps(this.#config.guarantees, open.session, message, this.node.gradesMinorRules);
     open.sendCount++;
     this.#expectTransmission(open, 2 * this.#config.retryMs);
   }
 
+  /** Returns the request that a message serves, which may have ended. A Get that serves none is harmless. */
+  #identify(message: Get | Put): PendingRequest | undefined {
+    const { opId, key } = message;
+    const [open, owner] = [this.#findPending(message), this.#byOpId.get(opId)];
+    const isRetry =
+      owner?.incarnation === this.node.incarnation && summarize(owner.request) === summarize(message);
+    if (isRetry && (owner === open || open?.sendCount !== 0)) return owner;
+    if (owner && open)
+      fail(
+        anomalies.reusedOpId.of(opId),
+        `${formatValue(opId)} identifies both ${describe(owner)} and ${describe(open)}. A replica or a late reply would confuse the two`,
+      );
+    if (open || message.type === "Get") return open;
+    const ended = [...this.#byOpId.values()].findLast(
+      ({ request }) => summarize(request) === summarize(message),
+    );
+    return (
+      ended ??
+      fail(
+        anomalies.wrongValue.of(key),
+        `g1 sent a Put of ${formatValue(key)} = ${formatValue(message.value)}, which no user wrote`,
+      )
+    );
+  }
+
   onPeerReceive(replica: NodeId, message: GatewayMessage): void {
     const { type, opId } = message as Get | Put;
-    const [random, open] = [this.#random, this.#byOpId.get(opId)!];
+    const [random, open] = [this.random, this.#byOpId.get(opId)];
+    if (!open) return;
     if (type === "Put") {
       open.result ??= { write: this.#createWrite(replica), value: null };
-      this.#node.enqueue(replica, { type: "PutReply", opId, write: open.result.write! });
+      this.node.enqueue(replica, { type: "PutReply", opId, write: open.result.write! });
       return;
     }
     if (!open.result) {
@@ -175,12 +217,12 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
         ? { write: null, value: null }
         : { write: { node, seq: random.between(1, seq) }, value: drawJson(random) };
     }
-    this.#node.enqueue(replica, { type: "GetReply", opId, ...open.result });
+    this.node.enqueue(replica, { type: "GetReply", opId, ...open.result });
   }
 
   /** Returns a replica's next write ID. Other sessions write too, so the numbers have gaps. */
   #createWrite(node: NodeId): WriteId {
-    const seq = (this.#lastSeqs.get(node) ?? 0) + this.#random.between(1, 6);
+    const seq = (this.#lastSeqs.get(node) ?? 0) + this.random.between(1, 6);
     this.#lastSeqs.set(node, seq);
     return { node, seq };
   }
@@ -189,14 +231,21 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
     const open = "opId" in message ? this.#byOpId.get(message.opId) : undefined;
     if (!open) return;
     open.isAnswered = true;
-    this.#expect(open, 0, () => false, `${from} has responded. Expected a Reply, got none`);
+    this.#expect(
+      open,
+      0,
+      () => false,
+      anomalies.stalledRequest,
+      `${from} has responded. Expected a Reply, got none`,
+    );
   }
 
   #onReply({ id, outcome, value, token }: Reply): void {
     const open = [...this.#pending].find(({ request }) => request.id === id);
     assertThat(
       open !== undefined,
-      `g1 sent a Reply for request ${id}, which isn't in flight. Expected exactly one per request (invariant 7)`,
+      anomalies.strayReply.of("g1"),
+      `g1 sent a Reply for request ${id}, which isn't in flight. Expected exactly one per request`,
     );
     this.#pending.delete(open);
     const { request, session, result } = open;
@@ -204,27 +253,37 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
     if (outcome === "ok") {
       assertThat(
         open.isAnswered && result !== undefined,
-        `g1 replied ok to ${describe(open)}, which no replica has answered (invariant 6)`,
+        anomalies.falseSuccess.of(request.key),
+        `g1 replied ok to ${describe(open)}, which no replica has answered`,
       );
-      assertEqual(
-        value,
-        result.value,
-        `A replica has answered ${describe(open)}. The value in g1's Reply (invariant 7)`,
-      );
+      if (request.type === "Read" || this.node.gradesMinorRules)
+        assertEqual(
+          value,
+          result.value,
+          (request.type === "Read" ? anomalies.wrongValue : anomalies.unusualReply).of(request.key),
+          `a replica has answered ${describe(open)}. The value in g1's Reply`,
+        );
       if (result.write)
         session.steps.push({ action: request.type === "Read" ? "read" : "wrote", write: result.write });
       return;
     }
-    const [ageMs, { deadlineMs }] = [this.#node.nowMs - open.startMs, this.#config];
+    if (outcome === "fail" && open.firstPut)
+      fail(
+        anomalies.falseFailure.of(request.key),
+        `g1 had sent ${open.firstPut} for ${describe(open)}, which a replica may apply. Expected the outcome unknown, got fail`,
+      );
+    const [ageMs, { deadlineMs }] = [this.node.nowMs - open.startMs, this.#config];
     assertThat(
       ageMs >= deadlineMs,
-      `g1 ended ${describe(open)} with ${outcome} after ${ageMs} ms. Expected it to keep trying for ${deadlineMs} ms (invariant 7)`,
+      anomalies.prematureTimeout.of(request.key),
+      `g1 ended ${describe(open)} with ${outcome} after ${ageMs} ms. Expected it to keep trying for ${deadlineMs} ms`,
     );
-    const [expected, invariant] = request.type === "Read" ? ["fail", 7] : ["unknown", 6];
+    if (!this.node.gradesMinorRules) return;
     assertEqual(
       [outcome, value],
-      [expected, null],
-      `The deadline of ${describe(open)} passed. The outcome and value of its Reply (invariant ${invariant})`,
+      [request.type === "Read" ? "fail" : "unknown", null],
+      anomalies.unusualReply.of(request.key),
+      `the deadline of ${describe(open)} passed. The outcome and value of its Reply`,
     );
   }
 
@@ -233,11 +292,16 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
   }
 
   finish(): void {
-    if (this.#random.chance(0.5)) this.#node.runOutage(this.#config.deadlineMs + 2 * this.#config.retryMs);
-    else this.#node.runHealthy(3 * this.#config.retryMs);
+    if (this.random.chance(0.5)) this.node.runOutage(this.#config.deadlineMs + 2 * this.#config.retryMs);
+    else this.node.runHealthy(3 * this.#config.retryMs);
   }
 }
 
 function describe({ request }: PendingRequest): string {
   return `request ${request.id} (a ${request.type} of ${formatValue(request.key)})`;
+}
+
+/** Returns the part of a request that its Get or Put repeats. */
+function summarize(request: Read | Write | Get | Put): string {
+  return canonical("value" in request ? [request.key, request.value] : [request.key]);
 }

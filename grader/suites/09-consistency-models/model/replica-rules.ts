@@ -1,12 +1,9 @@
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Gossip, Post, VersionVector } from "#protocol/09-consistency-models";
-import { AssertionFailure, assertEqual, maxBatchMs } from "../../../testkit/index.ts";
+import { assertEqual, fail, maxBatchMs } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { findUncovered, formatId, formatPost, includes, join, type KnownPost, Posts, wins } from "./posts.ts";
-
-function fail(message: string): never {
-  throw new AssertionFailure(message);
-}
 
 /**
  * The safety rules of a replica. Which posts it has delivered can't be seen directly, because it may buffer or drop
@@ -20,6 +17,8 @@ export class ReplicaRules {
   ownCount = 0;
   /** Whether a crash may have lost writes that weren't acknowledged. The next Gossip says how many survived. */
   isOwnCountInDoubt = false;
+  /** A read that missed a post that was due. The run goes on, since the cause may turn out to be worse than a delay. */
+  staleRead: { readonly key: string; readonly text: string } | undefined;
   readonly #self: NodeId;
   readonly #getNowMs: () => number;
   readonly #received = new Set<KnownPost>();
@@ -32,7 +31,7 @@ export class ReplicaRules {
     [this.#self, this.#getNowMs] = [self, getNowMs];
   }
 
-  /** The lower bound. */
+  /** What the replica should have delivered by now. Only `exposed` is certain, so only that proves a safety violation. */
   get delivered(): VersionVector {
     return join(
       this.exposed,
@@ -47,7 +46,7 @@ export class ReplicaRules {
 
   onLocalWrite(key: string, value: Json): KnownPost {
     const id = { node: this.#self, seq: ++this.ownCount };
-    const post = { id, key, value, past: join(this.delivered, { [id.node]: id.seq }) };
+    const post = { id, key, value, past: join(this.exposed, { [id.node]: id.seq }) };
     this.posts.add(post);
     this.#deliverable = { ...this.#deliverable, [id.node]: id.seq };
     return post;
@@ -67,34 +66,44 @@ export class ReplicaRules {
       this.#required.push({ vector: after, atMs: this.#getNowMs() });
   }
 
-  /** Checks the result of a read, given the lower bound when the read arrived. */
-  checkRead(key: string, value: Json, delivered: VersionVector): void {
+  /** Checks the result of a read, given `exposed` and `delivered` as they were when it arrived. */
+  checkRead(key: string, value: Json, exposed: VersionVector, delivered: VersionVector): void {
     const posts = this.posts.all.filter((candidate) => candidate.key === key);
-    const known = posts.filter(({ id }) => includes(delivered, id));
     const matching = posts.filter((post) => canonical(post.value) === canonical(value));
-    const allowed = matching.filter(
-      (post) => includes(this.#deliverable, post.id) && !known.some((other) => wins(other, post)),
-    );
-    if (value === null && known.length === 0) return;
-    if (allowed.length === 1) this.expose(allowed[0]!.past);
-    if (allowed.length > 0) return;
+    const sources = matching.filter(({ id }) => includes(this.#deliverable, id));
+    /** Returns the winner among the posts in `vector`, and the sources that could be at least as good. */
+    const judge = (vector: VersionVector) => {
+      const known = posts.filter(({ id }) => includes(vector, id));
+      const isUnbeaten = (post: KnownPost) => !known.some((other) => wins(other, post));
+      const allowed = sources.filter(isUnbeaten);
+      const isValid = allowed.length > 0 || (value === null && known.length === 0);
+      return { winner: known.find(isUnbeaten), allowed, isValid };
+    };
     const result = `a read of ${formatValue(key)} at ${this.#self} returned ${formatValue(value)}`;
-    const early = matching.find((post) => this.#received.has(post) && !includes(this.#deliverable, post.id));
+    const { winner, allowed, isValid } = judge(exposed);
+    if (isValid) {
+      if (allowed.length === 1 && (winner || value !== null)) this.expose(allowed[0]!.past);
+      const due = judge(delivered);
+      if (!due.isValid && due.winner)
+        this.staleRead ??= {
+          key,
+          text: `${result}. It had received post ${formatPost(due.winner)} in causal order. Expected it to be delivered at once`,
+        };
+      return;
+    }
+    const early = matching.find((post) => this.#received.has(post) && !sources.includes(post));
     if (early)
       fail(
-        `Causality violation: ${result}, from post ${formatId(early.id)}. Expected it to stay hidden until ${this.#describeMissing(early)} has arrived (invariant 8)`,
+        anomalies.causalityViolation.of(key),
+        `${result}, from post ${formatId(early.id)}. Expected it to stay hidden until ${this.#describeMissing(early)} has arrived`,
       );
-    const winner = known.find((post) => !known.some((other) => wins(other, post)));
-    if (!winner)
-      fail(`Phantom value: ${result}. Expected null, or the value of a post with that key (invariant 9)`);
-    const loser = matching.findLast(({ id }) => includes(this.#deliverable, id));
-    const invariant = loser && includes(winner.past, loser.id) ? 8 : 9;
-    const source = includes(this.exposed, winner.id)
-      ? "had already exposed"
-      : "had received, in causal order,";
-    fail(
-      `${loser ? "Wrong winner" : "Missing post"}: ${result}. It ${source} post ${formatPost(winner)}${loser ? `, which wins against ${formatPost(loser)}` : ""} (invariant ${invariant})`,
-    );
+    const loser = sources.at(-1);
+    if (!winner || (!loser && value !== null))
+      fail(anomalies.wrongValue.of(key), `${result}. Expected null, or the value of a post with that key`);
+    const history = `${result}. It had already exposed post ${formatPost(winner)}`;
+    if (!loser) fail(anomalies.lostPost.of(key), history);
+    const anomaly = includes(winner.past, loser.id) ? anomalies.causeWins : anomalies.wrongWinner;
+    fail(anomaly.of(key), `${history}, which wins against ${formatPost(loser)}`);
   }
 
   #describeMissing({ past, id }: KnownPost): string {
@@ -110,7 +119,8 @@ export class ReplicaRules {
     const lost = findUncovered(delivered, this.exposed);
     if (lost)
       fail(
-        `Lost post: ${self} had exposed post ${formatId(lost)}, and later gossiped delivered = ${formatValue(delivered)} (invariant 9)`,
+        anomalies.lostPost.of(self, lost.node),
+        `${self} had exposed post ${formatId(lost)}, and later gossiped delivered = ${formatValue(delivered)}`,
       );
     if (this.isOwnCountInDoubt) {
       this.ownCount = Math.min(this.ownCount, delivered[self] ?? 0);
@@ -121,14 +131,16 @@ export class ReplicaRules {
     const premature = findUncovered(this.#deliverable, delivered);
     if (premature)
       fail(
-        `Premature acknowledgment: ${self} gossiped delivered = ${formatValue(delivered)}, but it can't have delivered post ${formatId(premature)}, so a peer would stop sending it (invariant 9)`,
+        anomalies.prematureAck.of(self, premature.node),
+        `${self} gossiped delivered = ${formatValue(delivered)}, but it can't have delivered post ${formatId(premature)}, so a peer would stop sending it`,
       );
+    for (const post of posts.toSorted((a, b) => a.id.seq - b.id.seq)) this.#checkPost(post);
     const overdue = findUncovered(delivered, this.delivered);
     if (overdue)
       fail(
+        anomalies.delayedDelivery.of(self, overdue.node),
         `${self} received post ${formatId(overdue)} in a batch that was in causal order. Expected it to be delivered at once, but it gossiped delivered = ${formatValue(delivered)}`,
       );
-    for (const post of posts.toSorted((a, b) => a.id.seq - b.id.seq)) this.#checkPost(post);
     this.expose(this.posts.close(delivered));
   }
 
@@ -136,23 +148,26 @@ export class ReplicaRules {
     const [self, known] = [this.#self, this.posts.get(post.id)];
     if (!known)
       fail(
-        `${self} gossiped post ${formatId(post.id)}, which doesn't exist. It has accepted ${this.ownCount} writes, and their seqs must count from 1 without gaps (invariant 9)`,
+        anomalies.corruptPost.of(self),
+        `${self} gossiped post ${formatId(post.id)}, which doesn't exist. It has accepted ${this.ownCount} writes, and their seqs must count from 1 without gaps`,
       );
     if (known.post) {
       if (known.post !== post && known.post.lamport !== post.lamport)
-        assertEqual(post, known.post, `${self} gossiped a changed post (invariant 9)`);
+        assertEqual(post, known.post, anomalies.corruptPost.of(post.key), `${self} gossiped a changed post`);
       return;
     }
     const { id, key, value, deps, lamport } = post;
     assertEqual(
       [key, value],
       [known.key, known.value],
-      `The key and value of ${self}'s post number ${id.seq} (invariant 9)`,
+      anomalies.corruptPost.of(known.key),
+      `the key and value of ${self}'s post number ${id.seq}`,
     );
     const impossible = findUncovered({ ...this.#deliverable, [self]: id.seq - 1 }, deps);
     if (impossible)
       fail(
-        `${self}'s post ${formatId(id)} has deps ${formatValue(deps)}, but it can't have delivered ${formatId(impossible)} before creating it (invariant 9)`,
+        anomalies.corruptPost.of(key),
+        `${self}'s post ${formatId(id)} has deps ${formatValue(deps)}, but it can't have delivered ${formatId(impossible)} before creating it`,
       );
     const earlier = this.posts.all.find(
       (other) =>
@@ -160,13 +175,15 @@ export class ReplicaRules {
     );
     if (earlier)
       fail(
-        `${self} had delivered post ${formatPost(earlier)} when it created ${formatPost(known)}. Expected a higher lamport, got ${lamport} (invariant 8)`,
+        anomalies.lowTimestamp.of(key),
+        `${self} had delivered post ${formatPost(earlier)} when it created ${formatPost(known)}. Expected a higher lamport, got ${lamport}`,
       );
     const past = { ...this.posts.close(join(deps, { [self]: id.seq - 1 })), [self]: id.seq };
     const omitted = findUncovered(past, known.past);
     if (omitted)
       fail(
-        `Missing dependency: ${self} had delivered post ${formatId(omitted)} when it created ${formatPost(known)}. Expected its deps to cover that post, got ${formatValue(deps)} (invariant 8)`,
+        anomalies.missingDependency.of(key),
+        `${self} had delivered post ${formatId(omitted)} when it created ${formatPost(known)}. Expected its deps to cover that post, got ${formatValue(deps)}`,
       );
     [known.post, known.past] = [post, past];
     this.expose(past);

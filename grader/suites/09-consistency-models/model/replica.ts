@@ -14,11 +14,14 @@ import {
   drawJson,
   drawKeys,
   drawNodeIds,
+  fail,
+  ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { Peers } from "./peers.ts";
 import { formatId, includes } from "./posts.ts";
 import { ReplicaRules } from "./replica-rules.ts";
@@ -32,15 +35,12 @@ export interface ReplicaFeatures {
 const maxPostChars = 300;
 
 /** The contract of a causally consistent replica: `ReplicaRules`, plus its deadlines and costs. */
-export class ReplicaModel implements NodeModel<ReplicaMessage> {
+export class ReplicaModel extends ModelBase<Exercise, ReplicaMessage> implements NodeModel<ReplicaMessage> {
   readonly self: NodeId;
   readonly peers;
   readonly timeScaleMs;
   readonly events;
   readonly faultWeights;
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<ReplicaMessage>;
   readonly #config: ReplicaConfig;
   readonly #keys: readonly string[];
   readonly #repeatsValues: boolean;
@@ -55,7 +55,7 @@ export class ReplicaModel implements NodeModel<ReplicaMessage> {
   #lastId = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<ReplicaMessage>, features: ReplicaFeatures) {
-    [this.#work, this.#random, this.#node] = [work, random, node];
+    super(work, random, node);
     this.#config = {
       replicas: drawNodeIds(random, random.pick([3, 3, 2, 4])),
       gossipMs: random.pick([100, 40]),
@@ -63,7 +63,7 @@ export class ReplicaModel implements NodeModel<ReplicaMessage> {
     this.self = random.pick(this.#config.replicas);
     this.peers = this.#config.replicas.filter((id) => id !== this.self);
     this.timeScaleMs = this.#config.gossipMs;
-    this.#keys = drawKeys(random, random.between(1, 4), { allowUnusual: true, allowInherited: true });
+    this.#keys = drawKeys(random, random.between(1, 4), { allowUnusual: true });
     this.#repeatsValues = random.chance(0.3);
     this.#rules = new ReplicaRules(this.self, () => node.nowMs);
     this.#peers = new Peers(random, this.#rules.posts);
@@ -89,27 +89,28 @@ export class ReplicaModel implements NodeModel<ReplicaMessage> {
   }
 
   createNode() {
-    return new this.#work.Replica(this.#config);
+    return new this.work.Replica(this.#config);
   }
 
   /** Most values are unique, so that a read identifies its post. In some runs, posts often leave a value unchanged. */
   #drawValue(): Json {
-    if (this.#repeatsValues) return vary(this.#random.pick(["on", "on", "off"]));
-    return this.#random.chance(0.2) ? drawJson(this.#random) : vary(`v${this.#rules.posts.all.length + 1}`);
+    if (this.#repeatsValues) return vary(this.random.pick(["on", "on", "off"]));
+    return this.random.chance(0.2) ? drawJson(this.random) : vary(`v${this.#rules.posts.all.length + 1}`);
   }
 
   #read(key: string): void {
-    const { delivered } = this.#rules;
+    const { exposed, delivered } = this.#rules;
     this.#request({ type: "LocalRead", id: ++this.#lastId, key }, (value) =>
-      this.#rules.checkRead(key, value, delivered),
+      this.#rules.checkRead(key, value, exposed, delivered),
     );
   }
 
   #write(): void {
-    const [key, value] = [this.#random.pick(this.#keys), this.#drawValue()];
+    const [key, value] = [this.random.pick(this.#keys), this.#drawValue()];
     const { past } = this.#rules.onLocalWrite(key, value);
     this.#request({ type: "LocalWrite", id: ++this.#lastId, key, value }, (result) => {
-      assertEqual(result, null, "The value in the reply to a LocalWrite");
+      if (this.node.gradesMinorRules)
+        assertEqual(result, null, anomalies.unusualReply.of(key), "the value in the reply to a LocalWrite");
       this.#rules.expose(past);
     });
   }
@@ -117,21 +118,26 @@ export class ReplicaModel implements NodeModel<ReplicaMessage> {
   #request(request: ReplicaMessage & { readonly id: number }, check: (value: Json) => void): void {
     this.#requests.set(request.id, check);
     const describe = () =>
-      `${this.self} received a ${request.type}. Expected a LocalReply without any wait for other replicas, got none (invariant 10)`;
-    this.#node.expectWithin(0, () => !this.#requests.has(request.id), describe);
-    this.#node.deliver(app, request);
+      `${this.self} received a ${request.type}. Expected a LocalReply without any wait for other replicas, got none`;
+    this.node.expectWithin(
+      0,
+      () => !this.#requests.has(request.id),
+      anomalies.missingLocalReply.of(this.self),
+      describe,
+    );
+    this.node.deliver(app, request);
     this.check();
   }
 
   /** Sends a batch that is complete and in causal order, or else a shuffled part of one. */
   #gossip(peer: NodeId): void {
-    const random = this.#random;
+    const random = this.random;
     const gossip = this.#peers.createGossip(peer, random.chance(0.2) ? {} : this.#rules.exposed);
     const isPartial = gossip.posts.length > 1 && random.chance(0.6);
     const posts = isPartial
       ? random.shuffle(gossip.posts.slice(-4)).slice(0, random.between(1, 3))
       : gossip.posts;
-    this.#node.deliver(peer, { ...gossip, posts });
+    this.node.deliver(peer, { ...gossip, posts });
     // A post that is exposed too early must be seen before its dependencies arrive.
     if (isPartial && random.chance(0.5)) this.#read(random.pick(posts).key);
   }
@@ -148,11 +154,12 @@ export class ReplicaModel implements NodeModel<ReplicaMessage> {
 
   #expectGossip(peer: NodeId): void {
     const [count, { gossipMs }] = [this.#gossipCounts.get(peer) ?? 0, this.#config];
-    this.#node.expectWithin(
+    this.node.expectWithin(
       2 * gossipMs,
       () => (this.#gossipCounts.get(peer) ?? 0) > count,
+      anomalies.missingGossip.of(this.self, peer),
       () =>
-        `Expected ${this.self} to send ${peer} Gossip every ${gossipMs} ms, even with no new posts, but it sent none for ${2 * gossipMs} ms`,
+        `expected ${this.self} to send ${peer} Gossip every ${gossipMs} ms, even with no new posts, but it sent none for ${2 * gossipMs} ms`,
     );
   }
 
@@ -160,17 +167,18 @@ export class ReplicaModel implements NodeModel<ReplicaMessage> {
   #expectPosts(peer: NodeId): void {
     const [count, seq] = [this.#batchCounts.get(peer) ?? 0, this.#rules.exposed[this.self] ?? 0];
     const maxMs = 2 * this.#config.gossipMs;
-    this.#node.expectWithin(
+    this.node.expectWithin(
       maxMs,
       () => (this.#batchCounts.get(peer) ?? 0) > count || (this.#maxAckedSeqs.get(peer) ?? 0) >= seq,
+      anomalies.missingGossip.of(this.self, peer),
       () =>
-        `${peer} hasn't acknowledged post ${this.self}:${seq}. Messages can be lost, so expected ${this.self} to keep sending it posts, but it sent none for ${maxMs} ms (invariant 9)`,
+        `${peer} hasn't acknowledged post ${this.self}:${seq}. Messages can be lost, so expected ${this.self} to keep sending it posts, but it sent none for ${maxMs} ms`,
     );
   }
 
   onDeliver(from: NodeId, message: ReplicaMessage): void {
     if (message.type !== "Gossip" || from === this.self) return;
-    this.#acks.set(from, { vector: message.delivered, atMs: this.#node.nowMs });
+    this.#acks.set(from, { vector: message.delivered, atMs: this.node.nowMs });
     this.#maxAckedSeqs.set(
       from,
       Math.max(this.#maxAckedSeqs.get(from) ?? 0, message.delivered[this.self] ?? 0),
@@ -187,13 +195,15 @@ export class ReplicaModel implements NodeModel<ReplicaMessage> {
       const check = this.#requests.get(message.id);
       assertThat(
         check !== undefined && to === app,
-        `${this.self} sent ${to} a LocalReply with id ${message.id}. Expected one per request, to app (invariant 10)`,
+        anomalies.strayLocalReply.of(this.self),
+        `${this.self} sent ${to} a LocalReply with id ${message.id}. Expected one per request, to app`,
       );
       this.#requests.delete(message.id);
       return check(message.value);
     }
     assertThat(
       message.type === "Gossip",
+      anomalies.unexpectedMessage.of(this.self),
       `${this.self} sent ${message.type}. Expected only LocalReply and Gossip`,
     );
     this.#rules.checkGossip(message);
@@ -202,31 +212,33 @@ export class ReplicaModel implements NodeModel<ReplicaMessage> {
     if (message.posts.length > 0) this.#batchCounts.set(to, (this.#batchCounts.get(to) ?? 0) + 1);
     this.#expectGossip(to);
     this.#expectPosts(to);
+    if (!this.node.gradesMinorRules) return;
     const ack = this.#acks.get(to);
     const redundant =
-      ack && ack.atMs + maxBatchMs < this.#node.nowMs
+      ack && ack.atMs + maxBatchMs < this.node.nowMs
         ? message.posts.find(({ id }) => includes(ack.vector, id))
         : undefined;
     if (redundant)
-      assertThat(
-        false,
-        `Needless gossip: ${to} has reported delivered = ${formatValue(ack?.vector)}, and ${this.self} sent it post ${formatId(redundant.id)} again`,
+      fail(
+        anomalies.needlessGossip.of(this.self, to),
+        `${to} has reported delivered = ${formatValue(ack?.vector)}, and ${this.self} sent it post ${formatId(redundant.id)} again`,
       );
     const size = JSON.stringify(message.posts.at(-1)?.deps ?? {}).length;
     assertThat(
       size <= maxPostChars,
-      `Oversized post: deps must not grow with the number of posts. Expected at most ${maxPostChars} characters of JSON, got ${size}`,
+      anomalies.oversizedPost.of(this.self),
+      `deps must not grow with the number of posts. Expected at most ${maxPostChars} characters of JSON, got ${size}`,
     );
   }
 
   /** After a crash during a write, waits for the Gossip that tells whether the write survived. */
   check(): void {
-    while (this.#rules.isOwnCountInDoubt) this.#node.advance(this.#config.gossipMs / 2);
+    while (this.#rules.isOwnCountInDoubt) this.node.advance(this.#config.gossipMs / 2);
   }
 
   /** Checks that posts spread in both directions once the network is healthy, even if batches are small. */
   finish(): void {
-    const [node, rules] = [this.#node, this.#rules];
+    const [node, rules] = [this.node, this.#rules];
     const findLagging = () =>
       this.peers.find((peer) => (this.#peers.getDelivered(peer)[this.self] ?? 0) < rules.ownCount);
     this.check();
@@ -238,8 +250,11 @@ export class ReplicaModel implements NodeModel<ReplicaMessage> {
     const lagging = findLagging();
     assertThat(
       !lagging,
-      `No convergence: ${this.self} has accepted ${rules.ownCount} writes. After ${maxRounds} rounds of gossip on a healthy network, ${lagging} has only ${this.#peers.getDelivered(lagging ?? "")[this.self] ?? 0} of them (invariant 9)`,
+      anomalies.noConvergence.of(this.self, lagging),
+      `${this.self} has accepted ${rules.ownCount} writes. After ${maxRounds} rounds of gossip on a healthy network, ${lagging} has only ${this.#peers.getDelivered(lagging ?? "")[this.self] ?? 0} of them`,
     );
     for (const key of this.#keys) this.#read(key);
+    node.settle();
+    if (rules.staleRead) fail(anomalies.delayedDelivery.of(rules.staleRead.key), rules.staleRead.text);
   }
 }

@@ -3,6 +3,7 @@ import { formatValue } from "#lib/trace";
 import type { Exercise, ReplicaMessage, VersionVector } from "#protocol/09-consistency-models";
 import { assertThat, vary } from "../../../testkit/index.ts";
 import { findUncovered, join } from "../model/posts.ts";
+import { anomalies } from "../rules.ts";
 
 const gossipMs = 100;
 /** A batch may be small, so catching up has no deadline as long as it makes progress. */
@@ -36,7 +37,8 @@ export class GossipRounds {
       if (!lagging) return;
       assertThat(
         idleRounds < maxIdleRounds,
-        `No convergence: ${situation}. Expected ${lagging} to reach delivered = ${formatValue(this.#written)}, but it stayed at ${formatValue(getReported(lagging))} for ${maxIdleRounds} rounds of gossip (invariant 9)`,
+        anomalies.noConvergence.of(lagging),
+        `${situation}. Expected ${lagging} to reach delivered = ${formatValue(this.#written)}, but it stayed at ${formatValue(getReported(lagging))} for ${maxIdleRounds} rounds of gossip`,
       );
       idleRounds = this.#runRound(connected) ? 0 : idleRounds + 1;
     }

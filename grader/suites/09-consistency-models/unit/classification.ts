@@ -1,6 +1,7 @@
 import type { Exercise, HistoryName } from "#protocol/09-consistency-models";
-import { assertThat } from "../../../testkit/index.ts";
+import { assertThat, fail } from "../../../testkit/index.ts";
 import { listViolations } from "../cluster/example-histories.ts";
+import { anomalies } from "../rules.ts";
 
 /** Checks one answer to 09.1. A failure says how the answer is wrong, without revealing the right one. */
 export function assertClassified({ weakestViolated }: Exercise, history: HistoryName): void {
@@ -8,16 +9,22 @@ export function assertClassified({ weakestViolated }: Exercise, history: History
   const violated = listViolations(history);
   const weakest = violated[0] ?? "none";
   if (answer === weakest) return;
-  const prefix = `You answered "${answer}" for the history "${history}"`;
+  const prefix = `you answered "${answer}" for the history "${history}"`;
   assertThat(
     answer !== "eventual consistency",
+    anomalies.finiteHistory,
     `${prefix}, but eventual consistency sets no deadline. However stale the reads so far, the replicas may still converge`,
   );
-  assertThat(answer !== "none", `${prefix}, but it violates at least one model`);
+  assertThat(answer !== "none", anomalies.wrongModel, `${prefix}, but it violates at least one model`);
   assertThat(
     weakest !== "none",
+    anomalies.concurrentOperations,
     `${prefix}, but a single machine could have produced these results. Check which operations overlap`,
   );
-  assertThat(violated.includes(answer), `${prefix}, but that model allows this history`);
-  assertThat(false, `${prefix}. It does violate that model, but it also violates a weaker one`);
+  assertThat(
+    violated.includes(answer),
+    anomalies.wrongModel,
+    `${prefix}, but that model allows this history`,
+  );
+  fail(anomalies.wrongModel, `${prefix}. It does violate that model, but it also violates a weaker one`);
 }

@@ -1,4 +1,4 @@
-import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
+import { type Anomaly, app, type Json, NodeHarness, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
   Exercise,
@@ -8,12 +8,13 @@ import type {
   Guarantee,
   Put,
   Read,
-  VersionVector,
   Write,
   WriteId,
 } from "#protocol/09-consistency-models";
-import { AssertionFailure, assertThat, receiveAndSettle, vary } from "../../../testkit/index.ts";
-import { guarantees } from "../cluster/users.ts";
+import { assertThat, fail, receiveAndSettle, vary } from "../../../testkit/index.ts";
+import { sessionAnomalies } from "../cluster/users.ts";
+import { findUncovered } from "../model/posts.ts";
+import { anomalies } from "../rules.ts";
 
 /** A browser's session: its token, and the writes that its completed requests made or read. */
 export interface Session {
@@ -30,39 +31,32 @@ const rules: { readonly [guarantee in Guarantee]: readonly [type: "Get" | "Put",
     "writes follow reads": ["Put", "read"],
   };
 
-/** Checks that a request waits for what the enabled guarantees require of its session, and for nothing else. */
+/** Checks that a request waits for what the enabled guarantees require, and if `isExact`, for nothing else. */
 export function assertDeps(
   enabled: readonly Guarantee[],
   { steps }: Session,
-  { type, deps }: Get | Put,
+  { type, key, deps }: Get | Put,
+  isExact = false,
 ): void {
-  const fail = (anomaly: string, text: string) => {
+  const failDeps = (anomaly: Anomaly, expected: string) => {
     const names = enabled.length === 4 ? "all four guarantees" : enabled.join(" and ") || "no guarantees";
     const history = steps.map(({ action, write }) => `${action} ${write.node}:${write.seq}`).join(", ");
-    throw new AssertionFailure(
-      `${anomaly}: with ${names} enabled, a session ${history || "had no completed request"}. Expected ${text}`,
+    fail(
+      anomaly,
+      `with ${names} enabled, a session ${history || "had no completed request"}. Expected the deps of its next ${type} to ${expected}, got ${formatValue(deps)}`,
     );
   };
   const required: { [replica: NodeId]: number } = {};
   for (const guarantee of enabled.filter((name) => rules[name][0] === type)) {
-    for (const { node, seq } of steps
-      .filter(({ action }) => action === rules[guarantee][1])
-      .map(({ write }) => write)) {
+    for (const { write } of steps.filter(({ action }) => action === rules[guarantee][1])) {
+      const { node, seq } = write;
       required[node] = Math.max(seq, required[node] ?? 0);
       if ((deps?.[node] ?? 0) < seq)
-        fail(
-          "Missing dependency",
-          `the deps of its next ${type} to cover ${node}:${seq}, got ${formatValue(deps)} (invariant ${guarantees.indexOf(guarantee) + 1})`,
-        );
+        failDeps(sessionAnomalies[guarantee].of(key, node), `cover ${node}:${seq}`);
     }
   }
-  if (
-    Object.entries<number>((deps ?? {}) as VersionVector).some(([node, seq]) => seq > (required[node] ?? 0))
-  )
-    fail(
-      "Unnecessary wait",
-      `the deps of its next ${type} to be at most ${formatValue(required)}, got ${formatValue(deps)} (invariant 5)`,
-    );
+  if (isExact && findUncovered(required, deps ?? {}))
+    failDeps(anomalies.unnecessaryWait.of(key), `be at most ${formatValue(required)}`);
 }
 
 /** Starts a gateway on an empty disk. */
@@ -83,7 +77,8 @@ export function sendRequest(
   const sent = receiveAndSettle(gateway, app, request).find(({ message }) => isOwn(message));
   assertThat(
     sent !== undefined,
-    `${gateway.self} received a ${request.type}. Expected a request to a replica, got none (invariant 7)`,
+    anomalies.stalledRequest.of(gateway.self),
+    `${gateway.self} received a ${request.type}. Expected a request to a replica, got none`,
   );
   return sent as { to: NodeId; message: Get | Put };
 }
@@ -113,7 +108,8 @@ export function runStep(
   const reply = sent.map((envelope) => envelope.message).find((candidate) => candidate.type === "Reply");
   assertThat(
     reply?.outcome === "ok",
-    `A replica answered ${gateway.self}'s ${message.type}. Expected the browser's request to end with ok, got ${reply?.outcome ?? "no Reply"} (invariant 7)`,
+    anomalies.stalledRequest.of(gateway.self),
+    `a replica answered ${gateway.self}'s ${message.type}. Expected the browser's request to end with ok, got ${reply?.outcome ?? "no Reply"}`,
   );
   session.token = reply.token;
   session.steps.push(step);

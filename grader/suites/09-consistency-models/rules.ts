@@ -1,0 +1,149 @@
+import { defineRules } from "../../course/rules.ts";
+
+export const { rules, anomalies } = defineRules({
+  readYourWrites: {
+    class: "safety",
+    invariant: [1, "read your writes"],
+    statement: "a session reads its own writes, or newer ones",
+    anomalies: { missedOwnWrite: "Read misses own write" },
+  },
+  monotonicReads: {
+    class: "safety",
+    invariant: [2, "monotonic reads"],
+    statement: "a session never reads a value older than one it has already read",
+    anomalies: { nonmonotonicRead: "Nonmonotonic read" },
+  },
+  monotonicWrites: {
+    class: "safety",
+    invariant: [3, "monotonic writes"],
+    statement: "wherever a write is visible, so are its session's earlier writes",
+    anomalies: { reorderedWrites: "Reordered writes" },
+  },
+  writesFollowReads: {
+    class: "safety",
+    invariant: [4, "writes follow reads"],
+    statement: "wherever a write is visible, so are the writes that its session had read",
+    anomalies: { writeBeforeRead: "Write overtakes read" },
+  },
+  noUnnecessaryWaiting: {
+    class: "cost",
+    invariant: [5, "no unnecessary waiting"],
+    statement: "a request waits only for what the enabled guarantees require",
+    anomalies: { unnecessaryWait: "Unnecessary wait" },
+  },
+  atMostOnce: {
+    class: "safety",
+    invariant: [6, "at-most-once writes"],
+    statement: "a write is applied at most once, and its outcome is unknown if the gateway can't tell",
+    anomalies: {
+      reusedOpId: "Reused opId",
+      duplicateWrite: "Duplicate write",
+      falseFailure: "False failure",
+      falseSuccess: "False success",
+    },
+  },
+  termination: {
+    class: "progress",
+    invariant: [7, "termination"],
+    statement: "every request gets one reply by its deadline, which is ok if there are no faults",
+    anomalies: {
+      stalledRequest: "Stalled request",
+      missingRetry: "Missing retry",
+      missedDeadline: "Missed deadline",
+      prematureTimeout: "Premature timeout",
+      strayReply: "Stray reply",
+    },
+  },
+  causalConsistency: {
+    class: "safety",
+    invariant: [8, "causal consistency"],
+    statement: "no post is visible without its causal predecessors, or loses to one of them",
+    anomalies: {
+      causalityViolation: "Causality violation",
+      missingDependency: "Missing dependency",
+      lowTimestamp: "Timestamp too low",
+      causeWins: "Cause overwrites effect",
+    },
+  },
+  convergence: {
+    class: "safety",
+    invariant: [9, "convergence"],
+    statement: "delivered posts are never lost, and replicas that have delivered the same posts agree",
+    anomalies: {
+      lostPost: "Lost post",
+      wrongWinner: "Wrong winner",
+      prematureAck: "Premature acknowledgment",
+      corruptPost: "Corrupt post",
+    },
+  },
+  availability: {
+    class: "progress",
+    invariant: [10, "availability"],
+    statement: "a replica answers each of its own users' requests once, without waiting for a peer",
+    anomalies: { missingLocalReply: "Missing LocalReply", strayLocalReply: "Stray LocalReply" },
+  },
+  correctVerdicts: {
+    class: "progress",
+    invariant: [11, "correct verdicts"],
+    statement: "the checker returns a valid linearization if there is one, and null otherwise",
+    anomalies: {
+      missedViolation: "Missed violation",
+      falseAlarm: "False alarm",
+      invalidLinearization: "Invalid linearization",
+    },
+  },
+  memoization: {
+    class: "cost",
+    invariant: [12, "memoization"],
+    statement: "the checker never explores the same configuration twice",
+    anomalies: { slowSearch: "Search too slow" },
+  },
+  faithfulValues: {
+    class: "safety",
+    statement: "the values that are stored and returned are those that users wrote",
+    anomalies: { wrongValue: "Wrong value" },
+  },
+  eventualDelivery: {
+    class: "progress",
+    statement: "once the faults stop, every replica delivers every post",
+    anomalies: {
+      missingGossip: "Missing gossip",
+      delayedDelivery: "Delayed delivery",
+      noConvergence: "No convergence",
+    },
+  },
+  wellFormedMessages: {
+    class: "progress",
+    statement: "a node sends only the messages that protocol.ts gives it",
+    anomalies: { unexpectedMessage: "Unexpected message" },
+  },
+  classification: {
+    class: "progress",
+    statement: "weakestViolated names the weakest model that a history violates",
+    anomalies: {
+      finiteHistory: "Finite history",
+      concurrentOperations: "Linearizable history",
+      wrongModel: "Wrong model",
+    },
+  },
+  staleness: {
+    class: "progress",
+    statement: "countStaleReads counts the trials in which the read is stale",
+    anomalies: { wrongCount: "Wrong count" },
+  },
+  boundedMetadata: {
+    class: "cost",
+    statement: "tokens and dependencies don't grow with the number of operations",
+    anomalies: { oversizedToken: "Oversized token", oversizedPost: "Oversized post" },
+  },
+  noNeedlessMessages: {
+    class: "cost",
+    statement: "a request isn't sent after its reply, nor a post after its acknowledgment",
+    anomalies: { needlessRequest: "Needless request", needlessGossip: "Needless gossip" },
+  },
+  tidyValues: {
+    class: "convention",
+    statement: "arguments stay unchanged, and a reply without a result has the agreed outcome and value",
+    anomalies: { modifiedInput: "Modified input", unusualReply: "Unconventional reply" },
+  },
+});
