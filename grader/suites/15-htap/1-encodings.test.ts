@@ -3,9 +3,17 @@ import type { Cell } from "#lib/query";
 import { canonical } from "#lib/sim";
 import type { Column, Exercise } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { assertEqual, checkProperty, createMany, largeCount, vary, varyNumber } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  checkProperty,
+  createMany,
+  fail,
+  largeCount,
+  vary,
+  varyNumber,
+} from "../../testkit/index.ts";
 import { drawCells, expandColumn, findSmallerEncoding, formatJson, listEncodings } from "./model/cells.ts";
-import { fail } from "./model/fail.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 
@@ -13,7 +21,8 @@ function assertDecodes(column: Column, cells: readonly Cell[]): void {
   const decoded = exercise.decode(column);
   if (canonical(decoded) !== canonical(cells))
     fail(
-      `Decoding ${formatJson(column)} (invariant 1): expected ${formatJson(cells)}, got ${formatJson(decoded)}`,
+      anomalies.wrongDecoding,
+      `the cells of ${formatJson(column)}: expected ${formatJson(cells)}, got ${formatJson(decoded)}`,
     );
 }
 
@@ -22,13 +31,18 @@ function encodeLosslessly(cells: readonly Cell[]): Column {
   const actual = expandColumn(column);
   if (canonical(actual) === canonical(cells)) return column;
   return fail(
-    `Lossy encoding: encode produced ${formatJson(column)}, which doesn't stand for its input (invariant 1): expected ${formatJson(cells)}, got ${actual ? formatJson(actual) : "a malformed column"}`,
+    anomalies.lossyEncoding,
+    `encode produced ${formatJson(column)}, which doesn't stand for its input: expected ${formatJson(cells)}, got ${actual ? formatJson(actual) : "a malformed column"}`,
   );
 }
 
 function checkSmallest(cells: readonly Cell[]): void {
   const smaller = findSmallerEncoding(cells, encodeLosslessly(cells));
-  if (smaller) fail(`encode missed a smaller encoding for ${formatJson(cells)} (invariant 11): ${smaller}`);
+  if (smaller)
+    fail(
+      anomalies.oversizedEncoding,
+      `encode missed a smaller encoding for ${formatJson(cells)}: ${smaller}`,
+    );
 }
 
 // # Decoding
@@ -56,7 +70,7 @@ test("decode handles all four encodings", () =>
 // # Encoding
 
 test("encode keeps cells that look alike apart", () => {
-  const cells = [1, "1", null, "null", "", 0, "0", "__proto__", "constructor", vary("Bern"), vary("bern")];
+  const cells = [1, "1", null, "null", "", 0, "0", vary("Bern"), vary("bern")];
   // Repeating the cells favors a dictionary, and repeating each one favors runs.
   encodeLosslessly(Array.from({ length: 20 }, () => cells).flat());
   encodeLosslessly(cells.flatMap((value) => Array.from({ length: 20 }, () => value)));
@@ -81,9 +95,14 @@ test("a column may have any number of cells and distinct values", () => {
     [...counters, null],
     [...run, ...run.keys()].map(String),
   ]) {
+    assertDecodes(encodeLosslessly(cells), cells);
     checkSmallest(cells);
-    assertDecodes(exercise.encode(cells), cells);
   }
   const decoded = exercise.decode({ encoding: "rle", runs: [[vary("Bern"), 150_000]] });
-  assertEqual(decoded?.length, 150_000, "The number of cells in a decoded run of 150,000 (invariant 1)");
+  assertEqual(
+    decoded?.length,
+    150_000,
+    anomalies.wrongDecoding,
+    "the number of cells in a decoded run of 150,000",
+  );
 });

@@ -1,18 +1,18 @@
 import { test } from "vitest";
-import { type Condition, compareCells, toSql } from "#lib/query";
+import { type Cell, type Condition, compareCells, toSql } from "#lib/query";
 import { formatValue } from "#lib/trace";
-import type { Exercise } from "#protocol/15-htap";
+import type { Exercise, RowGroup, ZoneMap } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
 import {
   assertEqual,
   type Choices,
   checkProperty,
   createMany,
+  fail,
   largeCount,
   varyNumber,
 } from "../../testkit/index.ts";
 import { formatJson } from "./model/cells.ts";
-import { fail } from "./model/fail.ts";
 import {
   drawCell,
   drawCondition,
@@ -22,8 +22,39 @@ import {
   findUsedColumns,
   mustScan,
 } from "./model/queries.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
+
+function checkZoneMap(cells: readonly Cell[], expected: ZoneMap): void {
+  const actual = exercise.buildZoneMap(cells);
+  const { min = null, max = null } = actual ?? {};
+  // A bound of null says that the column has no values, so nothing would match.
+  const isSound =
+    expected.min === null ||
+    (min !== null &&
+      max !== null &&
+      compareCells(min, expected.min) <= 0 &&
+      compareCells(expected.max, max) <= 0);
+  const anomaly = isSound ? anomalies.looseZoneMap : anomalies.unsoundZoneMap;
+  assertEqual(actual, expected, anomaly, `the zone map of ${formatJson(cells)}`);
+}
+
+/** Checks the row groups to scan for a situation in which only one of them can match. */
+function assertOnlyScan(
+  where: Condition,
+  rowGroups: readonly RowGroup[],
+  index: number,
+  label: string,
+): void {
+  const scanned = sortList(exercise.pruneRowGroups([where], rowGroups), "pruneRowGroups");
+  assertEqual(
+    scanned,
+    [index],
+    scanned.includes(index) ? anomalies.needlessScan : anomalies.unsoundPruning,
+    label,
+  );
+}
 
 // # Zone maps and columns
 
@@ -33,13 +64,7 @@ test("a zone map holds the minimum and maximum non-null cell", () =>
       const domain = random.pick(Object.values(drawDomains(random)));
       const cells = random.list(0, 20, () => drawCell(random, domain), "logarithmic");
       const present = domain.filter((value) => cells.includes(value));
-      const actual = exercise.buildZoneMap(cells);
-      const { min = null, max = null } = actual ?? {};
-      const isSound = present.every(
-        (value) => max !== null && compareCells(min, value) <= 0 && compareCells(value, max) <= 0,
-      );
-      const expected = { min: present[0] ?? null, max: present.at(-1) ?? null };
-      assertEqual(actual, expected, `The zone map of ${formatJson(cells)} (invariant ${isSound ? 3 : 2})`);
+      checkZoneMap(cells, { min: present[0] ?? null, max: present.at(-1) ?? null });
     },
     { runs: 150 },
   ));
@@ -50,12 +75,14 @@ test("a query requires exactly the table columns that it uses", () =>
     const query = drawQuery(random, domains);
     const expected = findUsedColumns(query, domains).sort();
     const actual = sortList(exercise.listRequiredColumns(query), "listRequiredColumns");
-    const invariant = expected.every((name) => actual.includes(name)) ? 3 : 4;
-    assertEqual(actual, expected, `The columns required by ${toSql(query)} (invariant ${invariant})`);
+    const missing = expected.find((name) => !actual.includes(name));
+    const anomaly = missing ? anomalies.missingColumn.of(missing) : anomalies.needlessColumn;
+    assertEqual(actual, expected, anomaly, `the columns required by ${toSql(query)}`);
   }));
 
 function sortList<Item>(list: Item[], name: string): Item[] {
-  if (!Array.isArray(list)) fail(`Expected ${name} to return an array, got ${formatValue(list)}`);
+  if (!Array.isArray(list))
+    fail(anomalies.malformedResult, `expected ${name} to return an array, got ${formatValue(list)}`);
   return [...list].sort();
 }
 
@@ -65,19 +92,29 @@ function checkPruning(random: Choices, minConditions: number, maxConditions: num
   const rowGroups = random.list(0, 12, () => drawRowGroup(random, domains));
   const scanned = sortList(exercise.pruneRowGroups(where, rowGroups), "pruneRowGroups");
   const sql = toSql({ from: "orders", columns: ["id"], where });
-  for (const [i, rowGroup] of rowGroups.entries()) {
+  // Check the skipped row groups first, because a wrongly skipped one is the worse mistake.
+  const entries = [...rowGroups.entries()].sort(
+    ([i], [j]) => Number(scanned.includes(i)) - Number(scanned.includes(j)),
+  );
+  for (const [i, rowGroup] of entries) {
     const isNeeded = mustScan(where, rowGroup);
     if (scanned.includes(i) === isNeeded) continue;
     const zoneMaps = Object.fromEntries(where.map(({ column }) => [column, rowGroup.zoneMaps[column]]));
     const situation = `row group ${i} has the zone maps ${formatJson(zoneMaps)}`;
     fail(
+      isNeeded ? anomalies.unsoundPruning : anomalies.needlessScan,
       isNeeded
-        ? `Unsound pruning: ${situation}, so it may have rows for ${sql} (invariant 2): expected it to be scanned, got ${formatValue(scanned)}`
-        : `Needless scan: ${situation}, so it has no rows for ${sql} (invariant 3): expected it to be pruned, got ${formatValue(scanned)}`,
+        ? `${situation}, so it may have rows for ${sql}: expected it to be scanned, got ${formatValue(scanned)}`
+        : `${situation}, so it has no rows for ${sql}: expected it to be pruned, got ${formatValue(scanned)}`,
     );
   }
   const expected = [...rowGroups.keys()].filter((i) => scanned.includes(i)).sort();
-  assertEqual(scanned, expected, `The row groups to scan for ${sql}, each listed once`);
+  assertEqual(
+    scanned,
+    expected,
+    anomalies.malformedResult,
+    `the row groups to scan for ${sql}, each listed once`,
+  );
 }
 
 // # Pruning
@@ -94,22 +131,20 @@ test("there may be any number of cells, row groups and values in an `in` list", 
     [...new Array<number>(largeCount).fill(7), 0, max],
     [0, max].concat(new Array<number>(150_000).fill(7)),
   ])
-    assertEqual(
-      exercise.buildZoneMap(cells),
-      { min: 0, max },
-      `The zone map of ${cells.length} cells (invariant 2)`,
-    );
+    checkZoneMap(cells, { min: 0, max });
   const rowGroups = createMany((i) => ({ rowCount: 1, zoneMaps: { day: { min: max + i, max: max + i } } }));
   const lastDay = max + largeCount - 1;
-  assertEqual(
-    exercise.pruneRowGroups([{ column: "day", is: "=", to: lastDay }], rowGroups),
-    [largeCount - 1],
-    `The row groups to scan, if only the last of ${largeCount} can match (invariants 2 and 3)`,
+  assertOnlyScan(
+    { column: "day", is: "=", to: lastDay },
+    rowGroups,
+    largeCount - 1,
+    `the row groups to scan, if only the last of ${largeCount} can match`,
   );
   const to = [...createMany((i) => (i % 2 === 0 ? -i : lastDay + i)), max + 1];
-  assertEqual(
-    exercise.pruneRowGroups([{ column: "day", is: "in", to }], rowGroups.slice(0, 3)),
-    [1],
-    `The row groups to scan for a list of ${to.length} values, of which only the last is in any zone map (invariants 2 and 3)`,
+  assertOnlyScan(
+    { column: "day", is: "in", to },
+    rowGroups.slice(0, 3),
+    1,
+    `the row groups to scan for a list of ${to.length} values, of which only the last is in any zone map`,
   );
 });

@@ -23,7 +23,7 @@ test("rewriting one row group many times leaves the others intact", () => {
   for (let balance = 1; balance <= 40; balance++) col.commit(account(id, "Oslo", balance));
   col.sendAll();
   col.checkQuery(
-    `With mergeThreshold = 1 and rowGroupSize = 2, entry 1 inserted 40 accounts, and 40 more entries updated only ${id}.`,
+    `with mergeThreshold = 1 and rowGroupSize = 2, entry 1 inserted 40 accounts, and 40 more entries updated only ${id}.`,
     byCity,
   );
 });
@@ -36,8 +36,7 @@ test("updates and deletes supersede the rows in the row groups", () =>
 
 // # Crashes and scale
 
-test("acknowledged entries survive crashes", () =>
-  checkStore(exercise, { merges: true, crashes: true }, 30));
+test("acknowledged entries survive crashes", () => checkStore(exercise, { merges: true, crashes: true }, 30));
 
 test("a crash at any point of a merge loses nothing", () =>
   checkProperty((random) => checkMergeCrashes(exercise, random), { runs: 4 }));
@@ -47,7 +46,7 @@ test("the store handles any number of entries, rows, waiting Selects and retries
   checkLongWait(exercise);
 });
 
-// # Cost
+// # Reads and writes
 
 test("a query reads only the columns and row groups that it needs", () =>
   checkProperty((random) => checkLocality(exercise, random, "reads"), { runs: 20 }));
@@ -57,11 +56,14 @@ test("merges wait for the threshold and rewrite only the affected row groups", (
 
 test("the shop's orders stay within the I/O budgets", () => assertShopBudgets(exercise));
 
-test("a merge frees the merged entries and the replaced row groups", () =>
-  assertDeltaTruncated(exercise));
+test("a merge frees the merged entries and the replaced row groups", () => assertDeltaTruncated(exercise));
 
 // # In a cluster
 
 test("column stores match the row store despite crashes and network faults", async () => {
   await fuzz(scenarios.replicas, work, { minCompleted: 18 });
 });
+
+// # Costs and conventions
+
+test("new entries are acknowledged right away", () => checkStore(exercise, { gradesMinorRules: true }, 4));

@@ -4,6 +4,7 @@ import type { Exercise, ReaderMessage } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
 import { checkNode, createMany, fuzz, LargeRun, largeCount, vary } from "../../testkit/index.ts";
 import { type ReaderFeatures, ReaderModel } from "./model/reader.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
@@ -12,16 +13,16 @@ function checkReader(features: ReaderFeatures, runs: number, steps = 40): void {
   checkNode<ReaderMessage>((random, node) => new ReaderModel(exercise, random, node, features), {
     runs,
     steps,
+    gradesMinorRules: features.gradesMinorRules ?? false,
   });
 }
 
 // # Queries
 
-test("a query for the row store needs no ReadIndex", () =>
-  checkReader({ engines: ["rows"] }, 10));
+test("a query for the row store needs no ReadIndex", () => checkReader({ engines: ["rows"] }, 10));
 
-test("a query for a column store gets a read index of its own", () =>
-  checkReader({ engines: ["columns"] }, 40, 50));
+test("a query for a column store waits for a read index that was requested after it arrived", () =>
+  checkReader({ engines: ["columns"] }, 30, 50));
 
 // # Faults and scale
 
@@ -49,7 +50,7 @@ test("any number of queries may be pending", () => {
   r1.runHealthy(3 * retryMs);
   r1.repeatReplies();
   const situation = `r1 received ${largeCount} queries at once. Its first requests were lost, and the stores replied twice to all the others.`;
-  r1.takeResults(seqs, "QueryResult", situation, 7);
+  r1.takeResults(seqs, "QueryResult", situation, anomalies.stalledQuery);
 });
 
 // # In a cluster
@@ -57,3 +58,8 @@ test("any number of queries may be pending", () => {
 test("reads from either engine are never stale, despite crashes and network faults", async () => {
   await fuzz(scenarios.fresh, work, { minCompleted: 18 });
 });
+
+// # Costs and conventions
+
+test("retries come every retryMs, rotate through the column stores, and stop with the result", () =>
+  checkReader({ engines: ["columns", "columns", "rows"], gradesMinorRules: true }, 60));

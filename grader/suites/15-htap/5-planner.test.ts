@@ -4,8 +4,7 @@ import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, RowGroup, Statistics } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { type Choices, checkProperty, createMany } from "../../testkit/index.ts";
-import { fail } from "./model/fail.ts";
+import { type Choices, checkProperty, createMany, fail } from "../../testkit/index.ts";
 import {
   drawCondition,
   drawDomains,
@@ -14,6 +13,7 @@ import {
   findUsedColumns,
   mustScan,
 } from "./model/queries.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 
@@ -67,7 +67,8 @@ function checkPlan(
   const actual = exercise.chooseEngine(query, statistics);
   if (canonical(actual) === canonical(expected)) return;
   fail(
-    `The statistics are ${formatValue({ rowCount, columnCount, indexes, deltaRowCount }, 200)}, and the row groups that survive pruning have ${formatValue(scanned)} rows. The row store would read ${byRows} cells, and the column store ${byColumns}. The plan for ${toSql(query)} (invariant 9): expected ${formatValue(expected)}, got ${formatValue(actual)}`,
+    anomalies.wrongPlan,
+    `the statistics are ${formatValue({ rowCount, columnCount, indexes, deltaRowCount }, 200)}, and the row groups that survive pruning have ${formatValue(scanned)} rows. The row store would read ${byRows} cells, and the column store ${byColumns}. The plan for ${toSql(query)}: expected ${formatValue(expected)}, got ${formatValue(actual)}`,
   );
 }
 

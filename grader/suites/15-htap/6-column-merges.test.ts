@@ -2,12 +2,12 @@ import { test } from "vitest";
 import type { Cell, Row } from "#lib/query";
 import { bytesOf, type Exercise } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { assertEqual, type Choices, checkProperty, fuzz } from "../../testkit/index.ts";
+import { assertEqual, type Choices, checkProperty, fail, fuzz } from "../../testkit/index.ts";
 import { expandColumn, findSmallerEncoding, formatJson, listEncodings } from "./model/cells.ts";
-import { fail } from "./model/fail.ts";
 import { checkLocality } from "./model/locality.ts";
 import { drawCell, drawDomains } from "./model/queries.ts";
 import { checkStore } from "./model/store.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkMergeCrashes } from "./unit/crashes.ts";
 import { assertDeltaTruncated, sumAll } from "./unit/io-budgets.ts";
@@ -16,7 +16,7 @@ import { account, allAccounts, StoreHarness } from "./unit/store-harness.ts";
 
 const exercise: Exercise = work;
 
-function checkPatch(random: Choices): void {
+function checkPatch(random: Choices, gradesSize = false): void {
   const domains = drawDomains(random, random.size(2, 25));
   const names = Object.keys(domains);
   const drawRow = (id: Cell): Row =>
@@ -33,29 +33,33 @@ function checkPatch(random: Choices): void {
   const getCells = (rows: readonly Row[], name: string) => rows.map((row) => row[name] as Cell);
   const columns = names.map((name) => [name, random.pick(listEncodings(getCells(stored, name)))]);
   const patched = exercise.patch(Object.fromEntries(columns), [...updates.values()]) ?? {};
-  const situation = `The updates ${formatJson([...updates.values()])} were applied to a row group that holds ${formatJson(stored)}.`;
+  const situation = `the updates ${formatJson([...updates.values()])} were applied to a row group that holds ${formatJson(stored)}.`;
   const different = names.filter((name) => updated.some((row, i) => row[name] !== stored[i]?.[name]));
   const returned = Object.keys(patched).sort();
-  assertEqual(returned, different.sort(), `${situation} The columns that patch returned (invariant 10)`);
+  const label = `${situation} The columns that patch returned`;
+  different.sort();
+  if (different.some((name) => !returned.includes(name)))
+    assertEqual(returned, different, anomalies.wrongPatch, label);
   for (const [name, column] of Object.entries(patched)) {
-    const cells = getCells(updated, name);
-    assertEqual(expandColumn(column) ?? null, cells, `${situation} The patched column ${name} (invariant 4)`);
-    const smaller = findSmallerEncoding(cells, column);
-    if (smaller) fail(`${situation} The patched column ${name} (invariant 11): ${smaller}`);
+    const [cells, subject] = [getCells(updated, name), `${situation} The patched column ${name}`];
+    assertEqual(expandColumn(column) ?? null, cells, anomalies.wrongPatch.of(name), subject);
+    const smaller = gradesSize && findSmallerEncoding(cells, column);
+    if (smaller) fail(anomalies.oversizedEncoding.of(name), `${subject}: ${smaller}`);
   }
+  assertEqual(returned, different, anomalies.rewrittenColumn, label);
 }
 
 // # Merging
 
 test("patch returns exactly the columns in which a cell changed", () =>
-  checkProperty(checkPatch, { runs: 100 }));
+  checkProperty((random) => checkPatch(random), { runs: 100 }));
 
 const nameLength = 20_000;
-const setup = `With byColumn and mergeThreshold = 1, bob's balance dropped from 60 to 1, in a row group where ann's city has ${nameLength} characters.`;
+const setup = `with byColumn and mergeThreshold = 1, bob's balance dropped from 60 to 1, in a row group where ann's city has ${nameLength} characters.`;
 
 /**
  * Checks that an update doesn't rewrite a huge cell, which appears in no zone map, and returns the store.
- * Every test of the store starts with this, because an ordinary merge would pass the rest.
+ * Every test of the store includes this, because an ordinary merge would pass the rest.
  */
 function checkOneUpdate(): StoreHarness {
   const col = new StoreHarness(exercise, { mergeThreshold: 1, byColumn: true });
@@ -66,39 +70,44 @@ function checkOneUpdate(): StoreHarness {
   const bytes = sumAll(col.written.values());
   if (bytes < nameLength) return col;
   return fail(
-    `Unchanged column rewritten. ${setup} The bytes written (invariant 10): expected fewer than ${nameLength}, got ${bytes}`,
+    anomalies.rewrittenColumn,
+    `${setup} The bytes written: expected fewer than ${nameLength}, got ${bytes}`,
   );
 }
 
-test("a column-wise merge writes only the columns that changed", () => {
-  checkOneUpdate();
-  checkProperty((random) => checkLocality(exercise, random, "writes", true), { runs: 20 });
-});
-
-test("a column-wise merge frees the merged entries and narrows the zone maps", () => {
-  const where = [{ column: "balance", is: ">=", to: 50 }] as const;
-  const read = checkOneUpdate().measureReads(setup, { ...allAccounts, columns: ["id", "city"], where });
-  if (bytesOf([...read.values()]) >= nameLength)
-    fail(
-      `${setup} A query for balance >= 50 should now prune the row group, but col read its city column. Did the merge narrow the zone map? (invariant 3)`,
-    );
-  assertDeltaTruncated(exercise, { byColumn: true });
-});
-
 test("a column-wise merge applies every change and updates the zone maps", () => {
-  checkOneUpdate();
   checkStore(exercise, { merges: true, crashes: true, byColumn: true }, 30);
   checkLargeStore(exercise, true);
+  checkOneUpdate();
+});
+
+test("a column-wise merge writes only the columns that changed, and frees the merged entries", () => {
+  checkProperty((random) => checkLocality(exercise, random, "writes", true), { runs: 20 });
+  assertDeltaTruncated(exercise, { byColumn: true });
+  checkOneUpdate();
 });
 
 // # Under faults
 
 test("a crash at any point of a column-wise merge loses nothing", () => {
-  checkOneUpdate();
   checkProperty((random) => checkMergeCrashes(exercise, random, { byColumn: true }), { runs: 5 });
+  checkOneUpdate();
 });
 
 test("column-wise merges keep the stores consistent despite crashes and network faults", async () => {
-  checkOneUpdate();
   await fuzz(scenarios.byColumn, work, { minCompleted: 12 });
+  checkOneUpdate();
+});
+
+// # Costs and conventions
+
+test("a column-wise merge narrows the zone maps, and uses the smallest encoding", () => {
+  const where = [{ column: "balance", is: ">=", to: 50 }] as const;
+  const read = checkOneUpdate().measureReads(setup, { ...allAccounts, columns: ["id", "city"], where });
+  if (bytesOf([...read.values()]) >= nameLength)
+    fail(
+      anomalies.looseZoneMap,
+      `${setup} A query for balance >= 50 should now prune the row group, but col read its city column. Did the merge narrow the zone map?`,
+    );
+  checkProperty((random) => checkPatch(random, true), { runs: 40 });
 });

@@ -1,15 +1,17 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "15-htap",
   title: "HTAP and column stores",
-  safetyInvariants: [1, 2, 4, 5, 6],
+  rules,
   parts: [
     {
       part: "15.1",
       title: "Column encodings",
       points: 16,
       file: "columns.ts",
+      teaches: ["minimalEncoding"],
       hints: [
         "A column holds Bern 25 times, followed by Oslo 15 times. How would you dictate it over the phone?",
         "There's no need to predict the winner. Build every encoding that applies, and measure them. See “Column encodings”.",
@@ -26,6 +28,7 @@ export default rubric({
       title: "Projection pushdown and zone maps",
       points: 16,
       file: "scan.ts",
+      teaches: ["minimalReads"],
       hints: [
         "A row group's days range from 10 to 19. Could it contain a row with day = 12? What about day < 10?",
         "For each condition, ask whether any value in the zone map's range could satisfy it. See “Row groups and zone maps”.",
@@ -42,6 +45,7 @@ export default rubric({
       title: "Change data capture and the delta store",
       points: 30,
       file: "store.ts",
+      teaches: ["minimalReads", "incrementalMerges"],
       also: ["row-groups.ts"],
       hints: [
         "col crashes right after sending a Fetch with after = 7. Which entries will the row store never send again?",
@@ -93,6 +97,7 @@ export default rubric({
       points: 8,
       stretch: true,
       file: "patch.ts",
+      teaches: ["columnMerges", "incrementalMerges"],
       also: ["store.ts", "row-groups.ts"],
       hints: [
         "One of the 200 orders in a row group gets a new amount. Which disk records have to change?",

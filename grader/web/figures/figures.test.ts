@@ -72,7 +72,7 @@ test.each([
   ["13-replicated-kv", "far-read:1:cut.r3.590=900", undefined, undefined],
   ["14-distributed-sql", "deposits:1:no-faults", "no-write-conflict-check", "serializable"],
   ["14-distributed-sql", "deposits:1:no-faults", undefined, undefined],
-  ["15-htap", "transfer:1:drop.db-to-col.1", "skips-read-index", "no query returns a stale result"],
+  ["15-htap", "transfer:1:drop.db-to-col.1", "skips-read-index", "was acknowledged"],
   ["15-htap", "transfer:1:drop.db-to-col.1", undefined, undefined],
   ["16-nosql-models", "contact:1:no-faults", "only-the-winner-is-kept", "reaches every replica"],
   ["16-nosql-models", "contact:1:no-faults", undefined, undefined],

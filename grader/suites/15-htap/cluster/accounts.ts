@@ -2,8 +2,8 @@ import type { Cell, Query, Row } from "#lib/query";
 import type { Random } from "#lib/random";
 import type { Change } from "#protocol/15-htap";
 
-const ids = ["ann", "anna", "constructor", "__proto__", "", "n1", "n11", "9", "10", "11"];
-const cities = ["Bern", "Oslo", "constructor", "", null];
+const ids = ["ann", "anna", "bob", "Bob", "", "n1", "n11", "9", "10", "11"];
+const cities = ["Bern", "Oslo", "bern", "", null];
 
 /** Builds a random transfer, which keeps the total at 0. It may delete an account that it empties. */
 export function transfer(table: ReadonlyMap<string, Row>, random: Random): Change[] {

@@ -1,6 +1,7 @@
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { AnyNode, Application, Invariant, NodeId } from "#lib/sim";
 import type { Engine, Exercise, StoreMessage } from "#protocol/15-htap";
+import { anomalies } from "../rules.ts";
 import { transfer } from "./accounts.ts";
 import { type ClientPlan, QueryClient } from "./client.ts";
 import { type RowMessage, RowStore } from "./row-store.ts";
@@ -68,19 +69,24 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
     applications: { db: writer, ...Object.fromEntries(clients) } as never,
     invariants: [
       {
-        name: "both stores return the same result at the same position (invariant 4)",
+        anomaly: anomalies.wrongRows,
         onEvent: firstViolation("wrong"),
       },
-      { name: "no query returns a stale result (invariant 6)", onEvent: firstViolation("stale") },
-      { name: "each query gets at most one result (invariant 7)", onEvent: firstViolation("duplicate") },
+      { anomaly: anomalies.staleRead, onEvent: firstViolation("stale") },
+      { anomaly: anomalies.strayResult, onEvent: firstViolation("duplicate") },
       durability,
     ],
-    eventually: {
-      "every column store catches up with the log (invariant 7)": () =>
-        writer.findUnfinished() ?? durability.findUnfinished(log.end) ?? true,
-      "every query gets a result (invariant 7)": () =>
-        clients.map(([, client]) => client.findUnfinished()).find((status) => status !== true) ?? true,
-    },
+    eventually: [
+      {
+        anomaly: anomalies.laggingStore,
+        check: () => writer.findUnfinished() ?? durability.findUnfinished(log.end) ?? true,
+      },
+      {
+        anomaly: anomalies.stalledQuery,
+        check: () =>
+          clients.map(([, client]) => client.findUnfinished()).find((status) => status !== true) ?? true,
+      },
+    ],
     script(_sim, event) {
       for (const [, client] of clients) client.observe(event);
     },
@@ -104,7 +110,7 @@ class Writer implements Application<RowMessage, "next"> {
 
   findUnfinished(): string | undefined {
     return this.#index < this.#count
-      ? `Only ${this.#index} of ${this.#count} transfers were issued.`
+      ? `only ${this.#index} of ${this.#count} transfers were issued.`
       : undefined;
   }
 
@@ -124,7 +130,7 @@ class Writer implements Application<RowMessage, "next"> {
 
 /** Checks that the position acknowledged by a column store never decreases. */
 class AckDurability implements Invariant {
-  readonly name = "entries acknowledged by a Fetch survive every crash (invariant 5)";
+  readonly anomaly = anomalies.lostEntries;
   readonly #positions = new Map<NodeId, number>(columnStores.map((id) => [id, 0]));
 
   onEvent: NonNullable<Invariant["onEvent"]> = ({ node, inApp, effects }) => {
@@ -136,7 +142,7 @@ class AckDurability implements Invariant {
       const message = effect.message as StoreMessage;
       if (message.type !== "Fetch") continue;
       if (message.after < position)
-        return `Acknowledged entries lost: ${node} acknowledged position ${position}, but is now fetching the entries after ${message.after}, which the row store has discarded.`;
+        return `${node} acknowledged position ${position}, but is now fetching the entries after ${message.after}, which the row store has discarded.`;
       position = message.after;
     }
     this.#positions.set(node, position);

@@ -88,8 +88,8 @@ export class QueryClient implements Application<ClientRequest | QueryResult | Ro
     this.wrong ??= log.findMismatch(self, pending.query, message);
     if (position < pending.minPosition)
       this.stale ??= pending.isSelect
-        ? `Stale read: ${self} received Select ${seq} with minPosition = ${pending.minPosition}, but the result is from position ${position}.`
-        : `Stale read: entry ${pending.minPosition} was acknowledged before query ${seq} reached ${self}, but the result is from position ${position}.`;
+        ? `${self} received Select ${seq} with minPosition = ${pending.minPosition}, but the result is from position ${position}.`
+        : `entry ${pending.minPosition} was acknowledged before query ${seq} reached ${self}, but the result is from position ${position}.`;
     this.#scheduleNext(ctx, seq);
   }
 

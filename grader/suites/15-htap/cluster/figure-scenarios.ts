@@ -1,6 +1,7 @@
 import { scenario } from "#lib/nemesis";
 import type { AnyNode, Application } from "#lib/sim";
 import type { Change, Exercise, QueryRequest, QueryResult } from "#protocol/15-htap";
+import { anomalies } from "../rules.ts";
 import { byCity } from "./accounts.ts";
 import { type RowMessage, RowStore } from "./row-store.ts";
 import { RowStoreLog } from "./row-store-log.ts";
@@ -52,10 +53,10 @@ const transfer = scenario<Exercise>({
       applications: { db: bank, r1: dashboard } as never,
       invariants: [
         {
-          name: "no query returns a stale result (invariant 6)",
+          anomaly: anomalies.staleRead,
           onEvent: () =>
             result && result.position < ackedPosition
-              ? `Stale read: the transfer was acknowledged as entry ${ackedPosition} before the query began, but the result is from position ${result.position}.`
+              ? `the transfer was acknowledged as entry ${ackedPosition} before the query began, but the result is from position ${result.position}.`
               : undefined,
         },
       ],

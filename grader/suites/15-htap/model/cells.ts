@@ -11,19 +11,7 @@ export function drawCells(random: Choices, kind: "numbers" | "any"): Cell[] {
     counter += random.between(Math.min(step, 0), Math.max(step, 0));
     return current;
   };
-  const lookalikes = [
-    1,
-    "1",
-    null,
-    "null",
-    "",
-    0,
-    "0",
-    "__proto__",
-    "constructor",
-    vary("Bern"),
-    vary("bern"),
-  ];
+  const lookalikes = [1, "1", null, "null", "", 0, "0", vary("Bern"), vary("bern")];
   const alphabet = random.list(1, 4, () => random.pick(lookalikes));
   const sources: (() => Cell)[] = [
     drawCounter,

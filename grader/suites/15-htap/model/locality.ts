@@ -1,8 +1,8 @@
 import { type Query, type Row, select, toSql } from "#lib/query";
 import type { Change, Exercise } from "#protocol/15-htap";
-import { type Choices, vary } from "../../../testkit/index.ts";
+import { type Choices, fail, vary } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { StoreHarness } from "../unit/store-harness.ts";
-import { fail } from "./fail.ts";
 import { breakTies, drawCondition } from "./queries.ts";
 
 /*
@@ -76,12 +76,14 @@ class NotedTable {
     const needless = listNotedRows(read).find((i) => !exempt.includes(i) && !isNeeded(i));
     if (needless !== undefined)
       fail(
-        `Needless read: ${history} ${toSql(query)} ${column === "note" ? "rules out the row group" : "doesn't use the note"} of ${formatId(needless)} (day ${needless}), but that note was in the log or in a record that col read (invariant 3)`,
+        anomalies.needlessRead.of(formatId(needless)),
+        `${history} ${toSql(query)} ${column === "note" ? "rules out the row group" : "doesn't use the note"} of ${formatId(needless)} (day ${needless}), but that note was in the log or in a record that col read`,
       );
     const needsIds = delta.length > 0 || where.some((condition) => condition.column === "id");
     if (!needsIds && listIndexes(read, /id(\d+)/g).length === this.rows.length)
       fail(
-        `Needless read: ${history} The delta store is empty, but col read every ID for ${toSql(query)} (invariant 3)`,
+        anomalies.needlessRead,
+        `${history} The delta store is empty, but col read every ID for ${toSql(query)}`,
       );
   }
 }
@@ -115,11 +117,13 @@ export function checkLocality(
     if (check === "reads") continue;
     const exempt = [...changed, ...table.listManifestRows(history)];
     for (const index of listNotedRows(col.writtenValues).filter((i) => !exempt.includes(i))) {
-      const anomaly = `Needless write: ${history} col rewrote the note of ${formatId(index)}`;
-      if (count < threshold) fail(`${anomaly}, although no merge was due (invariant 8)`);
-      if (!table.isNear(index, changed)) fail(`${anomaly}, whose row group wasn't affected (invariant 8)`);
+      const rewrite = `${history} col rewrote the note of ${formatId(index)}`;
+      if (count < threshold)
+        fail(anomalies.needlessWrite.of(formatId(index)), `${rewrite}, although no merge was due`);
+      if (!table.isNear(index, changed))
+        fail(anomalies.needlessWrite.of(formatId(index)), `${rewrite}, whose row group wasn't affected`);
       if (byColumn && !table.isNear(index, moved))
-        fail(`${anomaly}, although no note changed (invariant 10)`);
+        fail(anomalies.rewrittenColumn.of(formatId(index)), `${rewrite}, although no note changed`);
     }
   }
   col.checkQuery(history, breakTies({ from: "orders", columns: ["id", "amount"] }));

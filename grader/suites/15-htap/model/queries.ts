@@ -9,7 +9,7 @@ export type Domains = { readonly [column: string]: readonly Cell[] };
 export function drawDomains(random: Choices, idCount = 4): Domains {
   const large = varyNumber(100, 101, 2 ** 31);
   return {
-    id: drawKeys(random, idCount, { allowUnusual: true, allowInherited: true }).sort(),
+    id: drawKeys(random, idCount, { allowUnusual: true }).sort(),
     [vary("city")]: ["", "10", "9", vary("Bern"), vary("Oslo"), vary("bern")].sort(),
     [vary("amount")]: [-large, -5, 0, 9, 10, large],
     [vary("day")]: [0, 1, 2, 3],

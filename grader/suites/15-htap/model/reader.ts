@@ -1,17 +1,30 @@
 import { app, canonical, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
-import type { Engine, Exercise, QueryRequest, ReaderConfig, ReaderMessage, Select } from "#protocol/15-htap";
+import type {
+  Engine,
+  Exercise,
+  QueryRequest,
+  ReaderConfig,
+  ReaderMessage,
+  ReadIndex,
+  ReadState,
+  Select,
+} from "#protocol/15-htap";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
 import {
+  assertEqual,
   type Choices,
   drawNodeIds,
+  fail,
   largeCount,
+  ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
 import type { PositionedRows } from "../cluster/row-store-log.ts";
-import { fail } from "./fail.ts";
+import { anomalies } from "../rules.ts";
 import { drawDomains, drawQuery } from "./queries.ts";
 
 /** The features that a test adds to an unreliable network. */
@@ -20,6 +33,7 @@ export interface ReaderFeatures {
   readonly crashes?: boolean;
   /** Ends the run with an outage that interrupts a query at each of its steps. */
   readonly longOutage?: boolean;
+  readonly gradesMinorRules?: boolean;
 }
 
 /** Everything that has happened to one query. */
@@ -30,17 +44,38 @@ interface QueryRecord {
   readonly startPosition: number;
   /** The reader may forget a query when it crashes, or resume it in any way. */
   readonly incarnation: number;
+  /** The number of ReadIndexes that the reader had sent by then. Only a later one can serve the query. */
+  readonly earlierReadIndexCount: number;
+  /** When the replies to such ReadIndexes arrived. */
   readonly readStateTimes: number[];
   readonly replies: PositionedRows[];
   /** The column stores that its Selects went to, in order. */
   readonly stores: NodeId[];
-  requestCount: number;
   selectCount: number;
   isComplete: boolean;
 }
 
-/** The contract of a reader. The model plays the application, the row store and the column stores. */
-export class ReaderModel implements NodeModel<ReaderMessage> {
+/** One transmission of a ReadIndex. They are numbered from 1 in the order of sending. */
+interface Transmission {
+  readonly number: number;
+  /** The number of the first transmission with the same `seq`. The reader can't tell their replies apart. */
+  readonly firstNumber: number;
+  readonly firstMs: number;
+  /** How many have had this `seq` so far. */
+  readonly count: number;
+}
+
+/** Enough retries for a reader that picks column stores at random to find the only one that is up. */
+const maxRetries = 120;
+
+/**
+ * The contract of a reader. The model plays the application, the row store and the column stores. Queries may share a
+ * ReadIndex, so its `seq` needn't belong to any of them.
+ */
+export class ReaderModel
+  extends ModelBase<Exercise, ReaderMessage, ReaderFeatures>
+  implements NodeModel<ReaderMessage>
+{
   readonly self = "r1";
   readonly peers;
   readonly timeScaleMs;
@@ -48,22 +83,22 @@ export class ReaderModel implements NodeModel<ReaderMessage> {
   readonly replyTypes = ["ReadState", "Rows"];
   readonly events = {
     query: { weight: 3, run: () => this.#sendQuery() },
-    commit: { weight: 2, run: () => (this.#position += this.#random.size(1, 100)) },
+    commit: { weight: 2, run: () => (this.#position += this.random.size(1, 100)) },
     manyQueries: { weight: 0.05, run: () => this.#sendManyQueries() },
   };
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<ReaderMessage>;
   readonly #config: ReaderConfig;
-  readonly #features: ReaderFeatures;
   readonly #domains;
   readonly #queries = new Map<number, QueryRecord>();
   /** The column stores that never reply. */
   readonly #downStores: readonly NodeId[];
+  /** The transmission that each ReadIndex is, or that each ReadState answers. */
+  readonly #transmissions = new WeakMap<ReaderMessage, Transmission>();
+  readonly #lastTransmissions = new Map<number, Transmission>();
+  #readIndexCount = 0;
   #position = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<ReaderMessage>, features: ReaderFeatures) {
-    [this.#work, this.#random, this.#node, this.#features] = [work, random, node, features];
+    super(work, random, node, features);
     const columnStores = drawNodeIds(random, random.between(1, 5), "col");
     this.#config = {
       rowStore: random.pick(["db", "db2"]),
@@ -79,30 +114,33 @@ export class ReaderModel implements NodeModel<ReaderMessage> {
   }
 
   createNode() {
-    return new this.#work.Reader(this.#config);
+    return new this.work.Reader(this.#config);
   }
 
-  #sendQuery(engine = this.#random.pick(this.#features.engines)): number {
-    let seq = this.#random.size(0, 200);
+  #sendQuery(engine = this.random.pick(this.options.engines)): number {
+    let seq = this.random.size(0, 200);
     while (this.#queries.has(seq)) seq++;
-    this.#node.deliver(app, {
+    this.node.deliver(app, {
       type: "QueryRequest",
       seq,
-      query: drawQuery(this.#random, this.#domains),
+      query: drawQuery(this.random, this.#domains),
       engine,
     });
     return seq;
   }
 
   #sendManyQueries(): void {
-    this.#random.list(5, 80, () => this.#sendQuery(), "logarithmic");
+    this.random.list(5, 80, () => this.#sendQuery(), "logarithmic");
     this.#runUntilComplete();
   }
 
   onPeerReceive(peer: NodeId, message: ReaderMessage): void {
-    const [random, { seq }] = [this.#random, message];
-    if (message.type === "ReadIndex")
-      this.#node.enqueue(peer, { type: "ReadState", seq, position: this.#position });
+    const [random, { seq }] = [this.random, message];
+    if (message.type === "ReadIndex") {
+      const reply = { type: "ReadState", seq, position: this.#position } as const;
+      this.#transmissions.set(reply, this.#transmissions.get(message) as Transmission);
+      this.node.enqueue(peer, reply);
+    }
     if (message.type !== "Select" || this.#downStores.includes(peer)) return;
     const position =
       peer === this.#config.rowStore ? this.#position : random.between(message.minPosition, this.#position);
@@ -110,115 +148,210 @@ export class ReaderModel implements NodeModel<ReaderMessage> {
       id: vary(`o${seq}`),
       total: position - i,
     }));
-    this.#node.enqueue(peer, { type: "Rows", seq, position, rows });
+    this.node.enqueue(peer, { type: "Rows", seq, position, rows });
   }
 
   onDeliver(_from: NodeId, message: ReaderMessage): void {
-    const { nowMs, incarnation } = this.#node;
-    const { type } = message;
-    if (type === "QueryRequest") {
-      const start = { request: message, startMs: nowMs, startPosition: this.#position, incarnation };
-      const counts = { requestCount: 0, selectCount: 0, isComplete: false };
-      const record: QueryRecord = { ...start, ...counts, readStateTimes: [], replies: [], stores: [] };
-      this.#queries.set(message.seq, record);
-      const first = message.engine === "rows" ? "Select" : "ReadIndex";
-      return this.#expect(record, 0, () => record.requestCount > 0, `has arrived. Expected a ${first}`);
-    }
-    const record = this.#queries.get(message.seq) as QueryRecord;
-    if (type === "ReadState") {
-      record.readStateTimes.push(nowMs);
+    if (message.type === "QueryRequest") return this.#onQuery(message);
+    if (message.type === "ReadState") return this.#onReadState(message);
+    const record = this.#queries.get(message.seq);
+    if (message.type !== "Rows" || !record) return;
+    record.replies.push({ position: message.position, rows: message.rows });
+    this.#expect(
+      record,
+      0,
+      () => false,
+      anomalies.stalledQuery,
+      "has received its Rows. Expected a QueryResult",
+    );
+  }
+
+  #onQuery(request: QueryRequest): void {
+    const { nowMs: startMs, incarnation } = this.node;
+    // A reader may hold the query back until the ReadIndex in flight has its reply, or is retried.
+    const waitMs = this.#listWaiting().length > 0 ? this.#config.retryMs : 0;
+    const count = this.#readIndexCount;
+    const record: QueryRecord = {
+      ...{ request, startMs, startPosition: this.#position, incarnation, earlierReadIndexCount: count },
+      ...{ readStateTimes: [], replies: [], stores: [], selectCount: 0, isComplete: false },
+    };
+    this.#queries.set(request.seq, record);
+    const { missingRequest } = anomalies;
+    if (request.engine === "rows")
+      this.#expect(record, 0, () => record.selectCount > 0, missingRequest, "has arrived. Expected a Select");
+    else
       this.#expect(
         record,
-        0,
-        () => record.selectCount > 0,
-        `has the read index ${message.position}. Expected a Select`,
+        waitMs,
+        () => this.#readIndexCount > count,
+        missingRequest,
+        "has arrived. Expected a ReadIndex",
       );
-    } else if (type === "Rows") {
-      record.replies.push({ position: message.position, rows: message.rows });
-      this.#expect(record, 0, () => false, "has received its Rows. Expected a QueryResult");
+  }
+
+  #onReadState(message: ReadState): void {
+    const { number, firstNumber } = this.#transmissions.get(message) as Transmission;
+    for (const record of this.#queries.values()) {
+      if (record.isComplete || number <= record.earlierReadIndexCount) continue;
+      record.readStateTimes.push(this.node.nowMs);
+      if (record.request.seq !== message.seq || firstNumber <= record.earlierReadIndexCount) continue;
+      const text = `has the read index ${message.position}. Expected a Select`;
+      this.#expect(record, 0, () => record.selectCount > 0, anomalies.missingRequest, text);
     }
   }
 
   #isPending(record: QueryRecord): boolean {
-    return !record.isComplete && record.incarnation === this.#node.incarnation;
+    return !record.isComplete && record.incarnation === this.node.incarnation;
   }
 
-  #expect(record: QueryRecord, ms: number, isMet: () => boolean, text: string): void {
-    this.#node.expectWithin(
+  /** Lists the queries that are waiting for a read index. */
+  #listWaiting(): QueryRecord[] {
+    return [...this.#queries.values()].filter(
+      (record) => this.#isPending(record) && record.request.engine === "columns" && record.selectCount === 0,
+    );
+  }
+
+  #expect(
+    record: QueryRecord,
+    ms: number,
+    isMet: () => boolean,
+    anomaly: DeclaredAnomaly,
+    text: string,
+  ): void {
+    const { seq } = record.request;
+    this.node.expectWithin(
       ms,
       () => !this.#isPending(record) || isMet(),
-      () => `Query ${record.request.seq} ${text}, but r1 sent none (invariant 7)`,
+      anomaly.of(seq),
+      () => `query ${seq} ${text}, but r1 sent none`,
     );
   }
 
   onSend(to: NodeId, message: ReaderMessage): void {
     const { columnStores, rowStore } = this.#config;
-    const record = this.#queries.get(message.seq);
-    if (!record || record.isComplete)
-      fail(
-        `r1 sent ${to} ${message.type} for query ${message.seq}, which ${record ? "already has its result" : "was never issued"} (invariant 7)`,
-      );
-    if (message.type === "QueryResult" && to === app) return this.#onResult(record, message);
-    const { engine, seq } = record.request;
-    const isForRowStore = to === rowStore && message.type === (engine === "rows" ? "Select" : "ReadIndex");
-    const isForColumnStore = engine === "columns" && message.type === "Select" && columnStores.includes(to);
-    if (!isForRowStore && !isForColumnStore)
-      fail(
-        `Query ${seq} is for the engine "${engine}". Expected ${engine === "rows" ? `a Select to ${rowStore}` : `a ReadIndex to ${rowStore} and then a Select to a column store`}, but r1 sent ${to} ${formatMessage(message)}`,
-      );
-    if (message.type === "Select") this.#onSelect(record, to, message);
-    if (this.#isPending(record))
-      this.#onRequest(record, message.type === "Select" ? "selectCount" : "requestCount");
-  }
-
-  #onRequest(record: QueryRecord, counter: "selectCount" | "requestCount"): void {
-    const { retryMs } = this.#config;
-    const ageMs = this.#node.nowMs - record.startMs;
-    // One timer may serve all queries, so the first retry can come early. Each ReadState may trigger a Select.
-    const maxCount = 2 + record.readStateTimes.length + Math.floor((ageMs + maxBatchMs) / retryMs);
-    if (++record.requestCount > maxCount)
-      fail(
-        `Premature retry: retryMs is ${retryMs}, and query ${record.request.seq} is ${ageMs} ms old. Expected at most ${maxCount} requests for it, got ${record.requestCount}`,
-      );
-    const count = record[counter];
-    const text = `has had no reply to its ${counter === "selectCount" ? "Select" : "ReadIndex"} for retryMs. Expected a retry`;
-    this.#expect(record, retryMs, () => record[counter] > count, text);
-  }
-
-  #onSelect(record: QueryRecord, to: NodeId, { seq, query, minPosition }: Select): void {
-    const { request, startPosition, readStateTimes, stores } = record;
-    record.selectCount++;
-    if (canonical(query) !== canonical(request.query))
-      fail(
-        `The query in Select ${seq} (invariant 4): expected ${formatValue(request.query, 200)}, got ${formatValue(query, 200)}`,
-      );
-    if (request.engine === "rows") {
-      if (minPosition !== 0)
-        fail(`The minPosition of Select ${seq} to the row store: expected 0, got ${minPosition}`);
+    const { type, seq } = message;
+    if (type === "ReadIndex" && to === rowStore) return this.#onReadIndex(message);
+    const record = this.#queries.get(seq);
+    if (!record || record.isComplete) {
+      const text = `r1 sent ${to} ${type} for query ${seq}, which ${record ? "already has its result" : "was never issued"}`;
+      if (type === "QueryResult") fail(anomalies.strayResult.of(seq), text);
+      if (!record || type !== "Select") fail(anomalies.misdirectedMessage.of(seq, to), text);
+      if (this.node.gradesMinorRules) fail(anomalies.needlessRequest.of(seq, to), text);
       return;
     }
+    if (type === "QueryResult" && to === app) return this.#onResult(record, message);
+    const { engine } = record.request;
+    if (type === "Select" && (engine === "rows" ? to === rowStore : columnStores.includes(to)))
+      return this.#onSelect(record, to, message);
+    fail(
+      (type === "Select" ? anomalies.wrongEngine : anomalies.misdirectedMessage).of(seq, to),
+      `query ${seq} is for the engine "${engine}". Expected ${engine === "rows" ? `a Select to ${rowStore}` : `a ReadIndex to ${rowStore} and then a Select to a column store`}, but r1 sent ${to} ${formatMessage(message)}`,
+    );
+  }
+
+  #onReadIndex(message: ReadIndex): void {
+    const { seq } = message;
+    const number = ++this.#readIndexCount;
+    const last = this.#lastTransmissions.get(seq) ?? {
+      firstNumber: number,
+      firstMs: this.node.nowMs,
+      count: 0,
+    };
+    const transmission = { ...last, number, count: last.count + 1 };
+    this.#transmissions.set(message, transmission);
+    this.#lastTransmissions.set(seq, transmission);
+    const waiting = this.#listWaiting();
+    const record = this.#queries.get(seq);
+    if (
+      waiting.length === 0 &&
+      record?.request.engine === "rows" &&
+      this.#isPending(record) &&
+      record.selectCount === 0
+    )
+      fail(
+        anomalies.wrongEngine.of(seq),
+        `query ${seq} is for the engine "rows". Expected a Select, but r1 sent a ReadIndex`,
+      );
+    if (waiting.length === 0 && this.node.gradesMinorRules)
+      fail(
+        anomalies.needlessRequest.of(seq),
+        `r1 sent ReadIndex ${seq}, but no query is waiting for a read index`,
+      );
+    this.#checkRetryRate(`ReadIndex ${seq}`, transmission.count, transmission.firstMs);
+    const findWaiting = () => waiting.find((other) => this.#isPending(other) && other.selectCount === 0);
+    this.node.expectWithin(
+      this.#config.retryMs,
+      () => this.#readIndexCount > number || !findWaiting(),
+      anomalies.missingRetry,
+      () =>
+        `query ${findWaiting()?.request.seq} has waited for a read index for retryMs. Expected a retry, but r1 sent no ReadIndex`,
+    );
+  }
+
+  #checkRetryRate(request: string, count: number, startMs: number): void {
+    const [{ retryMs }, ageMs] = [this.#config, this.node.nowMs - startMs];
+    // One timer may serve all queries, so the first retry can come early.
+    const maxCount = 2 + Math.floor((ageMs + maxBatchMs) / retryMs);
+    if (this.node.gradesMinorRules && count > maxCount)
+      fail(
+        anomalies.needlessRequest,
+        `retryMs is ${retryMs}. Transmissions of ${request} in ${ageMs} ms: expected at most ${maxCount}, got ${count}`,
+      );
+  }
+
+  #onSelect(record: QueryRecord, to: NodeId, select: Select): void {
+    const { seq, query, minPosition } = select;
+    const { request, startMs, readStateTimes } = record;
+    const count = ++record.selectCount;
+    assertEqual(query, request.query, anomalies.alteredQuery.of(seq), `the query in Select ${seq}`);
+    if (request.engine === "columns") this.#checkFreshness(record, to, select);
+    if (!(minPosition <= this.#position))
+      fail(
+        anomalies.stalledQuery.of(seq),
+        `Select ${seq} waits for position ${minPosition}, but the row store's log ends at ${this.#position}`,
+      );
+    if (!this.#isPending(record)) return;
+    const text = "has had no reply to its Select for retryMs. Expected a retry";
+    this.#expect(
+      record,
+      this.#config.retryMs,
+      () => record.selectCount > count,
+      anomalies.missingRetry,
+      text,
+    );
+    // Each ReadState may trigger a Select.
+    this.#checkRetryRate(`Select ${seq}`, count - readStateTimes.length, startMs);
+    if (request.engine === "columns" && this.node.gradesMinorRules) this.#checkRotation(record, to);
+  }
+
+  #checkFreshness(
+    { startPosition, readStateTimes }: QueryRecord,
+    to: NodeId,
+    { seq, minPosition }: Select,
+  ): void {
     if (!(minPosition >= startPosition))
       fail(
-        `Stale read: entry ${startPosition} was acknowledged before query ${seq} arrived. The minPosition of its Select to ${to} (invariant 6): expected at least ${startPosition}, got ${minPosition}`,
+        anomalies.staleRead.of(seq, to),
+        `entry ${startPosition} was acknowledged before query ${seq} arrived. The minPosition of its Select to ${to}: expected at least ${startPosition}, got ${minPosition}`,
       );
-    if (minPosition > this.#position)
-      fail(
-        `Select ${seq} waits for position ${minPosition}, but the row store's log ends at ${this.#position} (invariant 7)`,
-      );
+    // The reader can't tell this run from one in which an entry was committed just before the query arrived.
     if (readStateTimes.length === 0)
       fail(
-        `r1 sent Select ${seq} to ${to} before that query had a ReadState. Expected it to wait for a read index of its own`,
+        anomalies.outdatedReadIndex.of(seq, to),
+        `r1 sent Select ${seq} to ${to}, but has had no reply to a ReadIndex that it sent after that query arrived. An entry may have been acknowledged in between`,
       );
+  }
+
+  #checkRotation({ request, readStateTimes, stores }: QueryRecord, to: NodeId): void {
     // A duplicate ReadState may repeat the last Select.
-    const isRepeat =
-      to === stores.at(-1) && this.#node.nowMs <= (readStateTimes.at(-1) as number) + maxBatchMs;
-    if (isRepeat || !this.#isPending(record)) return;
+    if (to === stores.at(-1) && this.node.nowMs <= (readStateTimes.at(-1) as number) + maxBatchMs) return;
     const { columnStores } = this.#config;
     stores.push(to);
     const recent = stores.slice(-columnStores.length);
     if (new Set(recent).size < recent.length)
       fail(
-        `The recipients of the latest Selects for query ${seq} (invariant 7): expected a rotation through ${columnStores.join(", ")}, got ${recent.join(", ")}`,
+        anomalies.unevenRotation.of(request.seq, to),
+        `the recipients of the latest Selects for query ${request.seq}: expected a rotation through ${columnStores.join(", ")}, got ${recent.join(", ")}`,
       );
   }
 
@@ -226,27 +359,34 @@ export class ReaderModel implements NodeModel<ReaderMessage> {
     const { replies, request } = record;
     if (!replies.some((reply) => canonical(reply) === canonical({ position, rows })))
       fail(
-        `The result of query ${request.seq} (invariant 4): expected one of the stores' replies, ${formatValue(replies, 200)}, got ${formatValue({ position, rows }, 200)}`,
+        anomalies.wrongRows.of(request.seq),
+        `the result of query ${request.seq}: expected one of the stores' replies, ${formatValue(replies, 200)}, got ${formatValue({ position, rows }, 200)}`,
       );
     record.isComplete = true;
   }
 
-  /** The deadlines and the rotation imply that every query completes in this time. */
   #runUntilComplete(): void {
     const pending = [...this.#queries.values()].filter((record) => this.#isPending(record));
-    const ms = (this.#config.columnStores.length + 3) * this.timeScaleMs;
-    this.#node.runHealthy(ms, () => !pending.some((record) => this.#isPending(record)));
+    const findStalled = () => pending.find((record) => this.#isPending(record))?.request.seq;
+    const ms = maxRetries * this.timeScaleMs;
+    if (this.node.runHealthy(ms, () => findStalled() === undefined)) return;
+    const down =
+      this.#downStores.length > 0 ? `, and only ${this.#downStores.join(" and ")} didn't reply` : "";
+    fail(
+      anomalies.stalledQuery.of(findStalled()),
+      `the network has been healthy for ${ms} ms${down}. Expected a result for query ${findStalled()}, got none`,
+    );
   }
 
   finish(): void {
     this.#runUntilComplete();
-    if (this.#features.longOutage) {
+    if (this.options.longOutage) {
       const seq = this.#sendQuery("columns");
-      this.#node.runHealthy(4 * maxBatchMs, () => this.#queries.get(seq)?.selectCount !== 0);
-      for (const engine of this.#features.engines) this.#sendQuery(engine);
-      this.#node.runOutage(largeCount * this.timeScaleMs);
+      this.node.runHealthy(4 * maxBatchMs, () => this.#queries.get(seq)?.selectCount !== 0);
+      for (const engine of this.options.engines) this.#sendQuery(engine);
+      this.node.runOutage(largeCount * this.timeScaleMs);
       this.#runUntilComplete();
     }
-    this.#node.advance(2 * this.timeScaleMs);
+    this.node.advance(2 * this.timeScaleMs);
   }
 }

@@ -2,9 +2,17 @@ import type { Query, Row } from "#lib/query";
 import { app, type NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { Change, Entry, Exercise, Rows, Select, StoreConfig, StoreMessage } from "#protocol/15-htap";
-import { type Choices, checkNode, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
+import {
+  type Choices,
+  checkNode,
+  fail,
+  ModelBase,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+} from "../../../testkit/index.ts";
 import { RowStoreLog } from "../cluster/row-store-log.ts";
-import { fail } from "./fail.ts";
+import { anomalies } from "../rules.ts";
 import { breakTies, type Domains, drawCell, drawDomains, drawQuery } from "./queries.ts";
 
 /** The features that a test adds to an unreliable network. */
@@ -13,6 +21,7 @@ interface StoreFeatures {
   readonly merges?: boolean;
   readonly crashes?: boolean;
   readonly byColumn?: boolean;
+  readonly gradesMinorRules?: boolean;
 }
 
 /** A Select that the current incarnation has received. Its duplicates may or may not get replies of their own. */
@@ -27,7 +36,10 @@ interface ReceivedSelect {
 }
 
 /** The contract of a column store, apart from its I/O costs. The model plays the row store and the readers. */
-class ColumnStoreModel implements NodeModel<StoreMessage> {
+class ColumnStoreModel
+  extends ModelBase<Exercise, StoreMessage, StoreFeatures>
+  implements NodeModel<StoreMessage>
+{
   readonly self = "col";
   readonly peers;
   readonly timeScaleMs;
@@ -37,11 +49,7 @@ class ColumnStoreModel implements NodeModel<StoreMessage> {
     select: { weight: 4, run: () => this.#sendSelect(this.#drawQuery(), this.#drawMinPosition()) },
     manySelects: { weight: 0.1, run: () => this.#sendManySelects() },
   };
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<StoreMessage>;
   readonly #config: StoreConfig;
-  readonly #features: StoreFeatures;
   readonly #domains: Domains;
   readonly #log = new RowStoreLog();
   readonly #deliveredPositions = new Set<number>();
@@ -57,7 +65,7 @@ class ColumnStoreModel implements NodeModel<StoreMessage> {
   #fetchCount = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<StoreMessage>, features: StoreFeatures) {
-    [this.#work, this.#random, this.#node, this.#features] = [work, random, node, features];
+    super(work, random, node, features);
     this.#domains = drawDomains(random, random.size(3, 40));
     this.#config = {
       rowStore: random.pick(["db", "db2"]),
@@ -73,24 +81,24 @@ class ColumnStoreModel implements NodeModel<StoreMessage> {
   }
 
   createNode() {
-    return new this.#work.ColumnStore(this.#config);
+    return new this.work.ColumnStore(this.#config);
   }
 
   /** Commits a few transactions, or occasionally dozens. The first may load the whole table. */
   #commit(): void {
-    const [random, log] = [this.#random, this.#log];
+    const [random, log] = [this.random, this.#log];
     const start = log.end;
     const ids = this.#domains.id as string[];
     if (start === 0 && random.chance(0.7)) log.add(ids.map((id) => ({ id, row: this.#drawRow(id) })));
     const drawChanges = () => random.list(0, 4, () => this.#drawChange(random.pick(ids)));
     random.list(1, random.chance(0.05) ? 60 : 2, () => log.add(drawChanges()));
     const message = { type: "Entries", entries: log.entries.slice(start) } as const;
-    if (random.chance(0.5)) this.#node.enqueue(this.#config.rowStore, message);
-    else this.#node.deliver(this.#config.rowStore, message);
+    if (random.chance(0.5)) this.node.enqueue(this.#config.rowStore, message);
+    else this.node.deliver(this.#config.rowStore, message);
   }
 
   #drawChange(id: string): Change {
-    const [random, old] = [this.#random, this.#log.table().get(id)];
+    const [random, old] = [this.random, this.#log.table().get(id)];
     if (random.chance(0.2)) return { id, row: null };
     if (!old || random.chance(0.2)) return { id, row: this.#drawRow(id) };
     const column = random.pick(Object.keys(this.#domains).slice(1));
@@ -99,33 +107,33 @@ class ColumnStoreModel implements NodeModel<StoreMessage> {
 
   #drawRow(id: string): Row {
     const cells = Object.entries(this.#domains).map(([name, domain]) => {
-      return [name, name === "id" ? id : drawCell(this.#random, domain)];
+      return [name, name === "id" ? id : drawCell(this.random, domain)];
     });
-    return Object.fromEntries(this.#random.chance(0.3) ? cells.reverse() : cells);
+    return Object.fromEntries(this.random.chance(0.3) ? cells.reverse() : cells);
   }
 
   #drawQuery(): Query {
-    return breakTies(drawQuery(this.#random, this.#domains));
+    return breakTies(drawQuery(this.random, this.#domains));
   }
 
   #drawMinPosition(): number {
-    return this.#random.pick([0, this.#log.end, this.#random.between(0, this.#log.end)]);
+    return this.random.pick([0, this.#log.end, this.random.between(0, this.#log.end)]);
   }
 
   #sendSelect(query: Query, minPosition: number): void {
-    const from = this.#random.pick(["r1", "r11", app]);
+    const from = this.random.pick(["r1", "r11", app]);
     // Senders share numbers, and r1's 11 would collide with r11's 1 in a concatenated key.
     const count = (this.#lastSeqs.get(from) ?? -1) + 1;
     this.#lastSeqs.set(from, count);
     const seq = from === "r1" && count < 20 ? (count >> 1) + (count % 2 === 0 ? 10 : 0) : count;
-    this.#node.deliver(from, { type: "Select", seq, query, minPosition });
+    this.node.deliver(from, { type: "Select", seq, query, minPosition });
   }
 
   /** Makes many Selects wait for an entry that is still in flight. */
   #sendManySelects(): void {
     const [entry, query] = [this.#log.add([]), this.#drawQuery()];
-    this.#node.enqueue(this.#config.rowStore, { type: "Entries", entries: [entry] });
-    this.#random.list(5, 80, () => this.#sendSelect(query, entry.position), "logarithmic");
+    this.node.enqueue(this.#config.rowStore, { type: "Entries", entries: [entry] });
+    this.random.list(5, 80, () => this.#sendSelect(query, entry.position), "logarithmic");
   }
 
   onStart(): void {
@@ -136,10 +144,11 @@ class ColumnStoreModel implements NodeModel<StoreMessage> {
 
   #expectFetch(ms: number, text: string): void {
     const count = this.#fetchCount;
-    this.#node.expectWithin(
+    this.node.expectWithin(
       ms,
       () => this.#fetchCount > count,
-      () => `${text}, but col sent none (invariant 7)`,
+      anomalies.missingFetch.of("col"),
+      () => `${text}, but col sent none`,
     );
   }
 
@@ -148,8 +157,8 @@ class ColumnStoreModel implements NodeModel<StoreMessage> {
     const start = Math.max(this.#discardedPosition, message.after);
     this.#discardedPosition = start;
     if (start === this.#log.end) return;
-    const entries = this.#log.entries.slice(start, start + this.#random.pick([100, 3]));
-    this.#node.enqueue(peer, { type: "Entries", entries });
+    const entries = this.#log.entries.slice(start, start + this.random.pick([100, 3]));
+    this.node.enqueue(peer, { type: "Entries", entries });
   }
 
   onDeliver(from: NodeId, message: StoreMessage): void {
@@ -174,11 +183,13 @@ class ColumnStoreModel implements NodeModel<StoreMessage> {
     while (this.#deliveredPositions.has(this.#maxPosition + 1)) this.#maxPosition++;
     const position = this.#minPosition;
     if (position === previous) return;
-    this.#node.expectWithin(
-      0,
+    const isPrompt = this.node.gradesMinorRules;
+    this.node.expectWithin(
+      isPrompt ? 0 : this.#config.fetchMs + maxBatchMs,
       () => this.#ackedPosition >= position,
+      (isPrompt ? anomalies.delayedFetch : anomalies.laggingStore).of("col"),
       () =>
-        `col has received the entries up to ${position} (invariant 7): expected a Fetch with after = ${position} right away, but it has acknowledged only ${this.#ackedPosition}`,
+        `col has received the entries up to ${position}: expected a Fetch with after = ${position} ${isPrompt ? "right away" : "within fetchMs"}, but it has acknowledged only ${this.#ackedPosition}`,
     );
   }
 
@@ -187,11 +198,12 @@ class ColumnStoreModel implements NodeModel<StoreMessage> {
       const { from, select, replyCount } = received;
       if (received.state !== "waiting" || select.minPosition > this.#minPosition) continue;
       received.state = "due";
-      this.#node.expectWithin(
+      this.node.expectWithin(
         0,
         () => received.replyCount > replyCount,
+        anomalies.missingRows.of("col", from),
         () =>
-          `col has the entries up to ${this.#minPosition}, and Select ${select.seq} from ${from} has minPosition = ${select.minPosition} (invariant 7): expected Rows, got no reply`,
+          `col has the entries up to ${this.#minPosition}, and Select ${select.seq} from ${from} has minPosition = ${select.minPosition}: expected Rows, got no reply`,
       );
     }
   }
@@ -200,16 +212,19 @@ class ColumnStoreModel implements NodeModel<StoreMessage> {
     if (message.type === "Rows") return this.#onRows(to, message);
     if (message.type !== "Fetch" || to !== this.#config.rowStore)
       fail(
+        anomalies.misdirectedMessage.of("col", to),
         `col sent ${to} ${formatMessage(message)}. Expected only Fetch to the row store, and Rows to readers`,
       );
     const { after } = message;
     if (!(after <= this.#maxPosition))
       fail(
-        `col acknowledged position ${after}, but it never received entry ${this.#maxPosition + 1}, which the row store will now discard (invariant 5)`,
+        anomalies.prematureAck.of("col"),
+        `col acknowledged position ${after}, but it never received entry ${this.#maxPosition + 1}, which the row store will now discard`,
       );
     if (after < this.#ackedPosition)
       fail(
-        `Acknowledged entries lost: col had acknowledged position ${this.#ackedPosition} (invariant 5): expected a Fetch with at least that position, got after = ${after}`,
+        anomalies.lostEntries.of("col"),
+        `col had acknowledged position ${this.#ackedPosition}: expected a Fetch with at least that position, got after = ${after}`,
       );
     this.#ackedPosition = after;
     this.#minPosition = Math.max(this.#minPosition, after);
@@ -222,32 +237,38 @@ class ColumnStoreModel implements NodeModel<StoreMessage> {
     const received = this.#selects.get(`${to} ${seq}`);
     if (!received || ++received.replyCount > received.deliveryCount)
       fail(
-        `col sent ${to} Rows ${seq}, but has no such Select left to answer. Expected one reply per Select (invariant 7)`,
+        anomalies.strayResult.of("col", to),
+        `col sent ${to} Rows ${seq}, but has no such Select left to answer. Expected one reply per Select`,
       );
     received.state = "answered";
     const { query, minPosition } = received.select;
     if (position < minPosition)
       fail(
-        `Stale read: Select ${seq} from ${to} has minPosition = ${minPosition} (invariant 6): expected Rows at that position or later, got position ${position}`,
+        anomalies.staleRead.of("col", to),
+        `Select ${seq} from ${to} has minPosition = ${minPosition}: expected Rows at that position or later, got position ${position}`,
       );
     const mismatch = this.#log.findMismatch("col", query, reply);
-    if (mismatch) fail(`${mismatch} (invariant 4)`);
+    if (mismatch) fail(anomalies.wrongRows.of("col", to), mismatch);
     if (position < received.ackedPosition)
       fail(
+        anomalies.laggingStore.of("col", to),
         `col had acknowledged position ${received.ackedPosition} before Select ${seq} from ${to} arrived. Expected the reply to carry its actual position, got ${position}`,
       );
   }
 
   /** Checks that the store catches up, and then has the whole table. */
   finish(): void {
-    const [node, { end }] = [this.#node, this.#log];
-    if (this.#features.crashes) node.crash();
+    const [node, { end }] = [this.node, this.#log];
+    if (this.options.crashes) node.crash();
     node.runHealthy(2 * this.timeScaleMs + 10 * end, () => this.#ackedPosition === end);
     this.#sendSelect(breakTies({ from: "orders", columns: Object.keys(this.#domains) }), end);
-    this.#random.list(0, 4, () => this.#sendSelect(this.#drawQuery(), end));
+    this.random.list(0, 4, () => this.#sendSelect(this.#drawQuery(), end));
   }
 }
 
 export function checkStore(work: Exercise, features: StoreFeatures, runs: number): void {
-  checkNode<StoreMessage>((random, node) => new ColumnStoreModel(work, random, node, features), { runs });
+  checkNode<StoreMessage>((random, node) => new ColumnStoreModel(work, random, node, features), {
+    runs,
+    gradesMinorRules: features.gradesMinorRules ?? false,
+  });
 }

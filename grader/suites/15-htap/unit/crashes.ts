@@ -1,5 +1,6 @@
 import type { Change, Exercise, StoreConfig } from "#protocol/15-htap";
 import { assertEqual, assertThat, type Choices, crashPoints, vary } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { account, allAccounts, deletion, StoreHarness } from "./store-harness.ts";
 
 /** Crashes a store at every point of a generated merge. The next merge has to repair whatever that one left behind. */
@@ -32,18 +33,27 @@ export function checkMergeCrashes(work: Exercise, random: Choices, config: Parti
   faultFree.node.receive("db", faultFree.entries(4));
   for (const crash of crashPoints("col", faultFree.node.effects)) {
     const col = createStore();
+    const earlier = [...col.node.sent];
     const { before, after } = col.receiveCrashAndRestart("db", col.entries(4), crash);
-    const acks = [...before, ...after].map(({ message }) => (message.type === "Fetch" ? message.after : 0));
-    const acked = Math.max(3, ...acks);
-    const crashed = `Entry 4 triggered a merge (mergeThreshold = 2). ${crash.text}.`;
+    const acks = [...earlier, ...before, ...after].map(({ message }) =>
+      message.type === "Fetch" ? message.after : 0,
+    );
+    const acked = Math.max(0, ...acks);
+    const crashed = `entry 4 triggered a merge (mergeThreshold = 2). ${crash.text}.`;
     const position = col.checkQuery(crashed);
     assertThat(
       position >= acked,
-      `Acknowledged entries lost. ${crashed} Its position after the restart (invariant 5): expected at least ${acked}, got ${position}`,
+      anomalies.lostEntries.of("col"),
+      `${crashed} Its position after the restart: expected at least ${acked}, got ${position}`,
     );
     col.send(4, 5, 6);
     const situation = `${crashed} After the restart, entries 4 to 6 arrived.`;
     for (const query of [allAccounts, rich])
-      assertEqual(col.checkQuery(situation, query), 6, `${situation} The position of col (invariant 7)`);
+      assertEqual(
+        col.checkQuery(situation, query),
+        6,
+        anomalies.laggingStore.of("col"),
+        `${situation} The position of col`,
+      );
   }
 }

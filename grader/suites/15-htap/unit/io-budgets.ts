@@ -1,7 +1,9 @@
 import { toSql } from "#lib/query";
+import type { Anomaly } from "#lib/sim";
 import { bytesOf, type Exercise, type StoreConfig } from "#protocol/15-htap";
 import { assertThat, vary } from "../../../testkit/index.ts";
 import { rowGroupSize, shopOrders, sumOfAll, sumWhere } from "../cluster/shop.ts";
+import { anomalies } from "../rules.ts";
 import { account, deletion, StoreHarness } from "./store-harness.ts";
 
 /* Checks on how many bytes a column store reads, writes and retains. */
@@ -26,12 +28,18 @@ export function sumAll(numbers: Iterable<number>): number {
   return [...numbers].reduce((sum, count) => sum + count, 0);
 }
 
-function assertBudget(bytes: ReadonlyMap<string, number>, divisor: number, situation: string): void {
+function assertBudget(
+  bytes: ReadonlyMap<string, number>,
+  divisor: number,
+  anomaly: Anomaly,
+  situation: string,
+): void {
   const [total, maxBytes] = [sumAll(bytes.values()), Math.round(tableBytes / divisor)];
   const [key, keyBytes] = [...bytes].sort(([, a], [, b]) => b - a)[0] ?? [];
   assertThat(
     total <= maxBytes,
-    `I/O budget exceeded: ${shopSetup}. ${situation}: expected at most ${maxBytes} bytes (1/${divisor} of the table), got ${total}, including ${keyBytes} for "${key}"`,
+    anomaly,
+    `${shopSetup}. ${situation}: expected at most ${maxBytes} bytes (1/${divisor} of the table), got ${total}, including ${keyBytes} for "${key}"`,
   );
 }
 
@@ -44,17 +52,27 @@ export function assertShopBudgets(work: Exercise): void {
   ] as const) {
     const read = [...col.measureReads(`${shopSetup}.`, query)];
     const bytes = new Map(read.map(([key, value]) => [key, bytesOf(value)]));
-    assertBudget(bytes, divisor, `The bytes read for ${toSql(query)} (invariant 3)`);
+    assertBudget(bytes, divisor, anomalies.needlessRead, `The bytes read for ${toSql(query)}`);
   }
   const update = (index: number) => {
     const row = { ...shopOrders[index], item: vary("gift"), amount: 10_000 };
     col.send(col.commit({ id: String(shopOrders[index]?.id), row }).position);
   };
   for (let i = 1; i < 20; i++) update(3_900 + i);
-  assertBudget(col.written, 10, "The bytes written for 19 updates, with mergeThreshold = 20 (invariant 8)");
+  assertBudget(
+    col.written,
+    10,
+    anomalies.needlessWrite,
+    "The bytes written for 19 updates, with mergeThreshold = 20",
+  );
   col.written.clear();
   update(3_900);
-  assertBudget(col.written, 10, "The bytes written to merge 20 updates to one row group (invariant 8)");
+  assertBudget(
+    col.written,
+    10,
+    anomalies.needlessWrite,
+    "The bytes written to merge 20 updates to one row group",
+  );
   col.checkQuery(`${shopSetup}, and 20 of them were updated.`, sumOfAll);
 }
 
@@ -81,9 +99,10 @@ export function assertDeltaTruncated(work: Exercise, config: Partial<StoreConfig
       const bytes = bytesOf([...records]) + bytesOf(entries);
       assertThat(
         bytes <= maxDiskBytes,
-        `Disk space leak: col received ${col.log.end} entries, ${batchSize} at a time, with mergeThreshold = 10. Each ${text} (invariant 8): expected at most ${maxDiskBytes} bytes on disk, got ${bytes}`,
+        anomalies.spaceLeak.of("col"),
+        `col received ${col.log.end} entries, ${batchSize} at a time, with mergeThreshold = 10. Each ${text}: expected at most ${maxDiskBytes} bytes on disk, got ${bytes}`,
       );
     }
-    col.checkQuery(`Each of ${col.log.end} entries ${text}.`);
+    col.checkQuery(`each of ${col.log.end} entries ${text}.`);
   }
 }

@@ -1,17 +1,32 @@
 import type { Exercise } from "#protocol/15-htap";
 import { assertEqual, createMany, largeCount, maxBatchMs, vary } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { account, allAccounts, StoreHarness } from "./store-harness.ts";
+
+const fetchMs = 50;
 
 /** Checks a store with over a thousand entries in its delta store, and as many changes in one entry. */
 export function checkLargeStore(work: Exercise, byColumn: boolean): void {
-  const col = new StoreHarness(work, { mergeThreshold: largeCount + 1, rowGroupSize: 8, byColumn });
+  const col = new StoreHarness(work, { mergeThreshold: largeCount + 1, rowGroupSize: 8, fetchMs, byColumn });
   const sendAndCheck = (text: string, positions: number[]) => {
     col.send(...positions);
-    const situation = `With mergeThreshold = ${largeCount + 1} and rowGroupSize = 8, ${text}.`;
-    assertEqual(col.checkQuery(situation), col.log.end, `${situation} Its position (invariant 7)`);
+    const situation = `with mergeThreshold = ${largeCount + 1} and rowGroupSize = 8, ${text}.`;
+    assertEqual(
+      col.checkQuery(situation),
+      col.log.end,
+      anomalies.laggingStore.of("col"),
+      `${situation} Its position`,
+    );
+    // By now, a Fetch has acknowledged everything.
+    col.node.advance(fetchMs);
     col.crashAndRestart();
     const restart = `${situation} It restarted.`;
-    assertEqual(col.checkQuery(restart), col.log.end, `${restart} Its position (invariant 5)`);
+    assertEqual(
+      col.checkQuery(restart),
+      col.log.end,
+      anomalies.lostEntries.of("col"),
+      `${restart} Its position`,
+    );
   };
   const commitAccounts = (balance: number) =>
     col.commit(...createMany((i) => account(vary(`n${i}`), "Bern", balance + i))).position;
@@ -28,7 +43,6 @@ export function checkLargeStore(work: Exercise, byColumn: boolean): void {
 
 /** Has over a thousand Selects wait for one entry while the row store is unreachable. */
 export function checkLongWait(work: Exercise): void {
-  const fetchMs = 50;
   const col = new StoreHarness(work, { fetchMs });
   const { node } = col;
   const count = (type: string) => node.sent.filter(({ message }) => message.type === type).length;
@@ -42,13 +56,15 @@ export function checkLongWait(work: Exercise): void {
   assertEqual(
     count("Fetch") > 0,
     true,
-    `Whether col still sends Fetches after ${largeCount} got no reply (invariant 7)`,
+    anomalies.missingFetch.of("col"),
+    `whether col still sends Fetches after ${largeCount} got no reply`,
   );
   for (let seq = 1; seq < largeCount; seq++) sendSelect(seq);
   col.send(position);
   assertEqual(
     count("Rows"),
     largeCount,
-    `${largeCount} Selects waited for entry 1, the first for ${node.nowMs} ms, and then it arrived. The number of replies (invariant 7)`,
+    anomalies.missingRows.of("col"),
+    `${largeCount} Selects waited for entry 1, the first for ${node.nowMs} ms, and then it arrived. The number of replies`,
   );
 }

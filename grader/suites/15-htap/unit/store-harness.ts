@@ -11,6 +11,7 @@ import {
 } from "#protocol/15-htap";
 import { assertThat, maxBatchMs, RestartableHarness } from "../../../testkit/index.ts";
 import { RowStoreLog } from "../cluster/row-store-log.ts";
+import { anomalies } from "../rules.ts";
 
 type StoreNode = Node<StoreMessage, unknown>;
 
@@ -78,10 +79,11 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
     const reply = this.#selectInSituation(situation, query);
     assertThat(
       reply !== undefined,
-      `${situation} Then col received ${toSql(query)} with minPosition = 0 (invariant 7): expected Rows, got no reply`,
+      anomalies.missingRows.of("col"),
+      `${situation} Then col received ${toSql(query)} with minPosition = 0: expected Rows, got no reply`,
     );
     const mismatch = this.log.findMismatch("col", query, reply);
-    assertThat(mismatch === undefined, `${situation} Then ${mismatch} (invariant 4)`);
+    assertThat(mismatch === undefined, anomalies.wrongRows.of("col"), `${situation} Then ${mismatch}`);
     return reply.position;
   }
 
