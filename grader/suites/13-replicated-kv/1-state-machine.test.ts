@@ -2,6 +2,7 @@ import { test } from "vitest";
 import * as work from "#work/13-replicated-kv";
 import { assertEqual, checkModel, vary } from "../../testkit/index.ts";
 import { StoreModel } from "./model/store.ts";
+import { anomalies } from "./rules.ts";
 
 // # Commands
 
@@ -20,7 +21,8 @@ test("a cas ignores the order of fields, but not the order of elements", () => {
   assertEqual(
     results,
     [false, true],
-    `${key} is ${JSON.stringify(stored)}. One cas expects that with the list reversed, and the next with the fields a and b swapped. Their results (invariant 1)`,
+    anomalies.wrongResult.of(key),
+    `${key} is ${JSON.stringify(stored)}. One cas expects that with the list reversed, and the next with the fields a and b swapped. Their results`,
   );
 });
 

@@ -1,13 +1,12 @@
 import { test } from "vitest";
 import * as work from "#work/13-replicated-kv";
 import { runScenario } from "../../testkit/index.ts";
-import { checkServer } from "./model/check.ts";
+import { checkServer } from "./model/server.ts";
 import { scenarios } from "./scenarios.ts";
 
 // # Server
 
-test("the leader replies when the client's command is applied", () =>
-  checkServer(work, {}, 8));
+test("the leader replies when the client's command is applied", () => checkServer(work, {}, 8));
 
 test("a server redirects clients and proposes retries as leaders change", () =>
   checkServer(work, { elections: true }, 30));

@@ -1,8 +1,9 @@
 import { test } from "vitest";
 import * as work from "#work/13-replicated-kv";
 import { assertEqual, checkModel, fuzz, runScenario, vary } from "../../testkit/index.ts";
-import { allFaults, checkServer } from "./model/check.ts";
+import { allFaults, checkServer } from "./model/server.ts";
 import { StoreModel } from "./model/store.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 // # Sessions
@@ -17,7 +18,8 @@ test("each client has its own session", () => {
       assertEqual(
         store.get(key),
         value,
-        `New request mistaken for a duplicate: c1 and then c11 put ${key} eleven times each. Its value after ${client}'s request ${seq} (invariant 1)`,
+        anomalies.skippedCommand.of(key, client),
+        `c1 and then c11 put ${key} eleven times each. Its value after ${client}'s request ${seq}`,
       );
     }
 });
@@ -31,8 +33,7 @@ test("a snapshot includes the sessions", () =>
     steps: 60,
   }));
 
-test("a server answers retries across leader changes and snapshots", () =>
-  checkServer(work, allFaults, 20));
+test("a server answers retries across leader changes and snapshots", () => checkServer(work, allFaults, 20));
 
 // # In a cluster
 

@@ -1,24 +1,24 @@
 import { test } from "vitest";
 import * as work from "#work/13-replicated-kv";
 import { fuzz } from "../../testkit/index.ts";
-import { allFaults, checkServer } from "./model/check.ts";
+import { allFaults, checkServer } from "./model/server.ts";
 import { scenarios } from "./scenarios.ts";
 
 // # ReadIndex
 
 test("a get bypasses the log, and waits for its own read index", () =>
-  checkServer(work, { reads: ["index"], duplicates: true }, 15));
+  checkServer(work, { reads: ["index"], gradesFastReads: true, duplicates: true }, 15));
 
 test("ReadIndex reads survive leader changes and snapshots", () =>
-  checkServer(work, { reads: ["index"], ...allFaults }, 60));
+  checkServer(work, { reads: ["index"], gradesFastReads: true, ...allFaults }, 60));
 
 // # Leases
 
 test("a lease runs from its request, and allows for clocks that drift or jump", () =>
-  checkServer(work, { reads: ["lease"], duplicates: true }, 35));
+  checkServer(work, { reads: ["lease"], gradesFastReads: true, duplicates: true }, 35));
 
 test("lease reads survive leader changes and snapshots", () =>
-  checkServer(work, { reads: ["lease"], ...allFaults }, 70));
+  checkServer(work, { reads: ["lease"], gradesFastReads: true, ...allFaults }, 70));
 
 // # In a cluster
 

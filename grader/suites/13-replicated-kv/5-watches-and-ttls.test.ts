@@ -1,7 +1,7 @@
 import { test } from "vitest";
 import * as work from "#work/13-replicated-kv";
 import { checkModel, fuzz } from "../../testkit/index.ts";
-import { allFaults, checkServer } from "./model/check.ts";
+import { allFaults, checkServer } from "./model/server.ts";
 import { StoreModel } from "./model/store.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -26,3 +26,8 @@ test("watches and TTLs work together with ReadIndex and leases", () =>
 test("watchers miss nothing and no value expires early under random faults", async () => {
   await fuzz(scenarios.watch, work, { minCompleted: 20 });
 });
+
+// # Costs and conventions
+
+test("only the leader proposes entries", () =>
+  checkServer(work, { ttls: true, elections: true, duplicates: true, gradesMinorRules: true }, 12));

@@ -1,8 +1,7 @@
 import { test } from "vitest";
 import * as work from "#work/13-replicated-kv";
 import { checkModel, fuzz, runScenario } from "../../testkit/index.ts";
-import type { ShardFeatures } from "./model/shard-setup.ts";
-import { ShardsModel } from "./model/shards.ts";
+import { type ShardFeatures, ShardsModel } from "./model/shards.ts";
 import { scenarios } from "./scenarios.ts";
 
 function checkShards(features: ShardFeatures, runs: number): void {
@@ -40,3 +39,11 @@ test("the store is linearizable while shards move in a fault-free run", () => {
 test("the store is linearizable while shards move under random faults", async () => {
   await fuzz(scenarios.shards, work, { minCompleted: 25 });
 });
+
+// # Costs and conventions
+
+test("a group hands over only the shard that moves, and then deletes it", () =>
+  checkShards(
+    { moves: true, duplicates: true, failovers: true, snapshots: true, gradesMinorRules: true },
+    10,
+  ));

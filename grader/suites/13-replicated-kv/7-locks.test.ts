@@ -28,11 +28,9 @@ const worker = (hasCrashes: boolean) => (random: Choices, node: Driver) =>
 
 // # The store
 
-test("the store serves current tokens and refuses stale ones", () =>
-  checkNode(store(false), { runs: 30 }));
+test("the store serves current tokens and refuses stale ones", () => checkNode(store(false), { runs: 30 }));
 
-test("the store's replies still hold after a crash", () =>
-  checkNode(store(true), { runs: 100 }));
+test("the store's replies still hold after a crash", () => checkNode(store(true), { runs: 100 }));
 
 test("the store fences any number of keys", () =>
   checkScriptedRun(store(true), (model, node) => {
@@ -50,8 +48,7 @@ test("the store fences any number of keys", () =>
 test("a lock has one holder until it is released or its lease ends", () =>
   checkNode(service(false), { runs: 80 }));
 
-test("tokens and leases survive a crash of the service", () =>
-  checkNode(service(true), { runs: 120 }));
+test("tokens and leases survive a crash of the service", () => checkNode(service(true), { runs: 120 }));
 
 test("the service handles any number of locks, renewals and grants", () => {
   const key = vary("x");
@@ -82,7 +79,6 @@ test("the service handles any number of locks, renewals and grants", () => {
 // # The worker
 
 test("the worker appends each item once, whoever takes its lock", () => {
-  checkNode(worker(false), { runs: 80, steps: 60 });
   // Each Append's Write is lost, and duplicates of all earlier WriteOks arrive instead. Some key must repeat.
   checkScriptedRun(worker(false), (model, node) => {
     const oldReplies: LockMessage[] = [];
@@ -103,10 +99,10 @@ test("the worker appends each item once, whoever takes its lock", () => {
       model.finish();
     }
   });
+  checkNode(worker(false), { runs: 80, steps: 60 });
 });
 
-test("the worker is safe across its own crashes", () =>
-  checkNode(worker(true), { runs: 80, steps: 60 }));
+test("the worker is safe across its own crashes", () => checkNode(worker(true), { runs: 80, steps: 60 }));
 
 test("the worker never gives up", () =>
   checkScriptedRun(worker(false), (model, node) => {
@@ -138,4 +134,11 @@ test("a holder that pauses past its lease can't corrupt the store", () => {
 
 test("every append takes effect once under random faults", async () => {
   await fuzz(scenarios.locks, work, { minCompleted: 5 });
+});
+
+// # Costs and conventions
+
+test("a worker releases its lock, and Fenced reports the highest token", () => {
+  checkNode(worker(false), { runs: 10, gradesMinorRules: true });
+  checkNode(store(false), { runs: 10, gradesMinorRules: true });
 });

@@ -12,6 +12,7 @@ import {
 } from "../../testkit/index.ts";
 import { readTradeoff } from "./cluster/read-tradeoff.ts";
 import { soleAckCaseCount } from "./cluster/region-durability.ts";
+import { partialRecoveryCaseCount } from "./cluster/region-recoveries.ts";
 import { measuredMs } from "./cluster/region-scenarios.ts";
 import { lostCatchUpCaseCount, slowClocksCaseCount } from "./cluster/region-stale-reads.ts";
 import { createRegions, type RegionHistory, regions } from "./cluster/regions.ts";
@@ -41,6 +42,11 @@ test("a server that is out of touch serves no stale reads, despite restarts and 
     runScenario(scenarios.lostCatchUp, work, { seed });
 });
 
+test("a write that completes during a partial recovery is visible in every region", () => {
+  for (const seed of selectCaseRuns(scenarios.partialRecovery, partialRecoveryCaseCount))
+    runScenario(scenarios.partialRecovery, work, { seed });
+});
+
 test("a read returns the last value written in any region, even if values repeat", () =>
   checkProperty(
     (random) => {
@@ -61,8 +67,7 @@ test("a read returns the last value written in any region, even if values repeat
           },
         });
       const { failure } = run({ ...scenarios.farRead, build }, work, { seed: 1 });
-      if (failure)
-        throw failure.error ?? new AssertionFailure(failure.message, { invariant: failure.invariant });
+      if (failure) throw failure.error ?? AssertionFailure.fromRun(failure);
     },
     { runs: 20 },
   ));

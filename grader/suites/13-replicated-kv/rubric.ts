@@ -1,9 +1,10 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "13-replicated-kv",
   title: "State machine replication",
-  safetyInvariants: [1, 2, 3, 5, 6, 8, 10, 12],
+  rules,
   parts: [
     {
       part: "13.1",
@@ -14,7 +15,7 @@ export default rubric({
         "Two stores apply the same commands in the same order, but one of them started from a snapshot. What could make their contents differ?",
         "It is an ordinary in-memory map. Compare values structurally, and never share a mutable collection with a snapshot. See “Determinism and snapshots”.",
         steps(
-          "Keep the values in a Map rather than a plain object, so that any string works as a key.",
+          "Keep the values in a Map.",
           "For `cas`, compare the two values using `canonical` from #lib/sim. Treat an absent key as null.",
           "For `snapshot`, return a new array of the Map's entries.",
           "For `restore`, clear the Map, and then add the snapshot's entries to it.",
@@ -60,6 +61,7 @@ export default rubric({
       title: "Linearizable reads: ReadIndex and leases",
       points: 26,
       file: "server.ts",
+      teaches: ["fastReads"],
       hints: [
         "n1 believes that it is the leader when c1's get arrives. How can it find out whether it has been deposed?",
         "A get waits for two things: confirmation of a ReadIndex sent after it arrived, and a store that has caught up to the read index. See “ReadIndex”.",

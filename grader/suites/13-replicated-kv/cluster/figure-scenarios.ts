@@ -11,6 +11,7 @@ import type {
   ServerMessage,
   WrongGroup,
 } from "#protocol/13-replicated-kv";
+import { anomalies } from "../rules.ts";
 import { createGroups } from "./shards.ts";
 import { servers, toKvInput } from "./store.ts";
 
@@ -134,13 +135,13 @@ function checkLinearizability(history: StoreHistory): Invariant[] {
   let checkedCount = 0;
   return [
     {
-      name: "the store is linearizable (invariant 1)",
+      anomaly: anomalies.notLinearizable,
       onEvent() {
         const replyCount = history.count("ok");
         if (replyCount === checkedCount) return undefined;
         checkedCount = replyCount;
         const verdict = linearizable(history.operations, kv);
-        return verdict.ok === false ? verdict.witness : undefined;
+        return verdict.ok === false ? { ...verdict.witness, isNamed: true } : undefined;
       },
     },
   ];
@@ -207,10 +208,10 @@ export const figureScenarios = {
     },
     invariants: (_, [client]) => [
       {
-        name: "no value expires early (invariant 6)",
+        anomaly: anomalies.prematureExpiry.of("x"),
         onEvent: () =>
           client?.changes.some(({ value }, i, all) => value === null && all[i - 1]?.value === "b")
-            ? "Premature expiry: x = b has no TTL, but was deleted."
+            ? "x = b has no TTL, but was deleted."
             : undefined,
       },
     ],

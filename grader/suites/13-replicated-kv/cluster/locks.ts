@@ -2,6 +2,7 @@ import { type Cluster, faultKinds, type ScenarioContext, scenario } from "#lib/n
 import type { Application, Context, Invariant, NodeId, SimEvent, Simulation } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, LockConfig, LockMessage } from "#protocol/13-replicated-kv";
+import { anomalies } from "../rules.ts";
 
 /* The clusters of 13.7: a lock service, a store, and workers that append to the store's lists. */
 
@@ -58,16 +59,20 @@ function checkAppends(apps: readonly AppendingApp[]): Invariant {
     const known = longest.get(key) ?? { items: [], index };
     const lost = known.items.find((item, i) => i < items.length && items[i] !== item);
     if (lost !== undefined) {
-      const text = `Lost update: the store held ${key} = ${formatValue(known.items)}, and now holds ${formatValue(items)}, so ${lost} is gone.`;
-      return { text, about: [key], earlier: [known.index] };
+      const text = `the store held ${key} = ${formatValue(known.items)}, and now holds ${formatValue(items)}, so ${lost} is gone.`;
+      return { text, anomaly: anomalies.lostUpdate.of(key, lost), about: [key], earlier: [known.index] };
     }
     if (new Set(items).size < items.length)
-      return { text: `Duplicate item: the store holds ${key} = ${formatValue(items)}.`, about: [key] };
+      return {
+        anomaly: anomalies.duplicateItem.of(key),
+        text: `the store holds ${key} = ${formatValue(items)}.`,
+        about: [key],
+      };
     if (items.length > known.items.length) longest.set(key, { items, index });
     return undefined;
   };
   return {
-    name: "every append takes effect exactly once (invariant 10)",
+    anomaly: anomalies.lostUpdate,
     onEvent({ node, message, effects, index }) {
       if (node !== config.store) return undefined;
       const request = message as LockMessage | undefined;
@@ -85,8 +90,10 @@ function checkAppends(apps: readonly AppendingApp[]): Invariant {
       const confirmed = apps.flatMap((app) => app.confirmed);
       const missing = confirmed.find(({ key, item }) => !longest.get(key)?.items.includes(item));
       return (
-        missing &&
-        `Lost update: ${missing.item} was acknowledged, but the store never confirmed it in ${missing.key}.`
+        missing && {
+          anomaly: anomalies.lostUpdate.of(missing.key, missing.item),
+          text: `${missing.item} was acknowledged, but the store never confirmed it in ${missing.key}.`,
+        }
       );
     },
   };
@@ -111,14 +118,15 @@ function createCluster(
       for (const app of apps) app.isWorkerUp = sim.isUp(app.worker);
       injectFaults(sim, event);
     },
-    eventually: {
-      "once the faults stop, every Append finishes (invariant 11)": () => {
-        const stuck = apps.find(({ remaining }) => remaining.length > 0);
-        return stuck
-          ? `Stuck worker: ${stuck.worker} never finished appending ${stuck.remaining[0]?.item}.`
-          : true;
+    eventually: [
+      {
+        anomaly: anomalies.stuckWorker,
+        check: () => {
+          const stuck = apps.find(({ remaining }) => remaining.length > 0);
+          return stuck ? `${stuck.worker} never finished appending ${stuck.remaining[0]?.item}.` : true;
+        },
       },
-    },
+    ],
     completed: () => apps.reduce((total, { confirmed }) => total + confirmed.length, 0),
   };
 }

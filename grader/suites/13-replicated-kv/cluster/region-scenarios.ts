@@ -3,6 +3,7 @@ import { app, type NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/13-replicated-kv";
 import { buildSoleAck, soleAckMs } from "./region-durability.ts";
 import { Episodes, isolate, stop } from "./region-faults.ts";
+import { buildPartialRecovery, partialRecoveryMs } from "./region-recoveries.ts";
 import { buildLostCatchUp, buildSlowClocks, lostCatchUpMs, slowClocksMs } from "./region-stale-reads.ts";
 import { createRegions, type RegionClient, type RegionPlan, regions } from "./regions.ts";
 
@@ -213,6 +214,11 @@ export const regionScenarios = {
     name: "13/lost-catch-up",
     faultsMs: lostCatchUpMs.end,
     build: buildLostCatchUp,
+  }),
+  partialRecovery: defineScenario({
+    name: "13/partial-recovery",
+    faultsMs: partialRecoveryMs,
+    build: buildPartialRecovery,
   }),
   outages: defineScenario({ name: "13/outages", faultsMs: outagesMs, build: buildOutages }),
   longOutage: defineScenario({ name: "13/long-outage", faultsMs: longOutageMs, build: buildLongOutage }),

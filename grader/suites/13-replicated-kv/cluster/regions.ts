@@ -6,6 +6,7 @@ import type { Cluster, InjectedFault } from "#lib/nemesis";
 import type { Application, Context, Invariant, Json, NodeId, SimEvent, Simulation } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, RegionMessage } from "#protocol/13-replicated-kv";
+import { anomalies } from "../rules.ts";
 
 export const regions: readonly NodeId[] = ["r1", "r2", "r3"];
 
@@ -91,7 +92,7 @@ export class RegionClient implements Application<RegionMessage, "next"> {
   }
 
   #reject(message: unknown, expected: string): void {
-    this.invalidReply = `Invalid reply: ${this.region} sent its application ${formatValue(message, 100)}. Expected ${expected}.`;
+    this.invalidReply = `${this.region} sent its application ${formatValue(message, 100)}. Expected ${expected}.`;
   }
 }
 
@@ -111,18 +112,19 @@ export interface RegionPlan {
 const maxLatencyMs = 1_500;
 
 function describeRequest({ process, input, invokedMs }: RegionOperation): string {
-  return `The ${input.type === "get" ? "Read" : "Write"} of ${input.key} that reached ${process} at ${invokedMs} ms`;
+  return `the ${input.type === "get" ? "Read" : "Write"} of ${input.key} that reached ${process} at ${invokedMs} ms`;
 }
 
 function checkDeadlines(clients: readonly RegionClient[], getRecoveryMs: (id: NodeId) => number): Invariant {
   return {
-    name: "requests get a reply within 1,500 ms despite an outage (invariant 13)",
+    anomaly: anomalies.missedDeadline,
     onEvent({ ms }) {
       for (const { region, open } of clients) {
         const [oldest] = open.values();
         if (!oldest || ms <= Math.max(oldest.invokedMs, getRecoveryMs(region)) + maxLatencyMs) continue;
         return {
           text: `${describeRequest(oldest)} has no reply at ${ms} ms, although ${region} has been up and connected to a majority for over 1,500 ms.`,
+          anomaly: anomalies.missedDeadline.of(oldest.input.key, region),
           about: [oldest.input.key],
           operations: [oldest.id],
         };
@@ -139,15 +141,15 @@ export function createRegions(plan: RegionPlan): Cluster<Exercise> {
   const getClient = (region: NodeId) => clients[regions.indexOf(region)]!;
   const invariants: Invariant[] = [
     {
-      name: "each reply matches its request",
+      anomaly: anomalies.invalidReply,
       onEvent: ({ node, inApp }) => (inApp ? getClient(node).invalidReply : undefined),
     },
   ];
   if (plan.getRecoveryMs) invariants.push(checkDeadlines(clients, plan.getRecoveryMs));
-  if (!plan.isUnchecked) {
-    const name = "reads and writes are linearizable across regions (invariant 12)";
-    invariants.push(historyInvariant(name, () => linearizable(history.operations, kv)));
-  }
+  if (!plan.isUnchecked)
+    invariants.push(
+      historyInvariant(anomalies.inconsistentRegions, () => linearizable(history.operations, kv)),
+    );
   return {
     nodes: Object.fromEntries(
       regions.map((id) => [id, ({ RegionServer }: Exercise) => new RegionServer({ servers: regions })]),
@@ -161,16 +163,19 @@ export function createRegions(plan: RegionPlan): Cluster<Exercise> {
         getClient(event.node).isServerUp = event.kind === "restart";
       plan.script?.(sim, event, history);
     },
-    eventually: {
-      "once the faults stop, every request gets a reply (invariant 14)": () => {
-        for (const { open, isDone, region } of clients) {
-          const [oldest] = open.values();
-          if (oldest) return `${describeRequest(oldest)} still has no reply.`;
-          if (!isDone) return `The application in ${region} has more requests to send.`;
-        }
-        return true;
+    eventually: [
+      {
+        anomaly: anomalies.stuckRequest,
+        check: () => {
+          for (const { open, isDone, region } of clients) {
+            const [oldest] = open.values();
+            if (oldest) return `${describeRequest(oldest)} still has no reply.`;
+            if (!isDone) return `the application in ${region} has more requests to send.`;
+          }
+          return true;
+        },
       },
-    },
+    ],
     completed: () => history.count("ok"),
   };
 }

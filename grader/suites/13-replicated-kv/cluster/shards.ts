@@ -12,12 +12,13 @@ import {
   shardOf,
   type WrongGroup,
 } from "#protocol/13-replicated-kv";
+import { anomalies } from "../rules.ts";
 import { Directory, initialMap, type MapMessage, type PlannedMove } from "./directory.ts";
 import { type ClientPlan, checkAllDone, StoreClient } from "./store.ts";
 
 const twoGroups: ShardConfig["groups"] = { A: ["a1", "a2", "a3"], B: ["b1", "b2", "b3"] };
 /** The first two keys are in the same shard. */
-const keys = ["x", "", "__proto__", "y"];
+const keys = ["x", "", "z", "y"];
 
 type ClientMessage = ServerMessage | WrongGroup | MapMessage;
 type ClientContext = Context<ClientMessage, "next" | "again">;
@@ -82,9 +83,7 @@ export function createGroups(
     script(sim, event) {
       for (const log of logs) log.onEvent(event, sim.now);
     },
-    eventually: {
-      "once the faults stop, every move completes (invariant 9)": () => directoryNode.checkAllMoved(),
-    },
+    eventually: [{ anomaly: anomalies.stuckMove, check: () => directoryNode.checkAllMoved() }],
   };
 }
 
@@ -130,14 +129,14 @@ export function shardsCluster(
     ...cluster,
     applications: { ...cluster.applications, ...Object.fromEntries(clients) } as never,
     history: history as never,
-    invariants: [
-      historyInvariant("the store is linearizable (invariant 1)", () => linearizable(history.operations, kv)),
+    invariants: [historyInvariant(anomalies.notLinearizable, () => linearizable(history.operations, kv))],
+    eventually: [
+      ...(cluster.eventually ?? []),
+      {
+        anomaly: anomalies.stuckClient,
+        check: () => checkAllDone(clients.map(([self, { client }]) => [self, client])),
+      },
     ],
-    eventually: {
-      ...cluster.eventually,
-      "once the faults stop, every request gets a reply (invariant 7)": () =>
-        checkAllDone(clients.map(([self, { client }]) => [self, client])),
-    },
     completed: () => history.count("ok"),
   };
 }

@@ -5,6 +5,7 @@ import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { Application, Context, Json, NodeId, Simulation } from "#lib/sim";
 import type { Exercise, Operation, ServerConfig, ServerMessage } from "#protocol/13-replicated-kv";
+import { anomalies } from "../rules.ts";
 
 export const servers: readonly NodeId[] = ["n1", "n2", "n3"];
 
@@ -146,18 +147,19 @@ export function storeCluster(setting: ScenarioContext, plan: StorePlan): Cluster
     ),
     applications: { ...log.applications, ...Object.fromEntries(clients) } as never,
     history: history as never,
-    invariants: [
-      historyInvariant("the store is linearizable (invariant 1)", () => linearizable(history.operations, kv)),
-    ],
+    invariants: [historyInvariant(anomalies.notLinearizable, () => linearizable(history.operations, kv))],
     script: (sim: Simulation, event) => log.onEvent(event, sim.now),
-    eventually: {
-      "once the faults stop, every request gets a reply (invariant 7)": () => {
-        const open = history.operations.find(({ outcome }) => outcome === "open");
-        if (open)
-          return `${open.process}'s ${open.input.type} of ${open.input.key}, sent at ${open.invokedMs} ms, still has no reply.`;
-        return checkAllDone([...clients]);
+    eventually: [
+      {
+        anomaly: anomalies.stuckClient,
+        check: () => {
+          const open = history.operations.find(({ outcome }) => outcome === "open");
+          if (open)
+            return `${open.process}'s ${open.input.type} of ${open.input.key}, sent at ${open.invokedMs} ms, still has no reply.`;
+          return checkAllDone([...clients]);
+        },
       },
-    },
+    ],
     completed: () => history.count("ok"),
   };
 }
@@ -188,13 +190,9 @@ export function lostReply(setting: ScenarioContext, config: ServerConfig): Clust
     history: history as never,
     shouldDrop: (_from, to, message, n) =>
       to === "c1" && (message as ServerMessage).type === "Reply" && n < 2,
-    invariants: [
-      historyInvariant("the store is linearizable (invariant 1)", () => linearizable(history.operations, kv)),
-    ],
+    invariants: [historyInvariant(anomalies.notLinearizable, () => linearizable(history.operations, kv))],
     script: (sim: Simulation, event) => log.onEvent(event, sim.now),
-    eventually: {
-      "once the faults stop, every request gets a reply (invariant 7)": () => checkAllDone(clients),
-    },
+    eventually: [{ anomaly: anomalies.stuckClient, check: () => checkAllDone(clients) }],
     completed: () => history.count("ok"),
   };
 }

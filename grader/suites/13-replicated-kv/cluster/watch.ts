@@ -11,6 +11,7 @@ import type {
   ServerConfig,
   ServerMessage,
 } from "#protocol/13-replicated-kv";
+import { anomalies } from "../rules.ts";
 import { checkAllDone, StoreClient, servers } from "./store.ts";
 
 const rewatchMs = 150;
@@ -48,14 +49,16 @@ class Watcher implements Application<ServerMessage, "again"> {
       if (known && canonical(known) !== canonical(change)) {
         this.violation ??= {
           about: [known.key, change.key],
-          text: `Conflicting revisions: ${this.#self} received ${formatChange(known)} as revision ${change.revision}, but ${from} now reports it as ${formatChange(change)}.`,
+          anomaly: anomalies.conflictingRevisions.of(known.key, change.key, from),
+          text: `${this.#self} received ${formatChange(known)} as revision ${change.revision}, but ${from} now reports it as ${formatChange(change)}.`,
         };
       }
       if (known) continue;
       if (change.revision !== this.seen.length + 1) {
         this.violation ??= {
           about: [this.#self],
-          text: `Gap in a watch: a single message from ${from} to ${this.#self} jumps from revision ${this.seen.length} to revision ${change.revision}.`,
+          anomaly: anomalies.gapInWatch.of(this.#self, from),
+          text: `a single message from ${from} to ${this.#self} jumps from revision ${this.seen.length} to revision ${change.revision}.`,
         };
         return;
       }
@@ -102,6 +105,7 @@ export function watchCluster(
     return [self, client] as const;
   });
   const watchers = ["w1", "w2"].map((self) => [self, new Watcher(self)] as const);
+  const [one, other] = watchers.map(([, { seen }]) => seen) as [Change[], Change[]];
   return {
     nodes: Object.fromEntries(
       servers.map((id) => [id, ({ Server }: Exercise) => new Server(config) as never]),
@@ -110,27 +114,29 @@ export function watchCluster(
     script: (sim, event) => log.onEvent(event, sim.now),
     invariants: [
       {
-        name: "a watcher receives every change, once and in order (invariant 5)",
+        anomaly: anomalies.wrongChange,
         onEvent: () =>
           watchers.map(([, { violation }]) => violation).find((violation) => violation !== undefined),
       },
-      { name: "no value expires early (invariant 6)", onEnd: () => findEarlyExpiry(log) },
+      { anomaly: anomalies.prematureExpiry, onEnd: () => findEarlyExpiry(log) },
     ],
-    eventually: {
-      "once the faults stop, both watchers catch up and every value with a TTL expires (invariants 5 and 7)":
-        () => {
-          const areDone = checkAllDone(clients);
-          if (areDone !== true) return areDone;
-          const [one, other] = watchers.map(([, { seen }]) => seen) as [Change[], Change[]];
-          if (one.length !== other.length)
-            return `w1 has received ${one.length} changes, but w2 has received ${other.length}.`;
+    eventually: [
+      { anomaly: anomalies.stuckClient, check: () => checkAllDone(clients) },
+      {
+        anomaly: anomalies.stalledWatch,
+        check: () =>
+          one.length === other.length ||
+          `w1 has received ${one.length} changes, but w2 has received ${other.length}.`,
+      },
+      {
+        anomaly: anomalies.missedExpiry,
+        check() {
           const last = new Map(one.map((change) => [change.key, change]));
           const old = [...last.values()].find(({ ttlMs }) => ttlMs !== undefined);
-          return old
-            ? `Missed expiry: ${formatChange(old)} was put with ttlMs = ${old.ttlMs}, and still exists.`
-            : true;
+          return !old || `${formatChange(old)} was put with ttlMs = ${old.ttlMs}, and still exists.`;
         },
-    },
+      },
+    ],
     completed: () => history.count("ok"),
   };
 }
@@ -148,7 +154,8 @@ function findEarlyExpiry({ committed }: ReplicatedLog): Violation | undefined {
       if (ms < put.ms + ttlMs * (1 - drift))
         return {
           about: [entry.key],
-          text: `Premature expiry: ${formatChange({ ...put, key: entry.key })} was put at ${put.ms} ms ${put.ttlMs ? `with ttlMs = ${ttlMs}` : "without a TTL"}, and an Expire for it committed at ${ms} ms.`,
+          anomaly: anomalies.prematureExpiry.of(entry.key),
+          text: `${formatChange({ ...put, key: entry.key })} was put at ${put.ms} ms ${put.ttlMs ? `with ttlMs = ${ttlMs}` : "without a TTL"}, and an Expire for it committed at ${ms} ms.`,
         };
       latest.set(entry.key, { revision: ++revision, value: null, ms });
     }

@@ -1,6 +1,7 @@
 import { formatValue } from "#lib/trace";
 import type { Expire } from "#protocol/13-replicated-kv";
-import { AssertionFailure } from "../../../testkit/index.ts";
+import { fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import type { ModelLog } from "./log.ts";
 import type { Leadership, ServerView } from "./server-view.ts";
 
@@ -51,8 +52,9 @@ export class ExpiryContract {
     node.expectWithin(
       ttlMs + maxLateMs,
       () => !this.#view.isLeading(current) || countdown.proposedIn === current || isObsolete(),
+      anomalies.missedExpiry.of(key),
       () =>
-        `Missed expiry: ${formatValue(key)} was put with ttlMs = ${ttlMs} at revision ${revision}, and n1 has had that value as the leader of term ${current.term} for ${node.nowMs - startMs} ms. Expected it to propose an Expire in this term, got none (invariant 7)`,
+        `${formatValue(key)} was put with ttlMs = ${ttlMs} at revision ${revision}, and n1 has had that value as the leader of term ${current.term} for ${node.nowMs - startMs} ms. Expected it to propose an Expire in this term, got none`,
     );
   }
 
@@ -62,16 +64,17 @@ export class ExpiryContract {
     // The store ignores an Expire for a value that has been replaced.
     if (latest && revision < latest.revision) return;
     const countdown = this.countdowns.get(key);
-    const summary = () =>
-      `Premature expiry: n1 proposed an Expire for ${formatValue(key)} at revision ${revision}`;
+    const summary = () => `n1 proposed an Expire for ${formatValue(key)} at revision ${revision}`;
     if (countdown?.revision !== revision || !countdown)
-      throw new AssertionFailure(
-        `${summary()}. Expected it to name a put with a TTL, but that key's latest change is ${latest ? formatValue(latest, 200) : "missing"} (invariant 6)`,
+      fail(
+        anomalies.prematureExpiry.of(key),
+        `${summary()}. Expected it to name a put with a TTL, but that key's latest change is ${latest ? formatValue(latest, 200) : "missing"}`,
       );
     const ageMs = node.nowMs - countdown.appliedMs;
     if (ageMs < countdown.ttlMs)
-      throw new AssertionFailure(
-        `${summary()}, ${ageMs} ms after it applied that put. Expected it to wait for the TTL of ${countdown.ttlMs} ms (invariant 6)`,
+      fail(
+        anomalies.prematureExpiry.of(key),
+        `${summary()}, ${ageMs} ms after it applied that put. Expected it to wait for the TTL of ${countdown.ttlMs} ms`,
       );
     countdown.proposedIn = current;
   }

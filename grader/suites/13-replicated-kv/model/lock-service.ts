@@ -6,13 +6,17 @@ import {
   type Choices,
   drawKeys,
   drawNodeIds,
+  ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { tearWrites } from "./torn-writes.ts";
 
-/** The stub lets a lease end less than this late. */
+type Granted = Extract<LockMessage, { type: "Granted" }>;
+
+/** A lease may end less than this late. */
 const maxLateMs = 100;
 
 /** One delivery of an Acquire. */
@@ -43,6 +47,12 @@ class LockFacts {
   mayHaveUnknownHolder = false;
   /** What last happened to the lease, for failure messages. */
   history = "it has never been granted";
+  /** The latest restart since then. */
+  restartMs: number | undefined;
+
+  record(history: string): void {
+    [this.history, this.restartMs] = [history, undefined];
+  }
 
   isHolder(worker: NodeId, id: number): boolean {
     const latest = this.grants.at(-1);
@@ -55,7 +65,7 @@ class LockFacts {
 }
 
 /** The contract of the lock service. */
-export class LockServiceModel implements NodeModel<LockMessage> {
+export class LockServiceModel extends ModelBase<Exercise, LockMessage> implements NodeModel<LockMessage> {
   readonly self = "locks";
   readonly peers: readonly NodeId[];
   readonly timeScaleMs: number;
@@ -64,7 +74,7 @@ export class LockServiceModel implements NodeModel<LockMessage> {
     retry: { weight: 1, run: () => this.#sendForGrant("Acquire") },
     renew: { weight: 2, run: () => this.#sendForGrant("Renew") },
     release: { weight: 2, run: () => this.#sendForGrant("Release") },
-    probe: { weight: 2, run: () => this.probe(this.#pickKey(), this.#random.pick(["held", "free"])) },
+    probe: { weight: 2, run: () => this.probe(this.#pickKey(), this.random.pick(["held", "free"])) },
     tornGrant: {
       weight: 0.5,
       isEnabled: (): boolean => this.faultWeights.crash > 0,
@@ -73,28 +83,25 @@ export class LockServiceModel implements NodeModel<LockMessage> {
   };
   readonly faultWeights;
   readonly config: LockConfig;
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<LockMessage>;
   readonly #keys: readonly string[];
   readonly #locks = new Map<string, LockFacts>();
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<LockMessage>, hasCrashes: boolean) {
-    [this.#work, this.#random, this.#node] = [work, random, node];
+    super(work, random, node);
     this.faultWeights = { crash: hasCrashes ? 12 : 0, crashInHandler: hasCrashes ? 12 : 0, outage: 0.5 };
     this.peers = drawNodeIds(random, 2, "w");
     const leaseMs = random.pick([400, 250, 1_500]);
     this.config = { service: this.self, store: "store", leaseMs, retryMs: 50 };
     this.timeScaleMs = leaseMs / 5;
-    this.#keys = drawKeys(random, random.between(1, 2), { allowInherited: true, allowUnusual: true });
+    this.#keys = drawKeys(random, random.between(1, 2), { allowUnusual: true });
   }
 
   createNode() {
-    return new this.#work.LockService(this.config);
+    return new this.work.LockService(this.config);
   }
 
   #pickKey(): string {
-    return this.#random.pick(this.#keys);
+    return this.random.pick(this.#keys);
   }
 
   #getLock(key: string): LockFacts {
@@ -103,23 +110,23 @@ export class LockServiceModel implements NodeModel<LockMessage> {
   }
 
   #acquireAny(key: string): void {
-    const id = this.#random.pick([1, 2, 0, 11]);
-    this.#node.deliver(this.#random.pick(this.peers), { type: "Acquire", key, id });
+    const id = this.random.pick([1, 2, 0, 11]);
+    this.node.deliver(this.random.pick(this.peers), { type: "Acquire", key, id });
   }
 
   #sendForGrant(type: "Acquire" | "Renew" | "Release"): void {
-    this.sendAsHolder(type, this.#pickKey(), this.#random.pick([0, 0, 0, 1, 1, 2]));
+    this.sendAsHolder(type, this.#pickKey(), this.random.pick([0, 0, 0, 1, 1, 2]));
   }
 
   /** Interrupts the grant of a free lock, and then retries the Acquire. */
   #tearGrant(): void {
     const key = this.#pickKey();
     const { freeFromMs, grants } = this.#getLock(key);
-    const worker = this.#random.pick(this.peers);
+    const worker = this.random.pick(this.peers);
     const id = 200 + grants.length;
-    const acquire = () => this.#node.deliver(worker, { type: "Acquire", key, id });
-    this.#node.advance(Math.max(0, freeFromMs - this.#node.nowMs));
-    tearWrites(this.#random, this.#node, acquire);
+    const acquire = () => this.node.deliver(worker, { type: "Acquire", key, id });
+    this.node.advance(Math.max(0, freeFromMs - this.node.nowMs));
+    tearWrites(this.random, this.node, acquire);
     acquire();
   }
 
@@ -128,40 +135,40 @@ export class LockServiceModel implements NodeModel<LockMessage> {
     const grant = this.#getLock(key).grants.at(-1 - age);
     if (!grant) return;
     const { worker, id, token } = grant;
-    this.#node.deliver(worker, type === "Acquire" ? { type, key, id } : { type, key, token });
+    this.node.deliver(worker, type === "Acquire" ? { type, key, id } : { type, key, token });
   }
 
   /** Asks for a lock at the last moment at which it must be held, or the first at which it must be free. */
   probe(key: string, moment: "held" | "free"): void {
     const { heldUntilMs, freeFromMs, grants } = this.#getLock(key);
-    this.#node.advance(Math.max(0, (moment === "held" ? heldUntilMs - 1 : freeFromMs) - this.#node.nowMs));
-    this.#node.deliver(this.#random.pick(this.peers), { type: "Acquire", key, id: 100 + grants.length });
+    this.node.advance(Math.max(0, (moment === "held" ? heldUntilMs - 1 : freeFromMs) - this.node.nowMs));
+    this.node.deliver(this.random.pick(this.peers), { type: "Acquire", key, id: 100 + grants.length });
   }
 
   onStart(): void {
-    const { nowMs } = this.#node;
+    const { nowMs } = this.node;
     for (const lock of this.#locks.values()) {
       lock.mayHaveUnknownHolder ||= lock.attempts.some(({ isAnswered }) => !isAnswered);
       lock.attempts = [];
       if (lock.grants.length === 0 && !lock.mayHaveUnknownHolder) continue;
       lock.isReleased = false;
       lock.freeFromMs = nowMs + this.config.leaseMs + maxLateMs;
-      lock.history = `${lock.history.replace(/, and the service .*/, "")}, and the service restarted at ${nowMs} ms`;
+      lock.restartMs = nowMs;
     }
   }
 
   onDeliver(worker: NodeId, message: LockMessage): void {
     const lock = this.#getLock(message.key);
-    const { nowMs } = this.#node;
+    const { nowMs } = this.node;
     if (message.type === "Acquire") {
       const { id } = message;
       const attempt: Attempt = { worker, id, atMs: nowMs, mayBeBusy: lock.mayBeBusyFor(worker, id, nowMs) };
       lock.attempts = [...lock.attempts.filter(({ atMs }) => atMs + maxBatchMs >= nowMs), attempt];
-      this.#node.expectWithin(
+      this.node.expectWithin(
         0,
         () => attempt.isAnswered === true,
-        () =>
-          `The service got ${formatMessage(message)} from ${worker}. Expected a reply, got none (invariant 11)`,
+        anomalies.unansweredRequest.of(message.key, worker),
+        () => `the service got ${formatMessage(message)} from ${worker}. Expected a reply, got none`,
       );
       return;
     }
@@ -171,14 +178,14 @@ export class LockServiceModel implements NodeModel<LockMessage> {
       // A batched Renew may lose the race with the end of its lease.
       if (nowMs + maxBatchMs < lock.heldUntilMs) lock.heldUntilMs = nowMs + this.config.leaseMs;
       lock.freeFromMs = nowMs + maxBatchMs + this.config.leaseMs + maxLateMs;
-      lock.history = `token ${token} was renewed at ${nowMs} ms`;
+      lock.record(`token ${token} was renewed at ${nowMs} ms`);
       return;
     }
     lock.heldUntilMs = 0;
     lock.isReleased = true;
     if (lock.mayHaveUnknownHolder) return;
     lock.freeFromMs = nowMs + maxBatchMs;
-    lock.history = `token ${token} was released at ${nowMs} ms`;
+    lock.record(`token ${token} was released at ${nowMs} ms`);
   }
 
   onSend(to: NodeId, reply: LockMessage): void {
@@ -186,48 +193,62 @@ export class LockServiceModel implements NodeModel<LockMessage> {
     const isReply = reply.type === "Granted" || reply.type === "Busy";
     const candidates = lock.attempts.filter(
       ({ worker, id, atMs }) =>
-        isReply && worker === to && id === reply.id && atMs + maxBatchMs >= this.#node.nowMs,
+        isReply && worker === to && id === reply.id && atMs + maxBatchMs >= this.node.nowMs,
     );
     const attempt = candidates.find(({ isAnswered }) => !isAnswered) ?? candidates[0];
     assertThat(
       attempt !== undefined,
-      `The service sent ${to} ${formatMessage(reply)}, but has no such Acquire to answer. Expected only replies that repeat an Acquire's key and id`,
+      anomalies.strayMessage.of(reply.key, to),
+      `the service sent ${to} ${formatMessage(reply)}, but has no such Acquire to answer. Expected only replies that repeat an Acquire's key and id`,
     );
     for (const each of candidates) each.isAnswered = true;
     const summary = `${to} asked for ${formatValue(reply.key)} with id ${attempt.id} at ${attempt.atMs} ms`;
-    const context = `${lock.history}, with leaseMs = ${this.config.leaseMs}`;
-    if (reply.type === "Granted") return this.#checkGrant(lock, attempt, reply.token, summary, context);
+    const restart = lock.restartMs === undefined ? "" : `, and the service restarted at ${lock.restartMs} ms`;
+    const context = `${lock.history}${restart}, with leaseMs = ${this.config.leaseMs}`;
+    if (reply.type === "Granted") return this.#checkGrant(attempt, reply, summary, context);
     const isPlausible =
       candidates.some(({ mayBeBusy }) => mayBeBusy) ||
       lock.mayBeBusyFor(to, attempt.id, attempt.atMs) ||
       // The replies in a batch may leave in any order.
       lock.attempts.some(({ isAnswered }) => !isAnswered);
-    const problem = attempt.atMs < lock.freeFromMs && !lock.isReleased ? "Retry refused" : "Lock not freed";
+    const problem =
+      attempt.atMs < lock.freeFromMs && !lock.isReleased ? anomalies.retryRefused : anomalies.lockNotFreed;
     assertThat(
       isPlausible,
-      `${problem}: ${summary}, and ${context}. Expected Granted, got Busy (invariant 11)`,
+      problem.of(reply.key, to),
+      `${summary}, and ${context}. Expected Granted, got Busy`,
     );
   }
 
-  #checkGrant(lock: LockFacts, attempt: Attempt, token: number, summary: string, context: string): void {
+  #checkGrant(attempt: Attempt, { key, token }: Granted, summary: string, context: string): void {
+    const lock = this.#getLock(key);
     const { worker, id, atMs } = attempt;
-    const { nowMs } = this.#node;
+    const { nowMs } = this.node;
     const latest = lock.grants.at(-1);
     const isHolder = lock.isHolder(worker, id);
     assertThat(
       Number.isSafeInteger(token) && token > 0,
+      anomalies.malformedMessage.of(key, worker),
       `${summary}. Expected a positive integer as the token, got ${formatValue(token)}`,
     );
-    if (isHolder && token === latest?.token && atMs < lock.freeFromMs) {
+    if (isHolder && token === latest?.token) {
+      // Nobody else has had the lock since, so the service is late at worst.
+      assertThat(
+        atMs < lock.freeFromMs,
+        anomalies.lockNotFreed.of(key, worker),
+        `${summary}, and ${context}. Expected a token above ${token}, got the same one`,
+      );
       if (lock.isReleased) return;
     } else {
       assertThat(
         !latest || token > latest.token,
-        `Token reused: ${summary}. The latest grant was to ${latest?.worker} with id ${latest?.id}, and ${context}. Expected ${nowMs < lock.heldUntilMs && !isHolder ? "Busy" : `a token above ${latest?.token}`}, got token ${token} (invariant 10)`,
+        anomalies.tokenReused.of(key, worker, latest?.worker),
+        `${summary}. The latest grant was to ${latest?.worker} with id ${latest?.id}, and ${context}. Expected ${nowMs < lock.heldUntilMs && !isHolder ? "Busy" : `a token above ${latest?.token}`}, got token ${token}`,
       );
       assertThat(
         nowMs >= lock.heldUntilMs,
-        `Lease cut short: ${summary}, but ${context}. Expected ${isHolder ? "the same token" : "Busy"}, got token ${token} (invariant 11)`,
+        anomalies.leaseCutShort.of(key, worker),
+        `${summary}, but ${context}. Expected ${isHolder ? "the same token" : "Busy"}, got token ${token}`,
       );
       lock.grants.push({ worker, id, token });
     }
@@ -235,16 +256,16 @@ export class LockServiceModel implements NodeModel<LockMessage> {
     lock.mayHaveUnknownHolder = false;
     lock.heldUntilMs = Math.max(lock.heldUntilMs, atMs + this.config.leaseMs);
     lock.freeFromMs = nowMs + this.config.leaseMs + maxLateMs;
-    lock.history = `token ${token} was granted at ${nowMs} ms`;
+    lock.record(`token ${token} was granted at ${nowMs} ms`);
   }
 
   /** Checks that every lease lasts, and then ends. */
   finish(): void {
-    if (this.faultWeights.crash > 0 && this.#random.chance(0.5)) this.#node.crash();
+    if (this.faultWeights.crash > 0 && this.random.chance(0.5)) this.node.crash();
     for (const moment of ["held", "free"] as const) {
       for (const key of this.#keys) {
         this.probe(key, moment);
-        this.#node.settle();
+        this.node.settle();
       }
     }
   }

@@ -5,14 +5,64 @@ import {
   assertThat,
   type Choices,
   drawKeys,
+  ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
-import { LockedList } from "./lock-peers.ts";
+import { anomalies } from "../rules.ts";
 
 type StoreRequest = Extract<LockMessage, { type: "Read" | "Write" }>;
+
+/** A correct lock and list for one key, as one worker sees them. Its rivals act through `takeOver`. */
+class LockedList {
+  items: string[] = [];
+  readonly #leaseMs: number;
+  #granted = 0;
+  #fence = 0;
+  /** The ID of the Acquire that holds the lock, or undefined if a rival does. */
+  #holderId: number | undefined;
+  #expiresAtMs = 0;
+
+  constructor(leaseMs: number) {
+    this.#leaseMs = leaseMs;
+  }
+
+  /** Gives the lock to a rival until `untilMs`. The rival reads the list, and appends `item` if there is one. */
+  takeOver(untilMs: number, item: string | undefined): number {
+    this.#holderId = undefined;
+    this.#expiresAtMs = untilMs;
+    this.#fence = ++this.#granted;
+    if (item !== undefined) this.items = this.items.concat(item);
+    return this.#fence;
+  }
+
+  /** Handles one of the worker's messages, and returns the reply, if any. */
+  respond(request: LockMessage, nowMs: number): LockMessage | undefined {
+    const { key } = request;
+    const isHeld = nowMs < this.#expiresAtMs;
+    if ("id" in request) {
+      const { id } = request;
+      if (isHeld && id !== this.#holderId) return { type: "Busy", key, id };
+      if (!isHeld) this.#granted++;
+      this.#holderId = id;
+      this.#expiresAtMs = nowMs + this.#leaseMs;
+      return { type: "Granted", key, id, token: this.#granted };
+    }
+    const { token } = request as { token: number };
+    if (request.type === "Renew" || request.type === "Release") {
+      if (isHeld && token === this.#granted)
+        this.#expiresAtMs = request.type === "Renew" ? nowMs + this.#leaseMs : 0;
+      return undefined;
+    }
+    if (token < this.#fence) return { type: "Fenced", key, token, highest: this.#fence };
+    this.#fence = token;
+    if (request.type !== "Write") return { type: "ReadOk", key, token, items: this.items };
+    this.items = request.items;
+    return { type: "WriteOk", key, token };
+  }
+}
 
 /** One Append in one incarnation, and what the worker has sent and received for it. */
 class AppendFacts {
@@ -38,7 +88,7 @@ class AppendFacts {
 }
 
 /** The contract of a worker, with a correct lock service and store as its peers. */
-export class LockWorkerModel implements NodeModel<LockMessage> {
+export class LockWorkerModel extends ModelBase<Exercise, LockMessage> implements NodeModel<LockMessage> {
   readonly self = "w1";
   readonly peers: readonly NodeId[];
   readonly timeScaleMs: number;
@@ -55,9 +105,6 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
   readonly faultWeights;
   readonly config: LockConfig;
   readonly lists: Map<string, LockedList>;
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<LockMessage>;
   #current: AppendFacts | undefined;
   #previous: AppendFacts | undefined;
   #interrupted: AppendFacts | undefined;
@@ -70,7 +117,7 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
   #renewalCount = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<LockMessage>, hasCrashes: boolean) {
-    [this.#work, this.#random, this.#node] = [work, random, node];
+    super(work, random, node);
     this.faultWeights = {
       crash: hasCrashes ? 10 : 0,
       crashInHandler: hasCrashes ? 10 : 0,
@@ -89,7 +136,7 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
   }
 
   createNode() {
-    return new this.#work.LockWorker(this.config);
+    return new this.work.LockWorker(this.config);
   }
 
   #isBusy(): boolean {
@@ -103,39 +150,39 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
   /** Returns a new item. Each is a prefix of the next, and the first may be empty. */
   #createItem(): string {
     const count = this.#itemCount++;
-    return count === 0 && this.#random.chance(0.2) ? "" : vary(`i${count % 2 ? `${count - 1}b` : count}`);
+    return count === 0 && this.random.chance(0.2) ? "" : vary(`i${count % 2 ? `${count - 1}b` : count}`);
   }
 
   /** Sends the worker an Append, which may repeat the one that a crash interrupted. */
   append(): void {
-    const node = this.#node;
+    const node = this.node;
     const { key, item } =
-      this.#interrupted && this.#random.chance(0.5)
+      this.#interrupted && this.random.chance(0.5)
         ? this.#interrupted
-        : { key: this.#random.pick([...this.lists.keys()]), item: this.#createItem() };
+        : { key: this.random.pick([...this.lists.keys()]), item: this.#createItem() };
     this.#interrupted = undefined;
     // A clock that repeats a reading exposes IDs that are made from it.
     const readClock = () => node.nowMs + node.harness.clockErrorMs;
-    if (this.#lastReadingMs !== undefined && this.#random.chance(0.2))
+    if (this.#lastReadingMs !== undefined && this.random.chance(0.2))
       node.jumpClock(this.#lastReadingMs - readClock());
     this.#lastReadingMs = readClock();
     node.deliver(app, { type: "Append", key, item });
   }
 
   /** Ends the worker's lease, and lets a rival use the lock and keep it for `holdMs`. */
-  takeOver(holdMs = this.#random.pick([0, 0, this.config.leaseMs])): void {
-    const key = this.#current?.key ?? this.#random.pick([...this.lists.keys()]);
-    const item = this.#random.chance(0.7) ? this.#createItem() : undefined;
-    const token = this.#getList(key).takeOver(this.#node.nowMs + holdMs, item);
+  takeOver(holdMs = this.random.pick([0, 0, this.config.leaseMs])): void {
+    const key = this.#current?.key ?? this.random.pick([...this.lists.keys()]);
+    const item = this.random.chance(0.7) ? this.#createItem() : undefined;
+    const token = this.#getList(key).takeOver(this.node.nowMs + holdMs, item);
     const action = item === undefined ? "reads" : `appends ${formatValue(item)} to`;
-    this.#node.note("w2", `gets the lock with token ${token}, and ${action} ${formatValue(key)}`);
+    this.node.note("w2", `gets the lock with token ${token}, and ${action} ${formatValue(key)}`);
   }
 
   #takeOverAfterWrite(): void {
     const { key, item } = this.#current as AppendFacts;
-    this.#node.runHealthy(this.config.retryMs, () => this.#getList(key).items.includes(item));
+    this.node.runHealthy(this.config.retryMs, () => this.#getList(key).items.includes(item));
     this.takeOver();
-    if (this.#random.chance(0.7)) this.#node.network.inFlight.length = 0;
+    if (this.random.chance(0.7)) this.node.network.inFlight.length = 0;
   }
 
   onCrash(): void {
@@ -144,8 +191,8 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
   }
 
   onPeerReceive(peer: NodeId, message: LockMessage): void {
-    const reply = this.#getList(message.key).respond(message, this.#node.nowMs);
-    if (reply) this.#node.enqueue(peer, reply);
+    const reply = this.#getList(message.key).respond(message, this.node.nowMs);
+    if (reply) this.node.enqueue(peer, reply);
   }
 
   onDeliver(from: NodeId, message: LockMessage): void {
@@ -162,7 +209,7 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
     if (message.type === "ReadOk" && message.items.includes(facts.item)) facts.isConfirmed = true;
     if (message.type === "WriteOk" && facts.granted.has(message.token)) facts.isConfirmed = true;
     if (message.type === "Fenced" && !facts.fencedAtMs.has(message.token))
-      facts.fencedAtMs.set(message.token, this.#node.nowMs);
+      facts.fencedAtMs.set(message.token, this.node.nowMs);
     if (message.type === "Busy" || message.type === "Fenced") this.#expectRequest(facts);
   }
 
@@ -178,6 +225,7 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
     };
     assertThat(
       to === recipients[message.type as keyof typeof recipients] && this.lists.has(message.key),
+      anomalies.misdirectedMessage.of(to),
       `w1 sent ${formatMessage(message)} to ${to}. Expected a known key, with Acquire, Renew and Release going to config.service, Read and Write to config.store, and Appended to app`,
     );
     if (message.type === "Release") return this.#checkRelease(message.key, message.token);
@@ -185,6 +233,7 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
     const facts = this.#current;
     assertThat(
       facts !== undefined && facts.finishedAtMs === undefined && facts.key === message.key,
+      anomalies.strayMessage.of(message.key),
       `w1 sent ${formatMessage(message)}, but has no Append in progress for that key. Expected it to go quiet after Appended or a crash`,
     );
     if (message.type === "Acquire") {
@@ -192,7 +241,8 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
       const owner = this.#owners.get(label) ?? facts;
       assertThat(
         owner === facts,
-        `Reused ID: w1 sent ${formatMessage(message)}, but had already used that id for ${owner}. Expected a new id, since the old one can get the old token back (invariant 10)`,
+        anomalies.reusedId.of(facts.key, message.id),
+        `w1 sent ${formatMessage(message)}, but had already used that id for ${owner}. Expected a new id, since the old one can get the old token back`,
       );
       this.#owners.set(label, facts);
       return this.#expectRequest(facts);
@@ -200,7 +250,8 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
     const { token } = message as { token: number };
     assertThat(
       facts.granted.has(token),
-      `Wrong token: w1 sent ${formatMessage(message)}, but that token wasn't granted in reply to an Acquire for ${facts} (invariant 10)`,
+      (message.type === "Renew" ? anomalies.strayMessage : anomalies.wrongToken).of(facts.key),
+      `w1 sent ${formatMessage(message)}, but that token wasn't granted in reply to an Acquire for ${facts}`,
     );
     if (message.type !== "Renew") this.#checkStoreRequest(facts, message as StoreRequest);
     else if (token === facts.token) this.#expectRenewal(facts, token);
@@ -209,9 +260,10 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
   #checkStoreRequest(facts: AppendFacts, request: StoreRequest): void {
     const { token } = request;
     assertThat(
-      this.#node.nowMs <= (facts.fencedAtMs.get(token) ?? Number.POSITIVE_INFINITY) + maxBatchMs &&
+      this.node.nowMs <= (facts.fencedAtMs.get(token) ?? Number.POSITIVE_INFINITY) + maxBatchMs &&
         !facts.released.has(token),
-      `Dead token: w1 sent ${formatMessage(request)} after that token was ${facts.released.has(token) ? "released" : "Fenced"}. Expected it to acquire another (invariant 10)`,
+      anomalies.deadToken.of(facts.key),
+      `w1 sent ${formatMessage(request)} after that token was ${facts.released.has(token) ? "released" : "Fenced"}. Expected it to acquire another`,
     );
     if ("items" in request) {
       const reads = facts.reads.filter((read) => read.token === token);
@@ -220,11 +272,13 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
       );
       assertThat(
         basis !== undefined,
-        `Write without its Read: w1 sent ${formatMessage(request)}. Expected ${reads[0] ? formatValue(reads[0].items.concat(facts.item)) : "it to wait for a ReadOk with that key and token"} (invariant 10)`,
+        anomalies.writeWithoutRead.of(facts.key, facts.item),
+        `w1 sent ${formatMessage(request)}. Expected ${reads[0] ? formatValue(reads[0].items.concat(facts.item)) : "it to wait for a ReadOk with that key and token"}`,
       );
       assertThat(
         !basis.items.includes(facts.item),
-        `Duplicate item: w1 read ${formatValue(basis.items)}, and wrote ${formatValue(request.items)}. Expected it to see that an earlier Write had succeeded (invariant 10)`,
+        anomalies.duplicateItem.of(facts.key, facts.item),
+        `w1 read ${formatValue(basis.items)}, and wrote ${formatValue(request.items)}. Expected it to see that an earlier Write had succeeded`,
       );
     }
     if (token > (facts.token ?? 0)) {
@@ -238,9 +292,14 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
     for (const facts of [this.#previous, this.#current]) {
       if (facts?.key !== key) continue;
       facts.released.add(token);
-      assertThat(
-        token !== facts.token || facts.isConfirmed || facts.fencedAtMs.has(token),
-        `Early release: w1 released token ${token} before it knew the outcome of ${facts}. Expected it to keep the lock until then (invariant 11)`,
+      if (token !== facts.token || facts.isConfirmed || facts.fencedAtMs.has(token)) continue;
+      // The failure waits for the end of the batch, in case a false Appended follows, which is worse.
+      this.node.expectWithin(
+        0,
+        () => false,
+        anomalies.earlyRelease.of(key),
+        () =>
+          `w1 released token ${token} before it knew the outcome of ${facts}. Expected it to keep the lock until then`,
       );
     }
   }
@@ -249,40 +308,46 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
     const facts = this.#current;
     assertThat(
       this.#isBusy() && facts?.key === message.key && facts.item === message.item,
+      anomalies.strayMessage.of(message.key),
       `w1 sent its application ${formatMessage(message)}, but has no such Append in progress. Expected one Appended per Append`,
     );
     const { items } = this.#getList(facts.key);
     assertThat(
       items.includes(facts.item),
-      `Early acknowledgment: w1 confirmed ${facts}, but the store holds ${formatValue(items)} (invariant 10)`,
+      anomalies.prematureAppended.of(facts.key, facts.item),
+      `w1 confirmed ${facts}, but the store holds ${formatValue(items)}`,
     );
     facts.isConfirmed = true;
-    facts.finishedAtMs = this.#node.nowMs;
+    facts.finishedAtMs = this.node.nowMs;
+    if (!this.node.gradesMinorRules) return;
     const { token } = facts;
-    this.#node.expectWithin(
+    this.node.expectWithin(
       0,
       () => token === undefined || facts.released.has(token) || facts.fencedAtMs.has(token),
-      () => `w1 finished ${facts}. Expected a Release for token ${token}, got none (invariant 11)`,
+      anomalies.missingRelease.of(facts.key),
+      () => `w1 finished ${facts}. Expected a Release for token ${token}, got none`,
     );
   }
 
   #expectRequest(facts: AppendFacts): void {
     const count = ++this.#requestCount;
-    this.#node.expectWithin(
+    this.node.expectWithin(
       this.config.retryMs,
       () => this.#requestCount > count || facts.finishedAtMs !== undefined,
+      anomalies.stuckWorker.of(facts.key),
       () =>
-        `w1 stopped retrying ${facts}. Expected an Acquire, Read or Write at least every ${this.config.retryMs} ms (invariant 11)`,
+        `w1 stopped retrying ${facts}. Expected an Acquire, Read or Write at least every ${this.config.retryMs} ms`,
     );
   }
 
   #expectRenewal(facts: AppendFacts, token: number): void {
     const count = ++this.#renewalCount;
-    this.#node.expectWithin(
+    this.node.expectWithin(
       this.config.retryMs,
       () => this.#renewalCount > count || facts.finishedAtMs !== undefined || facts.fencedAtMs.has(token),
+      anomalies.missedRenewal.of(facts.key),
       () =>
-        `w1 stopped renewing token ${token}, which hasn't been Fenced, before it finished ${facts}. Expected a Renew at least every ${this.config.retryMs} ms (invariant 11)`,
+        `w1 stopped renewing token ${token}, which hasn't been Fenced, before it finished ${facts}. Expected a Renew at least every ${this.config.retryMs} ms`,
     );
   }
 
@@ -291,9 +356,10 @@ export class LockWorkerModel implements NodeModel<LockMessage> {
     if (!this.#isBusy()) this.append();
     const limitMs = 6 * this.config.leaseMs;
     assertThat(
-      this.#node.runHealthy(limitMs, () => !this.#isBusy()),
-      `Stuck worker: w1 didn't finish ${this.#current} in ${limitMs} ms without faults or rivals (invariant 11)`,
+      this.node.runHealthy(limitMs, () => !this.#isBusy()),
+      anomalies.stuckWorker.of(this.#current?.key),
+      `w1 didn't finish ${this.#current} in ${limitMs} ms without faults or rivals`,
     );
-    this.#node.runHealthy(2 * this.config.retryMs);
+    this.node.runHealthy(2 * this.config.retryMs);
   }
 }

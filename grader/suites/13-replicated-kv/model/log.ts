@@ -2,13 +2,8 @@ import type { Snapshot } from "#lib/log";
 import { app, type Json, type Node, NodeHarness, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Entry, ServerMessage } from "#protocol/13-replicated-kv";
-import {
-  AssertionFailure,
-  assertThat,
-  type Choices,
-  maxBatchMs,
-  receiveAndSettle,
-} from "../../../testkit/index.ts";
+import { assertThat, type Choices, fail, maxBatchMs, receiveAndSettle } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { KvState } from "./kv-state.ts";
 import { type Leadership, type ServerDriver, ServerView, self } from "./server-view.ts";
 
@@ -118,12 +113,13 @@ export class ModelLog {
   }
 
   #checkProposal(entry: Entry): void {
-    const fail = (reason: string) => new AssertionFailure(`n1 proposed ${formatValue(entry, 200)}${reason}`);
+    const summary = () => `n1 proposed ${formatValue(entry, 200)}`;
     if (entry?.type !== "Command" && entry?.type !== "Expire")
-      throw fail(". Expected a Command or an Expire");
-    if (!this.view.mayBelieveIn(self))
-      throw fail(
-        `, although the latest leader that it knows of is ${this.view.current.leader}. Expected only the leader to propose`,
+      fail(anomalies.malformedMessage, `${summary()}. Expected a Command or an Expire`);
+    if (this.#node.gradesMinorRules && !this.view.mayBelieveIn(self))
+      fail(
+        anomalies.followerProposal.of(self),
+        `${summary()}, although the latest leader that it knows of is ${this.view.current.leader}. Expected only the leader to propose`,
       );
   }
 
@@ -132,6 +128,7 @@ export class ModelLog {
     this.#node.expectWithin(
       0,
       () => this.#snapshots.length > count,
+      anomalies.missingSnapshot.of(self),
       () => "n1 got TakeSnapshot. Expected a Snapshot, got none",
     );
   }
@@ -141,7 +138,8 @@ export class ModelLog {
     const minIndex = view.getMinIndexAt(this.#node.nowMs - maxBatchMs - 1);
     assertThat(
       snapshot.index >= minIndex && view.progress.some(({ index }) => index === snapshot.index),
-      `The last index that n1 has applied or restored is ${view.applied.index}. Expected a Snapshot with that index, got ${snapshot.index} (invariant 3)`,
+      anomalies.wrongSnapshotIndex.of(self),
+      `the last index that n1 has applied or restored is ${view.applied.index}. Expected a Snapshot with that index, got ${snapshot.index}`,
     );
     this.#snapshots.push(snapshot);
   }
@@ -231,7 +229,8 @@ export class ModelLog {
     const snapshot = sent.find((message) => message.type === "Snapshot");
     assertThat(
       snapshot?.index === targetIndex,
-      `n2, a follower, applied the log up to index ${targetIndex} and got TakeSnapshot. Expected a Snapshot with that index, got ${snapshot ? `index ${snapshot.index} (invariant 3)` : "none"}`,
+      (snapshot ? anomalies.wrongSnapshotIndex : anomalies.missingSnapshot).of("n2"),
+      `n2, a follower, applied the log up to index ${targetIndex} and got TakeSnapshot. Expected a Snapshot with that index, got ${snapshot ? `index ${snapshot.index}` : "none"}`,
     );
     this.#node.note("n2", `takes a snapshot at index ${targetIndex}`);
     return snapshot;

@@ -1,20 +1,24 @@
 import type { Json } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Command, NotLeader, Reply, Request, ServerConfig } from "#protocol/13-replicated-kv";
-import { AssertionFailure, maxBatchMs } from "../../../testkit/index.ts";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { fail, maxBatchMs } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { describeCommand, isEqual } from "./kv-state.ts";
 import type { ModelLog, ReadRequest } from "./log.ts";
-import type { Leadership, ServerView } from "./server-view.ts";
+import { type Leadership, type ServerView, self } from "./server-view.ts";
 
 /** A client's request, and the server's responses since it last arrived. */
 export interface Exchange {
   readonly command: Request | Command;
   responses: (Reply | NotLeader)[];
+  /** Whether the server has proposed it. A get then waits for the log, and needs no ReadIndex. */
+  isProposed?: true;
   /** Returns whether the client has its Reply, or has moved on. */
   isAnswered(): boolean;
 }
 
-/** The stub lets a lease end 20 ms early, and both the ReadIndex and the get may have been batched. */
+/** A lease may end 20 ms early, and both the ReadIndex and the get may have been batched. */
 export const leaseMarginMs = 20 + 2 * maxBatchMs;
 
 /** The rules for one incarnation's gets, when they bypass the log. */
@@ -36,21 +40,22 @@ export class ReadContract {
     return Math.ceil((this.#config.leaseMs * (1000 - this.#config.driftPerMille)) / 1000);
   }
 
-  onGet(exchange: Exchange): void {
+  onGet(exchange: Exchange, mustUseLease: boolean): void {
     const { node, current, isSettled } = this.#view;
     if (!this.#arrivals.has(exchange))
       this.#arrivals.set(exchange, { atMs: node.nowMs, readCount: this.#log.reads.length });
     if (!isSettled) return;
     this.#waiting.push({ exchange, leadership: current });
     this.expectProgress();
-    const lease = this.#findCertainLease();
+    const lease = mustUseLease && this.#findCertainLease();
     if (!lease) return;
     const ageMs = node.nowMs - lease.sentMs;
     node.expectWithin(
       0,
       () => !this.#view.isLeading(current) || exchange.isAnswered(),
+      anomalies.unusedLease.of(exchange.command.client),
       () =>
-        `Unused lease: n1 got ${describeCommand(exchange.command)} ${ageMs} ms into a lease that is good for ${this.usableMs} ms. Expected a Reply at once, got none (invariant 4)`,
+        `n1 got ${describeCommand(exchange.command)} ${ageMs} ms into a lease that is good for ${this.usableMs} ms. Expected a Reply at once, got none`,
     );
   }
 
@@ -78,7 +83,7 @@ export class ReadContract {
   expectProgress(): void {
     const view = this.#view;
     const isWaiting = ({ exchange, leadership }: { exchange: Exchange; leadership: Leadership }) =>
-      view.isLeading(leadership) && !exchange.isAnswered();
+      view.isLeading(leadership) && !exchange.isAnswered() && !exchange.isProposed;
     const isPending = ({ leadership, confirmedMs, index }: ReadRequest) =>
       leadership === view.current && (confirmedMs === undefined || index > view.applied.index);
     const waiting = this.#waiting.filter(isWaiting);
@@ -87,18 +92,18 @@ export class ReadContract {
     view.node.expectWithin(
       0,
       () => this.#log.reads.findLast(isPending) !== undefined || !waiting.some(isWaiting),
+      anomalies.stuckRead.of(self),
       () =>
-        `Stuck read: n1 leads term ${view.current.term}, has no unconfirmed ReadIndex, and has applied the log up to index ${view.applied.index}, which covers every read index. For ${describeCommand(waiting.find(isWaiting)!.exchange.command)}, expected a Reply or a ReadIndex, got neither (invariant 7)`,
+        `n1 leads term ${view.current.term}, has no unconfirmed ReadIndex, and has applied the log up to index ${view.applied.index}, which covers every read index. For ${describeCommand(waiting.find(isWaiting)!.exchange.command)}, expected a Reply or a ReadIndex, got neither`,
     );
   }
 
   checkReply(exchange: Exchange, result: Json): void {
     const [view, { reads, state }] = [this.#view, this.#log];
     const { atMs, readCount } = this.#arrivals.get(exchange)!;
-    const fail = (anomaly: string, reason: string) =>
-      new AssertionFailure(
-        `${anomaly}: n1 replied to ${describeCommand(exchange.command)}${reason} (invariant 1)`,
-      );
+    const { client, operation } = exchange.command;
+    const reject: (anomaly: DeclaredAnomaly, reason: string) => never = (anomaly, reason) =>
+      fail(anomaly.of(client, operation.key), `n1 replied to ${describeCommand(exchange.command)}${reason}`);
     const hasLeases = this.#config.reads === "lease";
     const grounds = reads.filter(
       ({ confirmedMs, sentMs }, i) =>
@@ -107,24 +112,24 @@ export class ReadContract {
     if (grounds.length === 0) {
       const lease = reads.findLast(({ confirmedMs }) => hasLeases && confirmedMs !== undefined);
       if (!lease)
-        throw fail(
-          "Possible stale read",
+        reject(
+          anomalies.possibleStaleRead,
           ". Expected it to wait for the confirmation of a ReadIndex that was sent after the get arrived",
         );
       const { driftPerMille, leaseMs } = this.#config;
-      throw fail(
-        "Expired lease",
+      reject(
+        anomalies.expiredLease,
         `, which arrived ${atMs - lease.sentMs} ms after the latest confirmed ReadIndex was sent. With leaseMs = ${leaseMs} and driftPerMille = ${driftPerMille}, expected the lease to end after ${this.usableMs} ms`,
       );
     }
     const readIndex = grounds[0]!.index;
     if (readIndex > view.applied.index)
-      throw fail(
-        "Possible stale read",
+      reject(
+        anomalies.possibleStaleRead,
         ` with the log applied up to index ${view.applied.index}. Expected it to wait for the read index, ${readIndex}`,
       );
     const minIndex = Math.max(readIndex, view.getMinIndexAt(atMs));
-    const { key } = exchange.command.operation;
+    const { key } = operation;
     if (
       view.progress.some(
         ({ index, revision }) => index >= minIndex && isEqual(state.read(key, revision), result),
@@ -132,8 +137,8 @@ export class ReadContract {
     )
       return;
     const expected = formatValue(state.read(key, view.applied.revision));
-    throw fail(
-      "Wrong result",
+    reject(
+      anomalies.wrongResult,
       ` with the log applied up to index ${view.applied.index}. Expected ${expected}, got ${formatValue(result)}`,
     );
   }

@@ -1,7 +1,8 @@
 import type { Json, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Command, NotLeader, Reply, Request, ServerConfig } from "#protocol/13-replicated-kv";
-import { AssertionFailure, assertThat } from "../../../testkit/index.ts";
+import { assertThat, fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import type { ModelClients } from "./clients.ts";
 import { describeCommand, isEqual } from "./kv-state.ts";
 import type { ModelLog } from "./log.ts";
@@ -16,8 +17,10 @@ export class RequestContract {
   readonly #config: ServerConfig;
   readonly #exchanges = new Map<string, Exchange>();
   readonly #clients: ModelClients;
+  readonly #gradesFastReads: boolean;
 
-  constructor(log: ModelLog, clients: ModelClients, config: ServerConfig) {
+  constructor(log: ModelLog, clients: ModelClients, config: ServerConfig, gradesFastReads: boolean) {
+    this.#gradesFastReads = gradesFastReads;
     [this.#log, this.#view, this.#clients, this.#config] = [log, log.view, clients, config];
     this.reads = new ReadContract(log, config);
   }
@@ -43,15 +46,16 @@ export class RequestContract {
     const [view, exchange] = [this.#view, this.#open(request)];
     const { current } = view;
     exchange.responses = [];
-    if (this.#bypassesLog(request)) this.reads.onGet(exchange);
+    if (this.#bypassesLog(request)) this.reads.onGet(exchange, this.#gradesFastReads);
     if (!view.isSettled) return;
     if (current.leader !== self) return this.#expectRedirect(exchange);
     if (this.#bypassesLog(request)) return;
     view.node.expectWithin(
       0,
       () => !view.isLeading(current) || exchange.isAnswered() || this.#isInFlight(request),
+      anomalies.droppedRequest.of(request.client),
       () =>
-        `Dropped request: n1 leads term ${current.term} and got ${describeCommand(request)}, of which it has no proposal in flight in this term. Expected a Propose, got none (invariant 7)`,
+        `n1 leads term ${current.term} and got ${describeCommand(request)}, of which it has no proposal in flight in this term. Expected a Propose, got none`,
     );
   }
 
@@ -73,8 +77,9 @@ export class RequestContract {
     node.expectWithin(
       0,
       () => this.#view.current !== current || exchange.isAnswered() || listNamed().includes(current.leader),
+      anomalies.wrongRedirect.of(exchange.command.client),
       () =>
-        `${belief}, and n1 got ${describeCommand(exchange.command)}. Expected NotLeader with leader = ${current.leader}, got ${listNamed().length > 0 ? `leader = ${listNamed()[0]}` : "none"} (invariant 7)`,
+        `${belief}, and n1 got ${describeCommand(exchange.command)}. Expected NotLeader with leader = ${current.leader}, got ${listNamed().length > 0 ? `leader = ${listNamed()[0]}` : "none"}`,
     );
   }
 
@@ -85,8 +90,9 @@ export class RequestContract {
     view.node.expectWithin(
       0,
       () => !view.isLeading(current) || exchange.isAnswered(),
+      anomalies.missingReply.of(command.client),
       () =>
-        `n1 leads term ${current.term}, and has applied ${describeCommand(command)}. Expected a Reply, got none (invariant 7)`,
+        `n1 leads term ${current.term}, and has applied ${describeCommand(command)}. Expected a Reply, got none`,
     );
   }
 
@@ -95,20 +101,23 @@ export class RequestContract {
     this.#view.node.expectWithin(
       0,
       () => exchange.responses.length > 0 || exchange.isAnswered(),
-      () =>
-        `The log refused ${describeCommand(command)}. Expected n1 to send NotLeader, got nothing (invariant 7)`,
+      anomalies.wrongRedirect.of(command.client),
+      () => `the log refused ${describeCommand(command)}. Expected n1 to send NotLeader, got nothing`,
     );
   }
 
   checkProposal(entry: Command): void {
-    const request = this.#exchanges.get(`${entry.client} ${entry.seq}`)?.command;
-    if (!request || !isEqual(request.operation, entry.operation))
-      throw new AssertionFailure(
-        `n1 proposed ${formatValue(entry, 200)}. Expected a Command with the client, seq and operation of a request (invariant 1)`,
+    const exchange = this.#exchanges.get(`${entry.client} ${entry.seq}`);
+    if (!exchange || !isEqual(exchange.command.operation, entry.operation))
+      fail(
+        anomalies.alteredCommand.of(entry.client),
+        `n1 proposed ${formatValue(entry, 200)}. Expected a Command with the client, seq and operation of a request`,
       );
-    if (this.#bypassesLog(entry))
-      throw new AssertionFailure(
-        `n1 proposed ${describeCommand(entry)}. Expected gets to bypass the log, because config.reads is "${this.#config.reads}" (invariant 4)`,
+    exchange.isProposed = true;
+    if (this.#gradesFastReads && this.#bypassesLog(entry))
+      fail(
+        anomalies.loggedRead.of(entry.client),
+        `n1 proposed ${describeCommand(entry)}. Expected gets to bypass the log, because config.reads is "${this.#config.reads}"`,
       );
   }
 
@@ -118,11 +127,10 @@ export class RequestContract {
     if (response.type === "NotLeader") {
       assertThat(
         response.leader !== self,
-        `Redirect loop: n1's NotLeader to ${client} names n1. Expected another server or null (invariant 7)`,
+        anomalies.wrongRedirect.of(client),
+        `n1's NotLeader to ${client} names n1. Expected another server or null`,
       );
-    } else if (exchange && this.#bypassesLog(exchange.command))
-      this.reads.checkReply(exchange, response.result);
-    else this.#checkReply(client, response, exchange);
+    } else this.#checkReply(client, response, exchange);
   }
 
   #checkReply(client: NodeId, { seq, result }: Reply, exchange: Exchange | undefined): void {
@@ -131,15 +139,18 @@ export class RequestContract {
       ({ entry }) => entry.type === "Command" && entry.client === client && entry.seq === seq,
     );
     if (!record || record.index > view.applied.index) {
+      if (exchange && this.#bypassesLog(exchange.command)) return this.reads.checkReply(exchange, result);
       const request = exchange ? describeCommand(exchange.command) : `${client}'s request ${seq}`;
-      throw new AssertionFailure(
-        `Early acknowledgment: n1 replied to ${request}. Expected no Reply until it has applied that command (invariant 1)`,
+      fail(
+        anomalies.earlyAcknowledgment.of(client),
+        `n1 replied to ${request}. Expected no Reply until it has applied that command`,
       );
     }
     const command = record.entry as Command;
     if (this.#config.reads === "lease" && record.term === view.current.term && !view.mayBelieveIn(self))
-      throw new AssertionFailure(
-        `Possible stale read: n1 replied to ${describeCommand(command)} while ${view.current.leader} leads, and may not have applied it. With leases, expected only the leader to reply (invariant 1)`,
+      fail(
+        anomalies.possibleStaleRead.of(client),
+        `n1 replied to ${describeCommand(command)} while ${view.current.leader} leads, and may not have applied it. With leases, expected only the leader to reply`,
       );
     if (isEqual(result, record.result) || this.#clients.hasMovedOn(command)) return;
     const { op, key } = command.operation;
@@ -149,8 +160,9 @@ export class RequestContract {
     // A get is still linearizable if it reads the key again later.
     if (op === "get" && later.some((value) => isEqual(value, result))) return;
     const before = state.read(key, records[records.indexOf(record) - 1]?.revision ?? 0);
-    throw new AssertionFailure(
-      `Wrong result: ${describeCommand(command)} committed at index ${record.index}, when ${formatValue(key)} was ${formatValue(before)}. Expected n1 to reply ${formatValue(record.result)}, got ${formatValue(result)} (invariant 1)`,
+    fail(
+      anomalies.wrongResult.of(client, key),
+      `${describeCommand(command)} committed at index ${record.index}, when ${formatValue(key)} was ${formatValue(before)}. Expected n1 to reply ${formatValue(record.result)}, got ${formatValue(result)}`,
     );
   }
 }

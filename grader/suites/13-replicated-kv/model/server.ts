@@ -1,13 +1,16 @@
 import { app, type NodeId } from "#lib/sim";
 import type { Exercise, Operation, ServerConfig, ServerMessage } from "#protocol/13-replicated-kv";
 import {
-  AssertionFailure,
   type Choices,
+  checkNode,
   drawKeys,
+  fail,
+  ModelBase,
   maxBatchMs,
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { ModelClients } from "./clients.ts";
 import { ExpiryContract, maxLateMs } from "./expiries.ts";
 import { drawOperation } from "./kv-state.ts";
@@ -18,7 +21,7 @@ import { type ServerDriver, self } from "./server-view.ts";
 import { WatchContract } from "./watches.ts";
 
 /** The parts of the contract that a test exercises. */
-export interface ServerFeatures {
+interface ServerFeatures {
   /** The ways to serve gets, from which each run picks one. By default, they go through the log. */
   readonly reads?: readonly ServerConfig["reads"][];
   readonly elections?: true;
@@ -27,19 +30,29 @@ export interface ServerFeatures {
   readonly duplicates?: true;
   readonly watches?: true;
   readonly ttls?: true;
+  /** Whether gets must bypass the log and use a valid lease, which is the cost that 13.4 teaches. */
+  readonly gradesFastReads?: true;
+  readonly gradesMinorRules?: true;
+}
+
+/** Everything that a server must cope with by the end of 13.3. */
+export const allFaults = { elections: true, snapshots: true, duplicates: true } as const;
+
+export function checkServer(work: Exercise, features: ServerFeatures, runs: number): void {
+  const options = { ...features, runs, steps: 80 };
+  checkNode<ServerMessage>((random, node) => new ServerModel(work, random, node, features), options);
 }
 
 /** One server between its log and its clients. This class generates the events, and the contracts judge them. */
-export class ServerModel implements NodeModel<ServerMessage> {
+class ServerModel
+  extends ModelBase<Exercise, ServerMessage, ServerFeatures>
+  implements NodeModel<ServerMessage>
+{
   readonly self = self;
   readonly peers: readonly NodeId[];
   readonly timeScaleMs = 50;
   readonly events: NodeModel<ServerMessage>["events"];
   readonly faultWeights;
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: ServerDriver;
-  readonly #features: ServerFeatures;
   readonly #config: ServerConfig;
   readonly #keys: readonly string[];
   readonly #log: ModelLog;
@@ -49,10 +62,10 @@ export class ServerModel implements NodeModel<ServerMessage> {
   #expiries!: ExpiryContract;
 
   constructor(work: Exercise, random: Choices, node: ServerDriver, features: ServerFeatures) {
-    [this.#work, this.#random, this.#node, this.#features] = [work, random, node, features];
+    super(work, random, node, features);
     const reads = random.pick(features.reads ?? (["log"] as const));
     this.#config = { reads, leaseMs: random.pick([200, 75, 2000]), driftPerMille: random.pick([50, 0, 130]) };
-    this.#keys = drawKeys(random, random.between(1, 4), { allowUnusual: true, allowInherited: true });
+    this.#keys = drawKeys(random, random.between(1, 4), { allowUnusual: true });
     this.#log = new ModelLog(random, node, features.duplicates === true);
     this.#clients = new ModelClients(random, this.#log, this.#config);
     this.peers = ["n2", "n3", ...this.#clients.ids];
@@ -70,12 +83,12 @@ export class ServerModel implements NodeModel<ServerMessage> {
   }
 
   #createClientEvents(): NodeModel<ServerMessage>["events"] {
-    const [random, clients] = [this.#random, this.#clients];
+    const [random, clients] = [this.random, this.#clients];
     const { reads } = this.#config;
     const hasRival = () => this.#log.leader !== self;
     const retry = () => {
       const request = clients.pickRetry();
-      this.#node.deliver(request.client, request);
+      this.node.deliver(request.client, request);
     };
     return {
       request: { weight: 8, run: () => this.#send(this.#drawOperation()) },
@@ -86,12 +99,12 @@ export class ServerModel implements NodeModel<ServerMessage> {
       retry: { weight: 3, isEnabled: () => clients.latest.size > 0, run: retry },
       requestToRival: { weight: 6, isEnabled: hasRival, run: () => this.#sendToRival() },
       newLeaderWithBacklog: {
-        weight: this.#features.elections ? 0.7 : 0,
+        weight: this.options.elections ? 0.7 : 0,
         run: () => this.#takeOverWithBacklog(),
       },
       manyRequests: { weight: 0.04, run: () => this.#sendMany() },
       getAtLeaseEnd: { weight: reads === "lease" ? 3 : 0, run: () => this.#getAtLeaseEnd() },
-      watch: { weight: this.#features.watches ? 3 : 0, run: () => this.#watch(random.int(3)) },
+      watch: { weight: this.options.watches ? 3 : 0, run: () => this.#watch(random.int(3)) },
       awaitExpiry: {
         weight: 2,
         isEnabled: () => this.#expiries.countdowns.size > 0,
@@ -101,8 +114,8 @@ export class ServerModel implements NodeModel<ServerMessage> {
   }
 
   #createLogEvents(): NodeModel<ServerMessage>["events"] {
-    const [random, log, { leaseMs }] = [this.#random, this.#log, this.#config];
-    const { elections, snapshots } = this.#features;
+    const [random, log, { leaseMs }] = [this.random, this.#log, this.#config];
+    const { elections, snapshots } = this.options;
     const isBehind = () => log.nextRecord !== undefined;
     const confirm = () => log.confirm(random.int(log.confirmable.length), leaseMs);
     return {
@@ -121,7 +134,7 @@ export class ServerModel implements NodeModel<ServerMessage> {
       },
       announce: { weight: 10, isEnabled: () => !log.isAnnounced, run: () => log.announce() },
       staleTerm: { weight: 1.5, isEnabled: () => log.terms.length > 1, run: () => log.announceStaleTerm() },
-      snapshot: { weight: snapshots ? 1.5 : 0, run: () => this.#node.deliver(app, { type: "TakeSnapshot" }) },
+      snapshot: { weight: snapshots ? 1.5 : 0, run: () => this.node.deliver(app, { type: "TakeSnapshot" }) },
       restore: {
         weight: snapshots ? 3 : 0,
         isEnabled: isBehind,
@@ -131,41 +144,41 @@ export class ServerModel implements NodeModel<ServerMessage> {
   }
 
   createNode() {
-    return new this.#work.Server(this.#config);
+    return new this.work.Server(this.#config);
   }
 
-  #drawOperation(key = this.#random.pick(this.#keys)): Operation {
-    return drawOperation(this.#random, key, this.#log.state.read(key), this.#features.ttls);
+  #drawOperation(key = this.random.pick(this.#keys)): Operation {
+    return drawOperation(this.random, key, this.#log.state.read(key), this.options.ttls);
   }
 
   #send(operation: Operation, position?: number): void {
     const request = this.#clients.createRequest(operation, position);
-    if (request) this.#node.deliver(request.client, request);
+    if (request) this.node.deliver(request.client, request);
   }
 
   #sendToRival(): void {
     const request = this.#clients.createRequest(this.#drawOperation());
     if (request) this.#clients.serveElsewhere(request);
-    const expiring = this.#log.state.findChange(this.#random.pick(this.#keys));
+    const expiring = this.#log.state.findChange(this.random.pick(this.#keys));
     // A rival would expire values too. It doesn't matter to this server whether enough time has passed.
-    if (expiring?.ttlMs !== undefined && this.#random.chance(0.3))
+    if (expiring?.ttlMs !== undefined && this.random.chance(0.3))
       this.#log.append({ type: "Expire", key: expiring.key, revision: expiring.revision });
   }
 
   /** Makes the server the leader before it has applied a rival's entries, and sends it a get. */
   #takeOverWithBacklog(): void {
     if (this.#log.leader === self) this.#elect("n2");
-    this.#random.list(1, 3, () => this.#sendToRival());
+    this.random.list(1, 3, () => this.#sendToRival());
     this.#elect(self);
     this.#log.announce();
-    this.#node.settle();
-    this.#send({ op: "get", key: this.#random.pick(this.#keys) });
-    if (this.#random.chance(0.5)) this.#catchUp();
+    this.node.settle();
+    this.#send({ op: "get", key: this.random.pick(this.#keys) });
+    if (this.random.chance(0.5)) this.#catchUp();
   }
 
   /** Sends a burst of gets or puts from different clients, to find limits on the size of a table or a message. */
   #sendMany(): void {
-    const [random, { ttls, watches }] = [this.#random, this.#features];
+    const [random, { ttls, watches }] = [this.random, this.options];
     const isGet = this.#config.reads !== "log" && !ttls;
     const ttl = ttls && random.chance(0.7) ? { ttlMs: 200 } : {};
     this.#makeStableLeader();
@@ -176,7 +189,7 @@ export class ServerModel implements NodeModel<ServerMessage> {
     this.#catchUp();
     if (!watches) return;
     for (let i = 0; i < 20; i++) this.#watch(i);
-    this.#node.deliver(this.#clients.ids[0]!, { type: "Watch", prefix: "", fromRevision: 1 });
+    this.node.deliver(this.#clients.ids[0]!, { type: "Watch", prefix: "", fromRevision: 1 });
   }
 
   #makeStableLeader(): void {
@@ -186,7 +199,7 @@ export class ServerModel implements NodeModel<ServerMessage> {
 
   /** Sends a get just before or just after the end of the latest lease, possibly after the clock has jumped. */
   #getAtLeaseEnd(): void {
-    const [random, node] = [this.#random, this.#node];
+    const [random, node] = [this.random, this.node];
     if (random.chance(0.5)) this.#log.confirm(0, this.#config.leaseMs);
     const lease = this.#log.reads.findLast(({ confirmedMs }) => confirmedMs !== undefined);
     if (!lease) return;
@@ -196,18 +209,18 @@ export class ServerModel implements NodeModel<ServerMessage> {
   }
 
   #watch(position: number): void {
-    const random = this.#random;
+    const random = this.random;
     const key = random.pick(this.#keys);
     const prefix = random.pick(["", key, key.slice(0, -1), key.slice(-1), `${key}/`]);
     const fromRevision = random.chance(0.4)
       ? 1
       : Math.max(1, this.#log.state.changes.length + 2 - random.int(5));
-    this.#node.deliver(this.#clients.ids[position]!, { type: "Watch", prefix, fromRevision });
+    this.node.deliver(this.#clients.ids[position]!, { type: "Watch", prefix, fromRevision });
   }
 
   /** Waits for most of a value's TTL. It may then send stale news, which must not restart it, and wait for the rest. */
   #awaitExpiry(): void {
-    const [random, node] = [this.#random, this.#node];
+    const [random, node] = [this.random, this.node];
     const { ttlMs, startMs } = random.pick([...this.#expiries.countdowns.values()]);
     node.advance(Math.max(0, startMs + Math.floor(ttlMs * 0.8) - node.nowMs));
     if (random.chance(0.3)) return;
@@ -218,31 +231,36 @@ export class ServerModel implements NodeModel<ServerMessage> {
   #elect(leader: NodeId): void {
     this.#log.elect(leader, this.#config.reads === "lease" ? this.#config.leaseMs : 0);
     // An Expire that is proposed before the news arrives is lost or refused.
-    if (this.#expiries.countdowns.size > 0 && this.#random.chance(0.4)) this.#awaitExpiry();
-    if (this.#log.refusals.length > 0 && this.#random.chance(0.5)) this.#log.refuse();
-    if (this.#random.chance(0.5)) this.#log.announce();
+    if (this.#expiries.countdowns.size > 0 && this.random.chance(0.4)) this.#awaitExpiry();
+    if (this.#log.refusals.length > 0 && this.random.chance(0.5)) this.#log.refuse();
+    if (this.random.chance(0.5)) this.#log.announce();
   }
 
   /** Has the log do everything that it owes the server. */
   #catchUp(): void {
     const log = this.#log;
     log.announce();
-    this.#node.settle();
+    this.node.settle();
     log.commit();
     const confirmAll = () => {
       for (let count = log.confirmable.length; count > 0; count--) log.confirm(0, this.#config.leaseMs);
     };
-    if (this.#random.chance(0.5)) confirmAll();
-    if (this.#features.snapshots && log.nextRecord && this.#random.chance(0.2))
+    if (this.random.chance(0.5)) confirmAll();
+    if (this.options.snapshots && log.nextRecord && this.random.chance(0.2))
       log.restore(() => this.createNode(), true);
     while (log.nextRecord) log.applyNext();
     confirmAll();
-    this.#node.settle();
+    this.node.settle();
   }
 
   onStart(): void {
     this.#log.onServerStart();
-    this.#requests = new RequestContract(this.#log, this.#clients, this.#config);
+    this.#requests = new RequestContract(
+      this.#log,
+      this.#clients,
+      this.#config,
+      this.options.gradesFastReads === true,
+    );
     this.#watches = new WatchContract(this.#log);
     this.#expiries = new ExpiryContract(this.#log);
   }
@@ -268,7 +286,8 @@ export class ServerModel implements NodeModel<ServerMessage> {
   onSend(to: NodeId, message: ServerMessage): void {
     const isForLog = ["Propose", "ReadIndex", "Snapshot"].includes(message.type);
     if (isForLog !== (to === app))
-      throw new AssertionFailure(
+      fail(
+        anomalies.misdirectedMessage.of(to),
         `n1 sent ${message.type} to ${to}. Expected only Propose, ReadIndex and Snapshot to go to the log, and only to the log`,
       );
     if (message.type === "Reply" || message.type === "NotLeader") this.#requests.checkResponse(to, message);
@@ -287,6 +306,6 @@ export class ServerModel implements NodeModel<ServerMessage> {
     // A get may have to wait for one ReadIndex before the server sends its own.
     for (let round = 0; round < 2; round++) this.#catchUp();
     const ttls = [...this.#expiries.countdowns.values()].map(({ ttlMs }) => ttlMs + maxLateMs);
-    this.#node.advance(Math.max(0, ...ttls));
+    this.node.advance(Math.max(0, ...ttls));
   }
 }

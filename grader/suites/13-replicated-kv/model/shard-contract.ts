@@ -10,7 +10,9 @@ import {
   type ShardMove,
   shardOf,
 } from "#protocol/13-replicated-kv";
-import { AssertionFailure } from "../../../testkit/index.ts";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { describeCommand, isEqual, KvState } from "./kv-state.ts";
 import type { ShardGroup } from "./shard-group.ts";
 
@@ -21,6 +23,8 @@ export interface MoveRecord {
   /** The messages that carry the move forward, latest first. Any of them can arrive again. */
   readonly messages: MoveMessage[];
   isMoved: boolean;
+  /** Whether the source group has resent the Handover after the Drop, and so owes Moved at the next Drop. */
+  isRepeating?: boolean;
 }
 
 /** The entry that has to be applied before a group sends each message. */
@@ -35,9 +39,10 @@ export class ShardContract {
   /** Unique values that no get has returned, and that therefore can't be in any session. */
   readonly unread = new Set<Json>();
   readonly #groups: ShardConfig["groups"];
+  readonly #gradesMinorRules: boolean;
 
-  constructor(groups: ShardConfig["groups"], owners: Map<number, string>) {
-    [this.#groups, this.owners] = [groups, owners];
+  constructor(groups: ShardConfig["groups"], owners: Map<number, string>, gradesMinorRules: boolean) {
+    [this.#groups, this.owners, this.#gradesMinorRules] = [groups, owners, gradesMinorRules];
   }
 
   apply(group: ShardGroup, entry: ShardEntry): void {
@@ -55,11 +60,20 @@ export class ShardContract {
     const isStale = this.moves.some(
       (other) => other.move.shard === shard && other.move.version > version && hasApplied(other),
     );
-    if (isStale || (entry.type === "Drop" && !isFirst)) return;
+    if (isStale || (entry.type === "Drop" && !isFirst && !record.isRepeating)) return;
+    const hasSent = (type: string) => group.sent.some(({ message }) => message.type === type);
+    if (entry.type !== "Install")
+      record.isRepeating =
+        entry.type === "Freeze" && record.applied.has("Drop") && hasSent("Handover") && !hasSent("Moved");
+    if (record.isRepeating && this.#gradesMinorRules)
+      fail(
+        anomalies.leftoverShard.of(group.self),
+        `${group.self} resent the Handover for ${describeMove(entry.move)} after the Drop. Expected it to have deleted the shard, and to send Moved`,
+      );
     const [type, recipients] =
       entry.type === "Install"
         ? ["HandoverOk", this.#groups[from]!]
-        : record.applied.has("Drop")
+        : record.applied.has("Drop") && !record.isRepeating
           ? ["Moved", [directory]]
           : ["Handover", this.#groups[to]!];
     for (const recipient of recipients) {
@@ -73,8 +87,9 @@ export class ShardContract {
         )
       )
         continue;
-      throw new AssertionFailure(
-        `${group.self} applied ${isFirst ? "the" : "a duplicate"} ${entry.type} for ${describeMove(entry.move)}. Expected it to send ${type} to ${recipient}, got ${group.describeSent(recipient)} (invariant 9)`,
+      fail(
+        anomalies.missingStep.of(group.self, recipient),
+        `${group.self} applied ${isFirst ? "the" : "a duplicate"} ${entry.type} for ${describeMove(entry.move)}. Expected it to send ${type} to ${recipient}, got ${group.describeSent(recipient)}`,
       );
     }
   }
@@ -107,14 +122,17 @@ export class ShardContract {
     if (responses.length > 0 && responses.every(({ message }) => isCorrect(message))) return;
     const situation =
       owner === group.name
-        ? `Group ${owner} serves shard ${shard}, where ${formatValue(operation.key)} is ${formatValue(before)}`
-        : `Shard ${shard} is ${owner ? `at group ${owner}` : "frozen"}`;
+        ? `group ${owner} serves shard ${shard}, where ${formatValue(operation.key)} is ${formatValue(before)}`
+        : `shard ${shard} is ${owner ? `at group ${owner}` : "frozen"}`;
     const expected =
       owner === group.name ? `Reply with result = ${formatValue(session?.result)}` : "WrongGroup";
-    const invariant =
-      responses.length === 0 ? "invariant 7" : isDuplicate ? "invariants 2 and 8" : "invariant 8";
-    throw new AssertionFailure(
-      `${situation}, and ${group.self} applied ${isDuplicate ? "a duplicate of " : ""}${describeCommand(command)}. Expected ${expected}, got ${group.describeSent(client)} (${invariant})`,
+    const wrong = responses.flatMap(({ message }) => (isCorrect(message) ? [] : message.type));
+    let anomaly = wrong.includes("WrongGroup") ? anomalies.needlessWrongGroup : anomalies.missingReply;
+    if (wrong.includes("Reply"))
+      anomaly = owner === group.name ? anomalies.wrongShardState : anomalies.wrongOwner;
+    fail(
+      anomaly.of(operation.key, client, group.self),
+      `${situation}, and ${group.self} applied ${isDuplicate ? "a duplicate of " : ""}${describeCommand(command)}. Expected ${expected}, got ${group.describeSent(client)}`,
     );
   }
 
@@ -123,8 +141,9 @@ export class ShardContract {
       (other) => other.move.version === move?.version && isEqual(other.move, move),
     );
     if (record) return record;
-    throw new AssertionFailure(
-      `${group.self}'s ${type} names the move ${formatValue(move)}. Expected one of the directory's moves, unchanged (invariant 9)`,
+    fail(
+      anomalies.malformedMessage.of(group.self),
+      `${group.self}'s ${type} names the move ${formatValue(move)}. Expected one of the directory's moves, unchanged`,
     );
   }
 
@@ -132,26 +151,34 @@ export class ShardContract {
     if (message.type !== "Handover" && message.type !== "HandoverOk" && message.type !== "Moved") return;
     const record = this.#findMove(group, message);
     const { move } = record;
-    const fail = (reason: string) =>
-      new AssertionFailure(`${group.self} sent ${to} ${message.type} for ${describeMove(move)}. ${reason}`);
-    const prerequisite = prerequisites[message.type];
-    if (!record.applied.has(prerequisite))
-      throw fail(
-        `Expected it to wait until it has applied the ${prerequisite} (invariant ${message.type === "Moved" ? 9 : 8})`,
+    const reject = (anomaly: DeclaredAnomaly, reason: string) =>
+      fail(
+        anomaly.of(group.self, to),
+        `${group.self} sent ${to} ${message.type} for ${describeMove(move)}. ${reason}`,
       );
+    const prerequisite = prerequisites[message.type];
+    if (!record.applied.has(prerequisite)) {
+      // Once the target has the shard, an early Moved can't lose it.
+      const anomaly =
+        message.type === "Moved" && record.applied.has("Install")
+          ? anomalies.skippedDrop
+          : anomalies.prematureStep;
+      reject(anomaly, `Expected it to wait until it has applied the ${prerequisite}`);
+    }
     const recipients = {
       Handover: this.#groups[move.to]!,
       HandoverOk: this.#groups[move.from]!,
       Moved: [directory],
     }[message.type];
     if (!recipients.includes(to))
-      throw fail(`Expected it to go only to ${recipients.join(", ")} (invariant 9)`);
+      reject(anomalies.misdirectedMessage, `Expected it to go only to ${recipients.join(", ")}`);
     if (message.type === "Moved") record.isMoved = true;
     if (message.type === "Moved" || to !== recipients[0]) return;
     record.messages.unshift(message);
     const leaked =
       message.type === "Handover" && this.#findValue(message.state, (shard) => shard !== move.shard);
-    if (leaked) throw fail(`It contains ${leaked}. Expected only the shard that is moving`);
+    if (leaked)
+      reject(anomalies.oversizedHandover, `It contains ${leaked}. Expected only the shard that is moving`);
   }
 
   /** Checks that a group's snapshot has no values of the shards that it has dropped. */
@@ -163,13 +190,15 @@ export class ShardContract {
       );
     const kept = this.#findValue(group.takeSnapshot().state, isGone);
     if (kept)
-      throw new AssertionFailure(
-        `${group.self}'s snapshot contains ${kept}. Expected the Drop to have deleted that shard's values (invariant 9)`,
+      fail(
+        anomalies.leftoverShard.of(group.self),
+        `${group.self}'s snapshot contains ${kept}. Expected the Drop to have deleted that shard's values`,
       );
   }
 
-  /** Describes a current value that is in one of these shards and occurs in `state`. */
+  /** Describes a current value that is in one of these shards and occurs in `state`, if that cost is graded. */
   #findValue(state: Json, isForbidden: (shard: number) => boolean): string | undefined {
+    if (!this.#gradesMinorRules) return undefined;
     const candidates = this.state.changes.filter(
       ({ key, value }) => this.unread.has(value) && isForbidden(shardOf(key)),
     );

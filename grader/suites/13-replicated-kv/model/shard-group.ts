@@ -10,6 +10,7 @@ import {
   type ShardMessage,
 } from "#protocol/13-replicated-kv";
 import { assertThat, type Choices, NodeDriver, type NodeModel } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { describeCommand, isEqual } from "./kv-state.ts";
 
 /** The parts of the test that a group's server needs. */
@@ -81,7 +82,8 @@ export class ShardGroup implements NodeModel<ShardMessage> {
     const snapshot = this.#snapshots[count];
     assertThat(
       snapshot?.index === index,
-      `${this.self} has reached index ${index}, and got TakeSnapshot. Expected a Snapshot with that index, got ${snapshot ? `index ${snapshot.index} (invariant 3)` : "none"}`,
+      (snapshot ? anomalies.wrongSnapshotIndex : anomalies.missingSnapshot).of(this.self),
+      `${this.self} has reached index ${index}, and got TakeSnapshot. Expected a Snapshot with that index, got ${snapshot ? `index ${snapshot.index}` : "none"}`,
     );
     return snapshot;
   }
@@ -105,7 +107,8 @@ export class ShardGroup implements NodeModel<ShardMessage> {
     const expected = { to: command.client, message: { type: "NotLeader", seq: command.seq, leader } };
     assertThat(
       this.sent.some((sent) => isEqual(sent, expected)),
-      `${this.self} has been deposed, and can't propose ${describeCommand(command)}. Expected NotLeader with leader = ${leader}, got ${this.describeSent(command.client)} (invariant 7)`,
+      anomalies.wrongRedirect.of(this.self, command.client),
+      `${this.self} has been deposed, and can't propose ${describeCommand(command)}. Expected NotLeader with leader = ${leader}, got ${this.describeSent(command.client)}`,
     );
   }
 

@@ -5,14 +5,57 @@ import {
   directory,
   type Exercise,
   type Operation,
+  type ShardConfig,
   type ShardMessage,
+  shardCount,
   shardOf,
 } from "#protocol/13-replicated-kv";
-import { assertThat, type Choices, type ObjectModel, vary } from "../../../testkit/index.ts";
+import {
+  assertThat,
+  type Choices,
+  drawKeys,
+  drawNodeIds,
+  type ObjectModel,
+  vary,
+} from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { drawOperation } from "./kv-state.ts";
 import { describeMove, type MoveRecord, ShardContract } from "./shard-contract.ts";
 import { ShardGroup } from "./shard-group.ts";
-import { drawLayout, type ShardFeatures } from "./shard-setup.ts";
+
+/** The parts of the contract that a test exercises, besides requests. */
+export interface ShardFeatures {
+  readonly moves?: true;
+  /** Duplicates of requests, messages and entries, however old. */
+  readonly duplicates?: true;
+  readonly failovers?: true;
+  readonly snapshots?: true;
+  readonly gradesMinorRules?: true;
+}
+
+interface ShardLayout {
+  readonly groups: ShardConfig["groups"];
+  readonly keys: readonly string[];
+  readonly clients: readonly NodeId[];
+  /** The group that each shard starts at. */
+  readonly owners: Map<number, string>;
+}
+
+/** Draws the groups, keys and clients of a run. */
+function drawLayout(random: Choices): ShardLayout {
+  const names = ["A", "B", "E"].slice(0, random.pick([2, 3, 3]));
+  const listServers = (name: string) =>
+    ["1", "2", "3", "4"].slice(0, random.between(2, 4)).map((n) => name.toLowerCase() + n);
+  const groups: ShardConfig["groups"] = Object.fromEntries(names.map((name) => [name, listServers(name)]));
+  const keys = drawKeys(random, random.between(2, 4), { allowUnusual: true });
+  // Appending "x" leaves a key in the same shard.
+  const allKeys = [...keys, `${keys[0]}x`];
+  const clients = drawNodeIds(random, 3, "c");
+  // Some groups start with no shards, or just one.
+  const owners = new Map(Array.from({ length: shardCount }, (_, shard) => [shard, "B"]));
+  for (const key of keys) owners.set(shardOf(key), random.pick(names));
+  return { groups, keys: allKeys, clients, owners };
+}
 
 const extraClients = Array.from({ length: 110 }, (_, i) => `c${100 + i}`);
 
@@ -33,7 +76,7 @@ export class ShardsModel implements ObjectModel {
     [this.#random, this.#features] = [random, features];
     const { groups, keys, clients, owners } = drawLayout(random);
     [this.#keys, this.#clients] = [keys, clients];
-    const contract = new ShardContract(groups, owners);
+    const contract = new ShardContract(groups, owners, features.gradesMinorRules === true);
     this.#contract = contract;
     const settle = () => {
       for (const group of this.#groups) group.settle();
@@ -247,6 +290,17 @@ export class ShardsModel implements ObjectModel {
     this.#commitProbe(getOwner(), { op: "get", key });
   }
 
+  /** Has the source's server miss a Drop and learn of it from a snapshot, and then repeats the Freeze. */
+  #missDrop(): void {
+    const record = this.#startMove(shardOf(this.#keys[0]!));
+    const source = this.#getGroup(record.move.from);
+    this.#takeSteps(record, 1);
+    const appliedCount = source.log.length;
+    this.#completeMove(record);
+    source.recover(true, appliedCount);
+    this.#contract.apply(source, { type: "Freeze", move: record.move });
+  }
+
   /** Fills a shard from many clients, moves it, and retries every request. */
   #moveLargeShard(): void {
     const [contract, shard] = [this.#contract, shardOf(this.#keys[0]!)];
@@ -276,13 +330,15 @@ export class ShardsModel implements ObjectModel {
     this.#takeSteps(record, 3);
     assertThat(
       record.isMoved,
-      `Stuck move: every message of ${describeMove(record.move)} was delivered. Expected Moved, got none (invariant 9)`,
+      anomalies.stuckMove,
+      `every message of ${describeMove(record.move)} was delivered. Expected Moved, got none`,
     );
   }
 
   /** Completes every move, and then reads every key at every group. */
   finish(): void {
     for (const record of this.#contract.moves) this.#completeMove(record);
+    if (this.#features.gradesMinorRules) this.#missDrop();
     for (const group of this.#groups) this.#commit(group);
     for (const group of this.#groups) this.#contract.checkSnapshot(group);
     for (const group of this.#groups)

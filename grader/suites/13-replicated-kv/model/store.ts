@@ -1,6 +1,7 @@
 import type { Json, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Command, Entry, Exercise, Operation, Store } from "#protocol/13-replicated-kv";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
 import {
   assertEqual,
   assertThat,
@@ -9,6 +10,7 @@ import {
   drawNodeIds,
   type ObjectModel,
 } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { describeCommand, drawLookalikes, drawOperation, isEqual, KvState } from "./kv-state.ts";
 
 /** The parts of the contract that a test exercises, besides the four operations. */
@@ -42,7 +44,7 @@ export class StoreModel implements ObjectModel {
   constructor(work: Exercise, random: Choices, features: StoreFeatures) {
     [this.#work, this.#random, this.#features] = [work, random, features];
     this.#store = work.newStore();
-    this.#keys = drawKeys(random, random.between(1, 3), { allowUnusual: true, allowInherited: true });
+    this.#keys = drawKeys(random, random.between(1, 3), { allowUnusual: true });
     this.#clients = drawNodeIds(random, 3, "c");
     const { snapshots, duplicates, history } = features;
     const hasEntries = () => this.#entries.length > 0;
@@ -79,8 +81,9 @@ export class StoreModel implements ObjectModel {
     const [actual, expected] = this.#apply(command);
     const summary = () =>
       `${formatValue(key)} was ${formatValue(before)}, and the store applied ${describeCommand(command)}`;
-    if (!isEqual(actual, expected)) assertEqual(actual, expected, `${summary()}. Its result (invariant 1)`);
-    this.#checkState([key], summary, 1);
+    if (!isEqual(actual, expected))
+      assertEqual(actual, expected, anomalies.wrongResult.of(key, client), `${summary()}. Its result`);
+    this.#checkState([key], summary, anomalies.wrongValue);
   }
 
   /** Has a cas compare every pair of some similar values, in both directions. */
@@ -117,15 +120,16 @@ export class StoreModel implements ObjectModel {
       this.#applyNew("c99", key, value === null ? { op: "delete", key } : { op: "put", key, value });
     }
     const [actual, expected] = this.#apply(command);
-    const summary = () => `The store applied a duplicate of ${describeCommand(command)}`;
-    this.#checkState([key], () => `Duplicate executed. ${summary()}`, 2);
+    const summary = () => `the store applied a duplicate of ${describeCommand(command)}`;
+    this.#checkState([key], summary, anomalies.duplicateExecuted);
     const isLatest = command.seq === this.#state.sessions.get(command.client)?.seq;
     const isFreshRead = op === "get" && isEqual(actual, this.#state.read(key));
     if (isLatest && !isFreshRead)
       assertEqual(
         actual,
         expected,
-        `${summary()}. Its result, which must be that of the original (invariant 2)`,
+        anomalies.changedResult.of(key, client),
+        `${summary()}. Its result, which must be that of the original`,
       );
   }
 
@@ -134,10 +138,13 @@ export class StoreModel implements ObjectModel {
     if (candidates.length === 0) return;
     const { key, revision } = candidates[this.#random.size(0, candidates.length - 1)]!;
     const latest = this.#state.findChange(key)!.revision;
-    const [actual] = this.#apply({ type: "Expire", key, revision });
-    const summary = `The latest change to ${formatValue(key)} was revision ${latest}, and the store applied an Expire for revision ${revision}`;
-    this.#checkState([key], () => summary, latest === revision ? 7 : 6);
-    assertEqual(actual, null, `${summary}. Its result`);
+    this.#apply({ type: "Expire", key, revision });
+    const summary = `the latest change to ${formatValue(key)} was revision ${latest}, and the store applied an Expire for revision ${revision}`;
+    this.#checkState(
+      [key],
+      () => summary,
+      latest === revision ? anomalies.missedExpiry : anomalies.prematureExpiry,
+    );
   }
 
   #apply(entry: Entry): [actual: Json, expected: Json] {
@@ -147,7 +154,11 @@ export class StoreModel implements ObjectModel {
 
   #takeSnapshot(): void {
     const state = this.#store.snapshot();
-    assertThat(state !== undefined, "Expected snapshot() to return a JSON value, got undefined");
+    assertThat(
+      state !== undefined,
+      anomalies.missingSnapshot,
+      "expected snapshot() to return a JSON value, got undefined",
+    );
     this.#snapshots.unshift({ state, text: JSON.stringify(state), entries: [...this.#entries] });
   }
 
@@ -156,29 +167,35 @@ export class StoreModel implements ObjectModel {
     const snapshot = this.#snapshots[age]!;
     this.#checkUnmodified(snapshot);
     if (random.chance(0.3)) [this.#store, this.#entries] = [this.#work.newStore(), []];
-    const summary = `Replicas diverged: a store with ${this.#entries.length} applied entries restored a snapshot of ${snapshot.entries.length}`;
+    const summary = `a store with ${this.#entries.length} applied entries restored a snapshot of ${snapshot.entries.length}`;
     this.#store.restore(random.chance(0.5) ? snapshot.state : JSON.parse(snapshot.text));
     this.#entries = [...snapshot.entries];
     this.#state = new KvState();
     for (const entry of this.#entries) this.#state.apply(entry);
-    this.#checkState([...this.#keys, ...this.#state.changes.map(({ key }) => key)], () => summary, 3);
+    this.#checkState(
+      [...this.#keys, ...this.#state.changes.map(({ key }) => key)],
+      () => summary,
+      anomalies.replicasDiverged,
+    );
   }
 
   #checkUnmodified({ state, text }: SavedSnapshot): void {
     assertThat(
       JSON.stringify(state) === text,
-      "Aliased snapshot: a snapshot was modified later, by the store that took it or by one that restored it. Expected it never to change (invariant 3)",
+      anomalies.aliasedSnapshot,
+      "a snapshot was modified later, by the store that took it or by one that restored it. Expected it never to change",
     );
   }
 
-  #checkState(keys: readonly string[], summarize: () => string, invariant: number): void {
+  #checkState(keys: readonly string[], summarize: () => string, anomaly: DeclaredAnomaly): void {
     for (const key of keys) {
       const [actual, expected] = [this.#store.get(key), this.#state.read(key)];
       if (isEqual(actual, expected)) continue;
       assertEqual(
         actual,
         expected,
-        `${summarize()}. The value of ${formatValue(key)} afterward (invariant ${invariant})`,
+        anomaly.of(key),
+        `${summarize()}. The value of ${formatValue(key)} afterward`,
       );
     }
     if (this.#features.history)
@@ -193,14 +210,15 @@ export class StoreModel implements ObjectModel {
       assertEqual(
         JSON.parse(JSON.stringify(actual ?? null)),
         expected,
-        `${summarize()}. The result of changesFrom(${from}) (invariant 5)`,
+        anomalies.wrongHistory,
+        `${summarize()}. The result of changesFrom(${from})`,
       );
   }
 
   finish(): void {
     for (const snapshot of this.#snapshots) this.#checkUnmodified(snapshot);
-    const summarize = () => `The store has applied ${this.#entries.length} entries`;
-    this.#checkState(this.#keys, summarize, 1);
+    const summarize = () => `the store has applied ${this.#entries.length} entries`;
+    this.#checkState(this.#keys, summarize, anomalies.wrongValue);
     if (!this.#features.history) return;
     const count = this.#state.changes.length;
     for (const from of [1, 0, count + 1, count + 2]) this.#checkChanges(from, summarize);

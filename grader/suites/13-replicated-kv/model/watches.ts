@@ -1,7 +1,8 @@
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Change, Watch } from "#protocol/13-replicated-kv";
-import { AssertionFailure, assertThat, maxBatchMs } from "../../../testkit/index.ts";
+import { assertThat, fail, maxBatchMs } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { isEqual } from "./kv-state.ts";
 import type { ModelLog } from "./log.ts";
 import type { ServerView } from "./server-view.ts";
@@ -60,14 +61,16 @@ export class WatchContract {
     this.#view.node.expectWithin(
       0,
       () => getCursor().watch !== watch || this.#cursors.get(client)!.some(isDone),
+      anomalies.stalledWatch.of(client),
       () =>
-        `Missed change: ${describeWatch(client, watch)}, and n1's store has reached revision ${revision}. Expected ${formatValue(this.#findNext(getCursor(), revision), 200)}, got nothing (invariant 5)`,
+        `${describeWatch(client, watch)}, and n1's store has reached revision ${revision}. Expected ${formatValue(this.#findNext(getCursor(), revision), 200)}, got nothing`,
     );
   }
 
   checkChanges(client: NodeId, changes: readonly Change[]): void {
     assertThat(
       Array.isArray(changes),
+      anomalies.malformedMessage.of(client),
       `n1 sent ${client} Changes. Expected an array of changes, got ${formatValue(changes)}`,
     );
     for (const change of changes) this.#checkChange(client, change);
@@ -79,8 +82,9 @@ export class WatchContract {
     const [first, last] = [matches[0], cursors.at(-1)];
     if (!first) {
       const expected = last && this.#findNext(last, revision);
-      throw new AssertionFailure(
-        `Wrong change: ${last ? describeWatch(client, last.watch) : `${client} has no watch`}, and n1's store has reached revision ${revision}. As its next change, expected ${expected ? formatValue(expected, 200) : "nothing"}, got ${formatValue(change, 200)} (invariant 5)`,
+      fail(
+        anomalies.wrongChange.of(client, change?.key),
+        `${last ? describeWatch(client, last.watch) : `${client} has no watch`}, and n1's store has reached revision ${revision}. As its next change, expected ${expected ? formatValue(expected, 200) : "nothing"}, got ${formatValue(change, 200)}`,
       );
     }
     const updated = cursors.slice(cursors.indexOf(first)).flatMap((cursor) => {
