@@ -1,15 +1,21 @@
+/*
+ * 14.7 Interactive transactions and isolation levels: naming the anomalies
+ *
+ * Goal: name the anomaly in a history of two transactions at read committed.
+ *
+ * Writes and inserts take effect when their transaction commits. A read or a
+ * scan *sees* the other transaction's change if it comes after that commit, and
+ * otherwise *misses* it. A write concerns only reads of its key, and an insert
+ * only scans. This history has read skew:
+ *
+ *   t1 reads A                               misses t2's write of A
+ *   t2 reads and writes A and B, and commits
+ *   t1 reads B, and commits                  sees t2's write of B
+ */
 import { todo } from "#lib/exercise";
 import type { Anomaly, HistoryEvent } from "#protocol/14-distributed-sql";
 
 /**
- * Names the anomaly in a history of two transactions, whose events are listed
- * in the order in which they happened.
- *
- * The history comes from a database at read committed. Writes and inserts take
- * effect when their transaction commits. A read or a scan *sees* the other
- * transaction's change if it comes after that commit, and otherwise *misses*
- * it. A write concerns only reads of its key, and an insert only scans.
- *
  * Returns the first of these that applies:
  *
  * - "lost update": both transactions write the same row, and each has a read
@@ -21,8 +27,8 @@ import type { Anomaly, HistoryEvent } from "#protocol/14-distributed-sql";
  *   reads, and inserts as the writes that they see or miss.
  * - "none": the history is serializable.
  *
- * Each transaction ends with its one commit. It reads a row before writing it,
- * and never afterward.
+ * Events are listed in the order in which they happened. Each transaction ends
+ * with its one commit. It reads a row before writing it, and never afterward.
  */
 export function classifyHistory(history: readonly HistoryEvent[]): Anomaly {
   return todo("14.7");

@@ -6,6 +6,7 @@ import type { Exercise, Key, Rows } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
 import { assertEqual, type Choices, checkProperty } from "../../testkit/index.ts";
 import { evaluate, SqlGenerator } from "./model/sql.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 
@@ -40,9 +41,24 @@ function checkExecute(statement: Statement, rows: Rows): void {
   const actual = { result: output?.result, writes: output?.writes };
   if (canonical([actual, input]) === canonical([expected, rows])) return;
   const call = `execute(${formatValue(statement, 200)}, ${formatValue(rows, 200)})`;
-  assertEqual(input, rows, `execute must not mutate its input. The rows after ${call}`);
-  assertEqual(actual.result, expected.result, `The result of ${call}`);
-  assertEqual(actual.writes, expected.writes, `The writes of ${call}`);
+  assertEqual(actual.result, expected.result, anomalies.wrongStatementResult, `the result of ${call}`);
+  assertEqual(actual.writes, expected.writes, anomalies.wrongStatementWrites, `the writes of ${call}`);
+  assertEqual(input, rows, anomalies.modifiedInput, `the rows after ${call}`);
+}
+
+function checkKeys(gradesExtraKeys: boolean): void {
+  checkStatements(["CreateTable", "Insert", "Update", "Select"], (statement, rows, random) => {
+    const share = random.pick([0, 0.5, 1]);
+    const fetched = Object.fromEntries(Object.entries(rows).filter(() => random.chance(share)));
+    const expected = [...evaluate([statement], (key) => fetched[key] ?? null).keys].sort();
+    const keys = exercise.keysOf(statement, fetched);
+    const actual = Array.isArray(keys) ? [...keys].sort() : keys;
+    const missing = expected.find((key) => !Array.isArray(actual) || !actual.includes(key));
+    if (missing === undefined && (!gradesExtraKeys || actual.length === expected.length)) return;
+    const anomaly = missing === undefined ? anomalies.extraKey : anomalies.missingKey.of(missing);
+    const call = `keysOf(${formatValue(statement, 200)}, ${formatValue(fetched, 200)})`;
+    assertEqual(actual, expected, anomaly, `the sorted result of ${call}`);
+  });
 }
 
 // # Statements
@@ -56,15 +72,9 @@ test("SELECT returns the matching rows or their sum", () => checkStatements(["Se
 
 // # Keys
 
+test("keysOf returns every key that a statement needs", () => checkKeys(false));
+
+// # Costs and conventions
+
 // Every unnecessary key costs extra messages and an extra lock.
-test("keysOf returns exactly the keys that a statement needs", () =>
-  checkStatements(["CreateTable", "Insert", "Update", "Select"], (statement, rows, random) => {
-    const share = random.pick([0, 0.5, 1]);
-    const fetched = Object.fromEntries(Object.entries(rows).filter(() => random.chance(share)));
-    const expected = [...evaluate([statement], (key) => fetched[key] ?? null).keys].sort();
-    const keys = exercise.keysOf(statement, fetched);
-    const actual = Array.isArray(keys) ? [...keys].sort() : keys;
-    if (canonical(actual) === canonical(expected)) return;
-    const call = `keysOf(${formatValue(statement, 200)}, ${formatValue(fetched, 200)})`;
-    assertEqual(actual, expected, `The sorted result of ${call}`);
-  }));
+test("keysOf returns no other keys", () => checkKeys(true));

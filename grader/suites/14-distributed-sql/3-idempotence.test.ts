@@ -5,6 +5,7 @@ import { assertEqual, checkModel, vary, varyNumber } from "../../testkit/index.t
 import { type ShardFeatures, ShardModel } from "./model/shard.ts";
 import { ShardContract } from "./model/shard-contract.ts";
 import { describeCommand } from "./model/store.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 const allFeatures: ShardFeatures = { overlaps: true, readLocks: true, lateCommands: true };
@@ -19,8 +20,9 @@ function createReplicaPair(): Shard {
   return {
     apply(command) {
       const reply = leader.apply(command);
-      const summary = `Two replicas applied the same log. For ${describeCommand(command)}, the second one's reply`;
-      if (command.type !== "Get") assertEqual(follower.apply(command), reply, `${summary} (invariant 6)`);
+      const summary = `two replicas applied the same log. For ${describeCommand(command)}, the second one's reply`;
+      if (command.type !== "Get")
+        assertEqual(follower.apply(command), reply, anomalies.replicasDiverged.of(command.key), summary);
       return reply;
     },
   };
@@ -45,8 +47,7 @@ test("a commit is final, whatever arrives afterward", () => {
     contract.check(command, shard.apply(command));
 });
 
-test("late and duplicate commands get the transaction's first outcome", () =>
-  checkShard(allFeatures, 150));
+test("late and duplicate commands get the transaction's first outcome", () => checkShard(allFeatures, 150));
 
 test("outcomes outlast any number of later transactions", () =>
   checkShard({ ...allFeatures, burstSize: 1200 }, 3));

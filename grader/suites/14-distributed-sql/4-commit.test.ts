@@ -36,3 +36,8 @@ test("the chapter's SQL runs exactly as printed", () => {
 test("a series of transfers and audits conserves money", () => {
   runScenario(scenarios.sequential, work, { minCompleted: 24 });
 });
+
+// # Costs and conventions
+
+test("the client doesn't wait for the secondaries, and a finished transaction sends nothing", () =>
+  checkGateway(exercise, { conflicts: true, gradesMinorRules: true }, 12, 30));

@@ -32,3 +32,8 @@ test("if a gateway dies before the commit point, the next reader rolls the trans
 test("the bank conserves money under random faults", async () => {
   await fuzz(scenarios.bank, work, { minCompleted: 12 });
 });
+
+// # Costs and conventions
+
+test("a blocked request is resent as soon as its lock is resolved", () =>
+  checkGateway(exercise, { conflicts: true, locks: "ttl", gradesMinorRules: true }, 6));

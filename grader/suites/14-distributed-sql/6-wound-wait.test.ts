@@ -11,6 +11,7 @@ import {
 } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
 import { checkMayAbort } from "./model/wound-wait.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { measureCost } from "./unit/cost.ts";
 
@@ -49,7 +50,8 @@ test("commitCost counts messages, log entries and message delays", () =>
         assertEqual(
           actual?.[field],
           expected[field],
-          `The number of ${units[field]} according to commitCost(${rowCount})`,
+          anomalies.wrongCost,
+          `the number of ${units[field]} according to commitCost(${rowCount})`,
         );
     },
     { runs: 60 },
@@ -58,13 +60,18 @@ test("commitCost counts messages, log entries and message delays", () =>
 test("a fault-free commit stays within that cost", () => {
   for (const rowCount of [1, 2, varyNumber(40, 35, 60)]) {
     const measured = measureCost(exercise, rowCount);
-    const subject = `A fault-free transaction that updates ${rowCount === 1 ? "one row" : `${rowCount} rows`}`;
-    assertThat(Number.isFinite(measured.delaysToCommit), `${subject} was never acknowledged`);
+    const subject = `a fault-free transaction that updates ${rowCount === 1 ? "one row" : `${rowCount} rows`}`;
+    assertThat(
+      Number.isFinite(measured.delaysToCommit),
+      anomalies.unfinishedTransaction,
+      `${subject} was never acknowledged`,
+    );
     for (const field of fields) {
       const budget = expectedCost(rowCount)[field];
       assertThat(
         measured[field] <= budget,
-        `${subject} took ${measured[field]} ${units[field]}, but needs only ${budget} (invariant 9)`,
+        anomalies.costlyCommit,
+        `${subject} took ${measured[field]} ${units[field]}, but needs only ${budget}`,
       );
     }
   }

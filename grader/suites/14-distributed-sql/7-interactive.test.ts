@@ -6,6 +6,7 @@ import { assertThat, checkProperty, fuzz, runScenario, vary } from "../../testki
 import { checkGateway } from "./model/gateway.ts";
 import { drawHistory, findAnomaly, formatEvent } from "./model/histories.ts";
 import { checkLateConflict } from "./model/late-conflict.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
@@ -18,7 +19,8 @@ function checkHistories(hasScans: boolean): void {
       const [expected, actual] = [findAnomaly(history), exercise.classifyHistory(history)];
       assertThat(
         actual === expected,
-        `Misclassified history: ${history.map(formatEvent).join(", ")}. Expected ${expected}, got ${formatValue(actual)}`,
+        anomalies.misclassifiedHistory,
+        `${history.map(formatEvent).join(", ")}. Expected ${expected}, got ${formatValue(actual)}`,
       );
     },
     { runs: 2_000 },
@@ -66,3 +68,12 @@ test("snapshot transactions have no lost updates or read skew under random fault
 test("classifyHistory recognizes lost updates, read skew and write skew", () => checkHistories(false));
 
 test("classifyHistory tells phantoms from the anomalies of existing rows", () => checkHistories(true));
+
+// # Costs and conventions
+
+test("a step that has finished or failed sends nothing more", () =>
+  checkGateway(
+    exercise,
+    { levels: ["serializable", "snapshot"], conflicts: true, gradesMinorRules: true },
+    6,
+  ));

@@ -17,8 +17,7 @@ function checkOracle(features: { bursts?: boolean; crashes?: boolean }, runs: nu
 
 // # Timestamps
 
-test("a timestamp is revealed only once every other clock can follow it", () =>
-  checkOracle({}, 20));
+test("a timestamp is revealed only once every other clock can follow it", () => checkOracle({}, 20));
 
 test("concurrent and retransmitted requests get unique timestamps in time", () =>
   checkOracle({ bursts: true }, 30));

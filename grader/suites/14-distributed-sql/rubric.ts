@@ -1,9 +1,10 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "14-distributed-sql",
   title: "Distributed SQL",
-  safetyInvariants: [1, 2, 3, 4, 5, 6, 10],
+  rules,
   parts: [
     {
       part: "14.1",
@@ -97,6 +98,7 @@ export default rubric({
       file: "cost.ts",
       also: ["wound-wait.ts"],
       spreads: true,
+      teaches: ["cost"],
       hints: [
         "Two transactions are waiting for each other. How can their gateways agree on which one yields, without exchanging a message?",
         "Every intent carries its transaction's `priorityTs`, so both sides can tell which is older. See “Deadlock prevention: wound-wait”.",

@@ -189,7 +189,7 @@ export class BankClients implements Application<GatewayMessage, Wake> {
       if (statement.type !== "Select" || statement.sum !== "balance" || results[i] === total) return;
       const rows = results.find((result) => Array.isArray(result)) as readonly SqlRow[] | undefined;
       const breakdown = rows?.map(({ id, balance }) => `${id} = ${formatValue(balance)}`).join(", ");
-      this.auditFailure ??= `Audit ${requestId} counted ${formatValue(results[i])}${breakdown ? ` (${breakdown})` : ""}, but the bank should hold ${total}.`;
+      this.auditFailure ??= `audit ${requestId} counted ${formatValue(results[i])}${breakdown ? ` (${breakdown})` : ""}, but the bank should hold ${total}.`;
     });
   }
 }

@@ -4,6 +4,7 @@ import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, GatewayConfig, Rows } from "#protocol/14-distributed-sql";
+import { anomalies } from "../rules.ts";
 import { BankClients, type BankHistory, type ClientPlan } from "./bank-clients.ts";
 import { atomicity } from "./invariants.ts";
 import { initialRows, openingBalance, shards, storageNodes, timeouts } from "./reference-nodes.ts";
@@ -40,19 +41,23 @@ export function buildBank(context: ScenarioContext, plan: BankPlan): Cluster<Exe
     },
     invariants: [
       {
-        name: "every audit finds all the money (invariant 1)",
+        anomaly: anomalies.wrongTotal,
         onEvent: () =>
           applications.find(([, { auditFailure }]) => auditFailure !== undefined)?.[1].auditFailure,
       },
       ...toInvariants([atomicity()], "messages"),
-      historyInvariant("transactions are strictly serializable (invariant 2)", () =>
+      historyInvariant(anomalies.isolationViolation, () =>
         registerTransactions(history.operations, "strict-serializable"),
       ),
     ],
-    eventually: {
-      "once the faults stop, every transaction commits (invariant 7)": () =>
-        applications.map(([, { unfinished }]) => unfinished).find((problem) => problem !== undefined) ?? true,
-    },
+    eventually: [
+      {
+        anomaly: anomalies.unfinishedTransaction,
+        check: () =>
+          applications.map(([, { unfinished }]) => unfinished).find((problem) => problem !== undefined) ??
+          true,
+      },
+    ],
     completed: () => applications.reduce((sum, [, { committedCount }]) => sum + committedCount, 0),
   };
 }

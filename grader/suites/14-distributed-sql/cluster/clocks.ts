@@ -4,9 +4,10 @@ import type { AnyNode, Invariant, NodeId } from "#lib/sim";
 import type { SqlRow } from "#lib/sql";
 import { formatValue } from "#lib/trace";
 import type { Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
+import { anomalies } from "../rules.ts";
 import { type BankPlan, buildBank, scriptedClient } from "./bank.ts";
 import type { BankHistory } from "./bank-clients.ts";
-import { freshRows, noStaleReads } from "./invariants.ts";
+import { freshRows } from "./invariants.ts";
 import { initialRows, openingBalance, ShardGroup, shardNodes, shards, timeouts } from "./reference-nodes.ts";
 
 /** The bound on every clock's error. */
@@ -46,7 +47,7 @@ export function buildClockBank(context: ScenarioContext, plan: ClockPlan): Clust
       }
     },
     invariants: [
-      ...invariants.filter(({ name }) => !name.startsWith("transactions are strictly serializable")),
+      ...invariants.filter(({ anomaly }) => anomaly !== anomalies.isolationViolation),
       ...orderingInvariants(cluster.history as BankHistory, plan.ids),
     ],
   };
@@ -66,7 +67,7 @@ export function buildPhoneCall(context: ScenarioContext): Cluster<Exercise> {
     },
   });
   const bobSeesTransfer: Invariant = {
-    name: noStaleReads,
+    anomaly: anomalies.staleRead.of("accounts/B"),
     onEvent({ node, inApp, message }) {
       const reply = message as GatewayMessage | undefined;
       if (node !== "g2" || !inApp || reply?.type !== "Executed") return undefined;
@@ -86,7 +87,7 @@ export function buildPhoneCall(context: ScenarioContext): Cluster<Exercise> {
  */
 function orderingInvariants(history: BankHistory, ids: readonly string[]): Invariant[] {
   return [
-    historyInvariant("transactions are serializable (invariant 2)", () =>
+    historyInvariant(anomalies.isolationViolation, () =>
       registerTransactions(history.operations, "serializable"),
     ),
     ...freshRows(history, ids),

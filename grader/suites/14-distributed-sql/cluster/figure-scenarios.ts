@@ -2,6 +2,7 @@ import { type Scenario, scenario } from "#lib/nemesis";
 import type { Invariant } from "#lib/sim";
 import type { SqlRow } from "#lib/sql";
 import type { Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
+import { anomalies } from "../rules.ts";
 import { type BankPlan, buildBank, scriptedClient } from "./bank.ts";
 import { initialRows, openingBalance } from "./reference-nodes.ts";
 
@@ -21,9 +22,7 @@ function figureScenario(
     build(context) {
       const { eventually: _, ...cluster } = buildBank(context, { ...plan, timeouts: figureTimeouts });
       // Keep only the audit invariant, so that the run continues until the damage is visible.
-      const audits = (cluster.invariants ?? []).filter(({ name: description }) =>
-        description.startsWith("every audit"),
-      );
+      const audits = (cluster.invariants ?? []).filter(({ anomaly }) => anomaly === anomalies.wrongTotal);
       return { ...cluster, invariants: [...audits, ...extraInvariants()] };
     },
   });
@@ -40,7 +39,7 @@ function noLostUpdate(): readonly Invariant[] {
   const committed = new Set<number>();
   return [
     {
-      name: "transactions are serializable (invariant 2)",
+      anomaly: anomalies.lostUpdate.of("accounts/A"),
       onEvent({ node, message: received, effects }) {
         const message = received as GatewayMessage | undefined;
         if (node !== "s1" || !message) return undefined;
@@ -52,7 +51,7 @@ function noLostUpdate(): readonly Invariant[] {
         committed.add(message.startTs);
         const balance = rows.get(message.startTs)?.balance;
         if (balance === openingBalance + 10 * committed.size) return undefined;
-        return `Lost update: A held ${openingBalance}, and two deposits of 10 have committed, but it now holds ${balance}.`;
+        return `A held ${openingBalance}, and two deposits of 10 have committed, but it now holds ${balance}.`;
       },
     },
   ];

@@ -3,6 +3,7 @@ import { type Cluster, faultKinds, type Scenario, type ScenarioContext, scenario
 import type { Random } from "#lib/random";
 import type { Invariant } from "#lib/sim";
 import type { Exercise, GatewayMessage, InteractiveOptions } from "#protocol/14-distributed-sql";
+import { anomalies } from "../rules.ts";
 import { audit, type BankPlan, buildBank, readTwoWriteOne, scriptedClient, transfer } from "./bank.ts";
 import type { BankHistory, ClientPlan } from "./bank-clients.ts";
 import { freshRows } from "./invariants.ts";
@@ -23,8 +24,8 @@ function buildSnapshotBank(
   return {
     ...cluster,
     invariants: [
-      ...invariants.filter(({ name }) => !name.startsWith("transactions are strictly serializable")),
-      historyInvariant("transactions have snapshot isolation (invariant 2)", () =>
+      ...invariants.filter(({ anomaly }) => anomaly !== anomalies.isolationViolation),
+      historyInvariant(anomalies.isolationViolation, () =>
         registerTransactions(history.operations, "snapshot-isolation"),
       ),
       ...freshRows(history, plan.ids),
@@ -63,11 +64,11 @@ function interactiveBank(name: string, isolation: Isolation): Scenario<Exercise>
 }
 
 const disjointWritesCommit: Invariant = {
-  name: "at snapshot isolation, transactions that write different rows both commit",
+  anomaly: anomalies.needlessFailure,
   onEvent({ inApp, message }) {
     const reply = message as GatewayMessage | undefined;
     if (!inApp || reply?.type !== "SerializationFailure") return undefined;
-    return `Needless failure: t1 and t2 both read A and B, but write different rows. Expected both to commit, but ${reply.requestId} got SerializationFailure.`;
+    return `t1 and t2 both read A and B, but write different rows. Expected both to commit, but ${reply.requestId} got SerializationFailure.`;
   },
 };
 

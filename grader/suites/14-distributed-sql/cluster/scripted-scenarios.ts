@@ -2,6 +2,7 @@ import { type Scenario, type ScenarioContext, scenario } from "#lib/nemesis";
 import { canonical, type Json, type SimEvent } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
+import { anomalies } from "../rules.ts";
 import { audit, buildBank, scriptedClient } from "./bank.ts";
 import type { ClientPlan } from "./bank-clients.ts";
 
@@ -56,13 +57,13 @@ export const asPrinted: Scenario<Exercise> = scenario<Exercise>({
       invariants: [
         ...(cluster.invariants ?? []),
         {
-          name: "a transaction's results are those of its statements (invariant 2)",
+          anomaly: anomalies.wrongResults,
           onEvent(event) {
             const message = event.message as GatewayMessage | undefined;
             if (!event.inApp || message?.type !== "Executed") return undefined;
             const [sql, expected] = chapterSql[Number(message.requestId.split(".")[1]) - 1]!;
             if (canonical(message.results) === canonical(expected)) return undefined;
-            return `Wrong results for ${sql.replace(/\s+/g, " ")} Expected ${formatValue(expected)}, got ${formatValue(message.results)}.`;
+            return `the gateway ran ${sql.replace(/\s+/g, " ")} Expected ${formatValue(expected)}, got ${formatValue(message.results)}.`;
           },
         },
       ],
@@ -94,21 +95,24 @@ export function gatewayCrash(name: string, type: "Prewrite" | "Commit"): Scenari
         ...cluster,
         // The chapter prints this trace, so let it run to the audit instead of stopping at an earlier
         // violation.
-        invariants: (cluster.invariants ?? []).filter(({ name }) => name.startsWith("every audit")),
+        invariants: (cluster.invariants ?? []).filter(({ anomaly }) => anomaly === anomalies.wrongTotal),
         script(sim, event) {
           cluster.script?.(sim, event);
           if (hasCrashed || !hasSent(event, "g1", type)) return;
           hasCrashed = true;
           sim.crash("g1");
         },
-        eventually: {
-          "a dead gateway's locks don't block other transactions for long (invariant 7)": () => {
-            if (!hasCrashed) return `g1 should have transferred 100 from A to B, but never sent a ${type}.`;
-            return (
-              cluster.completed() > 0 || "g1 is dead, and g2 has been blocked on its locks since 150 ms."
-            );
+        eventually: [
+          {
+            anomaly: anomalies.unfinishedTransaction,
+            check() {
+              if (!hasCrashed) return `g1 should have transferred 100 from A to B, but never sent a ${type}.`;
+              return (
+                cluster.completed() > 0 || "g1 is dead, and g2 has been blocked on its locks since 150 ms."
+              );
+            },
           },
-        },
+        ],
       };
     },
   });
@@ -152,7 +156,7 @@ export const starved: Scenario<Exercise> = scenario<Exercise>({
       invariants: [
         ...(cluster.invariants ?? []),
         {
-          name: "the oldest transaction isn't starved (invariant 8)",
+          anomaly: anomalies.starvation,
           onEvent(event) {
             if (event.node !== "g1") return undefined;
             isDone ||= event.inApp && (event.message as GatewayMessage | undefined)?.type === "Executed";
@@ -162,7 +166,7 @@ export const starved: Scenario<Exercise> = scenario<Exercise>({
               if (message.type === "Prewrite" || message.type === "Get") attempts.add(message.startTs);
             }
             if (attempts.size <= maxAttempts) return undefined;
-            return `A transaction that updates all six accounts is being starved by small transfers, and is now on attempt ${attempts.size}. Under wound-wait, with its priority kept across retries, it should need at most ${maxAttempts}.`;
+            return `a transaction that updates all six accounts is being starved by small transfers, and is now on attempt ${attempts.size}. Under wound-wait, with its priority kept across retries, it should need at most ${maxAttempts}.`;
           },
         },
       ],

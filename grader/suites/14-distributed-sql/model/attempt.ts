@@ -1,6 +1,5 @@
 import type { Statement } from "#lib/sql";
 import type { InteractiveOptions, Key, Timestamp } from "#protocol/14-distributed-sql";
-import { AssertionFailure } from "../../../testkit/index.ts";
 
 /** A transaction that the application has asked the gateway to run. */
 export interface ClientTxn {
@@ -57,10 +56,6 @@ export class Attempt {
       (type) => this.sent[type].has(key) && !this.done[type].has(key),
     );
   }
-}
-
-export function fail(message: string): never {
-  throw new AssertionFailure(message);
 }
 
 function perCommand<T>(create: () => T) {

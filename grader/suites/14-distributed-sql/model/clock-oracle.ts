@@ -4,12 +4,13 @@ import type { Exercise, GatewayMessage, GetTimestamp, Timestamp } from "#protoco
 import {
   assertThat,
   type Choices,
+  fail,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
-import { fail } from "./attempt.ts";
+import { anomalies } from "../rules.ts";
 
 /** Tells the two designs of 14.8 apart: only with read restarts does the shard behave differently. */
 export function usesReadRestarts({ newClockShard }: Exercise): boolean {
@@ -39,7 +40,8 @@ export function askSlowOracle({ ClockOracle }: Exercise, nowMs: number, uncertai
   const reply = k2.sent.find(({ to }) => to === "g2")?.message;
   assertThat(
     reply?.type === "TimestampReply",
-    `k2 got one request. Expected a reply within ${2 * uncertaintyMs + 20} ms, got none (invariant 7)`,
+    anomalies.lateTimestamp.of("k2"),
+    `k2 got one request. Expected a reply within ${2 * uncertaintyMs + 20} ms, got none`,
   );
   return reply.ts;
 }
@@ -174,29 +176,36 @@ export class ClockOracleModel implements NodeModel<GatewayMessage> {
     this.#node.expectWithin(
       limitMs,
       () => this.#open.get(requestId) !== token || this.#overloadCount > overloadCount,
+      anomalies.lateTimestamp.of(requestId),
       () =>
-        `k1 got request ${requestId}, and its clock's error bound is ${this.#uncertaintyMs} ms. Expected a reply within ${limitMs} ms, got none (invariant 7)`,
+        `k1 got request ${requestId}, and its clock's error bound is ${this.#uncertaintyMs} ms. Expected a reply within ${limitMs} ms, got none`,
     );
   }
 
   onSend(to: NodeId, reply: GatewayMessage): void {
     if (to !== "g1" || reply?.type !== "TimestampReply" || !this.#floors.has(reply.requestId))
-      fail(`k1 sent ${to} ${formatMessage(reply)}. Expected only replies to g1's requests`);
+      fail(
+        anomalies.strayMessage.of(to),
+        `k1 sent ${to} ${formatMessage(reply)}. Expected only replies to g1's requests`,
+      );
     const [{ requestId, ts }, { nowMs }] = [reply, this.#node];
     this.#open.delete(requestId);
     if (!(Math.abs(ts - Math.floor(ts) - this.#fraction) < 0.001))
       fail(
-        `k1 issued ${ts}, which another oracle could issue too. Expected whole milliseconds plus its fraction, ${this.#fraction} (invariant 2)`,
+        anomalies.duplicateTimestamp.of(requestId, ts),
+        `k1 issued ${ts}, which another oracle could issue too. Expected whole milliseconds plus its fraction, ${this.#fraction}`,
       );
     const owner = this.#owners.get(ts) ?? requestId;
     if (owner !== requestId)
       fail(
-        `Duplicate timestamp: k1 issued ${ts} for both ${owner} and ${requestId}. Expected a different one for each request (invariant 2)`,
+        anomalies.duplicateTimestamp.of(owner, requestId, ts),
+        `k1 issued ${ts} for both ${owner} and ${requestId}. Expected a different one for each request`,
       );
     const floor = this.#floors.get(requestId) as Timestamp;
     if (!this.#restartsReads && ts < floor)
       fail(
-        `Timestamps out of order: k1 had already issued ${floor} when it got ${requestId}. Expected a larger timestamp, got ${ts} (invariant 10)`,
+        anomalies.timestampsOutOfOrder.of(requestId, floor, ts),
+        `k1 had already issued ${floor} when it got ${requestId}. Expected a larger timestamp, got ${ts}`,
       );
     this.#owners.set(ts, requestId);
     this.#maxTs = Math.max(this.#maxTs, ts);
@@ -211,7 +220,10 @@ export class ClockOracleModel implements NodeModel<GatewayMessage> {
     this.#node.runHealthy(limitMs, () => this.#open.size === 0);
     const [unanswered] = this.#open.keys();
     if (unanswered || !this.#boldest)
-      fail(`k1 got request ${unanswered}. Expected a reply, got none in ${limitMs} ms (invariant 7)`);
+      fail(
+        anomalies.lateTimestamp.of(unanswered),
+        `k1 got request ${unanswered}. Expected a reply, got none in ${limitMs} ms`,
+      );
     const { ts, atMs } = this.#boldest;
     const laterTs = askSlowOracle(this.#work, atMs, this.#uncertaintyMs);
     const slackMs = this.#restartsReads ? 2 * this.#uncertaintyMs + 1 : 0;
@@ -220,7 +232,8 @@ export class ClockOracleModel implements NodeModel<GatewayMessage> {
       : "a larger timestamp";
     assertThat(
       laterTs + slackMs > ts,
-      `Timestamp revealed too early: k1 replied with ${ts} at true time ${atMs}. Then k2, whose clock is ${this.#uncertaintyMs} ms slow, got a request. Expected ${expected}, got ${laterTs} (invariant 10)`,
+      anomalies.revealedEarly.of(ts),
+      `k1 replied with ${ts} at true time ${atMs}. Then k2, whose clock is ${this.#uncertaintyMs} ms slow, got a request. Expected ${expected}, got ${laterTs}`,
     );
   }
 }

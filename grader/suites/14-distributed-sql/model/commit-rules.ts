@@ -1,13 +1,14 @@
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Commit, Executed, Prewrite, Timestamp } from "#protocol/14-distributed-sql";
-import { assertEqual } from "../../../testkit/index.ts";
-import { type Attempt, type ClientTxn, fail, getPriority } from "./attempt.ts";
+import { assertEqual, fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
+import { type Attempt, type ClientTxn, getPriority } from "./attempt.ts";
 import type { GatewayPeers } from "./gateway-peers.ts";
 import { type Evaluation, evaluate } from "./sql.ts";
 import { checkStepLock } from "./step-rules.ts";
 
-/** The safety rules of 14.4: what a gateway may prewrite, commit and acknowledge. */
+/** The rules of 14.4: what a gateway may prewrite, commit and acknowledge. */
 export class CommitRules {
   /** For each timestamp that the oracle has issued to the gateway, the step at which the request was sent. */
   readonly requestSteps = new Map<Timestamp, number>();
@@ -23,16 +24,19 @@ export class CommitRules {
     const { requestId, attempts, step } = txn;
     if ((this.requestSteps.get(startTs) ?? 0) < step)
       fail(
-        `Stale snapshot: ${requestId} reads at ${startTs}. Expected a timestamp that g1 requested from the oracle after it got ${requestId} (invariant 2)`,
+        anomalies.staleSnapshot.of(requestId, startTs),
+        `${requestId} reads at ${startTs}. Expected a timestamp that g1 requested from the oracle after it got ${requestId}`,
       );
     const previous = attempts.at(-1);
     if (previous?.isLive)
       fail(
-        `Needless retry: ${previous.name} got neither WriteConflict nor Aborted. Expected it to continue, but it started over at ${startTs}`,
+        anomalies.needlessRetry.of(requestId, previous.startTs, startTs),
+        `${previous.name} got neither WriteConflict nor Aborted. Expected it to continue, but it started over at ${startTs}`,
       );
     if (previous && startTs < previous.startTs)
       fail(
-        `Stale snapshot: ${previous.name} failed. Expected it to retry at a later timestamp, got ${startTs} (invariant 7)`,
+        anomalies.staleRetry.of(requestId, previous.startTs, startTs),
+        `${previous.name} failed. Expected it to retry at a later timestamp, got ${startTs}`,
       );
   }
 
@@ -40,24 +44,28 @@ export class CommitRules {
     const { txn, name } = attempt;
     if (!txn)
       fail(
-        `g1 sent a Prewrite for ${key} with startTs ${startTs}. Expected it to read the transaction's keys at that timestamp first (invariant 2)`,
+        anomalies.strayMessage.of(key, startTs),
+        `g1 sent a Prewrite for ${key} with startTs ${startTs}. Expected it to read the transaction's keys at that timestamp first`,
       );
     const { writes } = this.#evaluate(attempt, txn);
     checkStepLock(attempt, key, priorityTs, writes);
     const expected = writes.get(key) ?? null;
     if (canonical(row) !== canonical(expected))
       fail(
-        `Wrong write: on its snapshot, ${name} should prewrite ${key} with row ${formatValue(expected, 120)}, but sent ${formatValue(row, 120)}. Its SQL is ${txn.sql} (invariant 2)`,
+        anomalies.wrongWrite.of(key, startTs),
+        `on its snapshot, ${name} should prewrite ${key} with row ${formatValue(expected, 120)}, but sent ${formatValue(row, 120)}. Its SQL is ${txn.sql}`,
       );
     const firstTs = getPriority(txn);
     if (priorityTs !== firstTs)
       fail(
-        `Lost priority: ${txn.requestId} first started at ${firstTs}. On attempt ${txn.attempts.length}, expected priorityTs ${firstTs}, got ${priorityTs} (invariant 8)`,
+        anomalies.lostPriority.of(txn.requestId, startTs),
+        `${txn.requestId} first started at ${firstTs}. On attempt ${txn.attempts.length}, expected priorityTs ${firstTs}, got ${priorityTs}`,
       );
     const earlier = this.#peers.primaries.get(startTs) ?? primary;
     if (primary !== earlier)
       fail(
-        `Two primaries: the Prewrites of ${name} name both ${earlier} and ${primary}. Expected one primary (invariant 3)`,
+        anomalies.twoPrimaries.of(startTs, earlier, primary),
+        `the Prewrites of ${name} name both ${earlier} and ${primary}. Expected one primary`,
       );
     this.#peers.primaries.set(startTs, primary);
   }
@@ -69,7 +77,8 @@ export class CommitRules {
     const decidedTs = outcome?.type === "Committed" ? outcome.commitTs : attempt?.commitTs;
     if (decidedTs !== undefined && commitTs !== decidedTs)
       fail(
-        `Two commit timestamps: ${summary}. Expected its primary's commit timestamp, ${decidedTs} (invariant 3)`,
+        anomalies.twoCommitTimestamps.of(key, startTs),
+        `${summary}. Expected its primary's commit timestamp, ${decidedTs}`,
       );
     if (outcome?.type === "Committed") {
       if (
@@ -77,14 +86,18 @@ export class CommitRules {
         this.#peers.store.at(key).endings.has(startTs)
       )
         return;
-      fail(`${summary}, which never locked that key. Expected a Commit only where it has a lock`);
+      fail(
+        anomalies.strayMessage.of(key, startTs),
+        `${summary}, which never locked that key. Expected a Commit only where it has a lock`,
+      );
     }
     if (!attempt?.txn || attempt.hasCrashed || key !== primary)
       fail(
-        `Commit before the commit point: ${summary}. Expected its primary, ${primary ?? "which it hasn't chosen"}, to commit first, but it ${outcome ? "has aborted" : "is undecided"} (invariant 3)`,
+        anomalies.prematureCommit.of(key, primary, startTs),
+        `${summary}. Expected its primary, ${primary ?? "which it hasn't chosen"}, to commit first, but it ${outcome ? "has aborted" : "is undecided"}`,
       );
     if (attempt.isAbandoned && !outcome)
-      fail(`Partial commit: ${summary}, after rolling back one of its secondaries (invariant 3)`);
+      fail(anomalies.partialCommit.of(key, startTs), `${summary}, after rolling back one of its secondaries`);
     if (attempt.commitTs !== undefined) return;
     const { keys, writes } = this.#evaluate(attempt, attempt.txn);
     const isSnapshot = attempt.txn.interactive?.isolation === "snapshot";
@@ -92,17 +105,20 @@ export class CommitRules {
       if (attempt.done.Prewrite.has(needed)) continue;
       const reason = attempt.sent.Prewrite.has(needed) ? "has had no Prewritten from" : "never prewrote";
       fail(
-        `Missing lock: ${summary}, but ${reason} ${needed}. Expected a lock on every key that it ${isSnapshot ? "wrote" : "read or wrote"} (invariant 2)`,
+        anomalies.missingLock.of(needed, startTs),
+        `${summary}, but ${reason} ${needed}. Expected a lock on every key that it ${isSnapshot ? "wrote" : "read or wrote"}`,
       );
     }
     if ((this.requestSteps.get(commitTs) ?? 0) < attempt.lockedStep)
       fail(
-        `Stale commit timestamp: ${summary}. Expected a timestamp that g1 requested from the oracle after it held every lock (invariant 2)`,
+        anomalies.staleCommitTs.of(startTs, commitTs),
+        `${summary}. Expected a timestamp that g1 requested from the oracle after it held every lock`,
       );
     const other = attempt.txn.attempts.find((each) => each.commitTs !== undefined && !each.hasFailed);
     if (other)
       fail(
-        `Double execution: ${summary}, although the attempt at ${other.startTs} may commit too (invariant 2)`,
+        anomalies.duplicateExecution.of(startTs, other.startTs),
+        `${summary}, although the attempt at ${other.startTs} may commit too`,
       );
     attempt.commitTs = commitTs;
   }
@@ -110,15 +126,24 @@ export class CommitRules {
   checkExecuted(txn: ClientTxn, { results }: Executed): void {
     const attempt = txn.attempts.at(-1);
     if (!attempt && txn.statements.length > 0)
-      fail(`g1 acknowledged ${txn.requestId} without reading anything. Its SQL is ${txn.sql} (invariant 4)`);
+      fail(
+        anomalies.earlyAcknowledgment.of(txn.requestId),
+        `g1 acknowledged ${txn.requestId} without reading anything. Its SQL is ${txn.sql}`,
+      );
     const expected = attempt && this.#evaluate(attempt, txn);
     if (attempt && expected?.writes.size && this.#peers.getOutcome(attempt.startTs)?.type !== "Committed")
       fail(
-        `Early acknowledgment: g1 sent Executed for ${attempt.name}. Expected its primary to have committed, but it hasn't (invariant 4)`,
+        anomalies.earlyAcknowledgment.of(txn.requestId, attempt.startTs),
+        `g1 sent Executed for ${attempt.name}. Expected its primary to have committed, but it hasn't`,
       );
     if (canonical(results) === canonical(expected?.results ?? [])) return;
-    const subject = `Wrong results: ${attempt?.name ?? txn.requestId} ran ${txn.sql}`;
-    assertEqual(results, expected?.results ?? [], `${subject}. The results on its snapshot (invariant 2)`);
+    const subject = `${attempt?.name ?? txn.requestId} ran ${txn.sql}`;
+    assertEqual(
+      results,
+      expected?.results ?? [],
+      anomalies.wrongResults.of(txn.requestId, attempt?.startTs),
+      `${subject}. The results on its snapshot`,
+    );
   }
 
   /** Whether the transaction's latest attempt writes anything. */

@@ -6,12 +6,14 @@ import type {
   Execute,
   Executed,
   GatewayMessage,
+  Key,
   ReplyMessage,
   SerializationFailure,
   Timestamp,
 } from "#protocol/14-distributed-sql";
-import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
-import { Attempt, type ClientTxn, fail } from "./attempt.ts";
+import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
+import { Attempt, type ClientTxn } from "./attempt.ts";
 import { CommitRules } from "./commit-rules.ts";
 import type { GatewayPeers } from "./gateway-peers.ts";
 import { LockRules } from "./lock-rules.ts";
@@ -103,12 +105,13 @@ export class GatewayContract {
       [attempt.hasFailed, this.#oracleNewsMs] = [true, this.#node.nowMs];
     if (type !== "Committed") return;
     attempt.done.Commit.add(key);
-    if (key !== this.#peers.primaries.get(startTs)) return;
+    if (key !== this.#peers.primaries.get(startTs) || !this.#node.gradesMinorRules) return;
     this.#node.expectWithin(
       0,
       () => attempt.txn?.isAcknowledged === true,
+      anomalies.lateAcknowledgment.of(key, startTs),
       () =>
-        `The primary of ${attempt.name} replied Committed. Expected Executed without waiting for the secondaries, got none (invariant 9)`,
+        `the primary of ${attempt.name} replied Committed. Expected Executed without waiting for the secondaries, got none`,
     );
   }
 
@@ -121,6 +124,7 @@ export class GatewayContract {
     const recipient = isResult ? app : message?.type === "GetTimestamp" ? oracle : owner;
     if (to !== recipient)
       fail(
+        anomalies.misdirectedMessage.of(to),
         `g1 sent ${to} ${formatMessage(message)}. Expected ${recipient ? `it to go to ${recipient}` : "a command with a key, a GetTimestamp or an Executed"}`,
       );
     if (isResult) this.#onResult(message);
@@ -132,6 +136,7 @@ export class GatewayContract {
     const txn = this.active.find(({ requestId }) => requestId === message.requestId);
     if (!txn)
       fail(
+        anomalies.strayMessage.of(message.requestId),
         `g1 sent ${message.type} for ${message.requestId}, which isn't waiting for one. Expected exactly one per request`,
       );
     txn.isAcknowledged = true;
@@ -170,7 +175,7 @@ export class GatewayContract {
       attempt.done[type].has(key) ||
       !attempt.isLive ||
       this.#lockRules.isResolving(attempt, key);
-    this.#expectRetransmission(isSettled, () => describeCommand(command));
+    this.#expectRetransmission(isSettled, () => describeCommand(command), key, startTs);
   }
 
   #attribute(command: Command): void {
@@ -181,11 +186,13 @@ export class GatewayContract {
     const tagged = active.find(({ requestId }) => key === `${tagTable}/${requestId}`);
     if (attempt.hasCrashed || (tagged && attempt.txn && attempt.txn !== tagged))
       fail(
-        `Reused timestamp: g1 sent ${describeCommand(command)}, but ${attempt.name} is a different transaction. Expected a fresh timestamp (invariant 2)`,
+        anomalies.reusedTimestamp.of(key, startTs),
+        `g1 sent ${describeCommand(command)}, but ${attempt.name} is a different transaction. Expected a fresh timestamp`,
       );
     if (type === "Get" && attempt.hasFailed && attempt.sent.Prewrite.size > 0)
       fail(
-        `Stale snapshot: ${attempt.name} failed. Expected it to retry with a new start timestamp, but it read ${key} at the old one (invariant 7)`,
+        anomalies.staleRetry.of(key, startTs),
+        `${attempt.name} failed. Expected it to retry with a new start timestamp, but it read ${key} at the old one`,
       );
     const txn = tagged ?? (active.length === 1 ? active[0] : undefined);
     if (attempt.txn || !txn) return;
@@ -196,13 +203,18 @@ export class GatewayContract {
   }
 
   /** Allows twice `retryMs`, for a gateway that looks for overdue requests from one periodic timer. */
-  #expectRetransmission(isSettled: () => boolean, describe: () => string): void {
+  #expectRetransmission(
+    isSettled: () => boolean,
+    describe: () => string,
+    ...subjects: (Key | Timestamp)[]
+  ): void {
     const { retryMs } = this.#peers.config;
     this.#node.expectWithin(
       2 * retryMs,
       isSettled,
+      anomalies.missingRetransmission.of(...subjects),
       () =>
-        `g1 sent ${describe()}, which hasn't succeeded. Expected a retransmission after retryMs = ${retryMs} ms, got none in ${2 * retryMs} ms (invariant 7)`,
+        `g1 sent ${describe()}, which hasn't succeeded. Expected a retransmission after retryMs = ${retryMs} ms, got none in ${2 * retryMs} ms`,
     );
   }
 

@@ -2,8 +2,9 @@ import { app, type NodeId } from "#lib/sim";
 import { parse } from "#lib/sql";
 import { formatMessage } from "#lib/trace";
 import type { Command, Exercise, GatewayMessage, InteractiveOptions } from "#protocol/14-distributed-sql";
-import { type Choices, checkNode, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
-import { type ClientTxn, fail } from "./attempt.ts";
+import { type Choices, checkNode, fail, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
+import type { ClientTxn } from "./attempt.ts";
 import { GatewayContract, tagTable } from "./gateway-contract.ts";
 import { GatewayPeers } from "./gateway-peers.ts";
 import { drawStep } from "./steps.ts";
@@ -19,6 +20,7 @@ export interface GatewayFeatures {
   readonly levels?: readonly InteractiveOptions["isolation"][];
   /** Whether the run ends with a large transaction, long outages and a long series of conflicts. */
   readonly endurance?: boolean;
+  readonly gradesMinorRules?: boolean;
 }
 
 const noFaults = { deliver: 0, drop: 0, duplicate: 0, wait: 0, outage: 0, crash: 0, crashInHandler: 0 };
@@ -26,6 +28,7 @@ const noFaults = { deliver: 0, drop: 0, duplicate: 0, wait: 0, outage: 0, crash:
 /** Tests a gateway against {@link GatewayContract}, with its application and {@link GatewayPeers} around it. */
 export function checkGateway(work: Exercise, features: GatewayFeatures, runs: number, steps = 50): void {
   checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, features), {
+    ...features,
     runs,
     steps,
   });
@@ -38,15 +41,6 @@ class GatewayModel implements NodeModel<GatewayMessage> {
   readonly events: NodeModel<GatewayMessage>["events"];
   readonly faultWeights: NonNullable<NodeModel<GatewayMessage>["faultWeights"]>;
   readonly retries: NonNullable<NodeModel<GatewayMessage>["retries"]>;
-  readonly replyTypes = [
-    "TimestampReply",
-    "Value",
-    "Prewritten",
-    "Locked",
-    "WriteConflict",
-    "Committed",
-    "Aborted",
-  ];
   readonly createNode: NodeModel<GatewayMessage>["createNode"];
   readonly #random: Choices;
   readonly #node: NodeDriver<GatewayMessage>;
@@ -82,7 +76,11 @@ class GatewayModel implements NodeModel<GatewayMessage> {
       : noFaults;
     this.faultWeights = { ...enabled, ...(locks && { clockJump: 0 }) };
     const describeWork = () => this.#contract.active[0]?.requestId;
-    this.retries = { withinMs: lockTtlMs + 2 * retryMs, invariant: 7, describeWork };
+    this.retries = {
+      withinMs: lockTtlMs + 2 * retryMs,
+      anomaly: anomalies.missingRetransmission,
+      describeWork,
+    };
     const isBusy = () => this.#contract.active.length > 0;
     const event = (weight: number, isEnabled: () => boolean, run: () => unknown) => ({
       weight,
@@ -179,7 +177,8 @@ class GatewayModel implements NodeModel<GatewayMessage> {
   onSend(to: NodeId, message: GatewayMessage): void {
     if (this.#shouldBeIdle)
       fail(
-        `Every transaction has finished. Expected g1 to send nothing more, got ${formatMessage(message)} (invariant 9)`,
+        anomalies.extraMessage.of(to),
+        `every transaction has finished. Expected g1 to send nothing more, got ${formatMessage(message)}`,
       );
     this.#contract.onSend(to, message);
     if (message.type === "GetTimestamp") this.#sendSteps.set(message, this.#contract.step);
@@ -221,7 +220,7 @@ class GatewayModel implements NodeModel<GatewayMessage> {
     if (locks === "wound-wait") this.#overtake();
     const { retryMs, lockTtlMs } = this.#world.config;
     this.#node.runHealthy(4 * retryMs);
-    this.#shouldBeIdle = true;
+    this.#shouldBeIdle = this.#node.gradesMinorRules;
     this.#node.advance(lockTtlMs + 2 * retryMs);
   }
 
@@ -288,8 +287,6 @@ class GatewayModel implements NodeModel<GatewayMessage> {
     this.#node.runHealthy(limitMs, () => this.#contract.findUnfinishedWork() === undefined);
     const work = this.#contract.findUnfinishedWork();
     if (work)
-      fail(
-        `Unfinished transaction: the network has been reliable for ${limitMs} ms, and ${work} (invariant 7)`,
-      );
+      fail(anomalies.unfinishedTransaction, `the network has been reliable for ${limitMs} ms, and ${work}`);
   }
 }

@@ -1,6 +1,7 @@
 import { app } from "#lib/sim";
 import type { Command, Exercise, GatewayMessage, Timestamp } from "#protocol/14-distributed-sql";
 import { assertEqual, assertThat, checkProperty, LargeRun, vary } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { GatewayPeers } from "./gateway-peers.ts";
 
 /** Checks that a WriteConflict which overtakes Committed is ignored, in a whole transaction or in the last step of an interactive one. */
@@ -37,16 +38,23 @@ export function checkLateConflict(exercise: Exercise, isStep: boolean): void {
       });
       g1.runHealthy(3 * config.lockTtlMs);
       const situation =
-        "A duplicate Get reached each shard just after the Commit, and its WriteConflict overtook Committed";
+        "a duplicate Get reached each shard just after the Commit, and its WriteConflict overtook Committed";
       assertThat(
         commits.size <= 1,
-        `Duplicate execution: ${situation}. Expected the transaction to commit once, but it committed with the start timestamps ${[...commits].join(" and ")} (invariant 2)`,
+        anomalies.duplicateExecution.of(...commits),
+        `${situation}. Expected the transaction to commit once, but it committed with the start timestamps ${[...commits].join(" and ")}`,
       );
       assertThat(
         commits.size === 0 || g1.results.every(({ type }) => type === "Executed"),
-        `False failure: ${situation}. The transaction has committed. Expected Executed, got SerializationFailure (invariant 2)`,
+        anomalies.falseFailure.of(...commits),
+        `${situation}. The transaction has committed. Expected Executed, got SerializationFailure`,
       );
-      assertEqual(g1.results.length, 1, `${situation}. The number of Executed messages (invariant 7)`);
+      assertEqual(
+        g1.results.length,
+        1,
+        anomalies.unfinishedTransaction,
+        `${situation}. The number of Executed messages`,
+      );
     },
     { runs: 2 },
   );

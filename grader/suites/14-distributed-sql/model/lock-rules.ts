@@ -1,6 +1,8 @@
 import type { Command, GatewayMessage, Intent, Key, Rollback, Timestamp } from "#protocol/14-distributed-sql";
-import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
-import { type Attempt, fail, getPriority } from "./attempt.ts";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
+import { type Attempt, getPriority } from "./attempt.ts";
 import type { GatewayPeers } from "./gateway-peers.ts";
 
 /** One request's wait for one lock. From "due" on, each stage ends with a message that the gateway owes. */
@@ -56,7 +58,7 @@ export class LockRules {
       ? `It has waited ${nowMs - wait.sinceMs} ms, and the lock TTL is ${lockTtlMs} ms`
       : `It is older than the holder, with priorityTs ${priorityTs} against ${holder.priorityTs}`;
     const complaint = `${reason}. Expected a Rollback to the primary, ${holder.primary}, got none`;
-    this.#expect(wait, isChallenged, `${complaint} (invariant ${hasExpired ? 7 : 8})`);
+    this.#expect(wait, isChallenged, hasExpired ? anomalies.ignoredTtl : anomalies.missedWound, complaint);
   }
 
   /** Handles a Committed or Aborted reply from `key`. */
@@ -68,11 +70,11 @@ export class LockRules {
         wait.stage = key === wait.key ? "resolved" : "decided";
         const command = outcome === "Committed" ? "Commit" : "Rollback";
         const complaint = `The holder's primary replied ${outcome}. Expected a ${command} to resolve the lock, got none`;
-        this.#expect(wait, () => wait.stage !== "decided", `${complaint} (invariant 7)`);
+        this.#expect(wait, () => wait.stage !== "decided", anomalies.unresolvedLock, complaint);
       }
-      if (wait.stage !== "resolved" || key !== wait.key) continue;
+      if (wait.stage !== "resolved" || key !== wait.key || !this.#node.gradesMinorRules) continue;
       const complaint = `The lock has been resolved. Expected g1 to resend the ${wait.type} at once, but it didn't`;
-      this.#expect(wait, () => wait.stage !== "resolved", `${complaint} (invariant 8)`);
+      this.#expect(wait, () => wait.stage !== "resolved", anomalies.slowResend, complaint);
     }
   }
 
@@ -100,19 +102,22 @@ export class LockRules {
     else if (victim && !victim.hasCrashed && victim.commitTs === undefined) victim.isAbandoned = true;
     else
       fail(
-        `Partial rollback: g1 sent a Rollback to ${key} for transaction ${startTs}. Expected its primary, ${primary}, to abort first, but it ${outcome ? "has committed" : "can still commit"} (invariant 3)`,
+        anomalies.partialRollback.of(key, primary, startTs),
+        `g1 sent a Rollback to ${key} for transaction ${startTs}. Expected its primary, ${primary}, to abort first, but it ${outcome ? "has committed" : "can still commit"}`,
       );
     if (victim?.hasFailed || this.#knownOutcomes.has(startTs)) return;
     const sighting = this.#sightings.get(startTs);
     if (!sighting)
       fail(
-        `Needless abort: g1 sent a Rollback for transaction ${startTs}, which has neither failed nor blocked another (invariant 8)`,
+        anomalies.needlessAbort.of(key, startTs),
+        `g1 sent a Rollback for transaction ${startTs}, which has neither failed nor blocked another`,
       );
     const [waitedMs, { lockTtlMs }] = [this.#node.nowMs - sighting.firstMs, this.#peers.config];
     const priorityTs = Math.min(...[...sighting.blocked].map(({ txn }) => getPriority(txn) ?? 0));
     if (waitedMs < lockTtlMs && priorityTs > sighting.holder.priorityTs)
       fail(
-        `Premature abort: a transaction with priorityTs ${priorityTs} rolled back the older transaction ${startTs} (priorityTs ${sighting.holder.priorityTs}). Expected it to wait for the lock TTL of ${lockTtlMs} ms, but it waited ${waitedMs} ms for that holder (invariant 8)`,
+        anomalies.prematureAbort.of(key, startTs),
+        `a transaction with priorityTs ${priorityTs} rolled back the older transaction ${startTs} (priorityTs ${sighting.holder.priorityTs}). Expected it to wait for the lock TTL of ${lockTtlMs} ms, but it waited ${waitedMs} ms for that holder`,
       );
   }
 
@@ -120,10 +125,11 @@ export class LockRules {
     return stage !== "over" && attempt.isLive && attempt.findPending(key) === type;
   }
 
-  #expect(wait: Wait, isMet: () => boolean, complaint: string): void {
+  #expect(wait: Wait, isMet: () => boolean, anomaly: DeclaredAnomaly, complaint: string): void {
     this.#node.expectWithin(
       0,
       () => isMet() || !this.#isBlocked(wait),
+      anomaly.of(wait.key, wait.attempt.startTs, wait.holder.startTs),
       () =>
         `${wait.attempt.name} is blocked on ${wait.key} by transaction ${wait.holder.startTs}. ${complaint}`,
     );

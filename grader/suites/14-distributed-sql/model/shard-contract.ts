@@ -1,14 +1,16 @@
 import { canonical } from "#lib/sim";
-import { formatValue } from "#lib/trace";
 import type { Command, Get, Key, Prewrite, Reply, Timestamp } from "#protocol/14-distributed-sql";
-import { AssertionFailure } from "../../../testkit/index.ts";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { assertEqual, fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { describeCommand, ModelStore, toIntent } from "./store.ts";
 
 /** The reply types that the contract allows, and the anomaly that any other would be. */
-interface Rule {
+interface Expectation {
   readonly types: readonly (Reply["type"] | false | undefined)[];
-  readonly anomaly: string;
-  readonly invariant: number;
+  readonly anomaly: DeclaredAnomaly;
+  /** A sentence that explains the anomaly, if the state of the key doesn't. */
+  readonly note?: string;
 }
 
 /** Judges a shard's replies. With `intervalMs`, the length of the uncertainty interval, it requires read restarts. */
@@ -29,7 +31,8 @@ export class ShardContract {
     const rule = this.#findRule(command, reply?.type);
     if (!reply?.type || !rule.types.includes(reply.type)) {
       const expected = [...new Set(rule.types.filter(Boolean))].join(" or ");
-      this.#fail(command, rule, `Expected ${expected}, got ${reply?.type}`);
+      const anomaly = (reply?.type ? rule.anomaly : anomalies.malformedReply).of(key, startTs);
+      fail(anomaly, `${this.#describe(command)}. ${rule.note ?? ""}Expected ${expected}, got ${reply?.type}`);
     }
     this.#checkFields(command, reply);
     if (command.type === "Get") this.#recordRead(key, startTs, reply.type === "Value");
@@ -38,15 +41,17 @@ export class ShardContract {
     this.store.apply(command, reply);
   }
 
-  #findRule(command: Command, actual: Reply["type"]): Rule {
+  #findRule(command: Command, actual: Reply["type"]): Expectation {
     if (command.type === "Get") return this.#findGetRule(command, actual);
     const hasEnded = this.store.at(command.key).endings.has(command.startTs);
     if (command.type === "Prewrite" && !hasEnded) return this.#findPrewriteRule(command, actual);
-    const anomaly = hasEnded ? "Forgotten outcome" : "Wrong outcome";
-    return { types: [this.store.predict(command).type], anomaly, invariant: 3 };
+    let anomaly = hasEnded ? anomalies.forgottenOutcome : anomalies.wrongOutcome;
+    // A refusal claims no outcome, so it contradicts none.
+    if (actual === "Locked" || actual === "WriteConflict") anomaly = anomalies.unreportedOutcome;
+    return { types: [this.store.predict(command).type], anomaly };
   }
 
-  #findGetRule({ key, startTs }: Get, actual: Reply["type"]): Rule {
+  #findGetRule({ key, startTs }: Get, actual: Reply["type"]): Expectation {
     const { lock } = this.store.at(key);
     const endTs = startTs + (this.#intervalMs ?? 0);
     // A shard may extend the interval by a millisecond, to allow for the oracles' fractions.
@@ -60,13 +65,9 @@ export class ShardContract {
       lock && lock.startTs <= maxEndTs && "Locked",
       nextTs <= maxEndTs && "WriteConflict",
     ] as const;
-    if (actual !== "Value") return { types, anomaly: "Blocked read", invariant: 7 };
-    if (isBlocked && lock.startTs < startTs) return { types, anomaly: "Unstable snapshot", invariant: 5 };
-    return {
-      types,
-      anomaly: `Stale read within the uncertainty interval, which ends at ${endTs}`,
-      invariant: 10,
-    };
+    if (actual !== "Value") return { types, anomaly: anomalies.blockedRead };
+    if (isBlocked && lock.startTs < startTs) return { types, anomaly: anomalies.unstableSnapshot };
+    return { types, anomaly: anomalies.uncertainRead, note: `The interval ends at ${endTs}. ` };
   }
 
   #isUnchanged(key: Key, startTs: Timestamp, laterTimestamps: readonly Timestamp[]): boolean {
@@ -74,10 +75,9 @@ export class ShardContract {
     return laterTimestamps.some((ts) => canonical(this.store.read(key, ts)) === row);
   }
 
-  #findPrewriteRule({ key, startTs, row }: Prewrite, actual: Reply["type"]): Rule {
+  #findPrewriteRule({ key, startTs, row }: Prewrite, actual: Reply["type"]): Expectation {
     const { lock } = this.store.at(key);
-    if (lock?.startTs === startTs)
-      return { types: ["Prewritten"], anomaly: "Rejected duplicate", invariant: 7 };
+    if (lock?.startTs === startTs) return { types: ["Prewritten"], anomaly: anomalies.rejectedDuplicate };
     const hasConflict = this.store.listCommitsAfter(key, startTs).length > 0;
     const usesCache = this.#intervalMs !== undefined && row !== null && !lock;
     const { readTs = startTs, attemptedTs = startTs } = (usesCache && this.#reads.get(key)) || {};
@@ -87,30 +87,38 @@ export class ShardContract {
       (hasConflict || attemptedTs > startTs) && "WriteConflict",
       this.#rejected.has(`${startTs} ${key}`) && "Aborted",
     ] as const;
-    if (actual !== "Prewritten") return { types, anomaly: "Wrongly rejected Prewrite", invariant: 7 };
-    if (lock) return { types, anomaly: "Two lock holders", invariant: 2 };
-    if (hasConflict) return { types, anomaly: row ? "Lost update" : "Write skew", invariant: 2 };
-    return { types, anomaly: `Write below an earlier read at ${readTs}`, invariant: 5 };
+    if (actual !== "Prewritten") return { types, anomaly: anomalies.rejectedPrewrite };
+    if (lock) return { types, anomaly: anomalies.twoLockHolders };
+    if (hasConflict) return { types, anomaly: row ? anomalies.lostUpdate : anomalies.writeSkew };
+    return { types, anomaly: anomalies.writeBelowRead, note: `It was read at ${readTs}. ` };
   }
 
   #checkFields(command: Command, reply: Reply): void {
     const { startTs, key } = command;
-    const compare = (actual: unknown, expected: unknown, anomaly: string, invariant?: number) => {
+    const compare = (actual: unknown, expected: unknown, anomaly: DeclaredAnomaly, label: string) => {
       if (canonical(actual) === canonical(expected)) return;
-      const difference = `Expected ${formatValue(expected, 200)}, got ${formatValue(actual, 200)}`;
-      this.#fail(command, { anomaly, ...(invariant && { invariant }) }, difference);
+      assertEqual(actual, expected, anomaly.of(key, startTs), `${this.#describe(command)}. ${label}`);
     };
-    if (reply.type === "Value") compare(reply.row, this.store.read(key, startTs), "Wrong version", 5);
-    if (reply.type === "Locked")
-      compare(reply.intent && toIntent(reply.intent), this.store.at(key).lock, "Wrong intent in Locked");
+    if (reply.type === "Value")
+      compare(reply.row, this.store.read(key, startTs), anomalies.wrongVersion, "The row");
+    if (reply.type === "Locked") {
+      const [actual, expected] = [reply.intent && toIntent(reply.intent), this.store.at(key).lock];
+      // A gateway that asks the wrong primary gives the lock the wrong outcome.
+      const isMisleading =
+        actual?.startTs === expected?.startTs &&
+        actual?.primary !== undefined &&
+        actual.primary !== expected?.primary;
+      compare(
+        actual,
+        expected,
+        isMisleading ? anomalies.wrongPrimary : anomalies.malformedReply,
+        "The intent in Locked",
+      );
+    }
     if (reply.type === "Committed") {
       const { type, commitTs } = reply;
-      compare({ type, commitTs }, this.store.predict(command), "Wrong commit timestamp", 3);
+      compare({ type, commitTs }, this.store.predict(command), anomalies.wrongCommitTs, "The reply");
     }
-    if (reply.type !== "WriteConflict" || this.#intervalMs !== undefined) return;
-    const conflicts = this.store.listCommitsAfter(key, startTs);
-    if (!conflicts.includes(reply.conflictTs))
-      compare(reply.conflictTs, conflicts.at(-1), "Wrong conflictTs");
   }
 
   #recordRead(key: Key, ts: Timestamp, hasSucceeded: boolean): void {
@@ -121,7 +129,7 @@ export class ShardContract {
     });
   }
 
-  #fail(command: Command, { anomaly, invariant }: Partial<Rule>, difference: string): never {
+  #describe(command: Command): string {
     const { lock, rows, endings } = this.store.at(command.key);
     const commits = [...rows.keys()];
     const listed =
@@ -134,9 +142,6 @@ export class ShardContract {
     const state = ending
       ? `That transaction has already ${ending} there`
       : `The key has ${versions}, and ${holder}`;
-    const citation = invariant ? ` (invariant ${invariant})` : "";
-    throw new AssertionFailure(
-      `${anomaly}: the shard got ${describeCommand(command)}. ${state}. ${difference}${citation}`,
-    );
+    return `the shard got ${describeCommand(command)}. ${state}`;
   }
 }

@@ -159,7 +159,8 @@ export class ShardModel implements ObjectModel {
     const overtaken: Command[] = [];
     for (let count = 0; count < burstSize; count++) {
       this.#now += 1000;
-      if (lateCommands && count % 8 > 0) {
+      // The commits come first, so that no write conflict can stand in for a forgotten rollback.
+      if (lateCommands && count >= burstSize / 8) {
         const startTs = this.#now++;
         this.#send({ type: "Rollback", startTs, key });
         overtaken.push({ type: "Prewrite", key, startTs, priorityTs: startTs, primary: key, row: null });

@@ -3,19 +3,22 @@
 import type { SqlRow } from "#lib/sql";
 import { formatValue } from "#lib/trace";
 import type { Executed, Key, Reply, Timestamp } from "#protocol/14-distributed-sql";
-import { type Attempt, type ClientTxn, fail } from "./attempt.ts";
+import { fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
+import type { Attempt, ClientTxn } from "./attempt.ts";
 
 /** Checks that a request that names its snapshot doesn't start an attempt at another. */
 export function checkStepStart({ requestId, interactive }: ClientTxn, { startTs }: Attempt): void {
   if (interactive?.startTs === undefined) return;
   fail(
-    `Changed snapshot: ${requestId} continues a transaction that has been reading at ${interactive.startTs}. Expected it to run at that timestamp or fail, but it read at ${startTs} (invariant 2)`,
+    anomalies.changedSnapshot.of(requestId, interactive.startTs, startTs),
+    `${requestId} continues a transaction that has been reading at ${interactive.startTs}. Expected it to run at that timestamp or fail, but it read at ${startTs}`,
   );
 }
 
 /** Checks a Prewrite for `key`, given what the request writes on its snapshot. */
 export function checkStepLock(
-  { txn, name }: Attempt,
+  { txn, name, startTs }: Attempt,
   key: Key,
   priorityTs: Timestamp,
   writes: ReadonlyMap<Key, SqlRow>,
@@ -24,15 +27,18 @@ export function checkStepLock(
   if (!options) return;
   if (writes.size === 0)
     fail(
-      `Lock in a read-only step: ${name} writes nothing, and later steps need its start timestamp. Expected no Prewrite, got one for ${key}`,
+      anomalies.lockInReadOnlyStep.of(key, startTs),
+      `${name} writes nothing, and later steps need its start timestamp. Expected no Prewrite, got one for ${key}`,
     );
   if (options.isolation === "snapshot" && !writes.has(key))
     fail(
-      `Read lock at snapshot isolation: ${name} doesn't write ${key}. Expected Prewrites only for ${[...writes.keys()].join(", ")}`,
+      anomalies.snapshotReadLock.of(key, startTs),
+      `${name} doesn't write ${key}. Expected Prewrites only for ${[...writes.keys()].join(", ")}`,
     );
   if (options.priorityTs !== undefined && priorityTs !== options.priorityTs)
     fail(
-      `Ignored priority: the application gave ${name} the priorityTs ${options.priorityTs}, but its Prewrite for ${key} has ${priorityTs} (invariant 8)`,
+      anomalies.ignoredPriority.of(key, startTs),
+      `the application gave ${name} the priorityTs ${options.priorityTs}, but its Prewrite for ${key} has ${priorityTs}`,
     );
 }
 
@@ -51,7 +57,8 @@ export function checkReportedSnapshot(
   const isFresh = (requestSteps.get(startTs ?? 0) ?? 0) >= step;
   if (expected === undefined ? isFresh : startTs === expected) return;
   fail(
-    `Unreported snapshot: ${requestId} is a step of an interactive transaction. Expected its Executed to have ${expected === undefined ? "a fresh startTs" : `startTs ${expected}`}, got ${formatValue(startTs)}`,
+    anomalies.unreportedSnapshot.of(requestId),
+    `${requestId} is a step of an interactive transaction. Expected its Executed to have ${expected === undefined ? "a fresh startTs" : `startTs ${expected}`}, got ${formatValue(startTs)}`,
   );
 }
 
@@ -61,16 +68,19 @@ export function checkFailure(
   outcome: Reply | undefined,
 ): void {
   const attempt = attempts.at(-1);
+  if (attempt?.commitTs !== undefined && outcome?.type !== "Aborted")
+    fail(
+      anomalies.falseFailure.of(requestId, attempt.startTs),
+      `g1 sent SerializationFailure for ${attempt.name}. Expected its primary to have aborted, but it ${outcome ? "has committed" : "can still commit"}`,
+    );
   if (!attempt || interactive?.startTs === undefined)
     fail(
-      `Needless failure: ${requestId} didn't name a startTs, so its application has read nothing yet. Expected it to retry, got SerializationFailure (invariant 7)`,
+      anomalies.needlessFailure.of(requestId),
+      `${requestId} didn't name a startTs, so its application has read nothing yet. Expected it to retry, got SerializationFailure`,
     );
   if (!attempt.hasFailed)
     fail(
-      `Needless failure: ${attempt.name} got neither WriteConflict nor Aborted. Expected it to continue, got SerializationFailure (invariant 7)`,
-    );
-  if (attempt.commitTs !== undefined && outcome?.type !== "Aborted")
-    fail(
-      `False failure: g1 sent SerializationFailure for ${attempt.name}. Expected its primary to have aborted, but it ${outcome ? "has committed" : "can still commit"} (invariant 2)`,
+      anomalies.needlessFailure.of(requestId),
+      `${attempt.name} got neither WriteConflict nor Aborted. Expected it to continue, got SerializationFailure`,
     );
 }

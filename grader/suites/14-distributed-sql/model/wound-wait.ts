@@ -1,5 +1,6 @@
 import type { Exercise } from "#protocol/14-distributed-sql";
 import { assertEqual, checkProperty, vary } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 
 /** Tests `mayAbort` for waiters that are younger than the holder (14.5), or of any age (14.6). */
 export function checkMayAbort({ mayAbort }: Exercise, includesOlder: boolean): void {
@@ -17,10 +18,12 @@ export function checkMayAbort({ mayAbort }: Exercise, includesOlder: boolean): v
     const lockTtlMs = random.size(1, 10_000);
     const waitedMs = random.pick([0, lockTtlMs - 1, lockTtlMs, random.size(0, 100_000)]);
     const expected = isOlder || lockTtlMs <= waitedMs;
+    const missed = isOlder ? anomalies.missedWound : anomalies.ignoredTtl;
     assertEqual(
       mayAbort(priorityTs, holder, waitedMs, lockTtlMs),
       expected,
-      `A transaction with priorityTs ${priorityTs} has waited ${waitedMs} ms for ${isOlder ? "a younger" : "an older"} holder (priorityTs ${holderTs}, startTs ${startTs}), and the lock TTL is ${lockTtlMs} ms. The result of mayAbort (invariant ${expected && !isOlder ? 7 : 8})`,
+      expected ? missed : anomalies.prematureAbort,
+      `a transaction with priorityTs ${priorityTs} has waited ${waitedMs} ms for ${isOlder ? "a younger" : "an older"} holder (priorityTs ${holderTs}, startTs ${startTs}), and the lock TTL is ${lockTtlMs} ms. The result of mayAbort`,
     );
   });
 }
