@@ -6,6 +6,7 @@ import {
   assertEqual,
   assertThat,
   checkProperty,
+  crashPoints,
   drawNodeIds,
   fuzz,
   runScenario,
@@ -48,6 +49,42 @@ test("a fallback node serves and hands off each of hundreds of hints, whatever i
       ),
       `the quorum is sloppy, and n4 holds hints for ${JSON.stringify(trickyKeys)}. Expected a ReplicaRead for ${JSON.stringify(trickyKeys[i])} to return ${formatRow(rows[i])}, got ${formatRow(actual)}`,
     );
+  }
+});
+
+test("an acknowledged hint survives a crash at any point, an older hint, and another replica's ack", () => {
+  const [older, row] = [makeRow(vary("x"), 4, "n2", "a"), makeRow(vary("x"), 5, "n2", "a")];
+  const hint = { type: "Hint", ...row, intendedReplica: "n11" } as const;
+  const start = () =>
+    new ReplicaHarness(exercise.Replica, { ...config, replicas: ["n1", "n2", "n11"] }, "n4");
+  const assertKept = (n4: ReplicaHarness, situation: string) => {
+    n4.settle();
+    const before = n4.listSent("ReplicaWrite", "n11").length;
+    n4.advance(config.handoffMs + slackMs);
+    const isHandedOff = n4
+      .listSent("ReplicaWrite", "n11")
+      .slice(before)
+      .some((write) => rowsEqual(write, row));
+    assertThat(
+      isHandedOff || rowsEqual(n4.readRow(row.key), row),
+      anomalies.lostHint.of(row.key, "n11"),
+      `n4 received a hint of ${formatRow(row)} for n11${situation}. Expected it to keep the hint, but it neither returns it nor hands it off`,
+    );
+  };
+  const n4 = start();
+  n4.receive("n2", { ...hint, ...older });
+  n4.settle();
+  n4.receive("n2", hint);
+  assertKept(n4, ", after an older one with the same value");
+  n4.receive("n1", { type: "ReplicaWriteAck", key: row.key, version: row.version });
+  assertKept(n4, ", and then an ack from n1");
+  const faultFree = start();
+  faultFree.node.receive("n2", hint);
+  for (const crash of crashPoints("n4", faultFree.node.effects)) {
+    const restarted = start();
+    const { before } = restarted.receiveCrashAndRestart("n2", hint, crash);
+    if (before.some(({ message }) => message.type === "HintAck"))
+      assertKept(restarted, `, and acknowledged it. Then ${crash.text}`);
   }
 });
 
