@@ -1,8 +1,19 @@
 import { test } from "vitest";
+import { app, NodeHarness } from "#lib/sim";
 import type { ReplicaMessage } from "#protocol/09-consistency-models";
 import * as work from "#work/09-consistency-models";
-import { checkNode, fuzz, varyNumber } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  checkNode,
+  fuzz,
+  receiveAndSettle,
+  vary,
+  varyNumber,
+} from "../../testkit/index.ts";
+import { includes } from "./model/posts.ts";
 import { type ReplicaFeatures, ReplicaModel } from "./model/replica.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { GossipRounds } from "./unit/catch-up.ts";
 
@@ -17,6 +28,39 @@ function checkReplica(features: ReplicaFeatures, runs: number, gradesMinorRules 
 
 test("a replica serves its own users, and gossips their posts until they are acknowledged", () =>
   checkReplica({}, 25));
+
+test("the highest timestamp wins among three concurrent posts, whatever their order and values", () => {
+  const [key, replicas, gossipMs] = [vary("x"), ["n1", "n2", "n3", "n4"], 100];
+  for (const order of ["123", "132", "213", "231", "312", "321"]) {
+    for (const values of ["aab", "aba", "abb"]) {
+      const n4 = new NodeHarness(new work.Replica({ replicas, gossipMs }), { self: "n4", peers: replicas });
+      const posts = [...order].map(Number).map((i) => {
+        return { id: { node: `n${i}`, seq: 1 }, lamport: i, key, value: values.charAt(i - 1), deps: {} };
+      });
+      for (const post of posts)
+        n4.receive(post.id.node, { type: "Gossip", delivered: { [post.id.node]: 1 }, posts: [post] });
+      const hasDelivered = n4
+        .advance(2 * gossipMs)
+        .some(
+          ({ message }) =>
+            message.type === "Gossip" && posts.every(({ id }) => includes(message.delivered, id)),
+        );
+      assertThat(
+        hasDelivered,
+        anomalies.delayedDelivery.of("n4"),
+        "n4 received three posts without dependencies. Expected it to report them delivered, but it didn't",
+      );
+      const sent = receiveAndSettle(n4, app, { type: "LocalRead", id: 1, key });
+      const reply = sent.map(({ message }) => message).find((message) => message.type === "LocalReply");
+      assertEqual(
+        reply?.value,
+        values.charAt(2),
+        reply ? anomalies.wrongWinner.of(key) : anomalies.missingLocalReply.of("n4"),
+        `n4 delivered ${posts.map(({ value, lamport }) => `${value} (lamport ${lamport})`).join(", then ")}. The value of ${key}`,
+      );
+    }
+  }
+});
 
 test("posts are delivered in causal order, and have the same winner in any order of arrival", () =>
   checkReplica({ peerPosts: true }, 100));
