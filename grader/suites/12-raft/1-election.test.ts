@@ -13,6 +13,7 @@ import { threeServers } from "./cluster/config.ts";
 import { checkScript, checkServer } from "./model/server.ts";
 import { fiveMembers } from "./model/setup.ts";
 import { changeRoles, collectVotes } from "./model/situations.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 // # Building blocks
@@ -25,9 +26,11 @@ test("a quorum is a strict majority of the members, each counted once (§5.2)", 
     const missing = new Set(members);
     for (const vote of votes) missing.delete(vote);
     const expected = members.length - missing.size > missing.size;
+    const actual = work.isQuorum(votes, members);
     assertEqual(
-      work.isQuorum(votes, members),
+      actual,
       expected,
+      actual && !expected ? anomalies.falseQuorum : anomalies.missedQuorum,
       `isQuorum(${formatValue(votes)}, ${formatValue(members)})`,
     );
   }));
@@ -43,9 +46,11 @@ test("logs are compared by last term first, and then by length (§5.4.1)", () =>
     const isShorter =
       candidate.lastLogTerm === voter.lastLogTerm && candidate.lastLogIndex < voter.lastLogIndex;
     const isBehind = candidate.lastLogTerm < voter.lastLogTerm || isShorter;
+    const actual = work.isUpToDate(candidate, voter);
     assertEqual(
-      work.isUpToDate(candidate, voter),
+      actual,
       !isBehind,
+      actual && isBehind ? anomalies.outdatedCandidate : anomalies.deniedVote,
       `isUpToDate(${formatValue(candidate)}, ${formatValue(voter)})`,
     );
   }));
@@ -69,7 +74,8 @@ test("the election timeout is randomized on every reset (§5.2)", () =>
         const [min, max] = [Math.min(...timeouts), Math.max(...timeouts)];
         assertThat(
           2 * (max - min) > config.electionMaxMs - config.electionMinMs && new Set(timeouts).size > 4,
-          `Timeouts aren't randomized, which causes split votes: as a ${role}, n1 started elections after ${timeouts.slice(0, 6).join(", ")}, … ms. Expected a fresh value from ${config.electionMinMs} to ${config.electionMaxMs} ms each time, but 30 timeouts ranged only from ${min} to ${max} ms`,
+          anomalies.fixedTimeout.of("n1"),
+          `as a ${role}, n1 started elections after ${timeouts.slice(0, 6).join(", ")}, … ms. Expected a fresh value from ${config.electionMinMs} to ${config.electionMaxMs} ms each time, but 30 timeouts ranged only from ${min} to ${max} ms, which causes split votes`,
         );
       }
     },
@@ -111,3 +117,8 @@ test("a majority elects a leader while the other servers are unreachable (§5.2)
 test("on an unreliable network, no term has two leaders, and a leader is eventually elected", async () => {
   await fuzz(scenarios.elections, work, { minCompleted: 1 });
 });
+
+// # Costs and conventions
+
+test("a new leader announces itself once, and sends its first heartbeats right away (§5.2)", () =>
+  checkServer(work, { through: "election", role: "leader", gradesMinorRules: true }, 15));

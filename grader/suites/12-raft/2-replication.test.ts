@@ -4,8 +4,10 @@ import * as work from "#work/12-raft";
 import { assertEqual, checkProperty, fuzz, runScenario } from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
 import { inheritLongLog, leadThroughLongOutage } from "./model/large-situations.ts";
+import { checkLateReplies } from "./model/late-replies.ts";
 import { checkScript, checkServer } from "./model/server.ts";
 import { changeRoles, overwriteEntries } from "./model/situations.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 // # Committing
@@ -17,9 +19,11 @@ test("majorityIndex returns the highest index that a majority has reached (§5.3
     const reached = indexes.filter(
       (index) => indexes.filter((other) => other >= index).length > indexes.length / 2,
     );
+    const [actual, expected] = [work.majorityIndex([...indexes]), Math.max(...reached)];
     assertEqual(
-      work.majorityIndex([...indexes]),
-      Math.max(...reached),
+      actual,
+      expected,
+      actual > expected ? anomalies.prematureCommit : anomalies.staleCommitIndex,
       `majorityIndex(${formatValue(indexes)})`,
     );
   }));
@@ -78,6 +82,9 @@ test("a follower's entry is overwritten even by one from an earlier term (Figure
     },
   ));
 
+test("a late reply counts only for what it acknowledges, whatever the leader has done since (§5.3)", () =>
+  checkLateReplies(work, "replication"));
+
 test("a log may be any length, and a follower may be unreachable for any time (§5.3)", () => {
   const options = { through: "replication", config: { members: threeServers } } as const;
   checkScript(work, options, 1, inheritLongLog);
@@ -92,10 +99,6 @@ test("a log may be any length, and a follower may be unreachable for any time (�
 test("all servers apply the commands in the same order (§5.3)", () => {
   runScenario(scenarios.basicAgreement, work);
   runScenario(scenarios.concurrentStarts, work);
-});
-
-test("replicating a command stays within the message and byte budgets", () => {
-  runScenario(scenarios.rpcBudget, work);
 });
 
 test("a majority can commit commands, and a minority can't (§5.3)", () => {
@@ -117,4 +120,17 @@ test("on an unreliable network, client histories are linearizable", async () => 
 
 test("on an unreliable network, five servers agree on every entry", async () => {
   await fuzz(scenarios.unreliableAgreement, work, { minCompleted: 4 });
+});
+
+// # Costs and conventions
+
+test("a leader sends promptly and only what is missing, and a follower's replies are precise (§5.3)", () => {
+  const options = { through: "replication", gradesMinorRules: true } as const;
+  checkServer(work, { ...options, role: "leader" }, 30);
+  checkServer(work, { ...options, role: "follower" }, 15);
+  checkScript(work, options, 15, (model) => overwriteEntries(model, "entries"));
+});
+
+test("replicating a command stays within the message and byte budgets", () => {
+  runScenario(scenarios.rpcBudget, work);
 });

@@ -21,9 +21,6 @@ test("a follower's term, vote and acknowledged entries survive any crash (Figure
 test("a candidate or leader restarts as a follower, and has committed only durable entries (thesis §10.2.1)", () =>
   checkServer(work, { through: "persistence" }, 30));
 
-test("a handler that changes no persistent state doesn't touch the disk (Figure 2, persistent state)", () =>
-  checkServer(work, { through: "persistence", withoutCrashes: true, checksDiskUse: true }, 20));
-
 test("a crash while saving a new term never frees the vote in the old one (Figure 2, persistent state)", () =>
   checkScript(work, { through: "persistence", config: { members: threeServers } }, 60, (model) => {
     const { node } = model.state;
@@ -71,3 +68,8 @@ test("with crashes and an unreliable network, client histories are linearizable"
   for (const seed of [1, 2, 3, 4, 5]) runScenario(scenarios.churn, work, { seed });
   await fuzz(scenarios.unreliableChurn, work, { minCompleted: 4 });
 });
+
+// # Costs and conventions
+
+test("a handler that changes no persistent state doesn't touch the disk (Figure 2, persistent state)", () =>
+  checkServer(work, { through: "persistence", withoutCrashes: true, checksDiskUse: true }, 20));

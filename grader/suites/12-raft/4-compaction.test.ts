@@ -3,11 +3,21 @@ import * as work from "#work/12-raft";
 import { fuzz, runScenario } from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
 import { leadThroughLongOutage } from "./model/large-situations.ts";
+import { checkLateReplies } from "./model/late-replies.ts";
 import { checkScript, checkServer } from "./model/server.ts";
-import { changeRoles, leaveBehind, overwriteEntries, voteThenCrash } from "./model/situations.ts";
+import {
+  applyAfterRestart,
+  changeRoles,
+  leaveBehind,
+  overwriteEntries,
+  voteThenCrash,
+} from "./model/situations.ts";
 import { scenarios } from "./scenarios.ts";
 
 // # Installing a snapshot
+
+test("a restarted server restores its snapshot before it applies anything (§7)", () =>
+  checkScript(work, { through: "compaction", config: { members: threeServers } }, 12, applyAfterRestart));
 
 test("a snapshot that conflicts with the log replaces all of it, even if the server crashes (Figure 13)", () =>
   checkScript(work, { through: "compaction" }, 40, (model) => overwriteEntries(model, "snapshot")));
@@ -26,6 +36,9 @@ test("a leader retransmits its snapshot to a follower that has fallen behind, an
     model.actions.catchUp();
   }));
 
+test("a late reply counts only for what it acknowledges, even if the leader has compacted since (§7)", () =>
+  checkLateReplies(work, "compaction"));
+
 test("a leader retransmits its snapshot for as long as it takes (§7)", () =>
   checkScript(work, { through: "compaction", config: { members: threeServers } }, 1, (model) => {
     leaveBehind(model);
@@ -35,15 +48,11 @@ test("a leader retransmits its snapshot for as long as it takes (§7)", () =>
 // # Installing a snapshot
 
 test("a follower compacts its log, and installs only snapshots that move it forward (Figure 13)", () =>
-  checkServer(
-    work,
-    { through: "compaction", role: "follower", withoutCrashes: true, checksDiskUse: true },
-    30,
-  ));
+  checkServer(work, { through: "compaction", role: "follower", withoutCrashes: true }, 20));
 
 // # Sending a snapshot
 
-test("a leader sends its snapshot to exactly the followers that need it (§7)", () =>
+test("a leader sends its snapshot to the followers that need it (§7)", () =>
   checkServer(work, { through: "compaction", role: "leader", withoutCrashes: true }, 25));
 
 // # Crashes
@@ -73,4 +82,16 @@ test("a server catches up from a snapshot despite message loss (§7)", () => {
 
 test("with snapshots and crashes, no state machine skips or repeats a command", async () => {
   await fuzz(scenarios.snapshots, work, { minCompleted: 5 });
+});
+
+// # Costs and conventions
+
+test("a snapshot is sent, stored and restored only when it is needed (§7)", () => {
+  const options = { through: "compaction", withoutCrashes: true, gradesMinorRules: true } as const;
+  checkServer(work, { ...options, role: "follower", checksDiskUse: true }, 20);
+  checkServer(work, { ...options, role: "leader" }, 15);
+  checkScript(work, { ...options, config: { members: threeServers } }, 10, (model) => {
+    leaveBehind(model);
+    model.actions.catchUp();
+  });
 });

@@ -12,10 +12,14 @@ import {
   vary,
 } from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
+import { checkNewConfigurations, checkOverwrittenConfigurations } from "./model/configurations.ts";
 import { inheritLongLog } from "./model/large-situations.ts";
+import { checkLateReplies } from "./model/late-replies.ts";
+import { sortMembers } from "./model/logs.ts";
 import { checkScript, checkServer } from "./model/server.ts";
 import { fiveMembers } from "./model/setup.ts";
 import { addMemberBack, leaveBehind, overwriteEntries, planCrash, removeLeader } from "./model/situations.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 // # The current configuration
@@ -35,19 +39,24 @@ test("latestMembers returns the last configuration in the log (thesis §4.1)", (
       };
       const entries = random.list(0, 60, (i) => drawEntry(1 + (i >> 2)), "logarithmic");
       assertEqual(
-        work.latestMembers(before, entries),
-        expected,
+        sortMembers(work.latestMembers(before, entries)),
+        sortMembers(expected),
+        anomalies.wrongConfiguration,
         `latestMembers(${formatValue(before)}, ${formatValue(entries)})`,
       );
     },
     { runs: 100 },
   ));
 
+test("a new configuration applies however it arrives, and survives compaction and crashes (thesis §4.1)", () =>
+  checkNewConfigurations(work));
+
 test("a configuration that is overwritten by entries or by a snapshot no longer applies (thesis §4.1)", () => {
-  checkScript(work, { through: "membership", withoutCrashes: true }, 50, (model) =>
+  checkOverwrittenConfigurations(work);
+  checkScript(work, { through: "membership", withoutCrashes: true }, 30, (model) =>
     overwriteEntries(model, "entries"),
   );
-  checkScript(work, { through: "membership", config: { members: threeServers } }, 70, (model) =>
+  checkScript(work, { through: "membership", config: { members: threeServers } }, 30, (model) =>
     overwriteEntries(model, "snapshot"),
   );
 });
@@ -60,7 +69,7 @@ test("a new server uses whatever configuration survives a crash during its first
     model.rivals.changeMembers(rival, "n20");
     planCrash(model);
     model.rivals.sendLog(rival);
-    model.actions.timeOut();
+    model.actions.pollMinority();
   }));
 
 // # Leading a change
@@ -81,8 +90,10 @@ test("a leader that was once removed, and has been added back, stays in office (
     },
   ));
 
-test("a member that is added back gets no credit for what it acknowledged in an earlier term (thesis §4.1)", () =>
-  checkScript(work, { through: "membership", config: { members: fiveMembers } }, 8, addMemberBack));
+test("a member that is added back gets no credit for what it acknowledged in an earlier term (thesis §4.1)", () => {
+  checkScript(work, { through: "membership", config: { members: fiveMembers } }, 8, addMemberBack);
+  checkLateReplies(work, "membership");
+});
 
 // # The current configuration
 
@@ -121,8 +132,9 @@ test("a configuration stays in effect however many entries follow it (thesis §4
   const members = [vary("n1"), vary("n2")];
   const commands = new Array<Entry>(20_000).fill({ type: "Command", term: 1, command: 0 });
   assertEqual(
-    work.latestMembers([], [{ type: "Configuration", term: 1, members }, ...commands]),
-    members,
+    sortMembers(work.latestMembers([], [{ type: "Configuration", term: 1, members }, ...commands])),
+    sortMembers(members),
+    anomalies.wrongConfiguration,
     "latestMembers for a configuration followed by 20,000 commands",
   );
   checkScript(work, { through: "membership", config: { members: threeServers } }, 1, inheritLongLog);
@@ -146,4 +158,12 @@ test("competing membership changes from different terms are never both committed
 
 test("client histories are linearizable across membership changes", async () => {
   await fuzz(scenarios.membership, work, { minCompleted: 4 });
+});
+
+// # Costs and conventions
+
+test("a server sends only to members, greets a new one right away, and refuses a change without effect (thesis §4.1)", () => {
+  const options = { through: "membership", withoutCrashes: true, gradesMinorRules: true } as const;
+  checkServer(work, { ...options, role: "leader" }, 25);
+  checkScript(work, { ...options, config: { members: fiveMembers } }, 6, addMemberBack);
 });

@@ -5,6 +5,7 @@ import { threeServers } from "./cluster/config.ts";
 import { replicateBacklog } from "./model/large-situations.ts";
 import { checkScript, checkServer } from "./model/server.ts";
 import { floodWithOldReplies } from "./model/situations.ts";
+import { anomalies } from "./rules.ts";
 import { explorations, scenarios } from "./scenarios.ts";
 
 /** These timers are so slow that no heartbeat falls between a command and its acknowledgment. */
@@ -37,11 +38,13 @@ test("without message loss, a command costs only a few messages, and each entry 
       const summary = `${commandCount} commands were proposed to n1, and ${id} acknowledged each before the next`;
       assertThat(
         sizes.length <= 3 * commandCount,
+        anomalies.amplification.of("n1", id),
         `${summary}. Expected n1 to send ${id} at most ${3 * commandCount} AppendEntries, got ${sizes.length}`,
       );
       const entryCount = sizes.reduce((total, size) => total + size, 0);
       assertThat(
         entryCount === commandCount,
+        anomalies.needlessRetransmission.of("n1", id),
         `${summary}. Expected n1 to send ${id} each entry once, but it sent ${entryCount} entries`,
       );
     }

@@ -1,10 +1,11 @@
 import { rubric } from "../../course/rubric.ts";
 import * as hints from "./hints.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "12-raft",
   title: "Consensus: Raft",
-  safetyInvariants: [1, 2, 3, 4, 5, 6, 7, 8, 9],
+  rules,
   parts: [
     {
       part: "12.1",
@@ -52,6 +53,7 @@ export default rubric({
       points: 16,
       file: "flow.ts",
       spreads: true,
+      teaches: ["flowControl"],
       hints: hints.batching,
     },
     {

@@ -23,11 +23,11 @@ function checkOnly(number: number, base: Scenario<Exercise>): Scenario<Exercise>
   const build: Scenario<Exercise>["build"] = (context) => {
     const cluster = base.build(context);
     const mute = (invariant: Invariant): Invariant => ({
-      name: invariant.name,
+      anomaly: invariant.anomaly,
       onEvent: (event, sim) => {
         const found = invariant.onEvent?.(event, sim);
-        const description = (typeof found === "object" && found.invariant) || invariant.name;
-        return description.includes(`(invariant ${number})`) ? found : undefined;
+        const { rule } = (typeof found === "object" && found.anomaly) || invariant.anomaly;
+        return rule.invariant?.number === number ? found : undefined;
       },
     });
     return { ...cluster, invariants: (cluster.invariants ?? []).map(mute) };

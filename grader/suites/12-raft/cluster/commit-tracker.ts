@@ -1,5 +1,6 @@
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import type { Entry } from "#protocol/12-raft";
+import { anomalies } from "../rules.ts";
 import { describeEntry, type LogViolation, traceFilter } from "./log-violation.ts";
 import type { ServerMirror } from "./server-mirror.ts";
 
@@ -41,11 +42,11 @@ export class CommitTracker {
     if (!matchesLog) {
       const there = entry ? `${describeEntry(entry)} there` : "no entry there";
       const text = `${id} applied ${JSON.stringify(command)} at index ${index}, but its log has ${there}.`;
-      return { rule: "order", text, about };
+      return { anomaly: anomalies.divergedState.of(id, String(command)), text, about };
     }
     if (index <= applied) {
       const text = `${id} applied ${JSON.stringify(command)} at index ${index}, although it had already applied its log through index ${applied} since it last started.`;
-      return { rule: "order", text, about };
+      return { anomaly: anomalies.repeatedEntry.of(id, String(command)), text, about };
     }
     for (let skipped = applied + 1; skipped < index; skipped++) {
       const between = server.entryAt(skipped);
@@ -53,7 +54,7 @@ export class CommitTracker {
       if (isReplaced && this.#commits[skipped]?.entry.type !== "Command") continue;
       const what = between ? describeEntry(between) : "which its log no longer has";
       const text = `${id} applied ${JSON.stringify(command)} at index ${index} right after index ${applied}, skipping entry ${skipped}, ${what}.`;
-      return { rule: "order", text, about };
+      return { anomaly: anomalies.skippedEntry.of(id, String(command)), text, about };
     }
     server.applied = index;
     return this.onCommit(server, index);
@@ -62,9 +63,9 @@ export class CommitTracker {
   /** Checks that a Restore report doesn't roll the application back. */
   onRestore(server: ServerMirror, index: number): LogViolation | undefined {
     const { id, applied } = server;
-    if (index <= applied) {
+    if (index < applied) {
       const text = `${id} rolled its application back to the state after entry ${index}, although it had already applied entry ${applied}.`;
-      return { rule: "order", text };
+      return { anomaly: anomalies.rollback.of(id), text };
     }
     server.applied = index;
     return undefined;
@@ -111,7 +112,7 @@ export class CommitTracker {
       const commit = this.#commits[from + offset];
       if (!commit || commit.term !== entry.term || server.has(from + offset, commit.term, false)) continue;
       const text = `${server.id} truncated entry ${from + offset}, ${describeEntry(entry)} from term ${entry.term}, but that entry is committed: ${commit.by} has already applied it.`;
-      return { rule: "kept", text, ...traceFilter(entry) };
+      return { anomaly: anomalies.lostEntries.of(server.id, commit.by), text, ...traceFilter(entry) };
     }
     return undefined;
   }
@@ -124,7 +125,11 @@ export class CommitTracker {
       ? `its entry ${index} is ${describeEntry(own)} from term ${own.term}`
       : `its log ends at index ${leader.end - 1}`;
     const text = `${leader.id} leads term ${term}, and ${instead}. But entry ${index}, ${describeEntry(commit.entry)} from term ${commit.term}, is committed: ${commit.by} applied it in term ${commit.inTerm}.`;
-    return { rule: "completeness", text, ...traceFilter(commit.entry) };
+    return {
+      anomaly: anomalies.incompleteLeader.of(leader.id, commit.by),
+      text,
+      ...traceFilter(commit.entry),
+    };
   }
 
   /** Checks that a majority of the leader's configuration has the entry. */
@@ -140,6 +145,6 @@ export class CommitTracker {
       const who = holders.length === 0 ? "no server" : `only ${holders.join(", ")}`;
       text ||= `${leader.id}, the leader of term ${leader.leaderTerm}, applied entry ${index}, ${describeEntry(entry)} from term ${entry.term}. But that entry is ${where} on ${who}, which isn't a majority of ${members.join(", ")}.`;
     }
-    return { rule: "majority", text, ...traceFilter(entry) };
+    return { anomaly: anomalies.prematureCommit.of(leader.id), text, ...traceFilter(entry) };
   }
 }

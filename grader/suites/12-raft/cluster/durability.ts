@@ -1,6 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import { app } from "#lib/sim";
 import type { AppendEntriesReply, RaftMessage } from "#protocol/12-raft";
+import { anomalies } from "../rules.ts";
 import { readSenderTerm } from "./invariants.ts";
 import type { LogViolation } from "./log-violation.ts";
 import type { ServerMirror } from "./server-mirror.ts";
@@ -46,7 +47,7 @@ export class DurabilityChecker {
     if (message.type === "RequestVoteReply" && message.voteGranted) return this.#checkVote(server, to, term);
     if (message.type === "InstallSnapshotReply" && message.matchIndex > 0 && server.unsyncedKeys > 0) {
       const text = `${server.id} acknowledged a snapshot through entry ${message.matchIndex} to ${to}, but its disk still has unsynced writes.`;
-      return { rule: "durable", text };
+      return { anomaly: anomalies.snapshotNotDurable.of(server.id, to), text };
     }
     return undefined;
   }
@@ -75,7 +76,7 @@ export class DurabilityChecker {
           ? "since its first start"
           : `since it sent ${previous.type} for term ${previous.term}`;
       const text = `${server.id} sent ${whom} ${type} for term ${term}, but it has persisted nothing ${before}. A crash would make it forget term ${term}.`;
-      return { rule: "durable", text };
+      return { anomaly: anomalies.termNotDurable.of(server.id), text };
     }
     this.#sentTerms.set(server.id, {
       term,
@@ -93,7 +94,7 @@ export class DurabilityChecker {
     this.#voteRequests.set(key, -1);
     if (saveCount !== server.saveCount) return undefined;
     const text = `${server.id} voted for ${to} in term ${term}, but it has persisted nothing since the request arrived. A crash would make it forget the vote.`;
-    return { rule: "durable", text };
+    return { anomaly: anomalies.voteNotDurable.of(server.id, to), text };
   }
 
   #checkAck(server: ServerMirror, to: NodeId, message: AppendEntriesReply): LogViolation | undefined {
@@ -104,11 +105,14 @@ export class DurabilityChecker {
     const ack = `${id} acknowledged the entries through index ${matchIndex} to ${to}`;
     const isThere = matchIndex < server.end || matchIndex < server.first;
     if (!isThere) {
-      return { rule: "durable", text: `${ack}, but its log ends at index ${server.end - 1}.` };
+      return {
+        anomaly: anomalies.falseAck.of(id, to),
+        text: `${ack}, but its log ends at index ${server.end - 1}.`,
+      };
     }
     if (this.#isDurable && matchIndex >= server.first && matchIndex >= server.durableEnd) {
       const text = `${ack}, but its log is durable only through index ${server.durableEnd - 1}. A crash would lose the rest.`;
-      return { rule: "durable", text };
+      return { anomaly: anomalies.entriesNotDurable.of(id, to), text };
     }
     const leader = this.#servers.get(to);
     const followerTerm = server.termAt(matchIndex);
@@ -116,6 +120,6 @@ export class DurabilityChecker {
     if (followerTerm === undefined || leaderTerm === undefined || followerTerm === leaderTerm)
       return undefined;
     const text = `${ack}, but their logs differ there: entry ${matchIndex} is from term ${followerTerm} on ${id}, and from term ${leaderTerm} on the leader.`;
-    return { rule: "matching", text };
+    return { anomaly: anomalies.falseAck.of(id, to), text };
   }
 }

@@ -1,9 +1,7 @@
 import type { NodeId } from "#lib/sim";
+import { anomalies } from "../rules.ts";
 import { numberedIds, serverIds } from "./config.ts";
 import { type Script, type ScriptDriver, scripted } from "./script-driver.ts";
-
-const stableLeader = "a leader that can reach every follower remains the leader (invariant 10)";
-const majorityRequired = "a server needs a majority of the votes to become the leader (invariant 1)";
 
 /** Asserts that the leader keeps its term for `ms`. Checking after every event makes the trace end at the culprit. */
 function* assertStaysLeader(driver: ScriptDriver, leader: NodeId, ms: number): Script {
@@ -13,7 +11,7 @@ function* assertStaysLeader(driver: ScriptDriver, leader: NodeId, ms: number): S
     const { leaderTerm: leads } = driver.mirror(leader);
     const now = leads === undefined ? "it no longer leads" : `it leads term ${leads}`;
     const text = `${leader} led term ${term} and could reach every follower, but now ${now}.`;
-    driver.check(leads === term, stableLeader, text);
+    driver.check(leads === term, anomalies.disruptedLeader.of(leader), text);
     return driver.sim.now >= untilMs;
   };
   yield [`${leader} leads for another ${ms} ms`, isOver];
@@ -29,7 +27,7 @@ function* assertNoElectionWon(driver: ScriptDriver, ms: number): Script {
     for (const [i, id] of ids.entries()) {
       const { leaderTerm: leads } = driver.mirror(id);
       const text = `${id} became the leader of term ${leads}, although every link has been down since ${fromMs} ms. Its own vote isn't a majority of ${ids.length}.`;
-      driver.check(leads === undefined || leads === before[i], majorityRequired, text);
+      driver.check(leads === undefined || leads === before[i], anomalies.splitBrain.of(id), text);
     }
     return driver.sim.now >= fromMs + ms;
   };

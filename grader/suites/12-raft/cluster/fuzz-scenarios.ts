@@ -1,9 +1,10 @@
 import { type FaultKind, faultKinds, type Scenario, scenario } from "#lib/nemesis";
 import type { Invariant } from "#lib/sim";
 import type { Exercise, RaftMessage } from "#protocol/12-raft";
+import { anomalies } from "../rules.ts";
 import { config, serverIds } from "./config.ts";
 import { MessageBudget } from "./message-budget.ts";
-import { type ClusterPlan, drawWorkload, livenessInvariant, RaftCluster } from "./raft-cluster.ts";
+import { type ClusterPlan, drawWorkload, RaftCluster } from "./raft-cluster.ts";
 
 /** The faults that leave a server's memory intact. */
 const withoutCrashes = faultKinds.filter((kind) => kind !== "crash" && kind !== "disk");
@@ -63,7 +64,7 @@ function fuzzScenario(
 /** Checks that no AppendEntries carries more than maxEntries entries. */
 function batchSizeInvariant(maxEntries: number): Invariant {
   return {
-    name: "no AppendEntries carries more than maxEntries entries",
+    anomaly: anomalies.oversizedBatch,
     onEvent({ node, inApp, effects }) {
       for (const effect of inApp ? [] : effects) {
         if (effect.effect !== "send") continue;
@@ -112,20 +113,23 @@ const elections = scenario<Exercise>({
           electionCount++;
         if (sim.now > 1_500) isHealed = true;
       },
-      eventually: {
-        [livenessInvariant]: () => {
-          const mirrors = [...raft.observer.servers.values()];
-          const term = Math.max(...mirrors.map((mirror) => mirror.term));
-          if (
-            isHealed &&
-            mirrors.some(({ leaderTerm: leads }) => leads === term) &&
-            mirrors.every((mirror) => mirror.term === term)
-          )
-            return true;
-          const terms = mirrors.map((mirror) => `${mirror.id} in term ${mirror.term}`).join(", ");
-          return `No leader is recognized by every server: ${terms}.`;
+      eventually: [
+        {
+          anomaly: anomalies.stalledCluster,
+          check: () => {
+            const mirrors = [...raft.observer.servers.values()];
+            const term = Math.max(...mirrors.map((mirror) => mirror.term));
+            if (
+              isHealed &&
+              mirrors.some(({ leaderTerm: leads }) => leads === term) &&
+              mirrors.every((mirror) => mirror.term === term)
+            )
+              return true;
+            const terms = mirrors.map((mirror) => `${mirror.id} in term ${mirror.term}`).join(", ");
+            return `no leader is recognized by every server: ${terms}.`;
+          },
         },
-      },
+      ],
     };
   },
 });

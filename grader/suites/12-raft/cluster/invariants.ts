@@ -1,13 +1,17 @@
-import { agreement, describeFact, type Fact, type SafetyProperty } from "#lib/check";
-import type { NodeId } from "#lib/sim";
+import { agreement, describeFact, type Fact, labelProperty, type SafetyProperty } from "#lib/check";
+import type { Anomaly, NodeId } from "#lib/sim";
 import type { RaftMessage } from "#protocol/12-raft";
+import { anomalies } from "../rules.ts";
 
 /** Formats a command for a failure message. */
 export const quote = (command: unknown): string => JSON.stringify(command);
 
 /** Like `agreement`, but reports conflicting facts in chronological order, since a crash may separate them. */
-function agreementOverTime(name: string, facts: SafetyProperty<RaftMessage>["deriveFacts"]): SafetyProperty {
-  const property = agreement<RaftMessage>(name, facts);
+function agreementOverTime(
+  anomaly: Anomaly,
+  facts: SafetyProperty<RaftMessage>["deriveFacts"],
+): SafetyProperty {
+  const property = agreement<RaftMessage>(anomaly, facts);
   const check: SafetyProperty["check"] = (fact, known) => {
     const [first] = known(fact.key);
     return property.check(fact, known) && `${describeFact(first as Fact)}, and later ${describeFact(fact)}.`;
@@ -37,7 +41,7 @@ export function electionSafety(): SafetyProperty {
     const how = type === "BecameLeader" ? "became the leader" : `sent ${type} as the leader`;
     return { key: term, value: node, text: `${node} ${how} of term ${term}` };
   });
-  return agreementOverTime("each term has at most one leader (invariant 1)", (action): Fact | undefined => {
+  return agreementOverTime(anomalies.splitBrain, (action): Fact | undefined => {
     if (action.kind !== "send" && action.kind !== "notify") return undefined;
     const { type } = action.message;
     const isLeaderMessage = type === "AppendEntries" || type === "InstallSnapshot" || type === "BecameLeader";
@@ -47,22 +51,19 @@ export function electionSafety(): SafetyProperty {
 
 /** A RequestVote counts as the candidate's vote for itself, and a granted reply as a vote for the recipient. */
 export function oneVotePerTerm(): SafetyProperty {
-  return agreementOverTime(
-    "a server votes for at most one candidate per term, even across crashes (invariant 6)",
-    (action): Fact | undefined => {
-      if (action.kind !== "send") return undefined;
-      const { node, to, message } = action;
-      const isVote = message.type === "RequestVoteReply" && message.voteGranted;
-      if (!isVote && message.type !== "RequestVote") return undefined;
-      const candidate = isVote ? to : node;
-      const verb = isVote ? `voted for ${to}` : "became a candidate, and so voted for itself,";
-      return {
-        key: `the vote of ${node} in term ${message.term}`,
-        value: candidate,
-        text: `${node} ${verb} in term ${message.term}`,
-      };
-    },
-  );
+  return agreementOverTime(anomalies.doubleVote, (action): Fact | undefined => {
+    if (action.kind !== "send") return undefined;
+    const { node, to, message } = action;
+    const isVote = message.type === "RequestVoteReply" && message.voteGranted;
+    if (!isVote && message.type !== "RequestVote") return undefined;
+    const candidate = isVote ? to : node;
+    const verb = isVote ? `voted for ${to}` : "became a candidate, and so voted for itself,";
+    return {
+      key: `the vote of ${node} in term ${message.term}`,
+      value: candidate,
+      text: `${node} ${verb} in term ${message.term}`,
+    };
+  });
 }
 
 /**
@@ -70,18 +71,15 @@ export function oneVotePerTerm(): SafetyProperty {
  * saved.
  */
 export function stateMachineSafety(): SafetyProperty {
-  return agreement<RaftMessage>(
-    "two servers never apply different commands at the same index (invariant 5)",
-    (action): Fact | undefined => {
-      if (action.kind === "request" && action.message.type === "Compact") {
-        const { node, message } = action;
-        const { lastIncludedIndex, data } = message;
-        const text = () => `after entry ${lastIncludedIndex}, the state of ${node} was ${quote(data)}`;
-        return { key: stateKey(lastIncludedIndex), value: data, text };
-      }
-      return action.kind === "notify" ? deriveAppliedFact(action.node, action.message) : undefined;
-    },
-  ) as SafetyProperty;
+  return agreement<RaftMessage>(anomalies.divergedState, (action): Fact | undefined => {
+    if (action.kind === "request" && action.message.type === "Compact") {
+      const { node, message } = action;
+      const { lastIncludedIndex, data } = message;
+      const text = () => `after entry ${lastIncludedIndex}, the state of ${node} was ${quote(data)}`;
+      return { key: stateKey(lastIncludedIndex), value: data, text };
+    }
+    return action.kind === "notify" ? deriveAppliedFact(action.node, action.message) : undefined;
+  }) as SafetyProperty;
 }
 
 const stateKey = (index: number) => `the state after entry ${index}`;
@@ -100,7 +98,7 @@ function deriveAppliedFact(node: NodeId, message: RaftMessage): Fact | undefined
     case "ApplyConfiguration": {
       const { index, members } = message;
       const text = () => `${node} applied the configuration ${members.join(", ")} at index ${index}`;
-      return { key: index, value: { members }, text };
+      return { key: index, value: { members: members.toSorted() }, text };
     }
     case "Restore": {
       const { lastIncludedIndex, data } = message;
@@ -120,7 +118,7 @@ function monotonicTerms(): SafetyProperty {
     return { key: node, value: term, text: `${node} sent ${type} for term ${term}` };
   });
   return {
-    name: "a server's term never decreases, even across crashes (invariant 7)",
+    ...labelProperty(anomalies.termRegression),
     deriveFacts(action): Fact | undefined {
       if (action.kind !== "send" && action.kind !== "notify") return undefined;
       const message = action.message as RaftMessage;
@@ -130,7 +128,10 @@ function monotonicTerms(): SafetyProperty {
     check(fact, known) {
       for (const before of known(fact.key)) {
         if ((before.value as number) > (fact.value as number))
-          return `${describeFact(before)}, and later ${describeFact(fact)}.`;
+          return {
+            anomaly: anomalies.termRegression.of(fact.key),
+            text: `${describeFact(before)}, and later ${describeFact(fact)}.`,
+          };
       }
       return undefined;
     },

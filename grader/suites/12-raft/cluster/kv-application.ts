@@ -113,7 +113,7 @@ export class KvApplication implements Application<RaftMessage, "next"> {
         this.refusals++;
         return this.#onRefused(ctx, report.request);
       case "Restore":
-        this.#state = new Map(Object.entries(report.data as { [key: string]: string }));
+        this.#state = new Map(Object.entries((report.data ?? {}) as { [key: string]: string }));
         this.lastApplied = report.lastIncludedIndex;
         this.#sinceSnapshot = 0;
         return;

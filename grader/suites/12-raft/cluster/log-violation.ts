@@ -1,22 +1,9 @@
+import type { Anomaly } from "#lib/sim";
 import type { Entry } from "#protocol/12-raft";
-
-/** The descriptions of the invariants that span the logs of all servers. */
-export const logInvariants = {
-  appendOnly: "a leader only appends to its log (invariant 2)",
-  matching: "logs that share an entry's index and term are identical through that entry (invariant 3)",
-  completeness: "every committed entry is in the logs of all later leaders (invariant 4)",
-  majority: "a committed entry is stored on a majority (invariant 4)",
-  kept: "a server never truncates a committed entry (invariant 4)",
-  order: "a server applies its log in order, without gaps or repeats (invariant 5)",
-  durable:
-    "a server's term, vote and entries are durable before it sends a message that depends on them (invariant 8)",
-} as const;
-
-export type LogInvariantKey = keyof typeof logInvariants;
 
 /** A violation of a log invariant. `about` lists keywords that select the relevant events for the failure trace. */
 export interface LogViolation {
-  readonly rule: LogInvariantKey;
+  readonly anomaly: Anomaly;
   readonly text: string;
   readonly about?: readonly string[];
 }

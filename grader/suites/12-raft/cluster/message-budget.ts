@@ -1,6 +1,7 @@
-import { app, type Invariant, type NodeId, type SimEvent } from "#lib/sim";
+import { app, type Invariant, type NodeId, type SimEvent, type Violation } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { RaftMessage } from "#protocol/12-raft";
+import { anomalies } from "../rules.ts";
 
 /** The traffic from one server to another. */
 interface LinkUsage {
@@ -39,12 +40,12 @@ export class MessageBudget {
 
   invariant(): Invariant {
     return {
-      name: "no server floods another (see batchEndIndex for the limits)",
+      anomaly: anomalies.amplification,
       onEvent: (event) => (event.inApp ? undefined : this.#observe(event)),
     };
   }
 
-  #observe({ node, kind, from, message, effects, ms }: SimEvent): string | undefined {
+  #observe({ node, kind, from, message, effects, ms }: SimEvent): Violation | undefined {
     if (kind === "message" && from !== undefined && from !== app)
       this.#onReceive(node, from, message as RaftMessage);
     for (const effect of effects) {
@@ -53,7 +54,8 @@ export class MessageBudget {
       }
       if (effect.effect !== "send" || effect.to === app) continue;
       const violation = this.#onSend(node, effect.to, effect.message as RaftMessage, ms);
-      if (violation !== undefined) return violation;
+      if (violation !== undefined)
+        return { anomaly: anomalies.amplification.of(node, effect.to), text: violation };
     }
     return undefined;
   }
@@ -72,25 +74,25 @@ export class MessageBudget {
     if (!isRequest(message)) {
       link.replies++;
       if (link.replies <= repliesPerRequest * link.requestsReceived + slack) return undefined;
-      return `By ${ms} ms, ${node} had sent ${to} ${link.replies} replies to only ${link.requestsReceived} requests.`;
+      return `by ${ms} ms, ${node} had sent ${to} ${link.replies} replies to only ${link.requestsReceived} requests.`;
     }
     link.requests++;
     const appended = this.#appended.get(node) ?? 0;
     const intervals = Math.ceil(ms / this.#heartbeatMs);
     if (link.requests > requestsPerUnit * (intervals + appended) + slack) {
-      return `By ${ms} ms, ${node} had sent ${to} ${link.requests} requests, ending with this ${message.type}. The limit is ${requestsPerUnit * (intervals + appended) + slack}: ${requestsPerUnit} for each of ${intervals} heartbeat intervals and ${appended} new entries, plus ${slack}.`;
+      return `by ${ms} ms, ${node} had sent ${to} ${link.requests} requests, ending with this ${message.type}. The limit is ${requestsPerUnit * (intervals + appended) + slack}: ${requestsPerUnit} for each of ${intervals} heartbeat intervals and ${appended} new entries, plus ${slack}.`;
     }
     const bytes = estimateSize(message);
     link.bytes += bytes;
     if (link.bytes > bytesPerUnit * (intervals + appended) + slackBytes) {
-      return `By ${ms} ms, ${node} had sent ${to} ${pluralize(link.bytes, "byte")} of requests, ending with this ${message.type} of ${pluralize(bytes, "byte")}. The limit is ${pluralize(bytesPerUnit * (intervals + appended) + slackBytes, "byte")}: ${bytesPerUnit} for each of ${intervals} heartbeat intervals and ${appended} new entries, plus ${pluralize(slackBytes, "byte")}.`;
+      return `by ${ms} ms, ${node} had sent ${to} ${pluralize(link.bytes, "byte")} of requests, ending with this ${message.type} of ${pluralize(bytes, "byte")}. The limit is ${pluralize(bytesPerUnit * (intervals + appended) + slackBytes, "byte")}: ${bytesPerUnit} for each of ${intervals} heartbeat intervals and ${appended} new entries, plus ${pluralize(slackBytes, "byte")}.`;
     }
     if (message.type !== "AppendEntries") return undefined;
     advanceTerm(link, message.term);
     const { entries, prevLogIndex } = message;
     link.resentEntries += Math.max(0, Math.min(entries.length, link.matchIndex - prevLogIndex));
     if (link.resentEntries <= appended + slack) return undefined;
-    return `By ${ms} ms, ${node} had sent ${to} ${link.resentEntries} entries that ${to} had already acknowledged. This AppendEntries starts at index ${prevLogIndex + 1}, although ${to} had acknowledged index ${link.matchIndex}. The limit is ${appended + slack}: one for each of ${appended} new entries, plus ${slack}.`;
+    return `by ${ms} ms, ${node} had sent ${to} ${link.resentEntries} entries that ${to} had already acknowledged. This AppendEntries starts at index ${prevLogIndex + 1}, although ${to} had acknowledged index ${link.matchIndex}. The limit is ${appended + slack}: one for each of ${appended} new entries, plus ${slack}.`;
   }
 
   #getLink(from: NodeId, to: NodeId): LinkUsage {

@@ -8,10 +8,11 @@ import {
   type Simulation,
 } from "#lib/sim";
 import type { Entry, RaftMessage } from "#protocol/12-raft";
+import { anomalies } from "../rules.ts";
 import { CommitTracker } from "./commit-tracker.ts";
 import { batchDelayMs } from "./config.ts";
 import { DurabilityChecker } from "./durability.ts";
-import { describeEntry, type LogViolation, logInvariants, traceFilter } from "./log-violation.ts";
+import { describeEntry, type LogViolation, traceFilter } from "./log-violation.ts";
 import { ServerMirror } from "./server-mirror.ts";
 
 export interface ObserverOptions {
@@ -50,13 +51,8 @@ export class ClusterObserver {
   /** Combines all log invariants into one, so that each event is processed only once. */
   invariant(): Invariant {
     return {
-      name: "the log invariants",
-      onEvent: (event, sim) => {
-        const violation = event.inApp ? undefined : this.#observe(event, sim);
-        if (!violation) return undefined;
-        const { rule, ...details } = violation;
-        return { ...details, invariant: logInvariants[rule] };
-      },
+      anomaly: anomalies.divergedLog,
+      onEvent: (event, sim) => (event.inApp ? undefined : this.#observe(event, sim)),
     };
   }
 
@@ -69,7 +65,7 @@ export class ClusterObserver {
       return undefined;
     }
     if (kind === "restart") server.gap = { sinceMs: ms, isFromRestart: true };
-    else if (isStateOverdue(server, ms)) return describeLostState(server);
+    else if (isStateOverdue(server, ms)) return describeMissingRestore(server);
     server.lastEventMs = ms;
     if (kind === "message") {
       server.onReceive(message as RaftMessage);
@@ -120,11 +116,11 @@ export class ClusterObserver {
     if (change.write === "append") return this.#onAppend(server, server.end - 1);
     if (change.write === "truncate" && leads !== undefined && change.index < end && end > server.first) {
       const text = `${id} leads term ${leads}, but it truncated entries ${change.index} to ${end - 1} from its own log.`;
-      return { rule: "appendOnly", text };
+      return { anomaly: anomalies.truncatedLeaderLog.of(id), text };
     }
     if (change.write === "dropHead" && change.index > 1 && change.index - 1 > this.lastCommitted) {
       const text = `${id} compacted its log through entry ${change.index - 1}, but no server has applied anything beyond entry ${this.lastCommitted}, so the rest may be uncommitted.`;
-      return { rule: "completeness", text };
+      return { anomaly: anomalies.lostEntries.of(id), text };
     }
     return undefined;
   }
@@ -139,14 +135,18 @@ export class ClusterObserver {
       return undefined;
     }
     if (!isEqual(seen.entry, entry)) {
-      const text = `Entry ${index} from term ${entry.term} is ${describeEntry(seen.entry)} in the log of ${seen.by}, but ${describeEntry(entry)} in the log of ${server.id}.`;
-      return { rule: "matching", text, ...traceFilter(seen.entry, entry) };
+      const text = `entry ${index} from term ${entry.term} is ${describeEntry(seen.entry)} in the log of ${seen.by}, but ${describeEntry(entry)} in the log of ${server.id}.`;
+      return {
+        anomaly: anomalies.divergedLog.of(seen.by, server.id),
+        text,
+        ...traceFilter(seen.entry, entry),
+      };
     }
     if (prevTerm === seen.prevTerm || prevTerm === undefined || seen.prevTerm === undefined) return undefined;
     const before = (term: number) => (index === 1 ? "no entry" : `an entry from term ${term}`);
     const earlierHolder = seen.by === server.id ? `earlier, ${seen.by} itself` : seen.by;
     const text = `${server.id} has entry ${index} from term ${entry.term}, ${describeEntry(entry)}, after ${before(prevTerm)}, but ${earlierHolder} had it after ${before(seen.prevTerm)}.`;
-    return { rule: "matching", text, ...traceFilter(seen.entry, entry) };
+    return { anomaly: anomalies.divergedLog.of(seen.by, server.id), text, ...traceFilter(seen.entry, entry) };
   }
 }
 
@@ -165,9 +165,9 @@ function isStateOverdue(server: ServerMirror, ms: number): boolean {
 }
 
 /** Describes a server that has discarded entries without restoring a snapshot in their place. */
-function describeLostState({ id, first, applied, gap }: ServerMirror): LogViolation {
-  const text = `${gap?.isFromRestart ? "After its restart" : `Since ${gap?.sinceMs} ms`}, the log of ${id} starts at index ${first}, but its application has ${applied === 0 ? "no state yet" : `only the state after entry ${applied}`}. ${first - applied === 2 ? `Entry ${applied + 1} is` : `Entries ${applied + 1} to ${first - 1} are`} lost.`;
-  return { rule: "order", text };
+function describeMissingRestore({ id, first, applied, gap }: ServerMirror): LogViolation {
+  const text = `${gap?.isFromRestart ? "after its restart" : `since ${gap?.sinceMs} ms`}, the log of ${id} starts at index ${first}, but its application has ${applied === 0 ? "no state yet" : `only the state after entry ${applied}`}. ${first - applied === 2 ? `Entry ${applied + 1} is` : `Entries ${applied + 1} to ${first - 1} are`} missing.`;
+  return { anomaly: anomalies.missingRestore.of(id), text };
 }
 
 function isEqual(a: Entry, b: Entry): boolean {

@@ -1,14 +1,12 @@
 import { faultKinds, scenario } from "#lib/nemesis";
 import type { NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/12-raft";
+import { anomalies } from "../rules.ts";
 import { serverIds } from "./config.ts";
 import { drawWorkload, RaftCluster } from "./raft-cluster.ts";
 import { type Script, type ScriptDriver, scripted } from "./script-driver.ts";
 
 const plan = (count: number) => ({ members: serverIds(count), isDurable: true, config: { preVote: true } });
-
-const stableLeader = "a leader that hears from a majority remains the leader of its term (invariant 10)";
-const stepsDown = "a leader that doesn't hear from a majority steps down (invariant 10)";
 
 /** Asserts that the leader keeps its term for `ms`. */
 function* assertStaysLeader(driver: ScriptDriver, leader: NodeId, ms: number, what: string): Script {
@@ -17,7 +15,11 @@ function* assertStaysLeader(driver: ScriptDriver, leader: NodeId, ms: number, wh
   const isOver = () => {
     const { leaderTerm: leads, term: currentTerm } = driver.mirror(leader);
     const now = leads === undefined ? `it has been deposed by term ${currentTerm}` : `it leads term ${leads}`;
-    driver.check(leads === term, stableLeader, `${leader} led term ${term}, and ${what}. But now ${now}.`);
+    driver.check(
+      leads === term,
+      anomalies.disruptedLeader.of(leader),
+      `${leader} led term ${term}, and ${what}. But now ${now}.`,
+    );
     return driver.sim.now >= untilMs;
   };
   yield [`${leader} leads for another ${ms} ms`, isOver];
@@ -32,7 +34,7 @@ function* assertStepsDown(driver: ScriptDriver, id: NodeId, what: string): Scrip
   yield* driver.sleep(50);
   driver.check(
     driver.store(id).refusals > refusals,
-    stepsDown,
+    anomalies.missedStepDown.of(id),
     `${id} was the leader, and ${what} for 1,000 ms. With electionMaxMs = 300 it must have stepped down by now, but it still accepts commands.`,
   );
 }

@@ -3,14 +3,12 @@ import { History } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent, Simulation } from "#lib/sim";
 import type { Exercise, RaftConfig, RaftMessage } from "#protocol/12-raft";
+import { anomalies } from "../rules.ts";
 import { config } from "./config.ts";
 import { messageInvariants } from "./invariants.ts";
 import { KvApplication, type MembershipChange, type StoreHistory, type Workload } from "./kv-application.ts";
 import { ClusterObserver } from "./observer.ts";
 import type { ServerMirror } from "./server-mirror.ts";
-
-export const livenessInvariant =
-  "once faults stop and a majority is connected, a leader is elected and its commands are committed and applied (invariant 10)";
 
 /** The number of run seeds that belong to each of the grader's base seeds. */
 const seedsPerBase = 1_000_000;
@@ -94,11 +92,9 @@ export class RaftCluster {
       invariants: [
         ...toInvariants(messageInvariants(), "messages"),
         this.observer.invariant(),
-        historyInvariant("client histories are linearizable (invariant 9)", () =>
-          linearizable(this.history.operations, kv),
-        ),
+        historyInvariant(anomalies.nonlinearizable, () => linearizable(this.history.operations, kv)),
       ],
-      eventually: { [livenessInvariant]: () => this.describeLag() ?? true },
+      eventually: [{ anomaly: anomalies.stalledCluster, check: () => this.describeLag() ?? true }],
       completed: () => this.completed,
       script: (sim, event) => {
         this.#isHealed ||= sim.now >= (this.#plan.faultsMs ?? 0);
@@ -136,11 +132,11 @@ export class RaftCluster {
       }
     }
     if (this.#goalIndex === Number.POSITIVE_INFINITY) {
-      return "The applications kept proposing commands after the faults ended, but none was committed and applied.";
+      return "the applications kept proposing commands after the faults ended, but none was committed and applied.";
     }
     const late = this.members.find((id) => this.store(id).lastApplied < this.#goalIndex);
     if (late === undefined) return undefined;
-    return `Entry ${this.#goalIndex} was committed after the faults ended, but the member ${late} has applied its log only through index ${this.store(late).lastApplied}.`;
+    return `entry ${this.#goalIndex} was committed after the faults ended, but the member ${late} has applied its log only through index ${this.store(late).lastApplied}.`;
   }
 
   /** Shuts down each server whose removal is committed, and keeps it down. */

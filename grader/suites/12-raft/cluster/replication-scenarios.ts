@@ -1,11 +1,10 @@
 import { canonical, type NodeId } from "#lib/sim";
+import { anomalies } from "../rules.ts";
 import { config, serverIds } from "./config.ts";
 import { type Script, type ScriptDriver, scripted } from "./script-driver.ts";
 
 const three = { members: serverIds(3), isDurable: false };
 const five = { members: serverIds(5), isDurable: false };
-const budget = "replicating a command stays within the message and byte budgets";
-const majority = "a committed entry is stored on a majority (invariant 4)";
 
 /** Starts counting the traffic between servers. */
 function countTraffic(driver: ScriptDriver): { appends: number; entries: number; bytes: number } {
@@ -58,15 +57,15 @@ export const replicationScenarios = {
       const allowed = "three per command and follower, plus five per heartbeat interval and follower";
       driver.check(
         appends <= maxAppends,
-        budget,
-        `The leader replicated ${workload}. AppendEntries sent: expected at most ${maxAppends} (${allowed}), got ${appends}.`,
+        anomalies.amplification.of(leader),
+        `the leader replicated ${workload}. AppendEntries sent: expected at most ${maxAppends} (${allowed}), got ${appends}.`,
       );
       const entries = counts.entries - before.entries;
       // Concurrent commands are exempt, because each may resend everything that a follower hasn't acknowledged yet.
       driver.check(
         concurrency > 1 || entries <= 40,
-        budget,
-        `The leader replicated ${workload}. Entries sent: expected at most 40 (20 would do), got ${entries}.`,
+        anomalies.needlessRetransmission.of(leader),
+        `the leader replicated ${workload}. Entries sent: expected at most 40 (20 would do), got ${entries}.`,
       );
     }
     const [fromMs, before] = [driver.sim.now, { ...counts }];
@@ -77,8 +76,8 @@ export const replicationScenarios = {
     const maxBytes = 2 * (2 * 2_200 + 300 * (3 + maxHeartbeatsIn(driver.sim.now - fromMs)));
     driver.check(
       bytes <= maxBytes,
-      budget,
-      `The leader replicated a command of 2,006 bytes to 2 followers, each of which may receive it twice. Bytes sent: expected at most ${maxBytes}, got ${bytes}.`,
+      anomalies.amplification.of(leader),
+      `the leader replicated a command of 2,006 bytes to 2 followers, each of which may receive it twice. Bytes sent: expected at most ${maxBytes}, got ${bytes}.`,
     );
     yield* driver.sleep(100);
     const beforeIdle = counts.appends;
@@ -87,8 +86,8 @@ export const replicationScenarios = {
     const maxIdle = 2 * maxHeartbeatsIn(1_000);
     driver.check(
       idle <= maxIdle,
-      budget,
-      `The leader was idle for a second. AppendEntries sent to its 2 followers: expected at most ${maxIdle} (five per heartbeat interval and follower), got ${idle}.`,
+      anomalies.amplification.of(leader),
+      `the leader was idle for a second. AppendEntries sent to its 2 followers: expected at most ${maxIdle} (five per heartbeat interval and follower), got ${idle}.`,
     );
   }),
   followerFailure: scripted("follower-failure", three, function* (driver): Script {
@@ -192,9 +191,6 @@ export const replicationScenarios = {
   }),
 };
 
-const boundedLatency =
-  "a client gets a response within 2 s if its server can reach a majority (invariant 10)";
-
 /** Partitions a different pair of servers in each round, and checks that the other three soon serve a client. */
 export const repartition = scripted(
   "repartition",
@@ -209,8 +205,8 @@ export const repartition = scripted(
       const leader = yield* driver.awaitLeader(driver.except(...away));
       yield* driver.replicate(leader, [leader]);
       const tookMs = driver.sim.now - fromMs;
-      const text = `After ${away.join(" and ")} were partitioned away, the other three servers took ${tookMs} ms to complete a command at their leader ${leader}.`;
-      driver.check(tookMs <= 2_000, boundedLatency, text);
+      const text = `after ${away.join(" and ")} were partitioned away, the other three servers took ${tookMs} ms to complete a command at their leader ${leader}. Expected at most 2,000 ms.`;
+      driver.check(tookMs <= 2_000, anomalies.stalledCluster.of(leader), text);
     }
     driver.heal();
     yield* verifyProgress(driver);
@@ -224,8 +220,8 @@ function* assertNothingApplied(driver: ScriptDriver, leader: NodeId): Script {
   const untilMs = driver.sim.now + 1_000;
   const isOver = () => {
     const now = driver.cluster.observer.lastCommitted;
-    const text = `Entry ${now} was applied although no server could reach a majority, not even the leader ${leader}.`;
-    driver.check(now === before, majority, text);
+    const text = `entry ${now} was applied although no server could reach a majority, not even the leader ${leader}.`;
+    driver.check(now === before, anomalies.prematureCommit.of(leader), text);
     return driver.sim.now >= untilMs;
   };
   yield ["1,000 ms pass without an entry being applied", isOver];

@@ -1,8 +1,9 @@
 import { type Scenario, scenario } from "#lib/nemesis";
-import { app, type NodeId, type SimEvent, type Simulation } from "#lib/sim";
+import { type Anomaly, app, type NodeId, type SimEvent, type Simulation } from "#lib/sim";
 import type { AppendEntries, Exercise, RaftMessage } from "#protocol/12-raft";
+import { anomalies } from "../rules.ts";
 import type { KvApplication, MembershipChange } from "./kv-application.ts";
-import { type ClusterPlan, livenessInvariant, RaftCluster } from "./raft-cluster.ts";
+import { type ClusterPlan, RaftCluster } from "./raft-cluster.ts";
 import type { ServerMirror } from "./server-mirror.ts";
 
 /** A condition that a script waits for: a description, and a predicate that is evaluated after every event. */
@@ -80,9 +81,9 @@ export class ScriptDriver {
     return this.cluster.store(id);
   }
 
-  /** Reports a violation of the named invariant unless the condition holds. */
-  check(holds: boolean, name: string, text: string): void {
-    if (!holds) this.sim.reportViolation(name, text);
+  /** Reports an anomaly unless the condition holds. */
+  check(holds: boolean, anomaly: Anomaly, text: string): void {
+    if (!holds) this.sim.reportViolation(anomaly, text);
   }
 
   /** Returns all servers except these. */
@@ -247,10 +248,13 @@ export function scripted(
       const driver = new ScriptDriver(raft, createScript);
       return {
         ...raft.build(),
-        eventually: {
-          [livenessInvariant]: () =>
-            driver.isOver || `Timed out after ${withinMs / 1000} s waiting until ${driver.condition?.[0]}.`,
-        },
+        eventually: [
+          {
+            anomaly: anomalies.stalledCluster,
+            check: () =>
+              driver.isOver || `timed out after ${withinMs / 1000} s waiting until ${driver.condition?.[0]}.`,
+          },
+        ],
         completed: () => (driver.isOver ? Math.max(1, raft.completed) : 0),
         script: (sim, event) => driver.onEvent(sim, event),
         shouldDrop: (from, to, message) => driver.shouldDrop(from, to, message as RaftMessage),

@@ -1,11 +1,11 @@
 import type { NodeId } from "#lib/sim";
+import { anomalies } from "../rules.ts";
 import { serverIds } from "./config.ts";
 import { verifyProgress } from "./replication-scenarios.ts";
 import { type Script, type ScriptDriver, scripted } from "./script-driver.ts";
 
 const snapshots = { thinkMs: 0, maxInFlight: 1, keyCount: 1, compactEvery: 3, changeEvery: 0 };
 const three = { members: serverIds(3), isDurable: true, workload: snapshots };
-const compacted = "compaction discards the entries that the snapshot covers (§7)";
 
 /** Keeps a server away until the others have compacted the entries that it is missing, so that it needs a snapshot. */
 function* catchUpBySnapshot(driver: ScriptDriver, isDown: boolean, rounds: number): Script {
@@ -41,7 +41,7 @@ export const snapshotScenarios = {
     for (const id of driver.cluster.ids) {
       const { entries, first } = driver.mirror(id);
       const text = `${id} received a Compact after every third of 18 commands, but its log still has ${entries.length} entries, starting at index ${first}.`;
-      driver.check(entries.length <= 6, compacted, text);
+      driver.check(entries.length <= 6, anomalies.uncompactedLog.of(id), text);
     }
     driver.crash(...driver.cluster.ids);
     driver.restart(...driver.cluster.ids);

@@ -1,6 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import type { PreVote, PreVoteReply, RequestVote, RequestVoteReply } from "#protocol/12-raft";
-import { maxBatchMs } from "../../../testkit/index.ts";
+import { fail, maxBatchMs } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import {
   compareLogs,
   describeLastEntry,
@@ -10,7 +11,7 @@ import {
   listIds,
   type WholeLog,
 } from "./logs.ts";
-import { fail, lagMs, self } from "./setup.ts";
+import { lagMs, self } from "./setup.ts";
 import type { LogVersion, ServerInput, ServerState } from "./state.ts";
 
 /** An election, or the rounds of PreVote for one term. */
@@ -33,7 +34,7 @@ export class CandidateRules {
   readonly #state: ServerState;
   /** The election timer was last reset between these two times. */
   #earliestReset = { atMs: 0, cause: "" };
-  #latestReset = { atMs: 0, cause: "" };
+  #latestReset = { atMs: 0, cause: "", isVote: false };
   /** The last time at which the timer may have been reset without starting a round of PreVote, as by a vote. */
   #extendedMs = 0;
 
@@ -49,9 +50,9 @@ export class CandidateRules {
   }
 
   /** Records that the server may have reset its election timer just now. */
-  allowReset(cause: string): void {
+  allowReset(cause: string, isVote = false): void {
     this.#extendedMs = this.#state.node.nowMs;
-    this.#latestReset = { atMs: this.#extendedMs, cause };
+    this.#latestReset = { atMs: this.#extendedMs, cause, isVote };
   }
 
   onSettled({ didResetTimer, atMs, from, message }: ServerInput): void {
@@ -70,7 +71,8 @@ export class CandidateRules {
     const elapsedMs = state.node.nowMs - atMs;
     if (elapsedMs <= electionMaxMs + lagMs + maxBatchMs || !this.#mustCampaign()) return;
     fail(
-      `Missed election timeout: ${self} ${cause} at ${atMs} ms, and has had no reason to reset its election timer since. Expected a new ${state.config.preVote ? "round of PreVote" : "election"} within electionMaxMs = ${electionMaxMs} ms, got none in ${elapsedMs} ms (invariant 10)`,
+      anomalies.missedTimeout.of(self),
+      `${self} ${cause} at ${atMs} ms, and has had no reason to reset its election timer since. Expected a new ${state.config.preVote ? "round of PreVote" : "election"} within electionMaxMs = ${electionMaxMs} ms, got none in ${elapsedMs} ms`,
     );
   }
 
@@ -90,7 +92,8 @@ export class CandidateRules {
     const { electionMinMs } = state.config;
     if (nowMs - atMs < electionMinMs) {
       fail(
-        `Premature election: ${self} ${cause}, and ${action} only ${nowMs - atMs} ms later. Expected it to wait at least electionMinMs = ${electionMinMs} ms`,
+        anomalies.prematureElection.of(self),
+        `${self} ${cause}, and ${action} only ${nowMs - atMs} ms later. Expected it to wait at least electionMinMs = ${electionMinMs} ms`,
       );
     }
     this.#earliestReset = { atMs: nowMs - maxBatchMs, cause: action };
@@ -102,17 +105,23 @@ export class CandidateRules {
     const state = this.#state;
     if (state.isLeading)
       fail(
+        anomalies.needlessElection.of(self),
         `${self} is the leader of term ${state.ownTerm?.term}, but it ${action}. Expected a leader to have no election timeout`,
       );
     if (state.ownTerm) state.ownTerm.isOver = true;
     if (!(term > state.minTerm && term <= state.maxTerm + 1)) {
-      const citation = term < state.sentTerm ? " (invariant 7)" : "";
+      const mistake =
+        term > state.minTerm || term <= state.sentTerm ? anomalies.wrongTerm : anomalies.ignoredTerm;
       fail(
-        `${self} ${action}, but it was in term ${term > state.minTerm ? state.maxTerm : state.minTerm}. Expected the next term${citation}`,
+        (term < state.sentTerm ? anomalies.termRegression : mistake).of(self),
+        `${self} ${action}, but it was in term ${term > state.minTerm ? state.maxTerm : state.minTerm}. Expected the next term`,
       );
     }
     if (log.configuration.members.length === 0)
-      fail(`${self} ${action}, but its configuration is empty. Expected it to wait until it is added`);
+      fail(
+        anomalies.needlessElection.of(self),
+        `${self} ${action}, but its configuration is empty. Expected it to wait until it is added`,
+      );
     return {
       term,
       log,
@@ -137,7 +146,8 @@ export class CandidateRules {
       if (!isMajority(members, (id) => granters.includes(id))) {
         const since = state.contact ? " and since it last heard from a leader" : "";
         fail(
-          `Disruptive election: ${self} ${action}, with pre-votes for that term from only ${listIds(granters)} in this round${since}. Expected it to wait for a majority of ${listIds(members)}`,
+          anomalies.disruptiveElection.of(...new Set([self, ...granters])),
+          `${self} ${action}, with pre-votes for that term from only ${listIds(granters)} in this round${since}. Expected it to wait for a majority of ${listIds(members)}`,
         );
       }
     }
@@ -159,14 +169,19 @@ export class CandidateRules {
     const { type, term } = request;
     const log = state.logs.findLast(({ entries }) => compareLogs(request, getLastEntry(entries)) === 0);
     if (!log) {
+      const isOverstated = state.logs.every(({ entries }) => compareLogs(request, getLastEntry(entries)) > 0);
       fail(
+        (isOverstated && type === "RequestVote" ? anomalies.overstatedLog : anomalies.wrongLastEntry).of(
+          self,
+        ),
         `${self}'s log ${describeLastEntry(getLastEntry(state.log.entries))}. Expected its ${type} to say so, got lastLogIndex ${request.lastLogIndex} and lastLogTerm ${request.lastLogTerm}`,
       );
     }
     const poll = type === "PreVote" ? this.#continuePreVote(term, log) : this.#continueElection(term, log);
     const { members } = poll.log.configuration;
-    if (to === self || !members.includes(to))
+    if (to === self || (!members.includes(to) && state.setup.gradesMinorRules))
       fail(
+        (to === self ? anomalies.misdirectedMessage : anomalies.requestToNonMember).of(self, to),
         `${self} sent ${type} to ${to}. Expected it to ask only the other members of its latest configuration, ${listIds(members)}`,
       );
     poll.lastAskedMs = state.node.nowMs;
@@ -175,6 +190,7 @@ export class CandidateRules {
     const listMissing = () => members.filter((id) => id !== self && !poll.asked.has(id));
     state.expectSoon(
       () => listMissing().length === 0 || state.maxTerm > term || state.mayBeLeading,
+      anomalies.omittedMember.of(self),
       () =>
         `${self}'s configuration is ${listIds(members)}. Expected it to send every other member ${type} for term ${term}, but it left out ${listIds(listMissing())}`,
     );
@@ -187,12 +203,15 @@ export class CandidateRules {
   #continuePreVote(term: number, log: LogVersion): Poll {
     const action = `sent PreVote for term ${term}`;
     if (!this.#state.config.preVote)
-      fail(`${self} ${action}, but config.preVote is false. Expected RequestVote`);
+      fail(
+        anomalies.wrongPreVote.of(self),
+        `${self} ${action}, but config.preVote is false. Expected RequestVote`,
+      );
     const open = this.#getOpenPreVote(term);
     const fresh = this.#startPoll(term, action, log);
     // A new round for the same term looks just like a retransmission.
     if (!open) this.#checkTimerExpired(action);
-    this.#latestReset = { atMs: fresh.lastAskedMs, cause: action };
+    this.#latestReset = { atMs: fresh.lastAskedMs, cause: action, isVote: false };
     if (open) this.#discardOldGrants(open);
     this.preVote =
       open?.log.entries === log.entries ? open : { ...fresh, grants: open?.grants ?? fresh.grants };
@@ -221,8 +240,9 @@ export class CandidateRules {
       state.cluster.rivalTerms.some((rival) => rival.term === term);
     state.expectSoon(
       () => !isMajority(members, hasVoted) || state.ownTerm?.term === term || mayHaveGivenUp(),
+      anomalies.missedQuorum.of(self),
       () =>
-        `${self} has the votes of ${listIds(members.filter(hasVoted))} in term ${term}, which are a majority of ${listIds(members)}. Expected it to become the leader, but it didn't (invariant 10)`,
+        `${self} has the votes of ${listIds(members.filter(hasVoted))} in term ${term}, which are a majority of ${listIds(members)}. Expected it to become the leader, but it didn't`,
     );
   }
 
@@ -240,9 +260,10 @@ export class CandidateRules {
         state.maxTerm >= term ||
         state.maybeContactMs >= askedMs - lagMs ||
         this.#latestReset.atMs > askedMs ||
-        this.#latestReset.cause.startsWith("voted"),
+        this.#latestReset.isVote,
+      anomalies.missedQuorum.of(self),
       () =>
-        `${self} has pre-votes for term ${term} from ${listIds(members.filter(hasGranted))}, which are a majority of ${listIds(members)}. Expected it to start the election, but it didn't (invariant 10)`,
+        `${self} has pre-votes for term ${term} from ${listIds(members.filter(hasGranted))}, which are a majority of ${listIds(members)}. Expected it to start the election, but it didn't`,
     );
   }
 
@@ -256,17 +277,22 @@ export class CandidateRules {
     const election = isNew && soleLog ? this.#startElection(term, soleLog) : this.election;
     const summary = `${self} is acting as the leader of term ${term}`;
     if (election?.term !== term)
-      fail(`${summary}, but it hasn't asked for votes in that term since it started (invariant 1)`);
+      fail(
+        anomalies.unelectedLeader.of(self),
+        `${summary}, but it hasn't asked for votes in that term since it started`,
+      );
     const { members } = election.log.configuration;
     const voters = members.filter((id) => id === self || election.grants.has(id));
     if (!isMajority(members, (id) => voters.includes(id))) {
       fail(
-        `Split brain: ${summary}, with votes in that term from only ${listIds(voters)}. Expected it to wait for a majority of ${listIds(members)} (invariant 1)`,
+        anomalies.splitBrain.of(...new Set([self, ...voters])),
+        `${summary}, with votes in that term from only ${listIds(voters)}. Expected it to wait for a majority of ${listIds(members)}`,
       );
     }
     if (state.contact?.term === term)
       fail(
-        `${summary}, but it has already accepted another leader of that term. Expected it to have stopped being a candidate (invariant 1)`,
+        anomalies.unconcededElection.of(self),
+        `${summary}, but it has already accepted another leader of that term. Expected it to have stopped being a candidate`,
       );
     this.preVote = undefined;
     return election.log.entries;

@@ -1,13 +1,15 @@
 import { app, type Effect, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { RaftMessage } from "#protocol/12-raft";
+import { fail } from "../../../testkit/index.ts";
 import { readSenderTerm } from "../cluster/invariants.ts";
+import { anomalies } from "../rules.ts";
 import { ApplicationRules } from "./application.ts";
 import { CandidateRules } from "./candidate.ts";
 import { DiskRules } from "./disk.ts";
 import { FollowerRules } from "./follower.ts";
 import { LeaderRules } from "./leader.ts";
-import { fail, self } from "./setup.ts";
+import { self } from "./setup.ts";
 import type { ServerState } from "./state.ts";
 import { VoterRules } from "./voter.ts";
 
@@ -64,6 +66,7 @@ export class RaftContract {
     leader.update();
     state.expectSoon(
       () => leader.isAnnounced,
+      anomalies.missingBecameLeader.of(self),
       () =>
         `${self} won the election for term ${term}. Expected it to send its application BecameLeader, but it didn't`,
     );
@@ -122,6 +125,7 @@ export class RaftContract {
     this.update();
     if (reportTypes.includes(message?.type) !== (to === app))
       fail(
+        anomalies.misdirectedMessage.of(self),
         `${self} sent ${formatValue(message)} to ${to === app ? "its application" : to}. Expected reports to go to the application, and RPCs to other servers`,
       );
     const term = readSenderTerm(message);
@@ -138,8 +142,11 @@ export class RaftContract {
 
   #onBecameLeader(term: number): void {
     const leader = this.#getLeader(term);
-    if (leader.isAnnounced)
-      fail(`${self} sent BecameLeader for term ${term} twice. Expected it once per election won`);
+    if (leader.isAnnounced && this.#state.setup.gradesMinorRules)
+      fail(
+        anomalies.repeatedBecameLeader.of(self),
+        `${self} sent BecameLeader for term ${term} twice. Expected it once per election won`,
+      );
     leader.isAnnounced = true;
     this.#voter.castVote(term, self);
   }
@@ -149,7 +156,7 @@ export class RaftContract {
       case "RequestVote":
         return this.#voter.castVote(message.term, self);
       case "RequestVoteReply":
-        if (message.voteGranted) this.candidate.allowReset(`voted for ${to}`);
+        if (message.voteGranted) this.candidate.allowReset(`voted for ${to}`, true);
         return this.#voter.onVoteReply(to, message);
       case "PreVoteReply":
         return this.#voter.onPreVoteReply(to, message);

@@ -1,9 +1,11 @@
 import { canonical, type DiskWrite, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { AppendEntries, Entry, RaftMessage } from "#protocol/12-raft";
+import { fail } from "../../../testkit/index.ts";
 import { readSenderTerm } from "../cluster/invariants.ts";
+import { anomalies } from "../rules.ts";
 import { describeLog, describeRange, getTerm } from "./logs.ts";
-import { fail, lagMs, self } from "./setup.ts";
+import { lagMs, self } from "./setup.ts";
 import type { ServerInput, ServerState } from "./state.ts";
 
 /**
@@ -30,6 +32,8 @@ export class DiskRules {
     const term = readSenderTerm(message) ?? 0;
     if (term > maxTerm) this.#offer(`term ${term}`);
     if (message.type === "RequestVote") this.#offer(`vote ${from} ${term}`);
+    // Any leader's snapshot is committed, so using one that isn't needed loses nothing.
+    if (message.type === "InstallSnapshot") this.#snapshots.add(message.snapshot.lastIncludedIndex);
     let index = 0;
     if (
       message.type === "InstallSnapshot" &&
@@ -70,12 +74,14 @@ export class DiskRules {
       this.#isUnsaved(`term ${term}`)
     ) {
       fail(
-        `Term not durable: ${self} sent ${message.type} for term ${term}, but it has persisted nothing since it learned of that term. Expected a write and a sync first, or a crash could make it forget the term (invariant 8)`,
+        anomalies.termNotDurable.of(self),
+        `${self} sent ${message.type} for term ${term}, but it has persisted nothing since it learned of that term. Expected a write and a sync first, or a crash could make it forget the term`,
       );
     }
     if (message.type === "RequestVoteReply" && message.voteGranted && this.#isUnsaved(`vote ${to} ${term}`)) {
       fail(
-        `Vote not durable: ${self} voted for ${to} in term ${term}, but it has persisted nothing since the request arrived. Expected a write and a sync first, or a crash could make it forget the vote (invariant 8)`,
+        anomalies.voteNotDurable.of(self, to),
+        `${self} voted for ${to} in term ${term}, but it has persisted nothing since the request arrived. Expected a write and a sync first, or a crash could make it forget the vote`,
       );
     }
     if (message.type === "Restore") this.#checkSnapshotSaved(message.lastIncludedIndex, "sent Restore");
@@ -106,11 +112,12 @@ export class DiskRules {
     if (!state.setup.checksDiskUse || isSaveOwed) return;
     const { nowMs } = state.node;
     const last = state.recent.at(-1);
-    const cause = last ? `After ${last.message.type} from ${last.from}` : "On a timer";
+    const cause = last ? `after ${last.message.type} from ${last.from}` : "on a timer";
     state.expectSoon(
       () => state.changedMs >= nowMs - lagMs,
+      anomalies.needlessDiskAccess.of(self),
       () =>
-        `Needless disk I/O: ${cause}, ${self} ${verb} its disk at ${nowMs} ms, although its term, vote and log were unchanged. Expected no disk access`,
+        `${cause}, ${self} ${verb} its disk at ${nowMs} ms, although its term, vote and log were unchanged. Expected no disk access`,
     );
   }
 
@@ -127,16 +134,22 @@ export class DiskRules {
     const { entries, base } = state.log;
     const index = entries.length + 1;
     if (!this.#startsAtOne)
-      fail(`${self} appended an entry at index 0. Expected its log to start at index 1`);
+      fail(
+        anomalies.misplacedLog.of(self),
+        `${self} appended an entry at index 0. Expected its log to start at index 1`,
+      );
     const isFromLeader = this.#listRequestsFor(index).some(({ entry: sent, request }) => {
       const termBefore = request.entries[index - request.prevLogIndex - 2]?.term ?? request.prevLogTerm;
       return getTerm(entries, index - 1) === termBefore && canonical(sent) === canonical(entry);
     });
     if (!isFromLeader) {
       const isRivalTerm = state.cluster.rivalTerms.some(({ term }) => term === entry?.term);
-      if (isRivalTerm || !(entry?.term >= state.minTerm)) {
+      // A leader that merely ignores a higher term corrupts nothing, and its own rules report that.
+      const minTerm = entry?.term === state.ownTerm?.term ? state.sentTerm : state.minTerm;
+      if (isRivalTerm || !(entry?.term >= minTerm)) {
         fail(
-          `Diverged log: ${self} has ${describeLog(entries)}, and appended ${formatValue(entry)} at index ${index}. Expected it to append only what a current leader sent for that index, after the same entry as in the leader's log (invariant 3)`,
+          anomalies.divergedLog.of(self),
+          `${self} has ${describeLog(entries)}, and appended ${formatValue(entry)} at index ${index}. Expected it to append only what a current leader sent for that index, after the same entry as in the leader's log`,
         );
       }
       this.#onOwnEntry(index, entry);
@@ -161,7 +174,8 @@ export class DiskRules {
       );
       if (snapshot === undefined) {
         fail(
-          `Lost entries: ${self} has ${describeLog(entries)}, and truncated ${describeRange(index, entries.length)}. Expected it to keep them, because nothing from a current leader conflicts with entry ${index} (invariant ${state.isLeading ? 2 : 4})`,
+          (state.isLeading ? anomalies.truncatedLeaderLog : anomalies.lostEntries).of(self),
+          `${self} has ${describeLog(entries)}, and truncated ${describeRange(index, entries.length)}. Expected it to keep them, because nothing from a current leader conflicts with entry ${index}`,
         );
       }
       const isAnySaved = [...this.#snapshots].some(
@@ -181,16 +195,18 @@ export class DiskRules {
     if (last <= base) return;
     const { committed } = state.cluster;
     const action = `discarded its log through entry ${last}`;
-    if (!this.#snapshots.has(last) || last > committed.length) {
+    if (![...this.#snapshots].some((end) => end >= last) || last > committed.length) {
       fail(
-        `Lost entries: ${self} ${action}. Expected it to discard exactly what a snapshot of committed entries covers, but it has no such snapshot that ends there (invariant 5)`,
+        anomalies.lostEntries.of(self),
+        `${self} ${action}. Expected it to discard only what a snapshot of committed entries covers, but it has no such snapshot`,
       );
     }
     this.#checkSnapshotSaved(last, action);
     const isMatch = getTerm(entries, last) === getTerm(committed, last);
     if (!isMatch && entries.length > last) {
       fail(
-        `Diverged log: ${self} ${action}, which is from term ${getTerm(entries, last)} in its log and from term ${getTerm(committed, last)} in the snapshot. Expected it to have discarded ${describeRange(last + 1, entries.length)} first, but it kept them (invariant 3)`,
+        anomalies.divergedLog.of(self),
+        `${self} ${action}, which is from term ${getTerm(entries, last)} in its log and from term ${getTerm(committed, last)} in the snapshot. Expected it to have discarded ${describeRange(last + 1, entries.length)} first, but it kept them`,
       );
     }
     state.changedMs = state.node.nowMs;
@@ -201,7 +217,8 @@ export class DiskRules {
   #checkSnapshotSaved(last: number, action: string): void {
     if (!this.#isUnsaved(`snapshot ${last}`)) return;
     fail(
-      `Snapshot not durable: ${self} ${action}, but it has persisted nothing since it got the snapshot through entry ${last}. Expected it to write and sync the snapshot first (invariant 8)`,
+      anomalies.snapshotNotDurable.of(self),
+      `${self} ${action}, but it has persisted nothing since it got the snapshot through entry ${last}. Expected it to write and sync the snapshot first`,
     );
   }
 

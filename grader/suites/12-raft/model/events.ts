@@ -1,11 +1,12 @@
 import { app, type NodeId } from "#lib/sim";
 import type { RaftMessage } from "#protocol/12-raft";
-import { type Choices, drawJson, type ModelEvent, type NodeDriver } from "../../../testkit/index.ts";
+import { type Choices, drawJson, fail, type ModelEvent, type NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import type { RaftContract } from "./contract.ts";
 import { compareLogs, getLastEntry, getTerm } from "./logs.ts";
 import type { RivalTerm } from "./peers.ts";
 import type { RivalActions } from "./rivals.ts";
-import { fail, lagMs, self } from "./setup.ts";
+import { lagMs, self } from "./setup.ts";
 import type { ServerState } from "./state.ts";
 
 /** The factors by which a test favors the events that keep the server in one role. */
@@ -56,7 +57,11 @@ export class RaftEvents {
         () => rivals.sendSnapshot(this.#pickRival()),
         hasRival,
       ),
-      timeOut: event(1.5 * campaign, () => this.timeOut(), isNotLeader),
+      timeOut: event(
+        1.5 * campaign,
+        () => (has.membership && this.#random.chance(0.5) ? this.pollMinority() : this.timeOut()),
+        isNotLeader,
+      ),
       loseElection: event(0.6 * campaign, () => this.loseElection(), isNotLeader),
       becomeLeader: event(1 + 2 * lead, () => this.becomeLeader(), isNotLeader),
       exchange: event(
@@ -120,6 +125,19 @@ export class RaftEvents {
     for (const before = getAskedMs(); getAskedMs() === before && node.nowMs < untilMs; )
       node.advance(Math.max(0, Math.min(untilMs, node.harness.nextTimerMs) - node.nowMs));
     this.#contract.update();
+  }
+
+  /**
+   * Lets the server time out, and hear from any non-members that it asks and from one member too few. That is enough
+   * only for a server with the wrong configuration.
+   */
+  pollMinority(): void {
+    this.timeOut();
+    const { members } = this.#state;
+    const asked = [...(this.#contract.candidate.election?.asked ?? [])];
+    const count = Math.floor(members.length / 2) - Number(members.includes(self));
+    const minority = asked.filter((id) => members.includes(id)).slice(0, Math.max(0, count));
+    for (const id of asked) if (!members.includes(id) || minority.includes(id)) this.exchange(id);
   }
 
   /** Lets the server time out, and by default lets it through its round of PreVote, if it has one. */
@@ -197,8 +215,9 @@ export class RaftEvents {
         (id) =>
           id !== self && getTerm(state.cluster.getPeer(id).log, log.length) !== getTerm(log, log.length),
       );
-    // This is enough to back up and then advance by a single entry per round trip.
-    const limitMs = 4 * state.config.heartbeatMs + 4 * lagMs * log.length;
+    // This is enough to back up and then advance by a single entry per round trip, or per heartbeat if a delay is no fault.
+    const heartbeatCount = 4 + (state.setup.gradesFlowControl ? 0 : 2 * Math.min(log.length, 150));
+    const limitMs = heartbeatCount * state.config.heartbeatMs + 4 * lagMs * log.length;
     const { inFlight } = this.#node.network;
     this.#node.runHealthy(
       limitMs,
@@ -208,7 +227,8 @@ export class RaftEvents {
     const lagging = findLagging();
     if (lagging === undefined || !state.isLeading || this.#contract.leader !== leader) return;
     fail(
-      `Stalled replication: ${self} leads term ${leader.term}, and the network has delivered every message for ${limitMs} ms. Expected ${lagging} to have its log through entry ${log.length} by now, but it doesn't (invariant 10)`,
+      anomalies.stalledReplication.of(self, lagging),
+      `${self} leads term ${leader.term}, and the network has delivered every message for ${limitMs} ms. Expected ${lagging} to have its log through entry ${log.length} by now, but it doesn't`,
     );
   }
 

@@ -5,10 +5,11 @@ import type {
   InstallSnapshot,
   InstallSnapshotReply,
 } from "#protocol/12-raft";
+import { anomalies } from "../rules.ts";
 import { describeAppend, describeLog, findTermStart, getEndIndex, getTerm } from "./logs.ts";
 import { self } from "./setup.ts";
 import type { ServerInput, ServerState } from "./state.ts";
-import { matchReply } from "./voter.ts";
+import { matchReply, type ReplyProblem } from "./voter.ts";
 
 type LeaderRequest = ServerInput<AppendEntries | InstallSnapshot>;
 
@@ -27,6 +28,7 @@ export class FollowerRules {
     // A server that batches its acknowledgments may drop those that a new term has made pointless.
     state.expectSoon(
       () => request.isAnswered || (!isStale && state.maxTerm > message.term),
+      anomalies.missingReply.of(self, from),
       () => `${from} sent ${self} ${describeRequest(message)}. Expected a reply, got none`,
     );
     if (isStale) return;
@@ -55,7 +57,10 @@ export class FollowerRules {
     matchReply(requests, `${to} an InstallSnapshotReply`, ({ message }) =>
       message.term < reply.term
         ? undefined
-        : `${to} sent ${self} ${describeRequest(message)}. Expected matchIndex ${message.snapshot.lastIncludedIndex}, got 0`,
+        : [
+            anomalies.needlessRejection.of(self, to),
+            `${to} sent ${self} ${describeRequest(message)}. Expected matchIndex ${message.snapshot.lastIncludedIndex}, got 0`,
+          ],
     );
   }
 
@@ -82,54 +87,93 @@ export class FollowerRules {
   #findSuccessProblem(
     { from, message }: LeaderRequest,
     reply: AppendEntriesReply | InstallSnapshotReply,
-  ): string | undefined {
+  ): ReplyProblem | undefined {
     const state = this.#state;
     const { index, term } = getLastVerified(message);
     const summarize = () => `${from} sent ${self} ${describeRequest(message)}`;
     if (message.term !== reply.term)
-      return `${summarize()}, and ${self} acknowledged it in term ${reply.term}. Expected it to accept only a request from its current term (invariant 4)`;
+      return [
+        anomalies.staleLeader.of(self, from),
+        `${summarize()}, and ${self} acknowledged it in term ${reply.term}. Expected it to accept only a request from its current term`,
+      ];
     const hasEntry = (log: typeof state.log) => getTerm(log.entries, index) === term;
     const isInstalling = message.type === "InstallSnapshot" && state.applied >= index;
     if (!state.logs.some(hasEntry) && !isInstalling) {
-      return `False acknowledgment: ${summarize()}, and ${self} reported success. Expected its log to have entry ${index} from term ${term}, but it has ${describeLog(state.log.entries)} (invariant 3)`;
+      return [
+        anomalies.falseAck.of(self, from),
+        `${summarize()}, and ${self} reported success. Expected its log to have entry ${index} from term ${term}, but it has ${describeLog(state.log.entries)}`,
+      ];
     }
-    if (reply.matchIndex !== index) {
-      const citation = reply.matchIndex > index ? " (invariant 3)" : "";
-      return `${summarize()}, which verifies the log through entry ${index}. Expected matchIndex ${index}, got ${reply.matchIndex}${citation}`;
-    }
-    const isAtRisk = message.type === "AppendEntries" && index > state.durableIndex && hasEntry(state.log);
+    const { matchIndex } = reply;
+    const anomaly = matchIndex === index ? undefined : this.#classifyMatchIndex(reply, index);
+    if (anomaly)
+      return [
+        anomaly.of(self, from),
+        `${summarize()}, which verifies the log through entry ${index}. Expected matchIndex ${index}, got ${matchIndex}`,
+      ];
+    const isAtRisk =
+      message.type === "AppendEntries" && matchIndex > state.durableIndex && hasEntry(state.log);
     if (state.setup.has.persistence && isAtRisk && state.maxTerm === reply.term) {
-      return `Entries not durable: ${self} acknowledged the entries through index ${index} to ${from}, but its log is durable only through index ${state.durableIndex}. Expected a sync first (invariant 8)`;
+      return [
+        anomalies.entriesNotDurable.of(self, from),
+        `${self} acknowledged the entries through index ${matchIndex} to ${from}, but its log is durable only through index ${state.durableIndex}. Expected a sync first`,
+      ];
     }
     return undefined;
   }
 
-  #findRejectionProblem(request: ServerInput<AppendEntries>, reply: AppendEntriesReply): string | undefined {
+  /** Judges an acknowledgment of some index other than the one that its request verified. */
+  #classifyMatchIndex(
+    { term, matchIndex }: AppendEntriesReply | InstallSnapshotReply,
+    verifiedIndex: number,
+  ) {
+    const { cluster, logs, setup } = this.#state;
+    if (!(matchIndex > verifiedIndex)) return anomalies.malformedMessage;
+    const leaderLog = cluster.rivalTerms.find((rival) => rival.term === term)?.log ?? [];
+    const leaderTerm = getTerm(leaderLog, matchIndex);
+    const isTrue =
+      leaderTerm !== undefined && logs.some(({ entries }) => getTerm(entries, matchIndex) === leaderTerm);
+    if (!isTrue) return anomalies.falseAck;
+    return setup.gradesMinorRules ? anomalies.inexactAck : undefined;
+  }
+
+  #findRejectionProblem(
+    request: ServerInput<AppendEntries>,
+    reply: AppendEntriesReply,
+  ): ReplyProblem | undefined {
     const state = this.#state;
     const { from, message, minCommit } = request;
     const { prevLogIndex, prevLogTerm } = message;
     const { hintIndex } = reply;
     const summarize = () =>
       `${self} has ${describeLog(state.log.entries)}, and rejected ${from}'s ${describeAppend(message)}`;
-    if (reply.matchIndex !== 0) return `${summarize()}. Expected matchIndex 0, got ${reply.matchIndex}`;
     if (reply.term > message.term) return undefined;
     if (reply.term < message.term)
-      return `${summarize()}. Expected it to adopt that term, but its reply carries term ${reply.term}`;
+      return [
+        anomalies.ignoredTerm.of(self, from),
+        `${summarize()}. Expected it to adopt that term, but its reply carries term ${reply.term}`,
+      ];
     const isUnsure = state.mayLogBeChanging(request);
     if (!isUnsure && state.logs.every(({ entries }) => getTerm(entries, prevLogIndex) === prevLogTerm)) {
       const compacted = state.log.base > 0 ? ` Its snapshot ends at entry ${state.log.base}.` : "";
-      return `${summarize()}.${compacted} Expected success, because the request passes the consistency check (invariant 10)`;
+      return [
+        anomalies.needlessRejection.of(self, from),
+        `${summarize()}.${compacted} Expected success, because the request passes the consistency check`,
+      ];
     }
     const starts = state.logs.map(({ entries }) =>
       findTermStart(entries, Math.min(prevLogIndex, entries.length)),
     );
     const minHint = isUnsure ? 0 : Math.min(minCommit, ...starts);
-    if (Number.isInteger(hintIndex) && hintIndex >= minHint && hintIndex < prevLogIndex) return undefined;
-    const reason =
-      hintIndex >= 0 && hintIndex < minHint
-        ? ", which would make the leader resend committed entries from earlier terms"
-        : "";
-    return `Bad hint: ${summarize()}. Expected a hintIndex from ${minHint} to ${prevLogIndex - 1}, got ${hintIndex}${reason}`;
+    const describeHint = () =>
+      `${summarize()}. Expected a hintIndex from ${minHint} to ${prevLogIndex - 1}, got ${hintIndex}`;
+    if (!(Number.isInteger(hintIndex) && hintIndex >= 0 && hintIndex < prevLogIndex))
+      return [anomalies.badHint.of(self, from), describeHint()];
+    if (hintIndex >= minHint || !state.setup.gradesMinorRules) return undefined;
+    return [
+      anomalies.overshootingHint.of(self, from),
+      `${describeHint()}, which would make the leader resend committed entries from earlier terms`,
+    ];
   }
 }
 

@@ -5,25 +5,26 @@ import { createMany, largeCount, vary } from "../../../testkit/index.ts";
 import type { RaftServerModel } from "./server.ts";
 
 /** Has a peer lead and append many commands, after a change of membership if there are any. */
-function leadWithLongLog({ rivals, state }: RaftServerModel, share: number) {
+function leadWithLongLog({ rivals, state }: RaftServerModel) {
   const rival = rivals.takeOver();
   if (!rival) return undefined;
-  rivals.extendLog(rival, share);
+  rivals.commitNoOps(rival, 1);
   const { term } = rival;
   if (state.setup.has.membership) rivals.changeMembers(rival, "n20");
   rival.log.push(...createMany((i) => ({ type: "Command", term, command: vary(`c${i}`) }) as const));
-  rivals.replicate(rival, share);
+  rivals.replicate(rival, 1);
   return rival;
 }
 
 /** Has the server store and apply a long log at once, recover it if it can crash, and then lead. */
 export function inheritLongLog(model: RaftServerModel): void {
   const { actions, rivals, state } = model;
-  const rival = leadWithLongLog(model, 1);
+  const rival = leadWithLongLog(model);
   if (!rival) return;
   rivals.sendLog(rival);
   actions.pause();
   if (model.canCrash) state.node.crash();
+  if (state.setup.has.membership) actions.pollMinority();
   actions.becomeLeader();
   actions.commitCommand();
 }

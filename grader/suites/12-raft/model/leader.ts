@@ -1,7 +1,8 @@
 import { canonical, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { AppendEntries, Entry, InstallSnapshot } from "#protocol/12-raft";
-import { assertEqual } from "../../../testkit/index.ts";
+import { assertEqual, fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import {
   describeAppend,
   describeLog,
@@ -10,10 +11,11 @@ import {
   getEndIndex,
   getTerm,
   listIds,
+  sortMembers,
   type WholeLog,
 } from "./logs.ts";
 import { FollowerProgress, type FollowerReply } from "./progress.ts";
-import { fail, lagMs, self } from "./setup.ts";
+import { lagMs, self } from "./setup.ts";
 import type { OwnTerm, ServerInput, ServerState } from "./state.ts";
 
 /** The rules for a term that the server has won: what it sends, what it commits, and when it steps down. */
@@ -74,12 +76,14 @@ export class LeaderRules implements OwnTerm {
       const known = this.log[index - 1];
       if (known === entry || canonical(known) === canonical(entry)) return;
       fail(
-        `Diverged log: entry ${index} in the log of ${self}, the leader of term ${this.term}, is ${formatValue(known)}. Expected it to send or store the same entry there, got ${formatValue(entry)} (invariant 3)`,
+        anomalies.divergedLog.of(self),
+        `entry ${index} in the log of ${self}, the leader of term ${this.term}, is ${formatValue(known)}. Expected it to send or store the same entry there, got ${formatValue(entry)}`,
       );
     }
     if (entry?.term !== this.term)
       fail(
-        `${self} leads term ${this.term}. Expected its new entry ${index} to be from that term, got ${formatValue(entry)} (invariant 3)`,
+        anomalies.divergedLog.of(self),
+        `${self} leads term ${this.term}. Expected its new entry ${index} to be from that term, got ${formatValue(entry)}`,
       );
     this.#onNewEntry(entry);
     if ("members" in entry) {
@@ -93,72 +97,87 @@ export class LeaderRules implements OwnTerm {
 
   onRequest(to: NodeId, request: AppendEntries | InstallSnapshot): void {
     const state = this.#state;
-    if (!this.isAnnounced)
-      fail(
-        `${self} sent ${to} ${request.type} for term ${this.term}. Expected it to send its application BecameLeader first`,
-      );
     if (this.isOver)
       fail(
+        anomalies.missedStepDown.of(self),
         `${self} is still sending ${request.type} for term ${this.term}. Expected it to have stepped down, because ${this.endReason}`,
       );
-    if (request.type === "AppendEntries") this.#checkAppend(request);
+    if (request.type === "AppendEntries") this.#checkAppend(to, request);
     else this.#checkSnapshot(request);
     const follower = this.#followers.get(to);
     const wasMember = () => state.logs.some(({ configuration }) => configuration.members.includes(to));
     // A removed member's late reply may still be answered.
-    if (
-      !follower ||
-      !(this.members.includes(to) || wasMember() || state.recent.some(({ from }) => from === to))
-    )
+    const isWanted = () =>
+      this.members.includes(to) || wasMember() || state.recent.some(({ from }) => from === to);
+    if (!follower || (state.setup.gradesMinorRules && !isWanted()))
       fail(
+        (follower ? anomalies.requestToNonMember : anomalies.misdirectedMessage).of(self, to),
         `${self} sent ${request.type} to ${to}. Expected it to send only to the other members of its latest configuration, ${listIds(this.members)}`,
       );
     follower.onRequest(request);
     this.#lastSendMs = state.node.nowMs;
   }
 
-  #checkAppend(request: AppendEntries): void {
+  #checkAppend(to: NodeId, request: AppendEntries): void {
     const state = this.#state;
     const { prevLogIndex, prevLogTerm, entries, leaderCommit } = request;
     if (!Array.isArray(entries))
-      fail(`Expected the entries in ${self}'s AppendEntries to be an array, got ${formatValue(entries)}`);
-    if (prevLogTerm === undefined || getTerm(this.log, prevLogIndex) !== prevLogTerm) {
       fail(
-        `${self} has ${describeLog(this.log)}, and sent ${describeAppend(request)}. Expected prevLogIndex and prevLogTerm to identify an entry of its log (invariant 3)`,
+        anomalies.malformedMessage.of(self),
+        `expected the entries in ${self}'s AppendEntries to be an array, got ${formatValue(entries)}`,
+      );
+    if (prevLogTerm === undefined || getTerm(this.log, prevLogIndex) !== prevLogTerm) {
+      // The mistake is harmful if it gets the request past the follower's consistency check.
+      const peerLog = state.cluster.getPeer(to)?.log ?? [];
+      const wouldPass = prevLogTerm !== undefined && getTerm(peerLog, prevLogIndex) === prevLogTerm;
+      fail(
+        (wouldPass ? anomalies.divergedLog : anomalies.wrongPreviousEntry).of(self, to),
+        `${self} has ${describeLog(this.log)}, and sent ${describeAppend(request)}. Expected prevLogIndex and prevLogTerm to identify an entry of its log`,
       );
     }
     const { maxEntries } = state.config;
-    if (entries.length > maxEntries)
+    if (entries.length > maxEntries && state.setup.gradesFlowControl)
       fail(
-        `Oversized batch: ${self} sent ${describeAppend(request)}. Expected at most maxEntries = ${maxEntries} entries, got ${entries.length}`,
+        anomalies.oversizedBatch.of(self, to),
+        `${self} sent ${describeAppend(request)}. Expected at most maxEntries = ${maxEntries} entries, got ${entries.length}`,
       );
     for (const [i, entry] of entries.entries()) this.onEntry(prevLogIndex + 1 + i, entry);
     if (leaderCommit > state.maxCommit) this.updateMaxCommit();
     if (leaderCommit > state.maxCommit)
       fail(
-        `Premature commit: ${self} sent leaderCommit ${leaderCommit}, but ${this.describeReplicas(leaderCommit)}. Expected at most ${state.maxCommit} (invariant 4)`,
+        anomalies.prematureCommit.of(self),
+        `${self} sent leaderCommit ${leaderCommit}, but ${this.describeReplicas(leaderCommit)}. Expected at most ${state.maxCommit}`,
       );
     if (!(leaderCommit >= Math.min(state.minCommit, getEndIndex(request))))
       fail(
-        `${self} leads term ${this.term}, and knows that entry ${state.minCommit} is committed. Expected its AppendEntries to say so, got leaderCommit ${leaderCommit} (invariant 10)`,
+        anomalies.staleCommitIndex.of(self),
+        `${self} leads term ${this.term}, and knows that entry ${state.minCommit} is committed. Expected its AppendEntries to say so, got leaderCommit ${leaderCommit}`,
       );
   }
 
   #checkSnapshot({ snapshot }: InstallSnapshot): void {
-    const { logs, log, config, setup } = this.#state;
-    const last = logs.find(({ base }) => base > 0 && base === snapshot?.lastIncludedIndex)?.base ?? log.base;
-    const { members, index } = findConfiguration(this.log, config.members, last);
-    const expected = {
-      lastIncludedIndex: last,
-      lastIncludedTerm: getTerm(this.log, last),
-      // A snapshot from a server that started with no configuration has none either.
-      members: index === 0 && setup.has.membership && snapshot?.members?.length === 0 ? [] : members,
-      data: setup.getState(last),
-    };
+    const { logs, log, config, setup, cluster } = this.#state;
+    const last = snapshot?.lastIncludedIndex;
+    if (!logs.some(({ base }) => base > 0 && base === last))
+      fail(
+        (last > cluster.committed.length ? anomalies.wrongSnapshot : anomalies.malformedMessage).of(self),
+        `${self} sent a snapshot through entry ${last}, but ${log.base > 0 ? `it has compacted its log through entry ${log.base}` : "it has never compacted its log"}`,
+      );
+    const summary = `${self} has compacted its log through entry ${last}`;
     assertEqual(
-      snapshot,
-      expected,
-      `${self} has compacted its log through entry ${last}. The snapshot that it sent`,
+      { lastIncludedTerm: snapshot.lastIncludedTerm, data: snapshot.data },
+      { lastIncludedTerm: getTerm(this.log, last), data: setup.getState(last) },
+      anomalies.wrongSnapshot.of(self),
+      `${summary}. The snapshot that it sent`,
+    );
+    const { members, index } = findConfiguration(this.log, config.members, last);
+    // A snapshot from a server that started with no configuration has none either.
+    if (index === 0 && snapshot.members?.length === 0) return;
+    assertEqual(
+      sortMembers(snapshot.members),
+      sortMembers(members),
+      anomalies.wrongConfiguration.of(self),
+      `${summary}. The members in the snapshot that it sent`,
     );
   }
 
@@ -258,7 +277,7 @@ export class LeaderRules implements OwnTerm {
     const silentMs = nowMs - Math.max(this.#configuredMs, findQuorumMs(this.members, "repliedMs"));
     if (silentMs > 2 * config.electionMaxMs + lagMs)
       this.#end(
-        `no majority of ${listIds(this.members)} replied for ${silentMs} ms, and electionMaxMs is ${config.electionMaxMs} (invariant 10)`,
+        `no majority of ${listIds(this.members)} replied for ${silentMs} ms, and electionMaxMs is ${config.electionMaxMs}`,
       );
   }
 

@@ -88,3 +88,8 @@ export function describeLastEntry({ lastLogIndex, lastLogTerm }: LastEntry): str
 export function listIds(ids: Iterable<NodeId>): string {
   return [...ids].join(", ") || "nobody";
 }
+
+/** Sorts a list of members, whose order means nothing. A malformed list is returned as it is. */
+export function sortMembers(members: readonly NodeId[]): readonly NodeId[] {
+  return Array.isArray(members) ? members.toSorted() : members;
+}

@@ -5,9 +5,10 @@ import type {
   InstallSnapshot,
   InstallSnapshotReply,
 } from "#protocol/12-raft";
-import { maxBatchMs } from "../../../testkit/index.ts";
+import { fail, maxBatchMs } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { describeAppend, getEndIndex } from "./logs.ts";
-import { fail, lagMs, self } from "./setup.ts";
+import { lagMs, self } from "./setup.ts";
 import type { ServerState } from "./state.ts";
 
 export type FollowerReply = AppendEntriesReply | InstallSnapshotReply;
@@ -54,7 +55,12 @@ export class FollowerProgress {
   join(lastIndex: number, cause: string): void {
     this.joinedMs = this.#state.node.nowMs;
     this.#lowestGuess = Math.min(this.#lowestGuess, lastIndex);
-    this.#due = { sinceMs: this.joinedMs, withinMs: maxBatchMs, cause };
+    const { setup, config } = this.#state;
+    this.#due = {
+      sinceMs: this.joinedMs,
+      withinMs: setup.gradesFlowControl ? maxBatchMs : config.heartbeatMs,
+      cause,
+    };
     this.markBusy();
   }
 
@@ -72,6 +78,7 @@ export class FollowerProgress {
   }
 
   #expectRequest(withinMs: number, cause: string, index = 0): void {
+    if (!this.#state.setup.gradesFlowControl) return;
     const sinceMs = this.#state.node.nowMs;
     if (!this.#due || sinceMs + withinMs < this.#due.sinceMs + this.#due.withinMs)
       this.#due = { sinceMs, withinMs, cause, index };
@@ -88,9 +95,13 @@ export class FollowerProgress {
     const { sinceMs, withinMs, cause } = this.#due;
     const elapsedMs = this.#state.node.nowMs - sinceMs;
     if (elapsedMs <= withinMs + lagMs) return;
-    const limit = withinMs > lagMs ? `within heartbeatMs = ${withinMs} ms` : "right away";
+    const [anomaly, limit] =
+      withinMs > lagMs
+        ? [anomalies.missedHeartbeat, `within heartbeatMs = ${withinMs} ms`]
+        : [anomalies.delayedRequest, "right away"];
     fail(
-      `${self} leads term ${term}, and at ${sinceMs} ms ${cause}. Expected it to send ${this.#id} its next request ${limit}, got none in ${elapsedMs} ms (invariant 10)`,
+      anomaly.of(self, this.#id),
+      `${self} leads term ${term}, and at ${sinceMs} ms ${cause}. Expected it to send ${this.#id} its next request ${limit}, got none in ${elapsedMs} ms`,
     );
   }
 
@@ -129,8 +140,8 @@ export class FollowerProgress {
   }
 
   onRequest(request: AppendEntries | InstallSnapshot): void {
-    const { node, config } = this.#state;
-    if (this.joinedMs !== undefined) this.#checkStart(request);
+    const { node, config, setup } = this.#state;
+    if (this.joinedMs !== undefined && setup.gradesFlowControl) this.#checkStart(request);
     const { sinceMs, index = 0 } = this.#due ?? {};
     // A request from the very handler that appended an entry has no excuse for omitting it.
     const omitsEntry =
@@ -144,11 +155,12 @@ export class FollowerProgress {
     this.#lastRequest = request;
     this.#isAwaitingReply = true;
     const idleMs = node.nowMs - this.#busyMs;
-    if (idleMs <= lagMs) return;
+    if (idleMs <= lagMs || !setup.gradesFlowControl) return;
     const limit = 3 + Math.ceil((5 * idleMs) / config.heartbeatMs);
     if (++this.#idleRequestCount > limit) {
       fail(
-        `Message amplification: ${self} has sent ${this.#id} ${this.#idleRequestCount} requests in ${idleMs} ms, without a new entry or a reply that made progress. With heartbeatMs = ${config.heartbeatMs}, expected at most ${limit}`,
+        anomalies.amplification.of(self, this.#id),
+        `${self} has sent ${this.#id} ${this.#idleRequestCount} requests in ${idleMs} ms, without a new entry or a reply that made progress. With heartbeatMs = ${config.heartbeatMs}, expected at most ${limit}`,
       );
     }
   }
@@ -170,7 +182,8 @@ export class FollowerProgress {
         ? describeAppend(request)
         : `a snapshot through entry ${request.snapshot.lastIncludedIndex}`;
     fail(
-      `Needless retransmission: ${evidence}. Expected ${self} to send it AppendEntries with a prevLogIndex of at least ${lowest}, got ${sent}`,
+      anomalies.needlessRetransmission.of(self, this.#id),
+      `${evidence}. Expected ${self} to send it AppendEntries with a prevLogIndex of at least ${lowest}, got ${sent}`,
     );
   }
 }

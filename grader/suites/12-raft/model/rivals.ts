@@ -119,6 +119,12 @@ export class RivalActions {
     });
   }
 
+  /** Has a leader append entries that don't change the configuration, and replicate them to all the other peers. */
+  commitNoOps(rival: RivalTerm, count: number): void {
+    for (let i = 0; i < count; i++) rival.log.push({ type: "NoOp", term: rival.term });
+    this.replicate(rival, 1);
+  }
+
   /** Has a leader copy its log to each of the other peers with probability `share`. */
   replicate(rival: RivalTerm, share: number): void {
     const { cluster } = this.#state;
@@ -183,7 +189,8 @@ export class RivalActions {
     this.#send(rival.leader.id, this.createAppend(rival, Math.max(0, Math.min(guess, length)), count));
   }
 
-  sendSnapshot({ leader, term, log, commitIndex }: RivalTerm): void {
+  sendSnapshot(rival: RivalTerm): void {
+    const { leader, commitIndex } = rival;
     const { setup, config, applied } = this.#state;
     const random = this.#random;
     if (commitIndex === 0) return;
@@ -196,7 +203,17 @@ export class RivalActions {
     ]);
     const last = Math.max(1, Math.min(guess, commitIndex));
     const initial = setup.has.membership && random.chance(0.5) ? [] : config.members;
-    const request: InstallSnapshot = {
+    this.#send(leader.id, this.createSnapshot(rival, last, initial));
+  }
+
+  /** Builds the request that carries a leader's snapshot through entry `last`. */
+  createSnapshot(
+    { term, log }: RivalTerm,
+    last: number,
+    initial = this.#state.config.members,
+  ): InstallSnapshot {
+    const { setup } = this.#state;
+    return {
       type: "InstallSnapshot",
       term,
       snapshot: {
@@ -206,6 +223,5 @@ export class RivalActions {
         data: setup.getState(last),
       },
     };
-    this.#send(leader.id, request);
   }
 }

@@ -81,6 +81,7 @@ export class RaftServerModel implements NodeModel<RaftMessage> {
   onSend(to: NodeId, message: RaftMessage): void {
     this.contract.onSend(to, message);
     if (!("matchIndex" in message) || message.matchIndex === 0) return;
+    if (message.type === "AppendEntriesReply" && !message.success) return;
     const { cluster } = this.state;
     const rival = cluster.activeRival;
     if (rival?.term === message.term) cluster.acknowledge(rival, self, message.matchIndex);

@@ -1,6 +1,6 @@
 import type { Json, NodeId } from "#lib/sim";
 import type { RaftConfig } from "#protocol/12-raft";
-import { AssertionFailure, type Choices, drawJson, maxBatchMs, vary } from "../../../testkit/index.ts";
+import { type Choices, drawJson, maxBatchMs, vary } from "../../../testkit/index.ts";
 
 /** The server under test. */
 export const self = "n1";
@@ -29,7 +29,9 @@ export interface RaftModelOptions {
   readonly role?: "follower" | "candidate" | "leader";
   /** Keeps the server from crashing, although it should survive crashes by now. */
   readonly withoutCrashes?: boolean;
-  /** Whether to fail on disk writes and syncs that change no persistent state. */
+  /** Whether to check costs and conventions. Part 12.6 checks flow control regardless. */
+  readonly gradesMinorRules?: boolean;
+  /** Whether to fail on disk writes and syncs that change no persistent state, which is a cost too. */
   readonly checksDiskUse?: boolean;
   /** Fixes some of the settings that each run would otherwise draw. */
   readonly config?: Partial<RaftConfig>;
@@ -39,6 +41,8 @@ export interface RaftModelOptions {
 export interface RaftSetup extends RaftModelOptions {
   readonly has: { readonly [feature in RaftFeature]: boolean };
   readonly config: RaftConfig;
+  /** Whether to check how promptly and how much a leader sends. */
+  readonly gradesFlowControl: boolean;
   /** The cluster's initial configuration. It differs from `config.members` if the server is waiting to be added. */
   readonly founders: readonly NodeId[];
   /** All other servers, including those outside the configuration. */
@@ -52,7 +56,8 @@ export interface RaftSetup extends RaftModelOptions {
 /** Some IDs are prefixes of others, which exposes substring comparisons. */
 const otherIds = ["n10", "n2", "n20", "n200", "n21", "n201", "n210", "n100"];
 
-/** A cluster of five, for scripts that fix their members. */
+/** Clusters for scripts that fix their members. */
+export const fourMembers = [self, ...otherIds.slice(0, 3)];
 export const fiveMembers = [self, ...otherIds.slice(0, 4)];
 
 const timings = [
@@ -75,6 +80,7 @@ export function drawSetup(random: Choices, options: RaftModelOptions): RaftSetup
   return {
     ...options,
     has,
+    gradesFlowControl: options.gradesMinorRules === true || options.through === "batching",
     config: {
       members: isJoining ? [] : founders,
       ...random.pick(timings),
@@ -87,9 +93,4 @@ export function drawSetup(random: Choices, options: RaftModelOptions): RaftSetup
     maxBurst: random.chance(0.06) ? 120 : random.pick([2, 2, 3, 3, 4, 8]),
     getState: (index) => (index % 4 === 3 ? vary(`state ${index}`) : (states[index % 4] as Json)),
   };
-}
-
-/** Fails the test. Unlike `assertThat`, this lets the caller build its message only when it is needed. */
-export function fail(message: string): never {
-  throw new AssertionFailure(message);
 }

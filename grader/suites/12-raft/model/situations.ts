@@ -108,7 +108,7 @@ export function overwriteEntries(model: RaftServerModel, through: "entries" | "s
   actions.pause();
   node.plannedCrash = undefined;
   if (model.canCrash && random.chance(0.2)) node.crash();
-  actions.timeOut();
+  actions.pollMinority();
   if (cluster.activeRival) rivals.sendLog(rival);
   actions.becomeLeader();
   if (setup.has.membership) actions.changeMembers(witness);
@@ -128,8 +128,7 @@ export function addMemberBack({ random, actions, rivals, state }: RaftServerMode
   state.node.network.inFlight.length = 0;
   const rival = rivals.takeOver();
   if (!rival) return;
-  rival.log.push({ type: "NoOp", term: rival.term });
-  rivals.replicate(rival, 1);
+  rivals.commitNoOps(rival, 1);
   rivals.changeMembers(rival, witness);
   rivals.sendLog(rival);
   actions.becomeLeader();
@@ -275,5 +274,21 @@ export function collectVotes({ random, actions, state }: RaftServerModel): void 
       actions.timeOut();
     }
     actions.exchange(id);
+  }
+}
+
+/** Has the server store a snapshot and crash, and gives it a new command to apply as soon as it has restarted. */
+export function applyAfterRestart({ actions, rivals, state }: RaftServerModel): void {
+  const rival = rivals.takeOver();
+  if (!rival) return;
+  for (const command of ["before", "after"]) {
+    rival.log.push({ type: "Command", term: rival.term, command });
+    rivals.replicate(rival, 1);
+    rivals.sendLog(rival);
+    actions.pause();
+    rivals.extendLog(rival, 1);
+    state.node.deliver(rival.leader.id, rivals.createSnapshot(rival, rival.commitIndex));
+    actions.pause();
+    state.node.crash();
   }
 }

@@ -1,10 +1,11 @@
-import type { NodeId } from "#lib/sim";
+import type { Anomaly, NodeId } from "#lib/sim";
 import type { RaftConfig, RaftMessage } from "#protocol/12-raft";
-import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { readSenderTerm } from "../cluster/invariants.ts";
+import { anomalies } from "../rules.ts";
 import { findConfiguration, type IndexedConfiguration, type WholeLog } from "./logs.ts";
 import type { PeerCluster } from "./peers.ts";
-import { fail, lagMs, type RaftSetup, self } from "./setup.ts";
+import { lagMs, type RaftSetup, self } from "./setup.ts";
 
 /** A message that the server has received, with what was certain at that moment. */
 export interface ServerInput<Message extends RaftMessage = RaftMessage> {
@@ -114,8 +115,8 @@ export class ServerState {
   }
 
   /** Requires a condition to hold now, or by the time that the server has finished its current batch. */
-  expectSoon(isMet: () => boolean, describe: () => string): void {
-    if (!isMet()) this.node.expectWithin(lagMs - maxBatchMs, isMet, describe);
+  expectSoon(isMet: () => boolean, anomaly: Anomaly, describe: () => string): void {
+    if (!isMet()) this.node.expectWithin(lagMs - maxBatchMs, isMet, anomaly, describe);
   }
 
   /** Returns the recent inputs of one type, optionally from one sender. */
@@ -189,11 +190,13 @@ export class ServerState {
   /** Checks the term of an outgoing message, which then shows exactly where the server stands. */
   revealTerm(type: string, term: number): void {
     if (!(term >= this.minTerm)) {
-      const evidence =
-        term < this.sentTerm ? `sent a message for term ${this.sentTerm}` : `seen term ${this.minTerm}`;
-      const invariant = term < this.sentTerm ? " (invariant 7)" : "";
+      const [anomaly, evidence] =
+        term < this.sentTerm
+          ? [anomalies.termRegression, `sent a message for term ${this.sentTerm}`]
+          : [anomalies.ignoredTerm, `seen term ${this.minTerm}`];
       fail(
-        `Stale term: ${self} has already ${evidence}. Expected its ${type} to carry at least that term, got ${term}${invariant}`,
+        anomaly.of(self),
+        `${self} has already ${evidence}. Expected its ${type} to carry at least that term, got ${term}`,
       );
     }
     if (term > this.maxTerm) {
@@ -202,6 +205,7 @@ export class ServerState {
           ? ", since a server whose configuration is empty ignores election timeouts"
           : "";
       fail(
+        anomalies.wrongTerm.of(self),
         `${self} sent ${type} for term ${term}, but it hasn't started an election in that term, or had a reason to adopt it. Expected at most term ${this.maxTerm}${note}`,
       );
     }

@@ -1,10 +1,15 @@
-import type { NodeId } from "#lib/sim";
+import type { Anomaly, NodeId } from "#lib/sim";
 import type { PreVote, PreVoteReply, RequestVote, RequestVoteReply } from "#protocol/12-raft";
+import { fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { compareLogs, describeLastEntry, getLastEntry } from "./logs.ts";
-import { fail, lagMs, self } from "./setup.ts";
+import { lagMs, self } from "./setup.ts";
 import type { ServerInput, ServerState } from "./state.ts";
 
 type VoteRequest = ServerInput<RequestVote | PreVote>;
+
+/** What is wrong with a reply, as an answer to one particular request. */
+export type ReplyProblem = readonly [anomaly: Anomaly, text: string];
 
 /**
  * Marks the requests that a reply correctly answers, and returns them. Fails if there are none. Replies carry no
@@ -13,14 +18,21 @@ type VoteRequest = ServerInput<RequestVote | PreVote>;
 export function matchReply<Input extends ServerInput>(
   requests: readonly Input[],
   description: string,
-  findProblem: (request: Input) => string | undefined,
+  findProblem: (request: Input) => ReplyProblem | undefined,
 ): Input[] {
   const answered = requests.filter((request) => findProblem(request) === undefined);
   for (const request of answered) request.isAnswered = true;
   if (answered.length > 0) return answered;
-  const request = requests.find(({ isAnswered }) => !isAnswered) ?? requests.at(-1);
+  const open = requests.filter(({ isAnswered }) => !isAnswered);
+  const problems = (open.length > 0 ? open : requests.slice(-1)).map(
+    (request) => findProblem(request) as ReplyProblem,
+  );
+  // The reply proves a safety violation only if it would be one whichever request it answers.
+  const problem = problems.find(([{ rule }]) => rule.class !== "safety") ?? problems[0];
+  if (problem) fail(...problem);
   return fail(
-    (request && findProblem(request)) ?? `${self} sent ${description}, but has no such request to answer`,
+    anomalies.strayReply.of(self),
+    `${self} sent ${description}, but has no such request to answer`,
   );
 }
 
@@ -45,6 +57,7 @@ export class VoterRules {
     if (config.preVote && (request.wasLeading || isFollowing)) this.#whileLed.add(request);
     state.expectSoon(
       () => request.isAnswered || (message.type === "RequestVote" && this.#mayHaveLeader(request)),
+      anomalies.missingReply.of(self, from),
       () => `${from} sent ${self} ${message.type} for term ${message.term}. Expected a reply, got none`,
     );
   }
@@ -88,27 +101,38 @@ export class VoterRules {
     if (earlier !== candidate) {
       const name = (id: NodeId) => (id === self ? "itself" : id);
       fail(
-        `Double vote: ${self} voted for ${name(earlier)} in term ${term}, and has now voted for ${name(candidate)} in the same term. Expected at most one vote per term (invariant 6)`,
+        anomalies.doubleVote.of(...new Set([self, earlier, candidate])),
+        `${self} voted for ${name(earlier)} in term ${term}, and has now voted for ${name(candidate)} in the same term. Expected at most one vote per term`,
       );
     }
     state.votes.set(term, candidate);
     state.changedMs = state.node.nowMs;
   }
 
-  #findVoteProblem(request: VoteRequest, { term, voteGranted }: RequestVoteReply): string | undefined {
+  #findVoteProblem(request: VoteRequest, { term, voteGranted }: RequestVoteReply): ReplyProblem | undefined {
     const state = this.#state;
     const { from, message } = request;
     const summary = `${from} asked ${self} for its vote in term ${message.term}`;
     const leader = this.#describeLeader(request);
     if (leader)
-      return `Disrupted leader: ${summary}. Expected ${self} to ignore the request, because ${leader}, but it replied`;
+      return [
+        anomalies.disruptedLeader.of(self, from),
+        `${summary}. Expected ${self} to ignore the request, because ${leader}, but it replied`,
+      ];
     if (term < message.term)
-      return `${summary}. Expected ${self} to adopt that term, but its reply carries term ${term}`;
+      return [
+        anomalies.ignoredTerm.of(self, from),
+        `${summary}. Expected ${self} to adopt that term, but its reply carries term ${term}`,
+      ];
     if (term > message.term)
       return voteGranted
-        ? `Stale request: ${summary}, but ${self} is in term ${term}. Expected a denial, got a vote (invariant 6)`
+        ? [
+            anomalies.staleVote.of(self, from),
+            `${summary}, but ${self} is in term ${term}. Expected a denial, got a vote`,
+          ]
         : undefined;
-    if (voteGranted) return this.#findGrantProblem(request, summary, " (invariant 4)");
+    if (voteGranted)
+      return this.#findGrantProblem(request, summary, anomalies.outdatedCandidate.of(self, from));
     const possibleVotes = [
       state.votes.get(term) ?? from,
       ...(state.votes.has(term) ? [] : (this.#unsentVotes.get(term) ?? [])),
@@ -117,7 +141,10 @@ export class VoterRules {
         .flatMap((other) => (other.message.term === term && !other.isAnswered ? [other.from] : [])),
     ];
     if (possibleVotes.some((id) => id !== from) || this.#mayBeOutOfDate(request)) return undefined;
-    return `Vote denied: ${summary}. ${self} has voted for nobody else in that term, ${this.#describeLogs(request)}. Expected a vote, got a denial`;
+    return [
+      anomalies.deniedVote.of(self, from),
+      `${summary}. ${self} has voted for nobody else in that term, ${this.#describeLogs(request)}. Expected a vote, got a denial`,
+    ];
   }
 
   onPreVoteReply(to: NodeId, { term, voteGranted }: PreVoteReply): void {
@@ -127,22 +154,35 @@ export class VoterRules {
       if (!voteGranted) {
         if (term >= message.term || this.#mayHaveLeader(request) || this.#mayBeOutOfDate(request))
           return undefined;
-        return `Pre-vote denied: ${summary}. ${self} is in term ${term} and has no live leader, ${this.#describeLogs(request)}. Expected a grant, got a denial`;
+        return [
+          anomalies.deniedPreVote.of(self, to),
+          `${summary}. ${self} is in term ${term} and has no live leader, ${this.#describeLogs(request)}. Expected a grant, got a denial`,
+        ];
       }
-      if (term !== message.term) return `${summary}. Expected the grant to carry that term, got ${term}`;
+      if (term !== message.term)
+        return [
+          anomalies.wrongPreVote.of(self, to),
+          `${summary}. Expected the grant to carry that term, got ${term}`,
+        ];
       if (term <= minTerm)
-        return `${summary}, but ${self} is already in term ${minTerm}. Expected a denial, got a grant`;
+        return [
+          anomalies.wrongPreVote.of(self, to),
+          `${summary}, but ${self} is already in term ${minTerm}. Expected a denial, got a grant`,
+        ];
       const leader = this.#describeLeader(request);
       if (leader)
-        return `Disrupted leader: ${summary}. Expected a denial, because ${leader}, but got a grant`;
-      return this.#findGrantProblem(request, summary, "");
+        return [
+          anomalies.disruptedLeader.of(self, to),
+          `${summary}. Expected a denial, because ${leader}, but got a grant`,
+        ];
+      return this.#findGrantProblem(request, summary, anomalies.wrongPreVote.of(self, to));
     });
   }
 
-  #findGrantProblem(request: VoteRequest, summary: string, citation: string): string | undefined {
+  #findGrantProblem(request: VoteRequest, summary: string, anomaly: Anomaly): ReplyProblem | undefined {
     if (this.#state.logs.some(({ entries }) => compareLogs(request.message, getLastEntry(entries)) >= 0))
       return undefined;
-    return `Election restriction: ${summary}, ${this.#describeLogs(request)}. Expected a denial, got a grant${citation}`;
+    return [anomaly, `${summary}, ${this.#describeLogs(request)}. Expected a denial, got a grant`];
   }
 
   #mayBeOutOfDate(request: VoteRequest): boolean {
