@@ -14,6 +14,7 @@ import {
 } from "../../testkit/index.ts";
 import { formatBallot, isHigher } from "./cluster/invariants.ts";
 import { findHighest } from "./model/acceptors.ts";
+import { anomalies } from "./rules.ts";
 import { ballot } from "./unit/ballots.ts";
 
 const exercise: Exercise = work;
@@ -27,7 +28,11 @@ test("ballots are ordered by round, then by proposer ID", () =>
     const base = random.size(1, 1_000_000);
     const drawBallot = () => ballot(base + random.size(0, 12), random.pick(proposers));
     const [a, b] = [drawBallot(), drawBallot()];
-    assertEqual(exercise.isHigher(a, b), isHigher(a, b), `isHigher(${formatBallot(a)}, ${formatBallot(b)})`);
+    const [actual, names] = [exercise.isHigher(a, b), [formatBallot(a), formatBallot(b)]];
+    // Paxos is safe under any total order, but not if two different ballots tie.
+    const isTie = names[0] !== names[1] && !actual && !exercise.isHigher(b, a);
+    const anomaly = isTie ? anomalies.unorderedBallots : anomalies.wrongOrder;
+    assertEqual(actual, isHigher(a, b), anomaly.of(...names), `isHigher(${names.join(", ")})`);
   }));
 
 function describeAcceptances(acceptances: readonly Acceptance[]): string {
@@ -45,10 +50,12 @@ test("acceptances from different ballots do not add up", () => {
     { acceptor: "a3", slot: 1, ballot: ballot(2, "p2"), value: vary("y") },
     { acceptor: "a2", slot: 1, ballot: ballot(3, "p1"), value: vary("x") },
   ];
+  const actual = exercise.chosenValues(["a1", "a2", "a3"], history);
   assertEqual(
-    exercise.chosenValues(["a1", "a2", "a3"], history),
+    actual,
     [],
-    `With 3 acceptors, ${describeAcceptances(history)}. A majority holds ${vary("x")}, but not from one ballot. Chosen values`,
+    actual?.length > 0 ? anomalies.unchosenValue : anomalies.wrongChosenList,
+    `with 3 acceptors, ${describeAcceptances(history)}. A majority holds ${vary("x")}, but not from one ballot. Chosen values`,
   );
 });
 
@@ -93,10 +100,15 @@ test("a value is chosen once a majority has accepted it", () =>
       const sortValues = (values: readonly Json[]) =>
         values.toSorted((a, b) => (canonical(a) < canonical(b) ? -1 : 1));
       const actual = exercise.chosenValues(acceptors, structuredClone(history));
+      const isUnchosen = (value: Json) =>
+        !chosen.some((other) => canonical(other.value) === canonical(value));
       assertEqual(
         Array.isArray(actual) ? sortValues(actual) : actual,
         sortValues([...new Map(chosen.map(({ value }) => [canonical(value), value])).values()]),
-        `The acceptors are ${acceptors.join(", ")}, and ${describeAcceptances(history)}. Chosen values`,
+        Array.isArray(actual) && actual.some(isUnchosen)
+          ? anomalies.unchosenValue
+          : anomalies.wrongChosenList,
+        `the acceptors are ${acceptors.join(", ")}, and ${describeAcceptances(history)}. Chosen values`,
       );
     },
     { runs: 600 },
@@ -127,7 +139,12 @@ test("a proposer adopts the value of the highest-ballot proposal reported", () =
     assertEqual(
       exercise.selectValue(slot, argument, ownValue),
       highest ? highest.value : ownValue,
-      `The promises report ${texts.join(", ") || "no proposals"}. selectValue for slot ${slot}, with ${formatValue(ownValue)} as the proposer's own value (invariant 1)`,
+      highest ? anomalies.overwrittenValue : anomalies.inventedValue,
+      `the promises report ${texts.join(", ") || "no proposals"}. selectValue for slot ${slot}, with ${formatValue(ownValue)} as the proposer's own value`,
     );
-    assertThat(canonical(argument) === canonical(promises), "selectValue modified its promises argument");
+    assertThat(
+      canonical(argument) === canonical(promises),
+      anomalies.modifiedInput,
+      "selectValue modified its promises argument",
+    );
   }));

@@ -4,6 +4,7 @@ import type { AcceptorMessage, Exercise } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
 import { assertEqual, assertThat, checkNode, receiveAndSettle, vary } from "../../testkit/index.ts";
 import { AcceptorModel } from "./model/acceptor.ts";
+import { anomalies } from "./rules.ts";
 import { ballot } from "./unit/ballots.ts";
 import { getCommand, listSlots } from "./unit/long-log.ts";
 
@@ -21,17 +22,20 @@ test("accepting a proposal also promises its ballot", () => {
       ballot: ballot(round, from),
       value: vary(from),
     }).map(({ message }) => message.type);
+  const first = accept("p1", 5);
   assertEqual(
-    accept("p1", 5),
+    first,
     ["Accepted"],
-    "a1 had promised nothing, and got Accept for ballot 5.p1. Its replies (invariant 8)",
+    (first.includes("Nack") ? anomalies.wrongNack : anomalies.missingReply).of("a1"),
+    "a1 had promised nothing, and got Accept for ballot 5.p1. Its replies",
   );
   const replies = accept("p2", 4);
-  const invariant = replies.includes("Accepted") ? 4 : 8;
+  const anomaly = replies.includes("Accepted") ? anomalies.brokenPromise : anomalies.missingReply;
   assertEqual(
     replies,
     ["Nack"],
-    `a1 accepted a proposal in ballot 5.p1, which implies a promise, and then got Accept for 4.p2. Its replies (invariant ${invariant})`,
+    anomaly.of("a1", "5.p1", "4.p2"),
+    "a1 accepted a proposal in ballot 5.p1, which implies a promise, and then got Accept for 4.p2. Its replies",
   );
 });
 
@@ -62,6 +66,18 @@ test("a promise reports every slot of a long log", () => {
   const lost = slots.find((slot) => values.get(slot) !== getCommand(slot));
   assertThat(
     lost === undefined,
-    `a1 got Accepts for ${slots.length} slots, and then a higher Prepare. Expected a promise that reports them all, but the proposal for slot ${lost} is missing (invariant ${replies.length > 0 ? 5 : 8})`,
+    (replies.some(({ message }) => message.type === "PromiseReply")
+      ? anomalies.lostAcceptance
+      : anomalies.missingReply
+    ).of("a1"),
+    `a1 got Accepts for ${slots.length} slots, and then a higher Prepare. Expected a promise that reports them all, but the proposal for slot ${lost} is missing`,
   );
 });
+
+// # Costs and conventions
+
+test("a promise reports only the slots that were asked for", () =>
+  checkNode<AcceptorMessage>((random, node) => new AcceptorModel(work, random, node, "none"), {
+    runs: 20,
+    gradesMinorRules: true,
+  }));

@@ -13,6 +13,7 @@ import {
   varyNumber,
 } from "../../testkit/index.ts";
 import { type ModelFeatures, ProposerModel } from "./model/proposer.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { ballot } from "./unit/ballots.ts";
 
@@ -22,19 +23,18 @@ function checkProposer(features: ModelFeatures, runs: number): void {
   checkNode<LeaderMessage>((random, node) => new ProposerModel(work, random, node, features), {
     runs,
     steps: 60,
+    gradesMinorRules: features.gradesMinorRules ?? false,
   });
 }
 
 // # Proposer
 
-test("a proposer gets its value chosen by a quorum, over an unreliable network", () =>
-  checkProposer({}, 60));
+test("a proposer gets its value chosen by a quorum, over an unreliable network", () => checkProposer({}, 60));
 
 test("a proposer adopts a rival's value, and counts a reply only toward its own ballot", () =>
   checkProposer({ rivals: true }, 200));
 
-test("a ballot is never reused after a crash", () =>
-  checkProposer({ rivals: true, crashes: true }, 100));
+test("a ballot is never reused after a crash", () => checkProposer({ rivals: true, crashes: true }, 100));
 
 // A rival preempts every ballot, and the application repeats its Propose each time.
 test("a proposer backs off for a random time after each Nack", () => {
@@ -48,7 +48,11 @@ test("a proposer backs off for a random time after each Nack", () => {
   const backoffsMs: number[] = [];
   for (let i = 1; i <= 40; i++) {
     const [round, startMs] = [getRound(), p1.nowMs];
-    assertThat(round > 0, "p1 got Propose. Expected it to send Prepare, but it sent none (invariant 8)");
+    assertThat(
+      round > 0,
+      anomalies.missingPrepare.of("p1"),
+      "p1 got Propose. Expected it to send Prepare, but it sent none",
+    );
     for (const from of ["a1", "a2"])
       p1.receive(from, { type: "Nack", ballot: ballot(round), promised: ballot(round + 1, "p2") });
     p1.receive(app, propose);
@@ -56,18 +60,21 @@ test("a proposer backs off for a random time after each Nack", () => {
     while (getRound() <= round && p1.nowMs < startMs + 2 * retryMs + maxBatchMs) p1.advance(1);
     assertThat(
       getRound() > round,
-      `Backoff too long: p1 got Nack number ${i}. Expected a new ballot within ${2 * retryMs} ms, but it started none (invariant 8)`,
+      anomalies.missingRetry.of("p1"),
+      `p1 got Nack number ${i}. Expected a new ballot within ${2 * retryMs} ms, but it started none`,
     );
     backoffsMs.push(p1.nowMs - startMs);
   }
   const [minMs, maxMs] = [Math.min(...backoffsMs), Math.max(...backoffsMs)];
   assertThat(
     maxMs > maxBatchMs,
-    "Backoff skipped: after each Nack, the application repeated its Propose, and p1 started a new ballot immediately (invariant 8)",
+    anomalies.prematureBallot.of("p1"),
+    "after each Nack, the application repeated its Propose, and p1 started a new ballot immediately",
   );
   assertThat(
     maxMs - minMs > retryMs / 2,
-    `Risk of livelock: all 40 of p1's backoffs were between ${minMs} and ${maxMs} ms. Expected random delays from 1 to ${2 * retryMs} ms, since proposers with equal delays can duel forever (invariant 8)`,
+    anomalies.livelockRisk.of("p1"),
+    `all 40 of p1's backoffs were between ${minMs} and ${maxMs} ms. Expected random delays from 1 to ${2 * retryMs} ms, since proposers with equal delays can duel forever`,
   );
 });
 
@@ -80,3 +87,8 @@ test("two proposers learn the same value in a fault-free run", () => {
 test("exactly one value is chosen under random faults", async () => {
   await fuzz(scenarios.synod, work, { minCompleted: 2 });
 });
+
+// # Costs and conventions
+
+test("a proposer keeps its first value, reports Chosen once, and then stops", () =>
+  checkProposer({ rivals: true, gradesMinorRules: true }, 40));

@@ -4,21 +4,20 @@ import { noOp } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
 import { assertEqual, assertThat, receiveAndSettle } from "../../testkit/index.ts";
 import { checkLeader } from "./model/leader.ts";
+import { anomalies } from "./rules.ts";
 import { ballot } from "./unit/ballots.ts";
 import { getCommand, listSlots, startLeader } from "./unit/long-log.ts";
 
 // # Leading
 
-test("one Prepare covers all commands, which are pipelined and retransmitted", () =>
-  checkLeader(work, {}, 40));
+test("commands are pipelined in one ballot, and retransmitted", () => checkLeader(work, {}, 40));
 
 test("a new leader re-proposes accepted values, fills gaps, and steps down after a Nack", () =>
   checkLeader(work, { rivals: true }, 120));
 
 // # Crashes and scale
 
-test("a leader never reuses a ballot after a crash", () =>
-  checkLeader(work, { crashes: true }, 40));
+test("a leader never reuses a ballot after a crash", () => checkLeader(work, { crashes: true }, 40));
 
 test("a leader stays safe through rivals, crashes and stale replies together", () =>
   checkLeader(work, { rivals: true, crashes: true }, 80));
@@ -30,7 +29,8 @@ test("a new leader recovers a long log with a long gap", () => {
     .find((message) => message.type === "Prepare");
   assertThat(
     prepare !== undefined,
-    "l1 got BecomeLeader. Expected a Prepare, but it sent none (invariant 8)",
+    anomalies.missingPrepare.of("l1"),
+    "l1 got BecomeLeader. Expected a Prepare, but it sent none",
   );
   const slots = listSlots();
   const { length } = slots;
@@ -49,10 +49,18 @@ test("a new leader recovers a long log with a long gap", () => {
   );
   for (let slot = 1; slot <= 2 * length + 1; slot++) {
     const isGap = slot > length && slot < 2 * length;
+    const isReported = !isGap && slot <= 2 * length;
+    const omission = slot > 2 * length ? anomalies.ignoredCommand : anomalies.logGap;
     assertEqual(
       proposed.get(slot),
       isGap ? noOp : getCommand(slot),
-      `l1's promises reported slots 1 to ${length} and slot ${2 * length}, and then it got a new command. Its proposal for slot ${slot} (invariant ${proposed.has(slot) && !isGap ? 1 : 8})`,
+      (isReported && proposed.has(slot) ? anomalies.overwrittenValue : omission).of("l1"),
+      `l1's promises reported slots 1 to ${length} and slot ${2 * length}, and then it got a new command. Its proposal for slot ${slot}`,
     );
   }
 });
+
+// # Costs and conventions
+
+test("one Prepare covers all commands, and no request is resent once a quorum has replied", () =>
+  checkLeader(work, { gradesMinorRules: true }, 15));

@@ -2,6 +2,7 @@ import { test } from "vitest";
 import * as work from "#work/11-paxos";
 import { assertThat, fuzz, receiveAndSettle } from "../../testkit/index.ts";
 import { checkLeader } from "./model/leader.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { getCommand, listSlots, startLeader } from "./unit/long-log.ts";
 
@@ -26,14 +27,16 @@ test("a learner applies a long log, and passes all of it on", () => {
   const unapplied = slots.find((slot) => applied[slot - 1] !== getCommand(slot));
   assertThat(
     unapplied === undefined,
-    `l1 learned slots 2 to ${slots.length}, and then slot 1. Expected it to apply them all in order, but it didn't apply slot ${unapplied} in its turn (invariant ${applied.length < (unapplied ?? 0) ? 8 : 7})`,
+    (applied.length < (unapplied ?? 0) ? anomalies.missingApply : anomalies.outOfOrder).of("l1"),
+    `l1 learned slots 2 to ${slots.length}, and then slot 1. Expected it to apply them all in order, but it didn't apply slot ${unapplied} in its turn`,
   );
   const replies = receiveAndSettle(l1, "l3", { type: "CatchUp", fromSlot: 1 });
   const answered = new Set(replies.map(({ message }) => message.type === "Chosen" && message.slot));
   const unsent = slots.find((slot) => !answered.has(slot));
   assertThat(
     unsent === undefined,
-    `l1 has learned ${slots.length} slots, and l3 sent CatchUp from slot 1. Expected Chosen for each of them, got none for slot ${unsent} (invariant 8)`,
+    anomalies.missingChosen.of("l1", "l3"),
+    `l1 has learned ${slots.length} slots, and l3 sent CatchUp from slot 1. Expected Chosen for each of them, got none for slot ${unsent}`,
   );
 });
 
@@ -42,3 +45,8 @@ test("a learner applies a long log, and passes all of it on", () => {
 test("all learners apply the same log under random faults", async () => {
   await fuzz(scenarios.log, work, { minCompleted: 8 });
 });
+
+// # Costs and conventions
+
+test("catching up transfers only the slots that are missing", () =>
+  checkLeader(work, { learning: true, rivals: true, gradesMinorRules: true }, 15));

@@ -4,6 +4,7 @@ import * as work from "#work/11-paxos";
 import { assertEqual, checkNode, checkProperty, fuzz } from "../../testkit/index.ts";
 import { checkLeader } from "./model/leader.ts";
 import { ProposerModel } from "./model/proposer.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
@@ -15,10 +16,12 @@ test("every phase 1 quorum intersects every phase 2 quorum", () =>
     const count = random.size(1, 1000);
     const phase2Quorum = random.between(1, count);
     const outsiders = count - phase2Quorum;
+    const actual = exercise.minPhase1Quorum(count, phase2Quorum);
     assertEqual(
-      exercise.minPhase1Quorum(count, phase2Quorum),
+      actual,
       outsiders + 1,
-      `Of ${count} acceptors, ${outsiders} are outside a phase 2 quorum of ${phase2Quorum}. The smallest phase 1 quorum`,
+      actual <= outsiders ? anomalies.disjointQuorums : anomalies.oversizedQuorum,
+      `of ${count} acceptors, ${outsiders} are outside a phase 2 quorum of ${phase2Quorum}. The smallest phase 1 quorum`,
     );
   }));
 

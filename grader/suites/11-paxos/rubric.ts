@@ -1,9 +1,10 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "11-paxos",
   title: "Consensus: Paxos",
-  safetyInvariants: [1, 2, 3, 4, 5, 6, 7],
+  rules,
   parts: [
     {
       part: "11.1",

@@ -1,7 +1,8 @@
-import { agreement, type Fact, type KnownFacts, type SafetyProperty } from "#lib/check";
+import { agreement, type Fact, type KnownFacts, labelProperty, type SafetyProperty } from "#lib/check";
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Ballot, LeaderMessage, Proposal } from "#protocol/11-paxos";
+import { anomalies } from "../rules.ts";
 
 export function formatBallot({ round, proposer }: Ballot): string {
   return `${round}.${proposer}`;
@@ -63,7 +64,7 @@ function findChosen(facts: readonly ProtocolStep[], phase2Quorum: number): Proto
 /** Checks Lamport's P2b, which fails at the faulty Accept rather than later, when two learners disagree. */
 function chosenValuePersists(phase2Quorum: number): SafetyProperty<LeaderMessage> {
   return {
-    name: "once a value is chosen, every higher ballot proposes it (invariant 1)",
+    ...labelProperty(anomalies.overwrittenValue),
     deriveFacts: (action) =>
       action.kind === "send" ? deriveSlotFact(action.node, action.message) : undefined,
     check(fact, known) {
@@ -84,7 +85,7 @@ function chosenValuePersists(phase2Quorum: number): SafetyProperty<LeaderMessage
 }
 
 const promisesAreKept: SafetyProperty<LeaderMessage> = {
-  name: "an acceptor never accepts a ballot lower than one it has promised (invariant 4)",
+  ...labelProperty(anomalies.brokenPromise),
   deriveFacts(action) {
     if (action.kind !== "send") return undefined;
     const { node, message } = action;
@@ -115,14 +116,14 @@ const promisesAreKept: SafetyProperty<LeaderMessage> = {
         prepares.every((prepare) => prepare.slot! <= slot) && !isReported({ slot, ballot }, before.reports!)
       );
     });
-    return broken && `Broken promise: ${broken.text}, and later ${fact.text}.`;
+    return broken && `${broken.text}, and later ${fact.text}.`;
   },
 };
 
 /** Checks that a node reports a value as chosen only if it really is. */
 function learnedValueIsChosen(phase2Quorum: number): SafetyProperty<LeaderMessage> {
   return {
-    name: "a value is learned only after a quorum has accepted it in one ballot (invariant 2)",
+    ...labelProperty(anomalies.unchosenValue),
     deriveFacts(action) {
       if (action.kind !== "send" && action.kind !== "notify") return undefined;
       const { node, message } = action;
@@ -142,26 +143,20 @@ function learnedValueIsChosen(phase2Quorum: number): SafetyProperty<LeaderMessag
   };
 }
 
-const oneValuePerBallot = agreement<LeaderMessage>(
-  "a ballot proposes at most one value per slot, even across crashes (invariant 3)",
-  (action) => {
-    if (action.kind !== "send" || action.message.type !== "Accept") return undefined;
-    const { slot, ballot, value } = action.message;
-    const text = `${action.node} proposed ${formatValue(value)} for slot ${slot} in ballot ${formatBallot(ballot)}`;
-    return { key: `ballot ${formatBallot(ballot)} in slot ${slot}`, value, text };
-  },
-);
+const oneValuePerBallot = agreement<LeaderMessage>(anomalies.twoValues, (action) => {
+  if (action.kind !== "send" || action.message.type !== "Accept") return undefined;
+  const { slot, ballot, value } = action.message;
+  const text = `${action.node} proposed ${formatValue(value)} for slot ${slot} in ballot ${formatBallot(ballot)}`;
+  return { key: `ballot ${formatBallot(ballot)} in slot ${slot}`, value, text };
+});
 
-const oneValuePerSlot = agreement<LeaderMessage>(
-  "all nodes learn the same value for a slot (invariant 1)",
-  (action) => {
-    if (action.kind !== "notify") return undefined;
-    const { message } = action;
-    if (message.type !== "Chosen" && message.type !== "Apply") return undefined;
-    const text = `${action.node} reported ${formatValue(message.value)} to its application for slot ${message.slot}`;
-    return { key: `slot ${message.slot}`, value: message.value, text };
-  },
-);
+const oneValuePerSlot = agreement<LeaderMessage>(anomalies.conflictingValues, (action) => {
+  if (action.kind !== "notify") return undefined;
+  const { message } = action;
+  if (message.type !== "Chosen" && message.type !== "Apply") return undefined;
+  const text = `${action.node} reported ${formatValue(message.value)} to its application for slot ${message.slot}`;
+  return { key: `slot ${message.slot}`, value: message.value, text };
+});
 
 /** Returns invariants 1 to 4. `phase2Quorum` is the number of acceptances that chooses a value. */
 export function createSafetyProperties(phase2Quorum: number): SafetyProperty[] {

@@ -3,6 +3,7 @@ import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Application, Context, Json, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, LeaderMessage } from "#protocol/11-paxos";
+import { anomalies } from "../rules.ts";
 import { createSafetyProperties } from "./invariants.ts";
 import { createNodeIds, getQuorumSizes, retryMs } from "./synod.ts";
 
@@ -100,16 +101,18 @@ export function createLogCluster(setting: ScenarioContext, plan: LogPlan): Clust
     invariants: [
       ...toInvariants(createSafetyProperties(config.phase2Quorum), "messages"),
       {
-        name: "each learner applies every command once, in slot order (invariant 7)",
+        anomaly: anomalies.outOfOrder,
         onEvent: () => checker.getViolation(),
       },
     ],
-    eventually: {
-      "once the faults stop and there is a single leader, every learner applies new commands (invariant 8)":
-        () =>
+    eventually: [
+      {
+        anomaly: anomalies.stalledConsensus,
+        check: () =>
           countAppliedEverywhere() >= 3 ||
-          `Of the commands proposed after the faults stopped, expected at least 3 to be applied by every learner, got ${countAppliedEverywhere()}.`,
-    },
+          `of the commands proposed after the faults stopped, expected at least 3 to be applied by every learner, got ${countAppliedEverywhere()}.`,
+      },
+    ],
     completed: () => Math.max(0, ...[...checker.byLeader.values()].map((log) => log.size)),
   };
 }

@@ -2,6 +2,7 @@ import { toInvariants } from "#lib/check";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Application, Context, Json, NodeId } from "#lib/sim";
 import type { Exercise, ProposerMessage } from "#protocol/11-paxos";
+import { anomalies } from "../rules.ts";
 import { createSafetyProperties } from "./invariants.ts";
 
 export const retryMs = 60;
@@ -90,12 +91,15 @@ export function createSynodCluster(setting: ScenarioContext, plan: SynodPlan): C
     script(_sim, event) {
       if (event.kind === "restart" && !event.inApp) apps.get(event.node)?.onRestart();
     },
-    eventually: {
-      "once the faults stop, every proposer learns the chosen value (invariant 8)": () => {
-        const waiting = [...apps].filter(([, { learned }]) => !learned).map(([id]) => id);
-        return waiting.length === 0 || `${waiting.join(" and ")} never reported a chosen value.`;
+    eventually: [
+      {
+        anomaly: anomalies.stalledConsensus,
+        check: () => {
+          const waiting = [...apps].filter(([, { learned }]) => !learned).map(([id]) => id);
+          return waiting.length === 0 || `${waiting.join(" and ")} never reported a chosen value.`;
+        },
       },
-    },
+    ],
     completed: countLearned,
   };
 }

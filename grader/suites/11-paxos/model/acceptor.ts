@@ -12,14 +12,15 @@ import type {
 } from "#protocol/11-paxos";
 import {
   assertThat,
-  type Choices,
   drawJson,
   drawNodeIds,
-  type NodeDriver,
+  fail,
+  ModelBase,
   type NodeModel,
 } from "../../../testkit/index.ts";
 import { formatBallot, isHigher, isReported } from "../cluster/invariants.ts";
-import type { AcceptedSlots } from "./acceptors.ts";
+import { anomalies } from "../rules.ts";
+import { type AcceptedSlots, findHighest } from "./acceptors.ts";
 
 type Crashes = "none" | "between handlers" | "anywhere";
 
@@ -43,21 +44,24 @@ interface OpenRequest {
  * have taken effect, because of batching or a crash, so the model allows both until a reply shows which. The replies
  * in a batch may leave in any order.
  */
-export class AcceptorModel implements NodeModel<AcceptorMessage> {
+export class AcceptorModel
+  extends ModelBase<Exercise, AcceptorMessage, Crashes>
+  implements NodeModel<AcceptorMessage>
+{
   readonly self = "a1";
-  readonly peers: readonly NodeId[];
+  readonly peers = drawNodeIds(this.random, 2, "p");
   readonly timeScaleMs = 100;
   readonly events = {
     prepare: { weight: 2, run: () => this.#sendRequest("Prepare") },
     accept: { weight: 3, run: () => this.#sendRequest("Accept") },
   };
-  readonly faultWeights;
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<AcceptorMessage>;
-  readonly #firstSlot: number;
-  readonly #crashes: Crashes;
-  #round: number;
+  readonly faultWeights = {
+    crash: this.options === "none" ? 0 : 15,
+    crashInHandler: this.options === "anywhere" ? 25 : 0,
+  };
+  // Some runs cross from 9 to 10, where numbers and strings sort differently.
+  readonly #firstSlot = this.random.pick([1, 8]);
+  #round = this.random.pick([1, 8, 98]);
   /** The value that each ballot proposes for each slot. Correct proposers never change it. */
   readonly #values = new Map<string, Json>();
   readonly #received: (Prepare | Accept)[] = [];
@@ -70,29 +74,16 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
   readonly #accepted: Map<number, Proposal> = new Map();
   readonly #nacked = new Set<Prepare | Accept>();
 
-  constructor(work: Exercise, random: Choices, node: NodeDriver<AcceptorMessage>, crashes: Crashes) {
-    [this.#work, this.#random, this.#node] = [work, random, node];
-    this.#crashes = crashes;
-    this.faultWeights = {
-      crash: crashes === "none" ? 0 : 15,
-      crashInHandler: crashes === "anywhere" ? 25 : 0,
-    };
-    this.peers = drawNodeIds(random, 2, "p");
-    // Some runs cross from 9 to 10, where numbers and strings sort differently.
-    this.#firstSlot = random.pick([1, 8]);
-    this.#round = random.pick([1, 8, 98]);
-  }
-
   createNode() {
-    return new this.#work.Acceptor();
+    return new this.work.Acceptor();
   }
 
   #sendRequest(type: "Prepare" | "Accept"): void {
-    const random = this.#random;
+    const random = this.random;
     if (random.chance(0.3)) this.#round++;
     const ballot = { round: Math.max(1, this.#round - random.int(2)), proposer: random.pick(this.peers) };
     const slot = this.#firstSlot + random.int(3);
-    this.#node.deliver(
+    this.node.deliver(
       ballot.proposer,
       type === "Prepare"
         ? { type, ballot, fromSlot: slot }
@@ -102,7 +93,7 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
 
   #getValue(ballot: Ballot, slot: number): Json {
     const key = `${formatBallot(ballot)} ${slot}`;
-    if (!this.#values.has(key)) this.#values.set(key, drawJson(this.#random));
+    if (!this.#values.has(key)) this.#values.set(key, drawJson(this.random));
     return this.#values.get(key) as Json;
   }
 
@@ -117,10 +108,11 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
     };
     this.#received.push(open.request);
     this.#open.push(open);
-    this.#node.expectWithin(
+    this.node.expectWithin(
       0,
       () => open.isRefused || !this.#open.includes(open),
-      () => `a1 got ${describeRequest(open.request)}. Expected a reply, got none (invariant 8)`,
+      anomalies.missingReply.of("a1", from),
+      () => `a1 got ${describeRequest(open.request)}. Expected a reply, got none`,
     );
   }
 
@@ -132,10 +124,13 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
     const candidates = this.#open.filter(({ from, request }) => from === to && isReplyTo(reply, request));
     // Within a ballot, the requests that are granted precede those that are refused.
     const open = candidates.at(reply.type === "Nack" ? -1 : 0);
-    assertThat(
-      open !== undefined,
-      `a1 sent ${to} ${reply.type} for ballot ${formatBallot(reply.ballot)}, but has no such request to answer. Expected exactly one reply per request`,
-    );
+    const isInvented = () =>
+      reply.type === "Accepted" && !this.#received.some((request) => isReplyTo(reply, request));
+    if (open === undefined)
+      fail(
+        (isInvented() ? anomalies.phantomAcceptance : anomalies.strayReply).of("a1", to),
+        `a1 sent ${to} ${reply.type} for ballot ${formatBallot(reply.ballot)}, but has no such request to answer. Expected exactly one reply per request`,
+      );
     this.#open.splice(this.#open.indexOf(open), 1);
     const { request } = open;
     for (const { request: other } of candidates)
@@ -147,7 +142,8 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
     const promised = this.#findContradictedPromise(request) ?? open.promised;
     assertThat(
       !promised || !isHigher(promised, request.ballot),
-      `Broken promise: a1's earlier replies promised ballot ${promised && formatBallot(promised)}. For ${describeRequest(request)}, expected Nack, got ${reply.type} (invariant 4)`,
+      anomalies.brokenPromise.of("a1", formatBallot(request.ballot), promised && formatBallot(promised)),
+      `a1's earlier replies promised ballot ${promised && formatBallot(promised)}. For ${describeRequest(request)}, expected Nack, got ${reply.type}`,
     );
     this.#recordPromise(request.ballot);
     if (request.type === "Accept") this.#recordAcceptance(request);
@@ -177,11 +173,13 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
     const isKnown = this.#received.some(({ ballot }) => canonical(ballot) === canonical(promised));
     assertThat(
       isKnown && isHigher(promised, request.ballot),
-      `${summary}. Expected it to reject a request only for a higher ballot that it has promised (invariant 8)`,
+      anomalies.wrongNack.of("a1", formatBallot(request.ballot)),
+      `${summary}. Expected it to reject a request only for a higher ballot that it has promised`,
     );
     assertThat(
       !earlier || !isHigher(earlier, promised),
-      `${summary}. Expected its promised ballot, which is at least ${earlier && formatBallot(earlier)} (invariant 4)`,
+      anomalies.wrongNack.of("a1", formatBallot(request.ballot)),
+      `${summary}. Expected its promised ballot, which is at least ${earlier && formatBallot(earlier)}`,
     );
     this.#recordPromise(promised);
     this.#nacked.add(request);
@@ -195,23 +193,26 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
     // An acceptance in a lower ballot must have come first, even if it was in the same batch.
     const lower = [...this.#accepted].filter(([, proposal]) => isHigher(ballot, proposal.ballot));
     for (const [slot, expected] of [...earlier, ...lower]) {
-      const reported = accepted.find((proposal) => proposal.slot === slot);
+      const reported = findHighest(accepted.filter((proposal) => proposal.slot === slot));
       assertThat(
         slot < fromSlot || (reported !== undefined && !isHigher(expected.ballot, reported.ballot)),
-        `Lost acceptance: a1 accepted ${describeProposal(expected)}. Expected ${summary} to report it, got ${reported ? describeProposal(reported) : "nothing for that slot"} (invariant 5)`,
+        anomalies.lostAcceptance.of("a1", formatBallot(expected.ballot)),
+        `a1 accepted ${describeProposal(expected)}. Expected ${summary} to report it, got ${reported ? describeProposal(reported) : "nothing for that slot"}`,
       );
     }
     for (const { slot, ballot: acceptedBallot, value } of accepted) {
       const proposal = { slot, ballot: acceptedBallot, value };
       const isOnly = accepted.filter((other) => other.slot === slot).length === 1;
       assertThat(
-        slot >= lowestFromSlot && isOnly,
+        !this.node.gradesMinorRules || (slot >= lowestFromSlot && isOnly),
+        anomalies.oversizedPromise.of("a1", formatBallot(ballot)),
         `${summary} reports slots ${formatValue(accepted.map((other) => other.slot))}. Expected at most one proposal per slot, from slot ${lowestFromSlot} on`,
       );
       const expected = canonical({ type: "Accept", ...proposal });
       assertThat(
         this.#received.some((request) => !this.#nacked.has(request) && canonical(request) === expected),
-        `${summary} reports ${describeProposal(proposal)}, which it never accepted (invariant 1)`,
+        anomalies.phantomAcceptance.of("a1", formatBallot(ballot)),
+        `${summary} reports ${describeProposal(proposal)}, which it never accepted`,
       );
       this.#recordAcceptance(proposal);
     }
@@ -220,8 +221,8 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
   /** Checks that everything is durable, by crashing the acceptor and asking for all of its proposals. */
   finish(): void {
     const [proposer] = this.peers as [NodeId];
-    if (this.#crashes !== "none") this.#node.crash();
-    this.#node.deliver(proposer, {
+    if (this.options !== "none") this.node.crash();
+    this.node.deliver(proposer, {
       type: "Prepare",
       ballot: { round: this.#round + 1, proposer },
       fromSlot: 1,

@@ -1,8 +1,9 @@
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Accept, Ballot, LeaderMessage, ProposerConfig } from "#protocol/11-paxos";
-import { AssertionFailure, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { formatBallot, isHigher } from "../cluster/invariants.ts";
+import { anomalies } from "../rules.ts";
 import { type AcceptedSlots, Acceptors, findHighest } from "./acceptors.ts";
 
 /** One phase of a ballot: the Prepare, or the Accept for one slot. */
@@ -24,10 +25,6 @@ export interface BallotRecord extends Phase {
 
 /** What a reply changed about the node's current ballot. */
 export type ReplyEffect = "nothing" | "progress" | "phase 1 done" | "slot chosen" | "preempted";
-
-export function fail(message: string): never {
-  throw new AssertionFailure(message);
-}
 
 /** The safety rules that proposers and leaders share. Their models report every message here. */
 export class BallotRules {
@@ -98,20 +95,24 @@ export class BallotRules {
     if (known?.incarnation === this.#node.incarnation) return this.#assertNotPreempted(known, "Prepare");
     if (known)
       fail(
-        `Ballot reused: ${self} prepared ballot ${name}, which it had used before a crash. That ballot could now propose two values (invariant 3)`,
+        anomalies.reusedBallot.of(self, name),
+        `${self} prepared ballot ${name}, which it had used before a crash. That ballot could now propose two values`,
       );
     if (ballot.proposer !== self)
       fail(
-        `${self} prepared ballot ${name}. Expected its own ID in the ballot, which keeps ballots unique (invariant 3)`,
+        anomalies.reusedBallot.of(self, name),
+        `${self} prepared ballot ${name}. Expected its own ID in the ballot, which keeps ballots unique`,
       );
     if (latest && !isHigher(ballot, latest.ballot))
       fail(
-        `${self} prepared ballot ${name} after using ${formatBallot(latest.ballot)}. Expected a higher ballot, even after a crash (invariant 3)`,
+        anomalies.lowBallot.of(self, name),
+        `${self} prepared ballot ${name} after using ${formatBallot(latest.ballot)}. Expected a higher ballot, even after a crash`,
       );
     const nack = this.latest?.nack;
     if (nack && this.isSettled(nack.atMs) && !isHigher(ballot, nack.promised))
       fail(
-        `${self} prepared ballot ${name}, after a Nack that reported ${formatBallot(nack.promised)}. Expected it to jump past the competing ballot (invariant 8)`,
+        anomalies.lowBallot.of(self, name),
+        `${self} prepared ballot ${name}, after a Nack that reported ${formatBallot(nack.promised)}. Expected it to jump past the competing ballot`,
       );
     const { incarnation, nowMs } = this.#node;
     this.#latest = { ballot, incarnation, startMs: nowMs, repliers: new Set(), proposals: new Map() };
@@ -132,12 +133,14 @@ export class BallotRules {
       `${this.#self} proposed ${formatValue(value)} for slot ${slot} in ballot ${formatBallot(ballot)}`;
     if (record?.quorumMs === undefined)
       fail(
-        `Phase 1 incomplete: ${describe()}. Expected promises for that ballot from ${this.#config.phase1Quorum} distinct acceptors, got ${record?.repliers.size ?? 0} (invariant 1)`,
+        anomalies.prematureAccept.of(this.#self, formatBallot(ballot)),
+        `Phase 1 incomplete: ${describe()}. Expected promises for that ballot from ${this.#config.phase1Quorum} distinct acceptors, got ${record?.repliers.size ?? 0}`,
       );
     const earlier = record.proposals.get(slot);
     if (earlier && canonical(earlier.value) !== canonical(value))
       fail(
-        `Two values in one ballot: ${describe()}, where it had already proposed ${formatValue(earlier.value)} (invariant 3)`,
+        anomalies.twoValues.of(this.#self, formatBallot(ballot)),
+        `${describe()}, where it had already proposed ${formatValue(earlier.value)}`,
       );
     this.#assertNotPreempted(record, "Accept");
     if (earlier) return { record };
@@ -158,7 +161,8 @@ export class BallotRules {
     if (isFree || isAdopted) return { record, first: { isAdopted, isFree } };
     const highest = findHighest(reports)!;
     fail(
-      `A chosen value could be overwritten: ${describe()}. Expected ${formatValue(highest.value)}, which an acceptor in its quorum accepted in ballot ${formatBallot(highest.ballot)} (invariant 1)`,
+      anomalies.overwrittenValue.of(this.#self, formatBallot(ballot), formatBallot(highest.ballot)),
+      `${describe()}. Expected ${formatValue(highest.value)}, which an acceptor in its quorum accepted in ballot ${formatBallot(highest.ballot)}, and which may be chosen`,
     );
   }
 
@@ -174,18 +178,21 @@ export class BallotRules {
     const claim = `${this.#self} reported ${formatValue(value)} as chosen for slot ${slot}`;
     if (isKnown)
       fail(
-        `Wrong value: ${claim}. Expected ${formatValue(this.learnable.get(slot))}, which is the chosen one (invariant 2)`,
+        anomalies.wrongValue.of(this.#self),
+        `${claim}. Expected ${formatValue(this.learnable.get(slot))}, which is the chosen one`,
       );
     const count = this.latest?.proposals.get(slot)?.repliers.size ?? 0;
     fail(
-      `No quorum: ${claim}. Expected Accepted from ${this.#config.phase2Quorum} distinct acceptors in a single ballot, got ${count} in the current one (invariant 2)`,
+      anomalies.unchosenValue.of(this.#self),
+      `${claim}. Expected Accepted from ${this.#config.phase2Quorum} distinct acceptors in a single ballot, got ${count} in the current one`,
     );
   }
 
   #assertNotPreempted(record: BallotRecord, type: string): BallotRecord {
     if (!this.isSettled(record.nack?.atMs)) return record;
     fail(
-      `${this.#self} sent ${type} for ballot ${formatBallot(record.ballot)}, which had got a Nack at ${record.nack?.atMs} ms. Expected it to abandon that ballot (invariant 8)`,
+      anomalies.ignoredNack.of(this.#self, formatBallot(record.ballot)),
+      `${this.#self} sent ${type} for ballot ${formatBallot(record.ballot)}, which had got a Nack at ${record.nack?.atMs} ms. Expected it to abandon that ballot`,
     );
   }
 }

@@ -3,12 +3,14 @@ import type { LeaderConfig, LeaderMessage } from "#protocol/11-paxos";
 import {
   type Choices,
   drawValue,
+  fail,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
 import { formatBallot, isHigher } from "../cluster/invariants.ts";
-import { type BallotRules, fail } from "./ballot-rules.ts";
+import { anomalies } from "../rules.ts";
+import type { BallotRules } from "./ballot-rules.ts";
 
 /** What l1's application and the other leaders do in a model-based test. */
 export class LeaderEvents {
@@ -117,7 +119,8 @@ export class LeaderEvents {
       if (rules.isLeading && slots.every((slot) => rules.learnable.has(slot))) return;
     }
     fail(
-      "A quorum of acceptors was reachable, with no rival. Expected l1 to take over and get a command chosen, but it didn't (invariant 8)",
+      anomalies.stalledConsensus.of("l1"),
+      "a quorum of acceptors was reachable, with no rival. Expected l1 to take over and get a command chosen, but it didn't",
     );
   }
 }

@@ -8,10 +8,11 @@ import {
   noOp,
   type Prepare,
 } from "#protocol/11-paxos";
-import { type Choices, checkNode, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
+import { type Choices, checkNode, fail, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
 import { formatBallot } from "../cluster/invariants.ts";
+import { anomalies } from "../rules.ts";
 import { drawConfig } from "./acceptors.ts";
-import { type BallotRecord, BallotRules, fail, type Phase } from "./ballot-rules.ts";
+import { type BallotRecord, BallotRules, type Phase } from "./ballot-rules.ts";
 import { LeaderEvents } from "./leader-events.ts";
 import { LearnerRules } from "./learner-rules.ts";
 import type { ModelFeatures } from "./proposer.ts";
@@ -23,6 +24,7 @@ export function checkLeader(work: Exercise, features: LeaderFeatures, runs: numb
   checkNode<LeaderMessage>((random, node) => new LeaderModel(work, random, node, features), {
     runs,
     steps: 70,
+    gradesMinorRules: features.gradesMinorRules ?? false,
   });
 }
 
@@ -48,6 +50,10 @@ class LeaderModel implements NodeModel<LeaderMessage> {
   readonly #rules: BallotRules;
   readonly #learner: LearnerRules | undefined;
   #commands: OpenCommand[] = [];
+  /** What has become of the latest Propose for each value. */
+  readonly #outcomes = new Map<string, OpenCommand["outcome"]>();
+  /** Each slot and value that the node has ever proposed together. */
+  readonly #proposed = new Set<string>();
   #mayStartBallot = false;
   #roleChangedMs: number | undefined;
   /** When each acceptor was last sent the request of a phase. */
@@ -91,8 +97,9 @@ class LeaderModel implements NodeModel<LeaderMessage> {
       this.#node.expectWithin(
         0,
         () => !this.#mayStartBallot,
+        anomalies.missingPrepare.of("l1"),
         () =>
-          "l1 got BecomeLeader while it wasn't leading. Expected a Prepare with a new ballot, but it sent none (invariant 8)",
+          "l1 got BecomeLeader while it wasn't leading. Expected a Prepare with a new ballot, but it sent none",
       );
       return;
     }
@@ -114,11 +121,13 @@ class LeaderModel implements NodeModel<LeaderMessage> {
     const outcome = this.#rules.isLeading ? "Accept" : "NotLeader";
     const command: OpenCommand = { value, atMs: this.#node.nowMs, outcome: isStable ? outcome : "either" };
     this.#commands.push(command);
+    this.#outcomes.set(canonical(value), "either");
     this.#node.expectWithin(
       0,
       () => command.outcome === "either" || !this.#commands.includes(command),
+      anomalies.ignoredCommand.of("l1"),
       () =>
-        `l1 got Propose for ${formatValue(value)} while it ${outcome === "Accept" ? "was leading. Expected an Accept in a new slot" : "wasn't leading. Expected NotLeader"}, but it sent none (invariant 8)`,
+        `l1 got Propose for ${formatValue(value)} while it ${outcome === "Accept" ? "was leading. Expected an Accept in a new slot" : "wasn't leading. Expected NotLeader"}, but it sent none`,
     );
   }
 
@@ -128,6 +137,7 @@ class LeaderModel implements NodeModel<LeaderMessage> {
     const index = this.#commands.findIndex(
       (open) => [outcome, "either"].includes(open.outcome) && canonical(open.value) === canonical(value),
     );
+    if (index >= 0) this.#outcomes.set(canonical(value), outcome);
     return index >= 0 && this.#commands.splice(index, 1).length > 0;
   }
 
@@ -140,8 +150,9 @@ class LeaderModel implements NodeModel<LeaderMessage> {
     this.#node.expectWithin(
       0,
       () => !this.#rules.isActive(record) || findGap() === undefined,
+      anomalies.logGap.of("l1", formatBallot(record.ballot)),
       () =>
-        `Gap in the log: l1 leads ballot ${formatBallot(record.ballot)}, and slot ${lastSlot} is in use. Expected a proposal for slot ${findGap()}, which blocks every later slot, but it sent none (invariant 8)`,
+        `l1 leads ballot ${formatBallot(record.ballot)}, and slot ${lastSlot} is in use. Expected a proposal for slot ${findGap()}, which blocks every later slot, but it sent none`,
     );
   }
 
@@ -149,10 +160,22 @@ class LeaderModel implements NodeModel<LeaderMessage> {
     if (message.type === "Prepare") this.#onPrepare(to, message);
     else if (message.type === "Accept") this.#onAccept(to, message);
     else if (message.type !== "NotLeader") this.#learner?.onSend(to, message);
-    else if (!this.#closeCommand(message.value, "NotLeader"))
+    else this.#onNotLeader(message.value);
+  }
+
+  #onNotLeader(value: Json): void {
+    if (this.#closeCommand(value, "NotLeader")) return;
+    const isOpen = this.#commands.some((open) => canonical(open.value) === canonical(value));
+    const summary = `l1 sent NotLeader for ${formatValue(value)}`;
+    if (!isOpen && this.#outcomes.get(canonical(value)) === "Accept")
       fail(
-        `l1 sent NotLeader for ${formatValue(message.value)}. Expected that only for a Propose that arrives while it isn't leading, since any other command may still be chosen`,
+        anomalies.falseNotLeader.of("l1"),
+        `${summary}, but it has proposed that command, which may still be chosen`,
       );
+    fail(
+      anomalies.needlessNotLeader.of("l1"),
+      `${summary}. Expected that only for a Propose that arrives while it isn't leading`,
+    );
   }
 
   #onPrepare(to: NodeId, { ballot, fromSlot }: Prepare): void {
@@ -161,14 +184,17 @@ class LeaderModel implements NodeModel<LeaderMessage> {
     if (record !== previous) {
       if (!this.#mayStartBallot)
         fail(
-          `l1 started ballot ${formatBallot(ballot)}. Expected a new ballot only for a BecomeLeader that arrives while it isn't leading (invariant 8)`,
+          anomalies.prematureBallot.of("l1", formatBallot(ballot)),
+          `l1 started ballot ${formatBallot(ballot)}. Expected a new ballot only for a BecomeLeader that arrives while it isn't leading`,
         );
       this.#mayStartBallot = false;
     }
-    for (let slot = 1; slot < fromSlot; slot++) {
+    // Once phase 1 is over, another Prepare is wasteful, but nothing depends on its promises.
+    for (let slot = 1; slot < fromSlot && record.quorumMs === undefined; slot++) {
       if (!this.#rules.learnable.has(slot))
         fail(
-          `l1 prepared from slot ${fromSlot}, but it hasn't learned slot ${slot}, so the promises would hide a value that may be chosen there (invariant 1)`,
+          anomalies.unpreparedSlot.of("l1", formatBallot(ballot)),
+          `l1 prepared from slot ${fromSlot}, but it hasn't learned slot ${slot}, so the promises would hide a value that may be chosen there`,
         );
     }
     this.#onRequest(to, record, record, undefined);
@@ -178,11 +204,20 @@ class LeaderModel implements NodeModel<LeaderMessage> {
     const { slot, value } = accept;
     const { record, first } = this.#rules.onAccept(accept);
     this.#onRequest(to, record, record.proposals.get(slot)!, slot);
+    const key = `${slot} ${canonical(value)}`;
+    const isRepeat = this.#proposed.has(key);
+    this.#proposed.add(key);
     if (!first || value === noOp || (first.isAdopted && !this.#rules.isSettled(record.quorumMs))) return;
-    if (!(first.isFree && this.#closeCommand(value, "Accept")) && !first.isAdopted)
+    if (!(first.isFree && this.#closeCommand(value, "Accept")) && !first.isAdopted) {
+      const outcome = this.#outcomes.get(canonical(value));
+      // A command that is merely late, or that returns to its own slot, can't be applied twice.
+      const isHarmless = isRepeat || outcome === "either";
+      const harm = outcome === undefined ? anomalies.inventedValue : anomalies.duplicatedCommand;
       fail(
-        `l1 proposed ${formatValue(value)} for slot ${slot}. No promise reported that value there, and it isn't a new command that arrived while l1 was leading (invariant 6)`,
+        (isHarmless ? anomalies.staleCommand : harm).of("l1"),
+        `l1 proposed ${formatValue(value)} for slot ${slot}. No promise reported that value there, and it isn't a new command that arrived while l1 was leading`,
       );
+    }
     // A slot that another leader has filled entitles this one to skip past it.
     this.#expectNoGap(record, Math.max(0, ...this.#rules.learnable.keys()) + 1, slot);
   }
@@ -194,9 +229,10 @@ class LeaderModel implements NodeModel<LeaderMessage> {
       slot === undefined
         ? `its Prepare for ballot ${formatBallot(record.ballot)}`
         : `its Accept for slot ${slot}`;
-    if (this.#rules.isSettled(phase.quorumMs))
+    if (this.#node.gradesMinorRules && this.#rules.isSettled(phase.quorumMs))
       fail(
-        `Needless retransmission: l1 sent ${to} ${describe()}, although a quorum had replied by ${phase.quorumMs} ms`,
+        anomalies.needlessRequest.of("l1", to),
+        `l1 sent ${to} ${describe()}, although a quorum had replied by ${phase.quorumMs} ms`,
       );
     const sentMs = this.#sentMs.get(phase) ?? new Map<NodeId, number>();
     const isFirstOfRound = ![...sentMs.values()].includes(nowMs);
@@ -213,8 +249,9 @@ class LeaderModel implements NodeModel<LeaderMessage> {
     this.#node.expectWithin(
       2 * retryMs,
       () => isOver() || findNeglected() === undefined,
+      anomalies.missingRetry.of("l1", formatBallot(record.ballot)),
       () =>
-        `${findNeglected()} hasn't answered l1. Expected l1 to retransmit ${describe()} every ${retryMs} ms, but it didn't for ${2 * retryMs} ms. Does other traffic reset the timer, or does it depend on ctx.now? (invariant 8)`,
+        `${findNeglected()} hasn't answered l1. Expected l1 to retransmit ${describe()} every ${retryMs} ms, but it didn't for ${2 * retryMs} ms. Does other traffic reset the timer, or does it depend on ctx.now?`,
     );
   }
 

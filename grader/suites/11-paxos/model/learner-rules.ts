@@ -2,7 +2,9 @@ import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import { type LeaderMessage, noOp } from "#protocol/11-paxos";
 import type { NodeDriver } from "../../../testkit/index.ts";
-import { type BallotRules, fail, type ReplyEffect } from "./ballot-rules.ts";
+import { fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
+import type { BallotRules, ReplyEffect } from "./ballot-rules.ts";
 
 /** The contract of l1 as a learner. `BallotRules.learnable` bounds what it may know, and this class what it must. */
 export class LearnerRules {
@@ -46,7 +48,7 @@ export class LearnerRules {
     } else if (message.type === "Accepted" && effect === "slot chosen" && !this.#learned.has(message.slot)) {
       this.#learn(message.slot, true);
       for (const peer of this.#others)
-        this.#expectChosen(peer, [message.slot], "A quorum has accepted l1's proposal");
+        this.#expectChosen(peer, [message.slot], "a quorum has accepted l1's proposal");
     } else if (effect === "preempted") {
       // A node that batches may step down before it has counted the latest replies.
       for (const [slot, { atMs, isOwn }] of this.#learned)
@@ -66,8 +68,9 @@ export class LearnerRules {
     this.#node.expectWithin(
       0,
       () => findUnapplied() === undefined,
+      anomalies.missingApply.of("l1"),
       () =>
-        `l1 has learned every slot up to ${end - 1}. Expected it to apply ${formatValue(this.#rules.learnable.get(findUnapplied() ?? 0))} from slot ${findUnapplied()}, but it didn't (invariant 8)`,
+        `l1 has learned every slot up to ${end - 1}. Expected it to apply ${formatValue(this.#rules.learnable.get(findUnapplied() ?? 0))} from slot ${findUnapplied()}, but it didn't`,
     );
   }
 
@@ -78,8 +81,9 @@ export class LearnerRules {
     this.#node.expectWithin(
       0,
       () => findUnsent() === undefined,
+      anomalies.missingChosen.of("l1", peer),
       () =>
-        `${reason}. Expected l1 to send ${peer} Chosen for slot ${findUnsent()}, which holds ${formatValue(this.#rules.learnable.get(findUnsent() ?? 0))}, but it didn't (invariant 8)`,
+        `${reason}. Expected l1 to send ${peer} Chosen for slot ${findUnsent()}, which holds ${formatValue(this.#rules.learnable.get(findUnsent() ?? 0))}, but it didn't`,
     );
   }
 
@@ -88,8 +92,9 @@ export class LearnerRules {
     this.#node.expectWithin(
       2 * this.#retryMs,
       () => (this.#lastSent.get(`${peer} CatchUp`) ?? 0) > since,
+      anomalies.missingCatchUp.of("l1", peer),
       () =>
-        `l1 sent ${peer} no CatchUp for ${2 * this.#retryMs} ms. Expected one every ${this.#retryMs} ms, whatever its role and whatever else arrives (invariant 8)`,
+        `l1 sent ${peer} no CatchUp for ${2 * this.#retryMs} ms. Expected one every ${this.#retryMs} ms, whatever its role and whatever else arrives`,
     );
   }
 
@@ -102,20 +107,23 @@ export class LearnerRules {
     if (message.type !== "CatchUp") return;
     const min = findFirstMissing((slot) => this.#rules.isSettled(this.#learned.get(slot)?.atMs));
     const max = findFirstMissing((slot) => this.#rules.learnable.has(slot));
-    if (message.fromSlot < min || message.fromSlot > max)
+    if (message.fromSlot > max || (message.fromSlot < min && this.#node.gradesMinorRules))
       fail(
-        `l1 sent CatchUp from slot ${message.fromSlot}. Expected ${message.fromSlot < min ? min : max}, the first slot that it hasn't learned (invariant 8)`,
+        (message.fromSlot > max ? anomalies.skippedGap : anomalies.oversizedCatchUp).of("l1", to),
+        `l1 sent CatchUp from slot ${message.fromSlot}. Expected ${message.fromSlot < min ? min : max}, the first slot that it hasn't learned`,
       );
     if (this.#others.includes(to)) this.#expectCatchUp(to);
   }
 
   #checkWanted(to: NodeId, slot: number): void {
+    if (!this.#node.gradesMinorRules) return;
     const recent = this.#requests.filter(({ from, atMs }) => from === to && !this.#rules.isSettled(atMs));
     const isNews =
       !this.#rules.isSettled(this.#learned.get(slot)?.atMs) ||
       !this.#rules.isSettled(this.#rules.latest?.proposals.get(slot)?.quorumMs ?? -Infinity);
     if (recent.length > 0 && !isNews && recent.every(({ fromSlot }) => slot < fromSlot))
       fail(
+        anomalies.oversizedCatchUp.of("l1", to),
         `${to} sent CatchUp from slot ${recent[0]?.fromSlot}, and l1 answered with Chosen for slot ${slot}. Expected only the slots that were asked for`,
       );
   }
@@ -124,16 +132,23 @@ export class LearnerRules {
     const { learnable } = this.#rules;
     if (slot <= this.#lastApplied)
       fail(
-        `l1 applied slot ${slot} after slot ${this.#lastApplied}. Expected each slot once, in order (invariant 7)`,
+        anomalies.outOfOrder.of("l1"),
+        `l1 applied slot ${slot} after slot ${this.#lastApplied}. Expected each slot once, in order`,
       );
     if (learnable.get(slot) === noOp)
-      fail(`l1 applied the no-op in slot ${slot}. Expected it to skip no-ops (invariant 7)`);
+      fail(
+        anomalies.appliedNoOp.of("l1"),
+        `l1 applied the no-op in slot ${slot}. Expected it to skip no-ops`,
+      );
     for (let skipped = this.#lastApplied + 1; skipped < slot; skipped++) {
       if (learnable.get(skipped) === noOp) continue;
       const contents = learnable.has(skipped)
         ? `holds ${formatValue(learnable.get(skipped))}`
         : "it hasn't learned";
-      fail(`l1 applied slot ${slot}, but skipped slot ${skipped}, which ${contents} (invariant 7)`);
+      fail(
+        anomalies.outOfOrder.of("l1"),
+        `l1 applied slot ${slot}, but skipped slot ${skipped}, which ${contents}`,
+      );
     }
     this.#lastApplied = slot;
   }

@@ -1,86 +1,75 @@
-import { app, canonical, type Json, type Node, type NodeId } from "#lib/sim";
+import { type Anomaly, app, canonical, type Json, type Node, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import type { Accept, Exercise, LeaderMessage, Prepare, ProposerConfig } from "#protocol/11-paxos";
-import {
-  type Choices,
-  drawJson,
-  maxBatchMs,
-  type NodeDriver,
-  type NodeModel,
-} from "../../../testkit/index.ts";
+import type { Accept, Exercise, LeaderMessage, Prepare } from "#protocol/11-paxos";
+import { drawJson, fail, ModelBase, maxBatchMs, type NodeModel } from "../../../testkit/index.ts";
 import { formatBallot } from "../cluster/invariants.ts";
+import { anomalies } from "../rules.ts";
 import { drawConfig } from "./acceptors.ts";
-import { BallotRules, fail } from "./ballot-rules.ts";
+import { BallotRules } from "./ballot-rules.ts";
 
 /** The features that a test adds to an unreliable network. */
 export interface ModelFeatures {
   readonly rivals?: boolean;
   readonly crashes?: boolean;
   readonly flexibleQuorums?: boolean;
+  readonly gradesMinorRules?: boolean;
 }
 
 /** The contract of a single-decree proposer. */
-export class ProposerModel implements NodeModel<LeaderMessage> {
+export class ProposerModel
+  extends ModelBase<Exercise, LeaderMessage, ModelFeatures>
+  implements NodeModel<LeaderMessage>
+{
   readonly self = "p1";
-  readonly peers;
-  readonly timeScaleMs;
-  readonly events;
-  readonly faultWeights;
-  readonly retries;
-  readonly replyTypes = ["PromiseReply", "Accepted", "Nack"];
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<LeaderMessage>;
-  readonly #config: ProposerConfig;
-  readonly #rules: BallotRules;
+  readonly #config = drawConfig(this.random, this.options.flexibleQuorums ?? false);
+  readonly #rules = new BallotRules(this.self, this.#config, this.node);
+  readonly peers = this.#config.acceptors;
+  readonly timeScaleMs = this.#config.retryMs;
+  readonly events = {
+    propose: {
+      weight: 3,
+      run: () => {
+        // Once a value is chosen, rivals have nothing left to change, so they often go first.
+        if (this.options.rivals && !this.#hasProposed && this.random.chance(0.6)) this.#runRival();
+        this.#propose();
+      },
+    },
+    repeatReply: { weight: 1, run: () => this.#repeatNextReply() },
+    rival: { weight: this.options.rivals ? 2 : 0, run: () => this.#runRival() },
+  };
+  // A healthy network ends the protocol, so keep those periods rare.
+  readonly faultWeights = {
+    healthyPeriod: 2,
+    wait: 40,
+    outage: 4,
+    ...(this.options.crashes ? {} : { crash: 0, crashInHandler: 0 }),
+  };
+  readonly retries = {
+    withinMs: 2 * this.#config.retryMs,
+    anomaly: anomalies.missingRetry.of(this.self),
+    describeWork: () => (this.#hasProposed && this.#chosenCount === 0 ? "its proposal" : undefined),
+  };
   /** The first value that the application proposed to each incarnation. A proposer may remember any of them. */
   readonly #ownValues: Json[] = [];
+  /** Every value that the application has proposed. */
+  readonly #allValues = new Set<string>();
   #hasProposed = false;
   #chosenCount = 0;
   #maxChosenCount = 1;
   /** Increases whenever the node sends a request or gets a useful reply. */
   #progress = 0;
 
-  constructor(work: Exercise, random: Choices, node: NodeDriver<LeaderMessage>, features: ModelFeatures) {
-    [this.#work, this.#random, this.#node] = [work, random, node];
-    this.#config = drawConfig(random, features.flexibleQuorums ?? false);
-    this.#rules = new BallotRules(this.self, this.#config, node);
-    this.peers = this.#config.acceptors;
-    this.timeScaleMs = this.#config.retryMs;
-    this.events = {
-      propose: {
-        weight: 3,
-        run: () => {
-          // Once a value is chosen, rivals have nothing left to change, so they often go first.
-          if (features.rivals && !this.#hasProposed && random.chance(0.6)) this.#runRival();
-          this.#propose();
-        },
-      },
-      repeatReply: { weight: 1, run: () => this.#repeatNextReply() },
-      rival: { weight: features.rivals ? 2 : 0, run: () => this.#runRival() },
-    };
-    // A healthy network ends the protocol, so keep those periods rare.
-    this.faultWeights = {
-      healthyPeriod: 2,
-      wait: 40,
-      outage: 4,
-      ...(features.crashes ? {} : { crash: 0, crashInHandler: 0 }),
-    };
-    const describeWork = () => (this.#hasProposed && this.#chosenCount === 0 ? "its proposal" : undefined);
-    this.retries = { withinMs: 2 * this.#config.retryMs, invariant: 8, describeWork };
-  }
-
   createNode() {
-    return new this.#work.Proposer(this.#config) as Node<LeaderMessage, unknown>;
+    return new this.work.Proposer(this.#config) as Node<LeaderMessage, unknown>;
   }
 
   #propose(): void {
-    this.#node.deliver(app, { type: "Propose", value: drawJson(this.#random) });
+    this.node.deliver(app, { type: "Propose", value: drawJson(this.random) });
   }
 
   /** Delivers the next reply several times in a row, before any other acceptor's can arrive. */
   #repeatNextReply(): void {
-    const node = this.#node;
+    const node = this.node;
     const listReplies = () => node.network.delivered.filter(({ to }) => to === this.self);
     const count = listReplies().length;
     node.runHealthy(maxBatchMs, () => listReplies().length > count);
@@ -89,13 +78,13 @@ export class ProposerModel implements NodeModel<LeaderMessage> {
   }
 
   #runRival(): void {
-    const proposer = this.#random.pick(["p2", "p0"]);
+    const proposer = this.random.pick(["p2", "p0"]);
     const { ballot } = this.#rules.acceptors.runRival(
-      this.#random,
+      this.random,
       proposer,
-      this.#random.chance(0.75) ? [1] : [],
+      this.random.chance(0.75) ? [1] : [],
     );
-    this.#node.note(proposer, `runs ballot ${formatBallot(ballot)}`);
+    this.node.note(proposer, `runs ballot ${formatBallot(ballot)}`);
   }
 
   onStart(): void {
@@ -112,11 +101,12 @@ export class ProposerModel implements NodeModel<LeaderMessage> {
     const record = rules.latest;
     if (effect === "nothing" || !record || this.#chosenCount > 0) return;
     const name = formatBallot(record.ballot);
-    const expect = (ms: number, isMet: () => boolean, text: string) =>
-      this.#node.expectWithin(
+    const expect = (ms: number, isMet: () => boolean, anomaly: Anomaly, text: string) =>
+      this.node.expectWithin(
         ms,
         () => this.#chosenCount > 0 || isMet(),
-        () => `${text} (invariant 8)`,
+        anomaly,
+        () => text,
       );
     if (effect === "preempted") {
       this.#progress++;
@@ -124,7 +114,8 @@ export class ProposerModel implements NodeModel<LeaderMessage> {
       expect(
         maxMs,
         () => rules.latest !== record,
-        `Ballot ${name} got a Nack. Expected a new ballot within ${maxMs} ms, but p1 started none`,
+        anomalies.missingRetry.of("p1", name),
+        `ballot ${name} got a Nack. Expected a new ballot within ${maxMs} ms, but p1 started none`,
       );
       return;
     }
@@ -133,13 +124,15 @@ export class ProposerModel implements NodeModel<LeaderMessage> {
       expect(
         0,
         () => !rules.isActive(record) || record.proposals.size > 0,
-        `A quorum has promised ballot ${name}. Expected p1 to send Accept, but it sent none`,
+        anomalies.missingAccept.of("p1", name),
+        `a quorum has promised ballot ${name}. Expected p1 to send Accept, but it sent none`,
       );
     if (effect === "slot chosen")
       expect(
         0,
         () => !rules.isActive(record),
-        `A quorum has accepted ballot ${name}. Expected p1 to send its application Chosen, but it sent none`,
+        anomalies.missingChosen.of("p1", name),
+        `a quorum has accepted ballot ${name}. Expected p1 to send its application Chosen, but it sent none`,
       );
   }
 
@@ -147,32 +140,36 @@ export class ProposerModel implements NodeModel<LeaderMessage> {
     const count = this.#chosenCount;
     if (this.#rules.learnable.has(1)) this.#maxChosenCount++;
     if (count > 0) {
-      this.#node.expectWithin(
+      this.node.expectWithin(
         0,
         () => this.#chosenCount > count,
+        anomalies.missingChosen.of("p1"),
         () =>
-          "p1 had reported a value as chosen, and got another Propose. Expected the same Chosen again, got none (invariant 8)",
+          "p1 had reported a value as chosen, and got another Propose. Expected the same Chosen again, got none",
       );
     } else if (!this.#hasProposed) {
       const hasStarted = () => this.#rules.latest !== undefined || this.#chosenCount > 0;
-      this.#node.expectWithin(
+      this.node.expectWithin(
         0,
         hasStarted,
+        anomalies.missingPrepare.of("p1"),
         () =>
-          `p1's application proposed ${formatValue(value)}. Expected p1 to send Prepare, but it sent none (invariant 8)`,
+          `p1's application proposed ${formatValue(value)}. Expected p1 to send Prepare, but it sent none`,
       );
     }
+    this.#allValues.add(canonical(value));
     if (!this.#hasProposed) this.#ownValues.push(value);
     this.#hasProposed = true;
   }
 
   #expectProgress(): void {
     const [progress, maxMs] = [++this.#progress, 2 * this.#config.retryMs];
-    this.#node.expectWithin(
+    this.node.expectWithin(
       maxMs,
       () => this.#progress > progress || this.#chosenCount > 0 || !this.#rules.isActive(this.#rules.latest),
+      anomalies.missingRetry.of("p1"),
       () =>
-        `p1's ballot made no progress for ${maxMs} ms. Expected p1 to retransmit it or replace it, but it sent nothing (invariant 8)`,
+        `p1's ballot made no progress for ${maxMs} ms. Expected p1 to retransmit it or replace it, but it sent nothing`,
     );
   }
 
@@ -185,11 +182,13 @@ export class ProposerModel implements NodeModel<LeaderMessage> {
     }
     if (message.type !== "Chosen" || to !== app)
       fail(
+        anomalies.malformedMessage.of("p1", to),
         `p1 sent ${to} ${message.type}. Expected only Prepare and Accept to acceptors, and Chosen to its application`,
       );
     this.#rules.assertLearnable(message.slot, message.value);
-    if (++this.#chosenCount > this.#maxChosenCount)
+    if (++this.#chosenCount > this.#maxChosenCount && this.node.gradesMinorRules)
       fail(
+        anomalies.repeatedChosen.of("p1"),
         `p1 sent its application Chosen ${this.#chosenCount} times. Expected it once, and again only for each later Propose`,
       );
   }
@@ -198,22 +197,32 @@ export class ProposerModel implements NodeModel<LeaderMessage> {
     const previous = this.#rules.latest;
     if (fromSlot > 1)
       fail(
-        `p1 sent a Prepare with fromSlot ${fromSlot}, so the promises won't report slot 1. Expected 1 (invariant 1)`,
+        anomalies.unpreparedSlot.of("p1", formatBallot(ballot)),
+        `p1 sent a Prepare with fromSlot ${fromSlot}, so the promises won't report slot 1. Expected 1`,
       );
     if (this.#rules.onPrepare(ballot) === previous) return;
     const summary = `p1 started ballot ${formatBallot(ballot)}`;
-    if (this.#ownValues.length === 0) fail(`${summary} before its application had proposed anything`);
-    if (this.#chosenCount > 0)
-      fail(`${summary} after it had reported a value as chosen. Expected it to stop`);
-    const ageMs = this.#node.nowMs - (previous?.startMs ?? 0);
-    if (previous && !previous.nack && ageMs + maxBatchMs < this.#config.retryMs)
+    if (this.#ownValues.length === 0)
       fail(
-        `${summary} only ${ageMs} ms after the previous one, which had got no Nack. Expected it to wait at least ${this.#config.retryMs} ms (invariant 8)`,
+        anomalies.prematureBallot.of("p1", formatBallot(ballot)),
+        `${summary} before its application had proposed anything`,
+      );
+    if (this.#chosenCount > 0 && this.node.gradesMinorRules)
+      fail(
+        anomalies.needlessRequest.of("p1", formatBallot(ballot)),
+        `${summary} after it had reported a value as chosen. Expected it to stop`,
+      );
+    const ageMs = this.node.nowMs - (previous?.startMs ?? 0);
+    if (this.#chosenCount === 0 && previous && !previous.nack && ageMs + maxBatchMs < this.#config.retryMs)
+      fail(
+        anomalies.prematureBallot.of("p1", formatBallot(ballot)),
+        `${summary} only ${ageMs} ms after the previous one, which had got no Nack. Expected it to wait at least ${this.#config.retryMs} ms`,
       );
   }
 
   #onAccept(accept: Accept): void {
-    if (accept.slot !== 1) fail(`p1 sent an Accept for slot ${accept.slot}. Expected slot 1`);
+    if (accept.slot !== 1)
+      fail(anomalies.malformedMessage.of("p1"), `p1 sent an Accept for slot ${accept.slot}. Expected slot 1`);
     const { first } = this.#rules.onAccept(accept);
     if (
       !first ||
@@ -221,8 +230,11 @@ export class ProposerModel implements NodeModel<LeaderMessage> {
       this.#ownValues.some((value) => canonical(value) === canonical(accept.value))
     )
       return;
+    const isValid = this.#allValues.has(canonical(accept.value));
+    if (isValid && !this.node.gradesMinorRules) return;
     fail(
-      `No promise reported a value, and p1 proposed ${formatValue(accept.value)}. Expected ${formatValue(this.#ownValues.at(-1))}, from its application's first Propose (invariant 6)`,
+      (isValid ? anomalies.replacedValue : anomalies.inventedValue).of("p1"),
+      `no promise reported a value, and p1 proposed ${formatValue(accept.value)}. Expected ${formatValue(this.#ownValues.at(-1))}, from its application's first Propose`,
     );
   }
 
@@ -230,11 +242,12 @@ export class ProposerModel implements NodeModel<LeaderMessage> {
     const { phase1Quorum, phase2Quorum, retryMs } = this.#config;
     // A proposer may send Accept only to the acceptors that promised, which isn't enough for a larger phase 2.
     if (phase2Quorum > phase1Quorum) return;
-    this.#rules.acceptors.keepOnlyQuorum(this.#random);
+    this.#rules.acceptors.keepOnlyQuorum(this.random);
     this.#propose();
-    if (this.#node.runHealthy(20 * retryMs, () => this.#chosenCount > 0)) return;
+    if (this.node.runHealthy(20 * retryMs, () => this.#chosenCount > 0)) return;
     fail(
-      `A quorum of acceptors was reachable for ${20 * retryMs} ms, with no rival. Expected p1 to report a chosen value, but it reported none (invariant 8)`,
+      anomalies.stalledConsensus.of("p1"),
+      `a quorum of acceptors was reachable for ${20 * retryMs} ms, with no rival. Expected p1 to report a chosen value, but it reported none`,
     );
   }
 }

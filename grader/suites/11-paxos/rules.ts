@@ -1,0 +1,127 @@
+import { defineRules } from "../../course/rules.ts";
+
+export const { rules, anomalies } = defineRules({
+  agreement: {
+    class: "safety",
+    invariant: [1, "agreement"],
+    statement: "once a value is chosen, every higher ballot proposes it",
+    anomalies: {
+      overwrittenValue: "Overwritten value",
+      conflictingValues: "Conflicting values",
+      prematureAccept: "Premature Accept",
+      unpreparedSlot: "Unprepared slot",
+      disjointQuorums: "Disjoint quorums",
+    },
+  },
+  safeLearning: {
+    class: "safety",
+    invariant: [2, "safe learning"],
+    statement: "a value is learned only after a quorum has accepted it in one ballot",
+    anomalies: { unchosenValue: "Unchosen value", wrongValue: "Wrong value" },
+  },
+  oneValuePerBallot: {
+    class: "safety",
+    invariant: [3, "one value per ballot"],
+    statement: "a ballot proposes at most one value per slot, even across crashes",
+    anomalies: {
+      twoValues: "Two values in one ballot",
+      reusedBallot: "Reused ballot",
+      unorderedBallots: "Unordered ballots",
+    },
+  },
+  durablePromises: {
+    class: "safety",
+    invariant: [4, "durable promises"],
+    statement: "an acceptor never accepts a ballot lower than one it has promised",
+    anomalies: { brokenPromise: "Broken promise" },
+  },
+  durableAcceptances: {
+    class: "safety",
+    invariant: [5, "durable acceptances"],
+    statement: "an acceptor reports exactly the proposals that it has accepted, even after a crash",
+    anomalies: { lostAcceptance: "Lost acceptance", phantomAcceptance: "Phantom acceptance" },
+  },
+  validity: {
+    class: "safety",
+    invariant: [6, "validity"],
+    statement: "a chosen value is a no-op, or one that an application proposed",
+    anomalies: { inventedValue: "Invented value" },
+  },
+  orderedDelivery: {
+    class: "safety",
+    invariant: [7, "ordered delivery"],
+    statement: "each learner applies every command once, in slot order",
+    anomalies: { outOfOrder: "Out of order", appliedNoOp: "Applied no-op" },
+  },
+  termination: {
+    class: "progress",
+    invariant: [8, "termination"],
+    statement: "with a reachable quorum and one undisturbed proposer, a value is chosen and learned",
+    anomalies: {
+      missingReply: "Missing reply",
+      wrongNack: "Wrong Nack",
+      missingPrepare: "Missing Prepare",
+      missingAccept: "Missing Accept",
+      missingChosen: "Missing Chosen",
+      missingApply: "Missing Apply",
+      missingCatchUp: "Missing CatchUp",
+      missingRetry: "Missing retry",
+      logGap: "Gap in the log",
+      skippedGap: "CatchUp past a gap",
+      stalledConsensus: "Stalled consensus",
+    },
+  },
+  atMostOnce: {
+    class: "safety",
+    statement: "a command takes at most one slot, and none if it gets NotLeader",
+    anomalies: { duplicatedCommand: "Duplicated command", falseNotLeader: "False NotLeader" },
+  },
+  contention: {
+    class: "progress",
+    statement: "a proposer yields to a higher ballot, and starts another only when it may succeed",
+    anomalies: {
+      ignoredNack: "Ignored Nack",
+      lowBallot: "Low ballot",
+      prematureBallot: "Premature ballot",
+      livelockRisk: "Risk of livelock",
+    },
+  },
+  commands: {
+    class: "progress",
+    statement: "a node proposes a command at once if it is leading, and otherwise replies NotLeader",
+    anomalies: {
+      ignoredCommand: "Ignored command",
+      needlessNotLeader: "Needless NotLeader",
+      staleCommand: "Stale command",
+    },
+  },
+  wellFormedMessages: {
+    class: "progress",
+    statement: "each message has the fields and the recipient that protocol.ts gives it",
+    anomalies: { malformedMessage: "Malformed message", strayReply: "Stray reply" },
+  },
+  calculations: {
+    class: "progress",
+    statement: "a function returns what its contract says, and leaves its arguments alone",
+    anomalies: {
+      wrongOrder: "Wrong ballot order",
+      wrongChosenList: "Wrong list of values",
+      oversizedQuorum: "Oversized quorum",
+      modifiedInput: "Modified input",
+    },
+  },
+  economy: {
+    class: "cost",
+    statement: "a node sends only what its recipient may still need",
+    anomalies: {
+      oversizedPromise: "Oversized promise",
+      needlessRequest: "Needless request",
+      oversizedCatchUp: "Oversized catch-up",
+    },
+  },
+  singleProposal: {
+    class: "convention",
+    statement: "a proposer keeps the value of its first Propose, and reports Chosen once per Propose",
+    anomalies: { replacedValue: "Replaced value", repeatedChosen: "Repeated Chosen" },
+  },
+});
