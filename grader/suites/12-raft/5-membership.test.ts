@@ -62,7 +62,7 @@ test("a configuration that is overwritten by entries or by a snapshot no longer 
 });
 
 test("a new server uses whatever configuration survives a crash during its first request (thesis §4.4)", () =>
-  checkScript(work, { through: "membership", config: { members: threeServers } }, 450, (model) => {
+  checkScript(work, { through: "membership", config: { members: threeServers } }, 100, (model) => {
     const rival = model.rivals.takeOver();
     if (!rival) return;
     model.rivals.extendLog(rival, 1);

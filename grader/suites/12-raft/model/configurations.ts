@@ -32,9 +32,9 @@ const compact: Delivery = ({ state: { node, applied, setup } }) => {
 const crash: Delivery = ({ state }) => state.node.crash();
 
 /** Makes the next handler crash after some of its effects. */
-function crashAfter(position: number): Delivery {
+function crashAfter(position: number, survivingWrites = 0): Delivery {
   return ({ state }) => {
-    state.node.plannedCrash = { minWrites: 1, position, survivingWrites: 0, downMs: 0 };
+    state.node.plannedCrash = { minWrites: 1, position, survivingWrites, downMs: 0 };
   };
 }
 
@@ -44,7 +44,8 @@ function deliverThenPoll(model: RaftServerModel, rival: RivalTerm, deliveries: r
     model.actions.pause();
   }
   model.state.node.plannedCrash = undefined;
-  model.actions.pollMinority();
+  // A server that has crashed before saving its term needs the first election to catch up.
+  for (let i = 0; i < 2; i++) model.actions.pollMinority();
 }
 
 /** Has another leader add or remove n20, and tell the server in each possible way. */
@@ -54,11 +55,12 @@ export function checkNewConfigurations(work: Exercise): void {
     [sendSnapshot],
     [sendEntries, compact],
     [sendUncommitted, sendEarlySnapshot],
+    ...[2, 3].map((position) => [crashAfter(position, -1), sendUncommitted]),
   ];
   for (const members of [threeServers, fiveMembers])
     for (const deliveries of routes.flatMap((route) => [route, [...route, crash]]))
       checkScript(work, { through: "membership", config: { members } }, 1, (model) => {
-        const rival = model.rivals.takeOver();
+        const rival = model.rivals.takeOver(0);
         if (!rival) return;
         model.rivals.commitNoOps(rival, 1);
         model.rivals.changeMembers(rival, "n20");
@@ -94,5 +96,10 @@ export function checkOverwrittenConfigurations(work: Exercise): void {
         if (!rival) return;
         rivals.commitNoOps(rival, rivalCount);
         deliverThenPoll(model, rival, deliveries);
+        if (deliveries.length > 1) return;
+        // The lost change mustn't hold up the next one.
+        actions.becomeLeader();
+        actions.commitCommand();
+        state.node.deliver(app, change);
       });
 }

@@ -2,7 +2,7 @@
  * Situations that random events reach too rarely. Each one only steers the run. The model's rules judge it, so any
  * step may come to nothing, as when an election fails.
  */
-import type { NodeId } from "#lib/sim";
+import { app, type NodeId } from "#lib/sim";
 import type { RaftMessage } from "#protocol/12-raft";
 import type { RaftServerModel } from "./server.ts";
 import { lagMs, self } from "./setup.ts";
@@ -277,7 +277,7 @@ export function collectVotes({ random, actions, state }: RaftServerModel): void 
   }
 }
 
-/** Has the server store a snapshot and crash, and gives it a new command to apply as soon as it has restarted. */
+/** Has the server store a snapshot, get an obsolete one and crash. It has a command to apply as soon as it restarts. */
 export function applyAfterRestart({ actions, rivals, state }: RaftServerModel): void {
   const rival = rivals.takeOver();
   if (!rival) return;
@@ -288,6 +288,8 @@ export function applyAfterRestart({ actions, rivals, state }: RaftServerModel): 
     actions.pause();
     rivals.extendLog(rival, 1);
     state.node.deliver(rival.leader.id, rivals.createSnapshot(rival, rival.commitIndex));
+    actions.pause();
+    state.node.deliver(app, { type: "Compact", lastIncludedIndex: 1, data: state.setup.getState(1) });
     actions.pause();
     state.node.crash();
   }
