@@ -55,8 +55,8 @@ test("a proposer backs off for a random time after each Nack", () => {
     );
     for (const from of ["a1", "a2"])
       p1.receive(from, { type: "Nack", ballot: ballot(round), promised: ballot(round + 1, "p2") });
-    p1.receive(app, propose);
     p1.clearSent();
+    p1.receive(app, propose);
     while (getRound() <= round && p1.nowMs < startMs + 2 * retryMs + maxBatchMs) p1.advance(1);
     assertThat(
       getRound() > round,
