@@ -36,6 +36,35 @@ test("a proposer adopts a rival's value, and counts a reply only toward its own 
 
 test("a ballot is never reused after a crash", () => checkProposer({ rivals: true, crashes: true }, 100));
 
+test("a promise that arrives after phase 1 doesn't change the ballot's value", () => {
+  const acceptors = ["a1", "a2", "a3"];
+  const proposer = new Proposer({ acceptors, phase1Quorum: 2, phase2Quorum: 2, retryMs: 60_000 });
+  const p1 = new NodeHarness(proposer, { self: "p1", peers: acceptors });
+  const prepare = receiveAndSettle(p1, app, { type: "Propose", value: vary("x") })
+    .map(({ message }) => message)
+    .find((message) => message.type === "Prepare");
+  assertThat(
+    prepare !== undefined,
+    anomalies.missingPrepare.of("p1"),
+    "p1 got Propose. Expected it to send Prepare, but it sent none",
+  );
+  const rival = { slot: 1, ballot: ballot(prepare.ballot.round, "p0"), value: vary("y") };
+  const values = acceptors
+    .flatMap((id) =>
+      receiveAndSettle(p1, id, {
+        type: "PromiseReply",
+        ballot: prepare.ballot,
+        accepted: id === "a3" ? [rival] : [],
+      }),
+    )
+    .flatMap(({ message }) => (message.type === "Accept" ? [message.value] : []));
+  assertThat(
+    new Set(values).size <= 1,
+    anomalies.twoValues.of("p1", "a3"),
+    `p1 proposed ${values[0]} once a1 and a2 had promised, and then ${values.at(-1)} in the same ballot after a3's late promise`,
+  );
+});
+
 // A rival preempts every ballot, and the application repeats its Propose each time.
 test("a proposer backs off for a random time after each Nack", () => {
   const [acceptors, retryMs] = [["a1", "a2", "a3"], varyNumber(100, 100, 200)];
