@@ -30,6 +30,19 @@ function crashOneTransaction(
   p1.sendStaleAbort(txn);
 }
 
+/** Crashes p1 after `position` effects of committing two deposits, and keeps the unsynced writes in a bit mask. */
+function checkTornCommit(position: number, survivingWrites: number): void {
+  checkParticipant(work, { ...withCrashes, accountCount: 2 }, 1, (p1, _, node) => {
+    node.plannedCrash = undefined;
+    const txn = p1.create(p1.accounts.map((account) => deposit(account, vary("r"))));
+    p1.prepare(txn);
+    node.settle();
+    node.plannedCrash = { minWrites: 1, position, survivingWrites, downMs: 0 };
+    p1.sendOutcome(txn, "commit");
+    node.settle();
+  });
+}
+
 // # Votes and locks
 
 test("the participant votes, locks, commits and aborts correctly without faults", () =>
@@ -40,8 +53,11 @@ test("the participant tolerates lost, delayed and duplicate messages", () =>
 
 // # Crashes
 
-test("a vote and an acknowledged commit survive a crash at any point", () =>
-  checkParticipant(work, withCrashes, 80, crashOneTransaction));
+test("a vote and an acknowledged commit survive a crash at any point", () => {
+  checkParticipant(work, withCrashes, 80, crashOneTransaction);
+  for (const position of [1, 2, 3])
+    for (const survivingWrites of [1, 2, -1]) checkTornCommit(position, survivingWrites);
+});
 
 // # Votes and locks
 
