@@ -1,12 +1,12 @@
 import { test } from "vitest";
 import { type Cell, type Condition, type Query, select, toSql } from "#lib/query";
-import type { NodeId } from "#lib/sim";
+import type { Anomaly, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import { type Exercise, shardOf } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { type Choices, checkProperty, createMany, largeCount, vary } from "../../testkit/index.ts";
+import { type Choices, checkProperty, createMany, fail, largeCount, vary } from "../../testkit/index.ts";
 import { drawCondition, drawSchema, listAllowedShards, type Schema } from "./model/queries.ts";
-import { fail } from "./model/results.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 
@@ -39,19 +39,25 @@ function checkPruning(
         ...((where.length > 0 || random.chance(0.5)) && { where }),
       };
       const actual = exercise.pruneShards(query, table, shards);
-      const reject = (anomaly: string, reason: string) =>
+      const reject = (anomaly: Anomaly, reason: string) =>
         fail(
-          `${anomaly}: for ${toSql(query).replace(/(?<=^.{200}).{50,}(?=.{60}$)/, " … ")}, with the shard key ${table.shardKey} and the shards ${formatValue(shards)}, pruneShards returned ${formatValue(actual)}. ${reason}`,
+          anomaly,
+          `for ${toSql(query).replace(/(?<=^.{200}).{50,}(?=.{60}$)/, " … ")}, with the shard key ${table.shardKey} and the shards ${formatValue(shards)}, pruneShards returned ${formatValue(actual)}. ${reason}`,
         );
-      if (!Array.isArray(actual)) reject("Wrong type", "Expected an array");
+      if (!Array.isArray(actual)) reject(anomalies.invalidResult, "Expected an array");
       const lost = listRequiredShards(query, schema).find((shard) => !actual.includes(shard));
       if (lost)
-        reject("Over-pruning", `Expected it to keep ${lost}, which could hold a matching row (invariant 1)`);
+        reject(
+          anomalies.overPruning.of(lost),
+          `Expected it to keep ${lost}, which could hold a matching row`,
+        );
       const allowed = listAllowedShards(query, schema);
       if (actual.some((shard) => !allowed.includes(shard)))
-        reject("Under-pruning", `The conditions allow only ${formatValue(allowed)} (invariant 13)`);
-      if (new Set(actual).size < actual.length)
-        reject("Duplicate shard", "Expected each only once (invariant 13)");
+        reject(
+          anomalies.underPruning.of(...actual.filter((shard) => !allowed.includes(shard))),
+          `The conditions allow only ${formatValue(allowed)}`,
+        );
+      if (new Set(actual).size < actual.length) reject(anomalies.duplicateShard, "Expected each only once");
     },
     { runs },
   );

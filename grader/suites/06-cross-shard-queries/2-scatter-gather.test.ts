@@ -15,8 +15,9 @@ import {
   vary,
 } from "../../testkit/index.ts";
 import { drawQuery, drawTable, type QueryFeatures } from "./model/queries.ts";
-import { assertCorrectResult, assertPushedDown } from "./model/results.ts";
+import { assertAllShapesCorrect, assertCorrectResult, assertPushedDown } from "./model/results.ts";
 import { RouterModel } from "./model/router.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
@@ -35,7 +36,10 @@ function checkResults(features: QueryFeatures, runs: number): void {
 
 test("rows from several shards are merged in sort order", () => checkResults({}, 60));
 
-test("LIMIT and OFFSET select the right page", () => checkResults({ maxPage: 6 }, 200));
+test("LIMIT and OFFSET select the right page", () => {
+  checkResults({ maxPage: 6 }, 200);
+  assertAllShapesCorrect(exercise, [{ columns: ["id"] }, { columns: ["city"] }]);
+});
 
 test("a page without ORDER BY has the right number of matching rows", () =>
   checkResults({ maxPage: 6, isUnordered: true }, 60));
@@ -94,12 +98,13 @@ test("the router handles any number of queries, shards and retries", () => {
     r1.network.inFlight.length = 0;
     r1.runHealthy(3 * retryMs);
     const situation = `r1 received ${pluralize(seqs.length, "request")} for ${pluralize(shardCount, "shard")}. Its Selects were lost for ${roundCount * retryMs + 20} ms, with retryMs = ${retryMs}, and then each got a reply before the deadline.`;
-    for (const { seq, rows } of r1.takeResults(seqs, "QueryResult", situation, 4)) {
+    for (const { seq, rows } of r1.takeResults(seqs, "QueryResult", situation, anomalies.missingResult)) {
       const expected = listed.map((shard) => `${shard}/${seq}`).sort();
       assertEqual(
         rows.map(({ id }) => id).sort(),
         expected,
-        `${situation} The rows of query ${seq} (invariant 2)`,
+        anomalies.wrongResult.of(seq),
+        `${situation} The rows of query ${seq}`,
       );
     }
   };
@@ -115,3 +120,11 @@ test("the router handles any number of queries, shards and retries", () => {
 test("results are never partial under random faults", async () => {
   await fuzz(scenarios.scatter, work, { minCompleted: 15 });
 });
+
+// # Costs and conventions
+
+test("the router sends a Select only to a listed shard that it is waiting for", () =>
+  checkNode<RouterMessage>((random, node) => new RouterModel(exercise, random, node, { faults: true }), {
+    runs: 20,
+    gradesMinorRules: true,
+  }));

@@ -6,7 +6,7 @@ import { checkNode, checkProperty, createMany, largeCount, vary } from "../../te
 import { bestSellers, saleRows } from "./cluster/figure-scenarios.ts";
 import { orders, shards } from "./cluster/orders.ts";
 import { allTakes, drawQuery, drawTable, placeRows, type QueryFeatures } from "./model/queries.ts";
-import { assertCorrectResult, assertPushedDown } from "./model/results.ts";
+import { assertAllShapesCorrect, assertCorrectResult, assertPushedDown } from "./model/results.ts";
 import { RouterModel } from "./model/router.ts";
 
 const exercise: Exercise = work;
@@ -68,6 +68,17 @@ test("aggregates over no rows follow SQL's rules", () =>
 test("LIMIT and OFFSET select finished groups, with or without ORDER BY", () => {
   checkResults({ takes: allTakes, maxPage: 4 }, 120);
   checkResults({ takes: allTakes, maxPage: 2, isUnordered: true, groupsByShardKey: false }, 100, [30]);
+});
+
+test("every combination of GROUP BY, ORDER BY and LIMIT is correct on a small table", () => {
+  const groupings = [[], ["city"], ["city", "day"], ["day", "customer"]];
+  const lists = (["sum", "avg", "max", "median"] as const).map((take) => [
+    { take, of: "amount", as: "result" },
+  ]);
+  assertAllShapesCorrect(exercise, [
+    ...groupings.flatMap((columns) => lists.map((aggregates) => ({ columns, aggregates }))),
+    { columns: ["city", "day"], aggregates: [] },
+  ]);
 });
 
 test("a shard may have any number of groups and distinct values", () =>

@@ -14,14 +14,16 @@ import {
 } from "../../testkit/index.ts";
 import { Store } from "./cluster/store.ts";
 import { type IndexerFeatures, IndexerModel } from "./model/indexer.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
-function checkIndexer(features: IndexerFeatures, runs: number, steps = 40): void {
+function checkIndexer(features: IndexerFeatures, runs: number, steps = 40, gradesMinorRules = false): void {
   checkNode<IndexMessage>((random, node) => new IndexerModel(exercise, random, node, features), {
     runs,
     steps,
+    gradesMinorRules,
   });
 }
 
@@ -29,11 +31,9 @@ const everything = { saves: true, finds: true, rivals: true, faults: true };
 
 // # Saves and Finds
 
-test("a Save indexes the new email and deletes the old entry", () =>
-  checkIndexer({ saves: true }, 12, 20));
+test("a Save indexes the new email and updates the row", () => checkIndexer({ saves: true }, 12, 20));
 
-test("a Find checks index entries against the rows", () =>
-  checkIndexer({ finds: true }, 10, 20));
+test("a Find checks index entries against the rows", () => checkIndexer({ finds: true }, 10, 20));
 
 test("two indexers can update one user concurrently", () =>
   checkIndexer({ saves: true, finds: true, rivals: true }, 10));
@@ -43,8 +43,7 @@ test("two indexers can update one user concurrently", () =>
 test("a Save survives lost requests and replies to its earlier attempts", () =>
   checkIndexer({ saves: true, rivals: true, faults: true }, 50));
 
-test("a Find survives lost and duplicated messages while rows change", () =>
-  checkIndexer(everything, 50));
+test("a Find survives lost and duplicated messages while rows change", () => checkIndexer(everything, 50));
 
 // # At scale
 
@@ -69,7 +68,12 @@ test("the indexer handles any number of requests, conflicts and retries", () => 
   // This leaves time to read one row at a time, and to pause after every conflict.
   const complete = <Type extends string>(seqs: number[], type: Type, situation: string) => {
     n1.runHealthy(3 * largeCount * retryMs, () => n1.results.length >= seqs.length);
-    return n1.takeResults(seqs, type, `${situation} The shards then replied to every request.`, 8);
+    return n1.takeResults(
+      seqs,
+      type,
+      `${situation} The shards then replied to every request.`,
+      anomalies.stuckOperation,
+    );
   };
   const loseRequests = (ms: number) => {
     n1.runOutage(ms);
@@ -86,11 +90,12 @@ test("the indexer handles any number of requests, conflicts and retries", () => 
   const outage = `got no reply for ${largeCount} times retryMs.`;
   n1.deliver(app, { type: "Find", seq: largeCount, email });
   loseRequests(largeCount * retryMs);
-  const [found] = complete([largeCount], "Found", `A Find ${outage}`);
+  const [found] = complete([largeCount], "Found", `a Find ${outage}`);
   assertEqual(
     found?.users.toSorted(),
     users.toSorted(),
-    `The ${largeCount} users with the email ${email} (invariant 6)`,
+    anomalies.wrongLookup.of(email),
+    `the ${largeCount} users with the email ${email}`,
   );
   conflictCount = largeCount;
   n1.deliver(app, { type: "Save", seq: largeCount + 1, user: vary("ann"), email });
@@ -98,12 +103,13 @@ test("the indexer handles any number of requests, conflicts and retries", () => 
   complete(
     [largeCount + 1],
     "Saved",
-    `A Save ${outage} Another indexer got ahead of its first ${largeCount} Writes.`,
+    `a Save ${outage} Another indexer got ahead of its first ${largeCount} Writes.`,
   );
   assertEqual(
     store.getRow(vary("ann")).email,
     email,
-    `The email after a Save with ${largeCount} conflicts (invariant 6)`,
+    anomalies.lostWrite.of(vary("ann"), email),
+    `the email after a Save with ${largeCount} conflicts`,
   );
 });
 
@@ -111,4 +117,11 @@ test("the indexer handles any number of requests, conflicts and retries", () => 
 
 test("Finds are correct under random faults", async () => {
   await fuzz(scenarios.index, work, { minCompleted: 25 });
+});
+
+// # Costs and conventions
+
+test("a Save deletes the entry that it makes stale, and no request is wasted", () => {
+  checkIndexer({ saves: true, rivals: true, faults: true }, 50, 40, true);
+  checkIndexer(everything, 6, 40, true);
 });

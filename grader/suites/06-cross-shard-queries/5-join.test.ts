@@ -1,5 +1,6 @@
 import { test } from "vitest";
 import type { Cell, Row } from "#lib/query";
+import type { Anomaly } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, JoinPlan, JoinSide, Movement } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
@@ -10,6 +11,7 @@ import {
   checkProperty,
   createMany,
   drawKeys,
+  fail,
   largeCount,
   measureCost,
   runScenario,
@@ -17,7 +19,7 @@ import {
   vary,
 } from "../../testkit/index.ts";
 import { nestedLoopJoin, serializeUnordered } from "./cluster/join.ts";
-import { fail } from "./model/results.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
@@ -42,7 +44,8 @@ function checkHashJoin(drawDomain: (random: Choices) => readonly Cell[]): void {
       const actual = exercise.hashJoin(left, right, [leftKey, rightKey]);
       if (Array.isArray(actual) && serializeUnordered(actual) === serializeUnordered(expected)) return;
       fail(
-        `Wrong result for the join of ${formatValue(left, 200)} and ${formatValue(right, 200)} on ${leftKey} = ${rightKey} (invariant 9): expected ${formatValue(expected, 300)}, got ${formatValue(actual, 300)}`,
+        anomalies.wrongJoin,
+        `the join of ${formatValue(left, 200)} and ${formatValue(right, 200)} on ${leftKey} = ${rightKey}: expected ${formatValue(expected, 300)}, got ${formatValue(actual, 300)}`,
       );
     },
     { runs: 60 },
@@ -73,7 +76,8 @@ test("hashJoin accepts any number of keys, and of rows per key", () => {
     assertEqual(
       exercise.hashJoin(left, right, ["item", "label"])?.length,
       2 * largeCount + 1,
-      `One table has ${largeCount + 1} distinct keys. The other has the same keys, and repeats one of them ${largeCount} times. The number of rows in their join (invariant 9)`,
+      anomalies.wrongJoin,
+      `one table has ${largeCount + 1} distinct keys. The other has the same keys, and repeats one of them ${largeCount} times. The number of rows in their join`,
     );
   }
 });
@@ -94,17 +98,20 @@ test("hashJoin runs in linear time", () =>
       assertEqual(
         actual?.length,
         pairCount,
-        "The number of rows in a join of 1,000 orders with 1,000 items (invariant 9)",
+        anomalies.wrongJoin,
+        "the number of rows in a join of 1,000 orders with 1,000 items",
       );
       assertEqual(
         new Set(actual.filter((row) => row?.item === row?.label).map((row) => row?.price)).size,
         pairCount,
-        "The number of items that appear next to their order in that join (invariant 9)",
+        anomalies.wrongJoin,
+        "the number of items that appear next to their order in that join",
       );
       const maxSteps = 20_000 + pairCount;
       assertThat(
         used <= maxSteps,
-        `Joining 1,000 orders with 1,000 items took too many steps: expected at most ${maxSteps}, got ${used}. ${stepDefinition}`,
+        anomalies.slowJoin,
+        `joining 1,000 orders with 1,000 items took too many steps: expected at most ${maxSteps}, got ${used}. ${stepDefinition}`,
       );
     }
   }));
@@ -151,9 +158,9 @@ function countMovedRows({ left, right, shardCount }: JoinInput, moves: Moves): n
 const describeSide = ({ shardKey, joinKey, rowCount }: JoinSide) =>
   `${rowCount} rows (shard key ${shardKey}, join key ${joinKey})`;
 
-/** Checks generated plans. `findProblem` completes the sentence "Your plan …" if something is wrong. */
+/** Checks generated plans. The reason that `check` gives to `reject` completes the sentence "Your plan …". */
 function checkPlans(
-  findProblem: (input: JoinInput, plan: JoinPlan) => string | undefined,
+  check: (input: JoinInput, plan: JoinPlan, reject: (anomaly: Anomaly, reason: string) => never) => void,
   runs: number,
 ): void {
   checkProperty(
@@ -161,12 +168,14 @@ function checkPlans(
       const input = drawJoin(random);
       const { left, right, shardCount } = input;
       const plan = exercise.planJoin(left, right, shardCount);
-      const isValid = movements.includes(plan?.left) && movements.includes(plan?.right);
-      const problem = isValid ? findProblem(input, plan) : "is not a JoinPlan";
-      if (problem)
+      const reject = (anomaly: Anomaly, reason: string) =>
         fail(
-          `On ${shardCount} shards, the left table has ${describeSide(left)}, and the right has ${describeSide(right)}. Your plan ${formatValue(plan)} ${problem}`,
+          anomaly,
+          `on ${shardCount} shards, the left table has ${describeSide(left)}, and the right has ${describeSide(right)}. Your plan ${formatValue(plan)} ${reason}`,
         );
+      if (!movements.includes(plan?.left) || !movements.includes(plan?.right))
+        reject(anomalies.invalidResult, "is not a JoinPlan");
+      check(input, plan, reject);
     },
     { runs },
   );
@@ -177,23 +186,22 @@ const isClose = (a: number, b: number) => Math.abs(a - b) <= 1e-6 + 1e-12 * b;
 // # Distributed join
 
 test("the plan brings each matching pair together on exactly one shard", () =>
-  checkPlans((input, plan) => {
+  checkPlans((input, plan, reject) => {
     const error = findPlanError(input, plan);
-    return error && `is incorrect, because ${error} (invariant 9)`;
+    if (error) reject(anomalies.incorrectPlan, `is incorrect, because ${error}`);
   }, 200));
 
 test("the plan moves as few rows as possible", () =>
-  checkPlans((input, plan) => {
+  checkPlans((input, plan, reject) => {
     const candidates = movements.flatMap((left) => movements.map((right) => ({ left, right })));
     const costs = candidates
       .filter((moves) => !findPlanError(input, moves))
       .map((moves) => countMovedRows(input, moves));
     const [moved, best] = [countMovedRows(input, plan), Math.min(...costs)];
     if (moved > best && !isClose(moved, best))
-      return `moves ${moved} rows, but the best plan moves ${best} (invariant 10)`;
-    return isClose(plan.rowsMoved, moved)
-      ? undefined
-      : `moves ${moved} rows, but its rowsMoved is ${plan.rowsMoved}`;
+      reject(anomalies.costlyPlan, `moves ${moved} rows, but the best plan moves ${best}`);
+    if (!isClose(plan.rowsMoved, moved))
+      reject(anomalies.wrongEstimate, `moves ${moved} rows, but its rowsMoved is ${plan.rowsMoved}`);
   }, 400));
 
 test("four shards execute the plan correctly", () => {

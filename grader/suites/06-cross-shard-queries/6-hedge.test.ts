@@ -4,6 +4,7 @@ import type { Exercise, HedgerMessage } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
 import { checkNode, createMany, fuzz, LargeRun, largeCount, runScenario, vary } from "../../testkit/index.ts";
 import { type HedgerFeatures, HedgerModel } from "./model/hedger.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
@@ -20,8 +21,7 @@ function checkHedger(features: HedgerFeatures, runs: number, steps: number): voi
 test("a slow Fetch is hedged after the delay, and the first reply wins", () =>
   checkHedger({ maxFastCount: 12 }, 6, 20));
 
-test("unused budget accumulates", () =>
-  checkHedger({ maxFastCount: 12, savings: true }, 1, 10));
+test("unused budget accumulates", () => checkHedger({ maxFastCount: 12, savings: true }, 1, 10));
 
 test("hedging tolerates lost and duplicated replies, and clock jumps", () =>
   checkHedger({ maxFastCount: 12, faults: true }, 12, 25));
@@ -46,7 +46,8 @@ test("any number of Fetches may be pending, for any length of time", () => {
   r1.runHealthy(20);
   r1.repeatReplies();
   const situation = `r1 received ${largeCount} Fetches at once. An hour later, the replicas replied twice to every Select.`;
-  r1.takeResults(seqs, "Rows", situation, 11);
+  const hasRepeats = new Set(r1.results.map(({ seq }) => seq)).size < r1.results.length;
+  r1.takeResults(seqs, "Rows", situation, hasRepeats ? anomalies.repeatedReply : anomalies.unansweredFetch);
 });
 
 // # In a cluster

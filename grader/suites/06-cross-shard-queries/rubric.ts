@@ -1,15 +1,17 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "06-cross-shard-queries",
   title: "Cross-shard queries",
-  safetyInvariants: [1, 2, 5, 6, 9],
+  rules,
   parts: [
     {
       part: "06.1",
       title: "Shard pruning",
       points: 12,
       file: "pruning.ts",
+      teaches: ["effectivePruning"],
       hints: [
         "A query has the conditions `customer IN ('ann', 'bob')` and `customer = 'bob'`. Could ann's shard hold a matching row?",
         "Each `=` or `in` on the shard key allows a set of shards, and AND intersects those sets. See “Shard pruning”.",
@@ -25,6 +27,7 @@ export default rubric({
       title: "Scatter-gather",
       points: 26,
       file: "rows.ts",
+      teaches: ["pushdown"],
       also: ["router.ts"],
       hints: [
         "You want rows 21 to 30 of a sorted result. If they are all on one shard, how far down that shard's own order could they be?",
@@ -43,6 +46,7 @@ export default rubric({
       title: "Partial aggregation",
       points: 24,
       file: "aggregates.ts",
+      teaches: ["pushdown"],
       spreads: true,
       hints: [
         "One shard has a single order of 10, and another has nine orders of 20. What must each report for the router to find the overall average?",
@@ -78,6 +82,7 @@ export default rubric({
       title: "Distributed joins",
       points: 12,
       file: "join.ts",
+      teaches: ["cheapestPlan", "linearJoin"],
       hints: [
         "An order for tea is on s0, and the price of tea is on s1. Which row would you move, and where?",
         "There are three candidate plans: shuffle whatever isn't sharded by the join key, broadcast the left table, or broadcast the right. See “Co-located, shuffle and broadcast joins”.",
@@ -95,6 +100,7 @@ export default rubric({
       points: 8,
       stretch: true,
       file: "hedger.ts",
+      teaches: ["hedgingBudget", "selectiveHedging"],
       hints: [
         "Nine Fetches have completed quickly, and the tenth reaches its hedge delay. May you hedge it? What about the eleventh?",
         "Treat the budget as a balance that every Fetch adds to and every hedge draws on. See “The hedging budget”.",

@@ -2,6 +2,7 @@ import { type Scenario, scenario } from "#lib/nemesis";
 import type { Query, Row } from "#lib/query";
 import type { Application, NodeId } from "#lib/sim";
 import type { Exercise, IndexMessage } from "#protocol/06-cross-shard-queries";
+import { anomalies } from "../rules.ts";
 import { createIndexShard } from "./indexing.ts";
 import { type JoinedTable, joinCluster } from "./join.ts";
 import { shards } from "./orders.ts";
@@ -94,7 +95,7 @@ const changeEmail = scenario<Exercise>({
       } as never,
       invariants: [
         {
-          name: "a Find returns exactly the users who have the email (invariant 6)",
+          anomaly: anomalies.wrongLookup.of("ann", "a@x", "b@x"),
           onEvent: () =>
             found.length === 2 && found.every((reply) => reply.type === "Found" && reply.users.length === 0)
               ? "n2 looked up a@x and then b@x. ann had one or the other throughout, but neither Find returned her."

@@ -8,6 +8,7 @@ import {
   type Movement,
   shardOf,
 } from "#protocol/06-cross-shard-queries";
+import { anomalies } from "../rules.ts";
 import { shards } from "./orders.ts";
 
 /** One input of a join, with its rows. */
@@ -99,18 +100,21 @@ export function joinCluster(left: JoinedTable, right: JoinedTable): Cluster<Exer
   return {
     nodes: Object.fromEntries(shards.map((id) => [id, (work) => new Shard(left, right, work) as never])),
     applications: { c1: client } as never,
-    eventually: {
-      "a join returns each matching pair once (invariant 9)": () => {
-        const joined = replies.flatMap(({ rows }) => rows);
-        // This runs after every event, so compare the lengths before paying for serialization.
-        const isCorrect =
-          joined.length === expected.length && serializeUnordered(joined) === serializeUnordered(expected);
-        return (
-          isCorrect ||
-          `Wrong join result: expected ${expected.length} matching pairs, got ${joined.length} rows that differ from them.`
-        );
+    eventually: [
+      {
+        anomaly: anomalies.wrongJoin,
+        check() {
+          const joined = replies.flatMap(({ rows }) => rows);
+          // This runs after every event, so compare the lengths before paying for serialization.
+          const isCorrect =
+            joined.length === expected.length && serializeUnordered(joined) === serializeUnordered(expected);
+          return (
+            isCorrect ||
+            `expected ${expected.length} matching pairs, got ${joined.length} rows that differ from them.`
+          );
+        },
       },
-    },
+    ],
     completed: () => replies.length,
   };
 }

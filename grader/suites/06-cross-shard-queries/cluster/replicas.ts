@@ -8,9 +8,11 @@ import {
   type Invariant,
   type NodeId,
   type SimEvent,
+  type Violation,
 } from "#lib/sim";
 import { formatValue, pluralize } from "#lib/trace";
 import type { Exercise, Fetch, HedgerMessage } from "#protocol/06-cross-shard-queries";
+import { anomalies } from "../rules.ts";
 import { shards, splitIntoShards } from "./orders.ts";
 
 /** Returns a shard's two replicas, such as s0a and s0b. */
@@ -48,12 +50,12 @@ export function replicatedCluster(setting: ScenarioContext, plan: ReplicatedPlan
     applications: { ...Object.fromEntries(replicas), r1: router } as never,
     invariants: [
       {
-        name: "the hedger forwards the first reply to each Fetch (invariant 11)",
+        anomaly: anomalies.wrongResult,
         onEvent: () => router.violation,
       },
       limit,
     ],
-    eventually: { "every Fetch gets a reply (invariant 11)": () => router.missing() },
+    eventually: [{ anomaly: anomalies.unansweredFetch, check: () => router.missing() }],
     completed: () => router.endedCount,
   };
 }
@@ -65,7 +67,7 @@ const retryMs = 400;
 
 /** Fans each query out to all shards. For query q, the Fetch for shard i has the `seq` 4q + i. */
 class FetchingRouter implements Application<HedgerMessage, Timer> {
-  violation: string | undefined;
+  violation: Violation | undefined;
   endedCount = 0;
   readonly #plan: ReplicatedPlan;
   readonly #parts: Row[][];
@@ -100,13 +102,17 @@ class FetchingRouter implements Application<HedgerMessage, Timer> {
   onMessage(ctx: RouterContext, _from: NodeId, { type, seq, ...message }: HedgerMessage): void {
     if (type !== "Rows" || !("rows" in message)) return;
     const owed = this.#owed.get(seq) ?? 0;
-    if (owed === 0) this.violation ??= `r1 forwarded Rows for Fetch ${seq}, which was not pending.`;
+    if (owed === 0)
+      this.violation ??= {
+        anomaly: anomalies.repeatedReply.of(seq),
+        text: `r1 forwarded Rows for Fetch ${seq}, which was not pending.`,
+      };
     this.#owed.set(seq, owed - 1);
     const fetch = this.#waiting.get(seq);
     if (!fetch) return;
     const expected = select(this.#parts[seq % shards.length]!, fetch.query);
     if (canonical(message.rows) !== canonical(expected)) {
-      this.violation ??= `Wrong rows from ${shards[seq % shards.length]} for Fetch ${seq}: expected ${formatValue(expected, 200)}, got ${formatValue(message.rows, 200)}.`;
+      this.violation ??= `the rows from ${shards[seq % shards.length]} for Fetch ${seq}: expected ${formatValue(expected, 200)}, got ${formatValue(message.rows, 200)}.`;
     }
     this.#waiting.delete(seq);
     this.#endIfComplete(ctx, Math.floor(seq / shards.length));
@@ -162,7 +168,7 @@ function createReplica(
 
 /** Compares the Fetches received with the Selects sent since the hedger last started. */
 class HedgingBudget implements Invariant {
-  readonly name = "the hedger sends at most one hedge per ten Fetches (invariant 12)";
+  readonly anomaly = anomalies.budgetExceeded;
   #fetchCount = 0;
   #selectCount = 0;
 
@@ -177,7 +183,7 @@ class HedgingBudget implements Invariant {
       (sent) => sent.effect === "send" && (sent.message as HedgerMessage).type === "Select",
     ).length;
     if (this.#selectCount <= this.#fetchCount + Math.floor(this.#fetchCount / 10)) return undefined;
-    return `Budget exceeded: r1 has received ${pluralize(this.#fetchCount, "Fetch", "Fetches")}, which allows ${pluralize(Math.floor(this.#fetchCount / 10), "hedge")}, but has sent ${pluralize(this.#selectCount - this.#fetchCount, "extra Select")}.`;
+    return `r1 has received ${pluralize(this.#fetchCount, "Fetch", "Fetches")}, which allows ${pluralize(Math.floor(this.#fetchCount / 10), "hedge")}, but has sent ${pluralize(this.#selectCount - this.#fetchCount, "extra Select")}.`;
   }
 }
 
@@ -204,11 +210,11 @@ export const slowReplica: Scenario<Exercise> = scenario<Exercise>({
       invariants: [
         ...cluster.invariants!,
         {
-          name: "a request to a slow replica is hedged (invariant 11)",
+          anomaly: anomalies.missingHedge.of("s2a", "s2b"),
           onEvent: () =>
             tookMs < 300
               ? undefined
-              : `Straggler: a query to four shards took ${tookMs} ms because s2a was slow, although s2b has the same rows.`,
+              : `a query to four shards took ${tookMs} ms because s2a was slow, although s2b has the same rows.`,
         },
       ],
     };

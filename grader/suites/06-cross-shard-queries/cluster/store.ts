@@ -1,11 +1,17 @@
-import type { NodeId } from "#lib/sim";
+import type { Anomaly, NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import { type IndexMessage, shardOf } from "#protocol/06-cross-shard-queries";
+import { anomalies } from "../rules.ts";
 import { shards as defaultShards } from "./orders.ts";
 
 interface StoredRow {
   readonly email: string;
   readonly version: number;
+}
+
+interface StoreViolation {
+  readonly anomaly: Anomaly;
+  readonly text: string;
 }
 
 /** The user rows and index entries of all the shards. Every change is immediately durable. */
@@ -16,9 +22,9 @@ export class Store {
   readonly #written = new Map<string, boolean>();
   readonly #writes: { readonly user: string; readonly email: string }[] = [];
   readonly #shards: readonly NodeId[];
-  #violation: string | undefined;
+  #violation: StoreViolation | undefined;
   /** Describes the first request that arrived at a shard that doesn't own its key. */
-  misroutedRequest: string | undefined;
+  misroutedRequest: StoreViolation | undefined;
 
   constructor(shards = defaultShards) {
     this.#shards = shards;
@@ -50,12 +56,20 @@ export class Store {
   }
 
   /** Describes what is wrong with sending a message to this shard, if anything. */
-  findWrongShard(from: NodeId, shard: NodeId, message: IndexMessage): string | undefined {
+  findWrongShard(from: NodeId, shard: NodeId, message: IndexMessage): StoreViolation | undefined {
     const owner = findOwner(message, this.#shards);
     if (shard === owner) return undefined;
-    if (owner === undefined)
-      return `${from} sent ${shard} ${formatMessage(message)}, which is not a shard request`;
-    return `Wrong shard for ${from}'s ${formatMessage(message)}: expected ${owner}, got ${shard}`;
+    const request = formatMessage(message);
+    const text =
+      owner === undefined
+        ? `${from} sent ${shard} ${request}, which is not a shard request`
+        : `for ${from}'s ${request}, expected ${owner}, got ${shard}`;
+    // An IndexDelete that goes astray only leaves a stale entry.
+    const isHarmful = owner !== undefined && message.type !== "IndexDelete";
+    return {
+      anomaly: (isHarmful ? anomalies.wrongShard : anomalies.malformedMessage).of(shard, owner),
+      text,
+    };
   }
 
   /** Applies a request and returns the reply, if any. A request to the wrong shard is recorded instead. */
@@ -108,7 +122,7 @@ export class Store {
   }
 
   /** Describes the first time that a row's email had no index entry, if there was one. */
-  findMissingEntry(): string | undefined {
+  findMissingEntry(): StoreViolation | undefined {
     return this.#violation;
   }
 
@@ -128,7 +142,10 @@ export class Store {
       action === "written"
         ? `a Write set ${user}'s email to ${email}, which is not in the index`
         : `an IndexDelete removed ${user}'s entry for ${email} while the row still had that email`;
-    this.#violation ??= `Missing index entry: ${what}, so a Find would miss ${user}`;
+    this.#violation ??= {
+      anomaly: anomalies.missingEntry.of(user, row.email),
+      text: `${what}, so a Find would miss ${user}`,
+    };
   }
 }
 

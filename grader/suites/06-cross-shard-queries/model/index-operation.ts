@@ -1,9 +1,10 @@
 import type { NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type { Find, IndexDelete, IndexMessage, Save } from "#protocol/06-cross-shard-queries";
-import type { NodeDriver } from "../../../testkit/index.ts";
+import { type DeclaredAnomaly, isMinorRule } from "../../../course/rules.ts";
+import { fail, type NodeDriver } from "../../../testkit/index.ts";
 import type { Store } from "../cluster/store.ts";
-import { fail } from "./results.ts";
+import { anomalies } from "../rules.ts";
 import { maxLagMs } from "./timing.ts";
 
 /** A message, with the shard that it went to or came from. */
@@ -62,33 +63,40 @@ export class IndexOperation {
     this.#node.expectWithin(
       ms,
       () => this.sent.length > count || this.endMs !== undefined,
+      (count === 0 ? anomalies.stuckOperation : anomalies.missingRetry).of(this.request.seq),
       () =>
         count === 0
-          ? `n1 received ${this.name}. Expected a request to a shard, but it sent none (invariant 8)`
-          : `Missing retry: ${this.name} is unfinished, but n1 has sent nothing for it since its ${this.sent.at(-1)?.message.type}. Expected a retransmission after retryMs (${ms} ms) (invariant 8)`,
+          ? `n1 received ${this.name}. Expected a request to a shard, but it sent none`
+          : `${this.name} is unfinished, but n1 has sent nothing for it since its ${this.sent.at(-1)?.message.type}. Expected a retransmission after retryMs (${ms} ms)`,
     );
   }
 
   onShardRequest(shard: NodeId, message: IndexMessage): void {
     const { request } = this;
-    const reject = (reason: string) => fail(`n1 sent ${formatMessage(message)} for ${this.name}, ${reason}`);
+    const reject = (anomaly: DeclaredAnomaly, reason: string) => {
+      if (isMinorRule(anomaly.rule) && !this.#node.gradesMinorRules) return;
+      fail(anomaly.of(request.seq, shard), `n1 sent ${formatMessage(message)} for ${this.name}, ${reason}`);
+    };
     if (message.type === "IndexDelete") {
       const isRepeat = this.#deletes.some(
         ({ email, version }) => email === message.email && version === message.version,
       );
-      if (isRepeat && request.type === "Save") reject("for the second time. Expected it only once");
+      if (isRepeat && request.type === "Save")
+        reject(anomalies.needlessRequest, "for the second time. Expected it only once");
       this.#deletes.push(message);
       return;
     }
     const sinceEndMs = this.#node.nowMs - (this.endMs ?? this.#node.nowMs);
-    if (sinceEndMs > maxLagMs) reject(`which ended ${sinceEndMs} ms ago. Expected no more requests`);
+    if (sinceEndMs > maxLagMs)
+      reject(anomalies.needlessRequest, `which ended ${sinceEndMs} ms ago. Expected no more requests`);
     if (
       message.type === "Write" &&
       !(request.type === "Save" && message.user === request.user && message.email === request.email)
     )
-      reject("which didn't ask for that change (invariant 6)");
+      reject(anomalies.unrequestedWrite, "which didn't ask for that change");
     if (message.type === "Read" && request.type === "Find") {
-      if (!this.#listed.has(message.user)) reject("but the index hasn't listed that user (invariant 7)");
+      if (!this.#listed.has(message.user))
+        reject(anomalies.unlistedRead, "but the index hasn't listed that user");
       this.#expectReadRetry(message.user);
     }
     this.sent.push({ shard, message });
@@ -107,20 +115,23 @@ export class IndexOperation {
     this.#node.expectWithin(
       this.#retryMs,
       () => this.#readCounts.get(user) !== count || this.endMs !== undefined,
+      anomalies.missingRetry.of(this.request.seq, user),
       () =>
-        `Missing retry: during ${this.name}, the Read for ${user} got no reply. Expected a retransmission after retryMs (${this.#retryMs} ms), but n1 sent none (invariant 8)`,
+        `during ${this.name}, the Read for ${user} got no reply. Expected a retransmission after retryMs (${this.#retryMs} ms), but n1 sent none`,
     );
   }
 
   onResult(result: IndexMessage): void {
     const { request } = this;
-    if (this.endMs !== undefined) fail(`Duplicate reply: n1 replied to ${this.name} twice (invariant 8)`);
+    if (this.endMs !== undefined)
+      fail(anomalies.repeatedReply.of(request.seq), `n1 replied to ${this.name} twice`);
     this.endMs = this.#node.nowMs;
     if (request.type === "Save" && result.type === "Saved") this.#onSaved(request.user);
     else if (request.type === "Find" && result.type === "Found" && Array.isArray(result.users))
       this.#onFound(result.users);
     else
       fail(
+        anomalies.malformedMessage.of(request.seq),
         `n1 replied to ${this.name} with ${formatMessage(result)}. Expected ${request.type === "Save" ? "Saved" : "Found"}`,
       );
   }
@@ -128,27 +139,34 @@ export class IndexOperation {
   #onSaved(user: string): void {
     if (!this.#everHad.has(user))
       fail(
-        `Lost write: n1 acknowledged ${this.name}, but the row hasn't had that email at any time since the request (invariant 6)`,
+        anomalies.lostWrite.of(user, this.request.email),
+        `n1 acknowledged ${this.name}, but the row hasn't had that email at any time since the request`,
       );
+    if (!this.#node.gradesMinorRules) return;
     for (const { email, version } of this.#staleEntries) {
       this.#node.expectWithin(
         0,
         () =>
           this.#deletes.some((sent) => sent.user === user && sent.email === email && sent.version >= version),
+        anomalies.staleEntry.of(user, email),
         () =>
-          `Stale index entry: ${this.name} replaced ${formatValue(email)}, whose entry has version ${version}. Expected an IndexDelete that removes it, got ${this.#deletes.map((sent) => formatMessage(sent)).join(" and ") || "none"} (invariant 7)`,
+          `${this.name} replaced ${formatValue(email)}, whose entry has version ${version}. Expected an IndexDelete that removes it, got ${this.#deletes.map((sent) => formatMessage(sent)).join(" and ") || "none"}`,
       );
     }
   }
 
   #onFound(users: readonly string[]): void {
-    const reject = (reason: string) =>
-      fail(`Wrong lookup: ${this.name} returned ${formatValue(users)}, ${reason} (invariant 6)`);
+    const reject = (user: string, reason: string) =>
+      fail(
+        anomalies.wrongLookup.of(user, this.request.email),
+        `${this.name} returned ${formatValue(users)}, ${reason}`,
+      );
     for (const [i, user] of users.entries()) {
-      if (users.indexOf(user) < i) reject(`which lists ${user} twice`);
-      if (!this.#everHad.has(user)) reject(`but ${user} didn't have that email at any time during the Find`);
+      if (users.indexOf(user) < i) reject(user, `which lists ${user} twice`);
+      if (!this.#everHad.has(user))
+        reject(user, `but ${user} didn't have that email at any time during the Find`);
     }
     for (const user of this.#alwaysHad)
-      if (!users.includes(user)) reject(`without ${user}, who had that email throughout`);
+      if (!users.includes(user)) reject(user, `without ${user}, who had that email throughout`);
   }
 }

@@ -1,18 +1,25 @@
 import { app, type Node, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
-import type { Exercise, IndexerConfig, IndexMessage, Write } from "#protocol/06-cross-shard-queries";
+import type {
+  Exercise,
+  IndexDelete,
+  IndexerConfig,
+  IndexMessage,
+  IndexPut,
+  Write,
+} from "#protocol/06-cross-shard-queries";
 import {
   type Choices,
   drawKeys,
   drawNodeIds,
+  fail,
   type NodeDriver,
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
 import { Store } from "../cluster/store.ts";
+import { anomalies } from "../rules.ts";
 import { IndexOperation } from "./index-operation.ts";
-import { assertSafeRequest } from "./index-rules.ts";
-import { fail } from "./results.ts";
 import { maxLagMs } from "./timing.ts";
 
 /** The operations and faults of a test. */
@@ -159,7 +166,7 @@ export class IndexerModel implements NodeModel<IndexMessage> {
     if (request.type === "Write") this.#beforeWrite(request);
     const message = this.#store.handle(this.self, shard, request);
     const missingEntry = this.#store.findMissingEntry();
-    if (missingEntry) fail(`${missingEntry} (invariant 5)`);
+    if (missingEntry) fail(missingEntry.anomaly, missingEntry.text);
     if (message) this.#operations.get(request.seq)?.replies.push({ shard, message });
     return message;
   }
@@ -195,12 +202,13 @@ export class IndexerModel implements NodeModel<IndexMessage> {
 
   onSend(to: NodeId, message: IndexMessage): void {
     const operation = this.#operations.get(message?.seq);
-    if (!operation) fail(`n1 sent ${formatMessage(message)}, but no Save or Find has that seq`);
+    if (!operation)
+      fail(anomalies.malformedMessage, `n1 sent ${formatMessage(message)}, but no Save or Find has that seq`);
     if (to === app) {
       this.#pending = this.#pending.filter((other) => other !== operation);
       return operation.onResult(message);
     }
-    assertSafeRequest(this.#store, to, message);
+    assertSafeRequest(this.#store, to, message, this.#node.gradesMinorRules);
     operation.onShardRequest(to, message);
   }
 
@@ -218,7 +226,8 @@ export class IndexerModel implements NodeModel<IndexMessage> {
     }
     if (!node.runHealthy(healthyMs, () => this.#pending.length === 0))
       fail(
-        `Every message has been delivered for ${healthyMs} ms, but n1 hasn't replied to ${this.#pending[0]?.name} (invariant 8)`,
+        anomalies.stuckOperation.of(this.#pending[0]?.request.seq),
+        `every message has been delivered for ${healthyMs} ms, but n1 hasn't replied to ${this.#pending[0]?.name}`,
       );
     node.runHealthy(2 * retryMs);
     if (this.#features.saves) this.#checkUndisturbedSave();
@@ -232,9 +241,63 @@ export class IndexerModel implements NodeModel<IndexMessage> {
     const { name, endMs, requestCount } = this.#operations.get(this.#operations.size - 1) as IndexOperation;
     const premise = `${name} met no conflict, and every shard replied at once`;
     if (endMs === undefined)
-      fail(`${premise}. Expected Saved, but n1 hasn't replied in ${4 * maxLagMs} ms (invariant 8)`);
+      fail(
+        anomalies.stuckOperation,
+        `${premise}. Expected Saved, but n1 hasn't replied in ${4 * maxLagMs} ms`,
+      );
     // If the Save took any time, a retry timer that all operations share may have fired once.
-    if (requestCount > (endMs > startMs ? 5 : 4))
-      fail(`${premise}. Expected at most 4 requests, got ${requestCount}`);
+    if (node.gradesMinorRules && requestCount > (endMs > startMs ? 5 : 4))
+      fail(anomalies.needlessRequest, `${premise}. Expected at most 4 requests, got ${requestCount}`);
   }
+}
+
+/** Checks that a request is safe whenever it arrives, even after a crash. */
+function assertSafeRequest(
+  store: Store,
+  shard: NodeId,
+  request: IndexMessage,
+  gradesMinorRules: boolean,
+): void {
+  const wrongShard = store.findWrongShard("n1", shard, request);
+  if (wrongShard) fail(wrongShard.anomaly, wrongShard.text);
+  if (request.type === "Write") assertSafeWrite(store, request);
+  if (request.type === "IndexPut" && gradesMinorRules) assertRemovableEntry(store, request);
+  if (request.type === "IndexDelete") assertSafeDelete(store, request);
+}
+
+function assertSafeWrite(store: Store, { user, email, version }: Write): void {
+  const row = store.getRow(user);
+  const entryVersion = store.index.get(email)?.get(user);
+  if (version !== row.version || email === row.email || (entryVersion ?? 0) > version) return;
+  const problem =
+    entryVersion === undefined
+      ? "the index has no such entry yet"
+      : `its entry has version ${entryVersion}, so a delayed IndexDelete could remove it`;
+  fail(
+    anomalies.missingEntry.of(user, email),
+    `n1 sent a Write that sets ${user}'s email to ${formatValue(email)}, but ${problem}. Expected an entry with version ${version + 1} first`,
+  );
+}
+
+function assertRemovableEntry(store: Store, { user, email, version }: IndexPut): void {
+  const rowVersion = store.getRow(user).version;
+  if (version <= rowVersion + 1) return;
+  fail(
+    anomalies.staleEntry.of(user, email),
+    `n1 indexed ${user} under ${formatValue(email)} with version ${version}, but the row has version ${rowVersion}, so the next IndexDelete couldn't remove the entry. Expected at most ${rowVersion + 1}`,
+  );
+}
+
+function assertSafeDelete(store: Store, { user, email, version }: IndexDelete): void {
+  const row = store.getRow(user);
+  const reject = (reason: string) =>
+    fail(
+      anomalies.unsafeDelete.of(user, email),
+      `n1 deletes ${user}'s entry for ${formatValue(email)} up to version ${version}, but ${reason}`,
+    );
+  const entryVersion = store.index.get(email)?.get(user) ?? 0;
+  if (row.email === email && entryVersion <= version)
+    reject(`the row has that email, and its entry has version ${entryVersion}`);
+  if (version > row.version)
+    reject(`the row is only at version ${row.version}, so it could remove the entry of a later Save`);
 }

@@ -125,7 +125,8 @@ export function drawQuery(random: Choices, schema: Schema, features: QueryFeatur
   };
 }
 
-type Selection = Pick<Query, "columns" | "aggregates">;
+/** The columns and aggregates that a query selects. */
+export type Selection = Pick<Query, "columns" | "aggregates">;
 
 function drawProjection(random: Choices): Selection {
   return { columns: drawSubset(random, ["id", ...columnNames], 1, 3) };
@@ -147,4 +148,38 @@ function drawGrouping(random: Choices, { table }: Schema, features: QueryFeature
 
 function drawSubset(random: Choices, names: readonly string[], min: number, max: number): string[] {
   return [...new Set(random.list(min, max, () => random.pick(names)))];
+}
+
+/**
+ * Returns a table of six groups, by city and day, on three shards. Each shard lacks a different group and stores the
+ * others in a different order, so shards that cut their results short disagree about which groups to keep.
+ */
+export function createDenseTable(): ShardedTable {
+  const shards = ["s1", "s2", "s3"];
+  const customers = Array.from({ length: 100 }, (_, i) => vary(`c${i}`));
+  const rows = shards.flatMap((shard, s) => {
+    const own = customers.filter((customer) => shardOf(customer, shards) === shard);
+    return [0, 1, 2, 3, 4].map((i): Row => {
+      const [id, group] = [5 * s + i, (2 * s + i) % 6];
+      const city = vary(group % 2 === 0 ? "Bern" : "Oslo");
+      return { id, customer: own[i >> 2] as Cell, city, day: group % 3, amount: 1 + ((7 * id) % 16) };
+    });
+  });
+  return placeRows({ table: { name: vary("orders"), shardKey: "customer" }, shards, domains: {} }, rows);
+}
+
+/** Lists a selection's queries with every ORDER BY of up to two columns, and with each of a few pages. */
+export function listQueryShapes({ table }: Schema, selection: Selection): Query[] {
+  const { columns, aggregates } = selection;
+  const sortable = aggregates ? [...columns, ...aggregates.map(({ as }) => as)] : ["city", "day", "amount"];
+  const orders = sortable.flatMap((column) =>
+    [{ column }, { column, descending: true }].flatMap((first) => [
+      [first],
+      ...sortable.filter((other) => other !== column).map((other) => [first, { column: other }]),
+    ]),
+  );
+  const pages = [{ limit: 1 }, { limit: 2 }, { limit: 1, offset: 1 }, { offset: 1 }];
+  return [{}, ...orders.map((orderBy) => ({ orderBy }))].flatMap((order) =>
+    pages.map((page) => ({ from: table.name, ...selection, ...order, ...page })),
+  );
 }

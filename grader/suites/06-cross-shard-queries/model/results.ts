@@ -1,15 +1,20 @@
 /* Judges the result of a distributed query, and the number of rows that it ships. */
 
+import { resetStepBudget } from "#lib/exercise";
 import { compareRowsBy, type Query, type Row, select, toSql } from "#lib/query";
+import { Stream } from "#lib/random";
 import { canonical, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/06-cross-shard-queries";
-import { AssertionFailure, type Choices } from "../../../testkit/index.ts";
-import { listAllowedShards, type ShardedTable } from "./queries.ts";
-
-export function fail(message: string): never {
-  throw new AssertionFailure(message);
-}
+import { type Choices, fail, varyNumber } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
+import {
+  createDenseTable,
+  listAllowedShards,
+  listQueryShapes,
+  type Selection,
+  type ShardedTable,
+} from "./queries.ts";
 
 /**
  * Returns whether an unsharded table could return `actual`. Each position must hold a distinct row from among those
@@ -44,14 +49,17 @@ export function findWrongResult(
 ): string | undefined {
   if (isAllowedResult(rows, query, actual)) return undefined;
   const ties = query.orderBy?.length ? "up to ties" : "or what another row order would give";
-  return `Wrong result for ${toSql(query)} (invariant 2): expected ${formatValue(select(rows, query), 300)} (${ties}), got ${formatValue(actual, 300)}`;
+  return `for ${toSql(query)}: expected ${formatValue(select(rows, query), 300)} (${ties}), got ${formatValue(actual, 300)}`;
 }
 
 /** Returns the query that the submission sends to the shards. */
 export function rewrite(work: Exercise, { table }: ShardedTable, query: Query): Query {
   const part = query.aggregates ? work.toPartialQuery(query, table) : work.toShardQuery(query);
   if (!Array.isArray(part?.columns))
-    fail(`Your code rewrote ${toSql(query)} as ${formatValue(part)}. Expected a query`);
+    fail(
+      anomalies.invalidRewrite,
+      `your code rewrote ${toSql(query)} as ${formatValue(part)}. Expected a query`,
+    );
   return part;
 }
 
@@ -60,16 +68,24 @@ export function runOnShard(data: ShardedTable, shard: NodeId, query: Query, part
     if (part.from !== query.from) throw new Error(`Unknown table ${part.from}`);
     return select(data.rowsByShard.get(shard) ?? [], part);
   } catch (error) {
-    return fail(`${describePlan(query, part)} ${shard} rejected it: ${(error as Error).message}`);
+    return fail(
+      anomalies.invalidRewrite.of(shard),
+      `${describePlan(query, part)} ${shard} rejected it: ${(error as Error).message}`,
+    );
   }
 }
 
 function describePlan(query: Query, part: Query): string {
-  return `For ${toSql(query)}, your code sent the shards ${toSql(part)}.`;
+  return `for ${toSql(query)}, your code sent the shards ${toSql(part)}.`;
 }
 
 /** Runs a query on the shards that pruning leaves, and checks the merged result. */
-export function assertCorrectResult(work: Exercise, random: Choices, data: ShardedTable, query: Query): void {
+export function assertCorrectResult(
+  work: Exercise,
+  random: Pick<Choices, "shuffle">,
+  data: ShardedTable,
+  query: Query,
+): void {
   const part = rewrite(work, data, query);
   const shards = random.shuffle(listAllowedShards(query, data));
   const parts = shards.map((shard) => runOnShard(data, shard, query, part));
@@ -77,15 +93,19 @@ export function assertCorrectResult(work: Exercise, random: Choices, data: Shard
   try {
     actual = query.aggregates ? work.mergeAggregates(query, data.table, parts) : work.mergeRows(query, parts);
   } catch (error) {
-    // A missing column is often the rewrite's fault, so that error shows the rewrite.
-    const reason = /Unknown column [^.]*\./.exec((error as Error).message)?.[0];
-    if (!reason) throw error;
-    fail(`Missing column. ${describePlan(query, part)} Merging the shards' rows then failed: ${reason}`);
+    // If the rewrite dropped a sort column, the exception is its fault, and not the merge's.
+    const dropped = query.orderBy?.find(({ column }) => !query.aggregates && !part.columns.includes(column));
+    if (!dropped) throw error;
+    fail(
+      anomalies.missingColumn.of(dropped.column),
+      `${describePlan(query, part)} Their rows lack the sort column ${dropped.column}, and merging them failed: ${(error as Error).message}`,
+    );
   }
   const wrongResult = findWrongResult(data.rows, query, actual);
   if (wrongResult === undefined) return;
   const replies = `Each shard ran ${toSql(part)}, and the replies were ${formatValue(parts, 400)}`;
   fail(
+    anomalies.wrongResult,
     `${wrongResult}. The shard key is ${data.table.shardKey}. ${shards.length > 0 ? replies : "Every shard was pruned"}`,
   );
 }
@@ -108,7 +128,17 @@ export function assertPushedDown(work: Exercise, data: ShardedTable, query: Quer
     const maxCount = countAllowedRows(rows, query, data.table.shardKey);
     if (count > maxCount)
       fail(
-        `Too little pushdown. ${describePlan(query, part)} The shard key is ${data.table.shardKey}. The number of rows that ${shard} shipped (invariant 3): expected at most ${maxCount}, got ${count}`,
+        anomalies.tooLittlePushdown.of(shard),
+        `${describePlan(query, part)} The shard key is ${data.table.shardKey}. The number of rows that ${shard} shipped: expected at most ${maxCount}, got ${count}`,
       );
+  }
+}
+
+/** Checks every combination of the selections with a short ORDER BY and a small page, on the dense table. */
+export function assertAllShapesCorrect(work: Exercise, selections: readonly Selection[]): void {
+  const [data, random] = [createDenseTable(), new Stream(varyNumber(1, 1, 1_000), "shard order")];
+  for (const query of selections.flatMap((selection) => listQueryShapes(data, selection))) {
+    resetStepBudget();
+    assertCorrectResult(work, random, data, query);
   }
 }

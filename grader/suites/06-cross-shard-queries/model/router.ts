@@ -2,9 +2,10 @@ import { type Query, type Row, toSql } from "#lib/query";
 import { app, canonical, type Node, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type { Exercise, QueryRequest, RouterConfig, RouterMessage } from "#protocol/06-cross-shard-queries";
-import type { Choices, NodeDriver, NodeModel } from "../../../testkit/index.ts";
+import { type Choices, fail, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { drawQuery, drawTable, listAllowedShards, type QueryFeatures, type ShardedTable } from "./queries.ts";
-import { fail, findWrongResult, rewrite, runOnShard } from "./results.ts";
+import { findWrongResult, rewrite, runOnShard } from "./results.ts";
 import { maxLagMs } from "./timing.ts";
 
 /** Everything that has happened to one query. */
@@ -115,8 +116,9 @@ export class RouterModel implements NodeModel<RouterMessage> {
     this.#node.expectWithin(
       deadlineMs,
       () => record.endMs !== undefined,
+      anomalies.missedDeadline.of(request.seq),
       () =>
-        `Missed deadline: query ${request.seq} began ${deadlineMs} ms ago, which is deadlineMs. Expected QueryFailed, but r1 hasn't replied (invariant 4)`,
+        `query ${request.seq} began ${deadlineMs} ms ago, which is deadlineMs. Expected QueryFailed, but r1 hasn't replied`,
     );
   }
 
@@ -129,34 +131,41 @@ export class RouterModel implements NodeModel<RouterMessage> {
         record.selectCounts.get(shard) !== count ||
         record.replyTimes.has(shard) ||
         !this.#pending.has(record),
+      anomalies.missingSelect.of(seq, shard),
       () =>
         count === undefined
-          ? `Query ${seq} lists ${shard}. Expected r1 to send it a Select, but it sent none (invariant 4)`
-          : `Missing retry: ${shard} hasn't replied to query ${seq}. Expected another Select after retryMs (${ms} ms), but r1 sent none (invariant 4)`,
+          ? `query ${seq} lists ${shard}. Expected r1 to send it a Select, but it sent none`
+          : `${shard} hasn't replied to query ${seq}. Expected another Select after retryMs (${ms} ms), but r1 sent none`,
     );
   }
 
   #expectResultIfComplete(record: QueryRecord): void {
     const { seq, shards } = record.request;
-    if (record.replyTimes.size < shards.length) return;
+    if (!shards.every((shard) => record.replyTimes.has(shard))) return;
     const premise =
-      shards.length > 0 ? `Every shard has replied to query ${seq}` : `Query ${seq} lists no shards`;
+      shards.length > 0 ? `every shard has replied to query ${seq}` : `query ${seq} lists no shards`;
     this.#node.expectWithin(
       0,
       () => record.endMs !== undefined,
-      () => `${premise}. Expected QueryResult at once, but r1 hasn't replied (invariant 4)`,
+      anomalies.missingResult.of(seq),
+      () => `${premise}. Expected QueryResult at once, but r1 hasn't replied`,
     );
   }
 
   onSend(to: NodeId, message: RouterMessage): void {
     const record = this.#queries.get(message?.seq);
-    if (!record) fail(`r1 sent ${formatMessage(message)}, but no query has that seq`);
+    if (!record)
+      fail(anomalies.malformedMessage, `r1 sent ${formatMessage(message)}, but no query has that seq`);
     if (message.type === "Select" && to !== app) return this.#onSelect(record, to, message.query);
     if (to !== app || (message.type !== "QueryResult" && message.type !== "QueryFailed"))
-      fail(`r1 sent ${message.type} to ${to}. Expected Select to a shard, or a reply to its application`);
+      fail(
+        anomalies.malformedMessage.of(to),
+        `r1 sent ${message.type} to ${to}. Expected Select to a shard, or a reply to its application`,
+      );
     if (record.endMs !== undefined)
       fail(
-        `Duplicate reply: r1 had already replied to query ${message.seq}, and sent ${message.type} (invariant 4)`,
+        anomalies.repeatedReply.of(message.seq),
+        `r1 had already replied to query ${message.seq}, and sent ${message.type}`,
       );
     record.endMs = this.#node.nowMs;
     this.#pending.delete(record);
@@ -167,18 +176,24 @@ export class RouterModel implements NodeModel<RouterMessage> {
   #onSelect(record: QueryRecord, shard: NodeId, query: Query): void {
     const { request, part, selectCounts } = record;
     const [{ nowMs }, { retryMs }] = [this.#node, this.#config];
-    const reject = (reason: string) => fail(`r1 sent ${shard} a Select for query ${request.seq}, ${reason}`);
-    if (!request.shards.includes(shard))
-      reject(`which lists only ${formatValue(request.shards)} (invariant 13)`);
+    const summary = `r1 sent ${shard} a Select for query ${request.seq}`;
     if (canonical(query) !== canonical(part))
-      reject(`with the wrong query: expected your rewrite, ${toSql(part)}, got ${formatValue(query, 300)}`);
+      fail(
+        anomalies.malformedMessage.of(request.seq, shard),
+        `${summary}, with the wrong query: expected your rewrite, ${toSql(part)}, got ${formatValue(query, 300)}`,
+      );
+    const reject = (reason: string) =>
+      this.#node.gradesMinorRules &&
+      fail(anomalies.needlessRequest.of(request.seq, shard), `${summary}, ${reason}`);
+    if (!request.shards.includes(shard))
+      return void reject(`which lists only ${formatValue(request.shards)}`);
     const sinceReplyMs = nowMs - (record.replyTimes.get(shard) ?? nowMs);
-    if (sinceReplyMs > maxLagMs) reject(`although that shard replied ${sinceReplyMs} ms ago (invariant 4)`);
+    if (sinceReplyMs > maxLagMs) reject(`although that shard replied ${sinceReplyMs} ms ago`);
     const sinceEndMs = nowMs - (record.endMs ?? nowMs);
-    if (sinceEndMs > maxLagMs) reject(`which ended ${sinceEndMs} ms ago (invariant 4)`);
+    if (sinceEndMs > maxLagMs) reject(`which ended ${sinceEndMs} ms ago`);
     const [count, ageMs] = [(selectCounts.get(shard) ?? 0) + 1, nowMs - record.startMs];
     if (count > 2 + ageMs / retryMs)
-      reject(`which makes ${count} in ${ageMs} ms. Expected one retry every ${retryMs} ms (invariant 4)`);
+      reject(`which makes ${count} in ${ageMs} ms. Expected one retry every ${retryMs} ms`);
     selectCounts.set(shard, count);
     this.#expectSelect(record, shard, retryMs);
   }
@@ -187,17 +202,20 @@ export class RouterModel implements NodeModel<RouterMessage> {
     const missing = request.shards.filter((shard) => !replyTimes.has(shard));
     if (missing.length > 0)
       fail(
-        `Partial result: r1 sent QueryResult for query ${request.seq} without a reply from ${missing.join(", ")} (invariant 2)`,
+        anomalies.partialResult.of(request.seq, ...missing),
+        `r1 sent QueryResult for query ${request.seq} without a reply from ${missing.join(", ")}`,
       );
     const wrongResult = findWrongResult(this.#data.rows, request.query, rows);
-    if (wrongResult) fail(`${wrongResult}, in r1's reply to query ${request.seq}`);
+    if (wrongResult)
+      fail(anomalies.wrongResult.of(request.seq), `${wrongResult}, in r1's reply to query ${request.seq}`);
   }
 
   #onFailure({ request, replyTimes, startMs }: QueryRecord, missing: readonly NodeId[]): void {
     const [{ nowMs }, { deadlineMs }] = [this.#node, this.#config];
     if (nowMs - startMs < deadlineMs)
       fail(
-        `r1 gave up on query ${request.seq} after ${nowMs - startMs} ms, but deadlineMs is ${deadlineMs} (invariant 4)`,
+        anomalies.wrongFailure.of(request.seq),
+        `r1 gave up on query ${request.seq} after ${nowMs - startMs} ms, but deadlineMs is ${deadlineMs}`,
       );
     const named = Array.isArray(missing) ? missing : [];
     const silent = request.shards.filter((shard) => !replyTimes.has(shard));
@@ -207,7 +225,8 @@ export class RouterModel implements NodeModel<RouterMessage> {
     );
     if (named.length === 0 || canonical([...named].sort()) !== canonical(expected.sort()))
       fail(
-        `r1 sent QueryFailed for query ${request.seq}, naming ${formatValue(missing)}, but the shards that hadn't replied were ${formatValue(silent)} (invariant 4)`,
+        anomalies.wrongFailure.of(request.seq, ...silent),
+        `r1 sent QueryFailed for query ${request.seq}, naming ${formatValue(missing)}, but the shards that hadn't replied were ${formatValue(silent)}`,
       );
   }
 
