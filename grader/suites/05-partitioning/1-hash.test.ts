@@ -4,23 +4,24 @@ import type { NodeId } from "#lib/sim";
 import { type Exercise, type SlotTable, slotCount } from "#protocol/05-partitioning";
 import * as work from "#work/05-partitioning";
 import {
-  AssertionFailure,
+  assertEqual,
   assertThat,
   type Choices,
   callEach,
   checkProperty,
   drawKeys,
   drawNodeIds,
+  fail,
   vary,
   varyNumber,
 } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 import { countByBucket, describeSkew, formatKey, isUniform, makeKeyFamilies } from "./unit/keys.ts";
 
 const { hashKey, addNode, removeNode, nodeByModulo, slotOf, assignSlots }: Exercise = work;
 
 function drawKey(random: Choices): string {
-  if (random.chance(0.3))
-    return drawKeys(random, 1, { allowUnusual: true, allowInherited: true })[0] as string;
+  if (random.chance(0.3)) return drawKeys(random, 1, { allowUnusual: true })[0] as string;
   const text = String.fromCharCode(...random.list(1, 8, () => random.size(0, 0xffff)));
   return text.repeat(random.size(1, 600));
 }
@@ -38,17 +39,20 @@ test("hashKey returns an unsigned 32-bit integer for any string, and always the 
     const hash = hashKey(key);
     assertThat(
       !(Number.isInteger(hash) && hash < 0),
-      `Negative hash: hashKey(${formatKey(key)}) returned ${hash}, and ${hash} % 8 is ${hash % 8}, which is not a valid node or slot. Expected an unsigned integer`,
+      anomalies.invalidHash,
+      `hashKey(${formatKey(key)}) returned ${hash}, and ${hash} % 8 is ${hash % 8}, which is not a valid node or slot. Expected an unsigned integer`,
     );
     assertThat(
       Number.isInteger(hash) && hash < 2 ** 32,
+      anomalies.invalidHash,
       `hashKey(${formatKey(key)}): expected an integer from 0 to 2³² − 1, got ${String(hash)}`,
     );
     hashKey(drawKey(random));
     const again = hashKey(key);
     assertThat(
       again === hash,
-      `Nondeterministic hash: hashKey(${formatKey(key)}) returned ${hash} and then ${again}, so two routers could look for the key on different nodes (invariant 1)`,
+      anomalies.unstableHash.of(key),
+      `hashKey(${formatKey(key)}) returned ${hash} and then ${again}, so two routers could look for the key on different nodes`,
     );
   }));
 
@@ -57,8 +61,9 @@ function assertFewCollisions(family: string, keys: readonly string[], hashes: re
   if (different >= keys.length - 1) return;
   const second = hashes.findIndex((hash, i) => hashes.indexOf(hash) < i);
   const pair = [hashes.indexOf(hashes[second] as number), second].map((i) => formatKey(keys[i] ?? ""));
-  throw new AssertionFailure(
-    `Too many collisions: ${keys.length} keys (${family}) have only ${different} distinct hashes, and colliding keys can never be placed on different nodes. For example, ${pair.join(" and ")} collide`,
+  fail(
+    anomalies.collisions,
+    `${keys.length} keys (${family}) have only ${different} distinct hashes, and colliding keys can never be placed on different nodes. For example, ${pair.join(" and ")} collide`,
   );
 }
 
@@ -66,13 +71,18 @@ test("every family of keys rarely collides, and spreads uniformly by hash % n an
   for (const [family, keys] of Object.entries(makeKeyFamilies(5_000))) {
     const hashes = callEach(hashKey, keys);
     assertFewCollisions(family, keys, hashes);
-    const summary = `Skew: when ${keys.length} keys (${family}) are placed`;
+    const summary = `when ${keys.length} keys (${family}) are placed`;
     for (const n of [2, 7, 16, 100, 1_024]) {
       const low = countByBucket(hashes, n, (hash) => (hash >>> 0) % n);
-      assertThat(isUniform(low), `${summary} on ${n} nodes by hash % ${n}, ${describeSkew(low)}`);
+      assertThat(
+        isUniform(low),
+        anomalies.skew,
+        `${summary} on ${n} nodes by hash % ${n}, ${describeSkew(low)}`,
+      );
       const high = countByBucket(hashes, n, (hash) => Math.floor(((hash >>> 0) / 2 ** 32) * n));
       assertThat(
         isUniform(high),
+        anomalies.skew,
         `${summary} in ${n} equal ranges by the high bits of their hashes, ${describeSkew(high)}`,
       );
     }
@@ -83,14 +93,19 @@ test("nodeByModulo returns the hash modulo the number of nodes", () =>
   checkProperty((random) => {
     const [hash, nodeCount] = [drawHash(random), random.size(1, 5_000)];
     const [expected, got] = [Number(BigInt(hash) % BigInt(nodeCount)), nodeByModulo(hash, nodeCount)];
-    assertThat(got === expected, `nodeByModulo(${hash}, ${nodeCount}): expected ${expected}, got ${got}`);
+    assertThat(
+      got === expected,
+      anomalies.invalidResult,
+      `nodeByModulo(${hash}, ${nodeCount}): expected ${expected}, got ${got}`,
+    );
   }));
 
 function getSlots(hashes: readonly number[]): number[] {
   const slots = callEach(slotOf, hashes);
   const i = slots.findIndex((slot) => !(Number.isInteger(slot) && slot >= 0 && slot < slotCount));
   if (i === -1) return slots;
-  throw new AssertionFailure(
+  fail(
+    anomalies.invalidResult,
     `slotOf(${hashes[i]}): expected an integer from 0 to ${slotCount - 1}, got ${slots[i]}`,
   );
 }
@@ -100,11 +115,8 @@ function getSlots(hashes: readonly number[]): number[] {
 test("slotOf maps every hash to a slot, and always the same one", () =>
   checkProperty((random) => {
     const hash = drawHash(random);
-    const slot = slotOf(hash);
-    assertThat(
-      Number.isInteger(slot) && slot >= 0 && slot < slotCount && slotOf(hash) === slot,
-      `Invalid slot: slotOf(${hash}) returned ${slot}, and then ${slotOf(hash)}. Expected the same integer from 0 to ${slotCount - 1}`,
-    );
+    const [slot] = getSlots([hash]);
+    assertEqual(getSlots([hash])[0], slot, anomalies.unstableHash, `a second slotOf(${hash})`);
   }));
 
 test("slotOf spreads hashes uniformly over slots 0 to 16,383", () => {
@@ -113,8 +125,8 @@ test("slotOf spreads hashes uniformly over slots 0 to 16,383", () => {
   const drawHashes = () => Array.from({ length: 100_000 }, () => random.int(2 ** 32));
   const hashes = drawHashes();
   const counts = countByBucket(getSlots(hashes), slotCount, (slot) => slot);
-  const summary = `Skew: when ${hashes.length} uniform hashes are placed in ${slotCount} slots`;
-  assertThat(isUniform(counts), `${summary}, ${describeSkew(counts)}`);
+  const summary = `when ${hashes.length} uniform hashes are placed in ${slotCount} slots`;
+  assertThat(isUniform(counts), anomalies.skew, `${summary}, ${describeSkew(counts)}`);
   // A slot or two that no hash reaches is too little skew for that test, and is usually at one end.
   const reached = new Set(
     getSlots(
@@ -125,7 +137,7 @@ test("slotOf spreads hashes uniformly over slots 0 to 16,383", () => {
   for (let i = 0; i < 4 && unused.some((slot) => !reached.has(slot)); i++)
     for (const slot of getSlots(drawHashes())) reached.add(slot);
   const slot = unused.find((other) => !reached.has(other));
-  assertThat(slot === undefined, `Unused slot: none of half a million hashes is in slot ${slot}`);
+  assertThat(slot === undefined, anomalies.skew, `none of half a million hashes is in slot ${slot}`);
 });
 
 // # The slot table
@@ -134,7 +146,7 @@ test("assignSlots builds a complete, balanced table", () =>
   checkProperty(
     (random) => {
       const nodes = drawNodes(random, random.size(1, 300));
-      assertBalanced(assignSlots(nodes), nodes, `The initial table for ${nodes.length} nodes`);
+      assertBalanced(assignSlots(nodes), nodes, `the initial table for ${nodes.length} nodes`);
     },
     { runs: 8 },
   ));
@@ -150,14 +162,16 @@ test("a new node gets its fair share of slots, and no other slots move", () =>
       const stray = before.findIndex((node, slot) => slots[slot] !== node && slots[slot] !== joined);
       assertThat(
         stray === -1,
-        `Needless movement: when ${joined} joined, slot ${stray} moved from ${before[stray]} to ${slots[stray]}. Slots may move only to the new node (invariant 2)`,
+        anomalies.needlessMovement.of(joined),
+        `when ${joined} joined, slot ${stray} moved from ${before[stray]} to ${slots[stray]}. Slots may move only to the new node`,
       );
       const moved = slots.filter((node) => node === joined).length;
       assertThat(
         Math.abs(moved - slotCount / count) < 1,
-        `When ${joined} joined ${nodes.length} nodes, ${moved} slots moved. Expected its fair share of ${slotCount} / ${count}, or about ${Math.round(slotCount / count)} (invariant 3)`,
+        anomalies.unbalancedTable.of(joined),
+        `when ${joined} joined ${nodes.length} nodes, ${moved} slots moved. Expected its fair share of ${slotCount} / ${count}, or about ${Math.round(slotCount / count)}`,
       );
-      assertBalanced(slots, [joined, ...nodes], `The table after ${joined} joined`);
+      assertBalanced(slots, [joined, ...nodes], `the table after ${joined} joined`);
     },
     { runs: 14 },
   ));
@@ -172,12 +186,13 @@ test("a departing node's slots are shared out evenly, and no other slots move", 
       const stray = before.findIndex((node, slot) => node !== left && slots[slot] !== node);
       assertThat(
         stray === -1,
-        `Needless movement: when ${left} left, slot ${stray} moved from ${before[stray]} to ${slots[stray]}. Only the departing node's slots may move (invariant 2)`,
+        anomalies.needlessMovement.of(left),
+        `when ${left} left, slot ${stray} moved from ${before[stray]} to ${slots[stray]}. Only the departing node's slots may move`,
       );
       assertBalanced(
         slots,
         nodes.filter((node) => node !== left),
-        `The table after ${left} left`,
+        `the table after ${left} left`,
       );
     },
     { runs: 14 },
@@ -203,28 +218,36 @@ function callOnCopy(update: Exercise["addNode"], name: string, slots: SlotTable,
   const result = update(copy, node);
   assertThat(
     slots.every((owner, i) => copy[i] === owner),
+    anomalies.modifiedInput,
     `${name} modified the table that it was given. Expected it to return a new one`,
   );
   assertThat(
     Array.isArray(result),
-    `The result of ${name}: expected an array of node IDs, got ${String(result)}`,
+    anomalies.invalidResult,
+    `the result of ${name}: expected an array of node IDs, got ${String(result)}`,
   );
   return result;
 }
 
 function assertBalanced(slots: SlotTable, nodes: readonly NodeId[], label: string): void {
-  assertThat(slots?.length === slotCount, `${label}: expected ${slotCount} slots, got ${slots?.length}`);
+  assertThat(
+    slots?.length === slotCount,
+    anomalies.invalidResult,
+    `${label}: expected ${slotCount} slots, got ${slots?.length}`,
+  );
   const owned = new Map(nodes.map((node) => [node, 0]));
   const orphan = slots.findIndex((node) => !owned.has(node));
   assertThat(
     orphan === -1,
-    `${label} gives slot ${orphan} to ${slots[orphan]}, which isn't a member (invariant 5)`,
+    anomalies.orphanedSlot.of(slots[orphan]),
+    `${label} gives slot ${orphan} to ${slots[orphan]}, which isn't a member`,
   );
   for (const owner of slots) owned.set(owner, (owned.get(owner) ?? 0) + 1);
   const counts = [...owned.values()];
   const [max, min] = [Math.max(...counts), Math.min(...counts)];
   assertThat(
     max - min <= 1,
-    `${label} is unbalanced: ${nodes[counts.indexOf(max)]} has ${max} slots and ${nodes[counts.indexOf(min)]} has ${min}. Expected a difference of at most one (invariant 3)`,
+    anomalies.unbalancedTable,
+    `in ${label}, ${nodes[counts.indexOf(max)]} has ${max} slots and ${nodes[counts.indexOf(min)]} has ${min}. Expected a difference of at most one`,
   );
 }

@@ -15,16 +15,20 @@ import {
   vary,
 } from "../../testkit/index.ts";
 import { RingModel } from "./model/ring.ts";
+import { anomalies } from "./rules.ts";
+import { checkTokenCollisions } from "./unit/collisions.ts";
 
 const { createRing }: Exercise = work;
 
 // # Ownership
 
+test("rings with the same members agree, whatever their history", () =>
+  checkModel((random) => new RingModel(work, random, { hasTwin: true }), { runs: 40, steps: 24 }));
+
 test("every key has an owner, and moves only to a node that joins or from one that leaves", () =>
   checkModel((random) => new RingModel(work, random, {}), { runs: 80, steps: 24 }));
 
-test("rings with the same members agree, whatever their history", () =>
-  checkModel((random) => new RingModel(work, random, { hasTwin: true }), { runs: 40, steps: 24 }));
+test("rings agree even if two nodes have a token at the same position", () => checkTokenCollisions(work));
 
 // # Preference lists
 
@@ -41,28 +45,13 @@ test("a preference list can name every node of a large ring", () => {
     const count = new Set(ring.preferenceList(key, nodes.length)).size;
     assertThat(
       count === nodes.length,
-      `Short preference list: a ring has ${nodes.length} nodes with 16 tokens each. For all of them in the preference list of ${key}, expected ${nodes.length} distinct nodes, got ${count}`,
+      anomalies.invalidList.of(key),
+      `a ring has ${nodes.length} nodes with 16 tokens each. For all of them in the preference list of ${key}, expected ${nodes.length} distinct nodes, got ${count}`,
     );
   }
 });
 
-// # Cost and balance
-
-test("a lookup takes O(log n) steps", () =>
-  measureCost<Exercise>("05", (metered, countSteps) => {
-    const measure = (virtualNodes: number, nodeCount: number) => {
-      const nodes = makeNodeIds(nodeCount);
-      const twin = buildRing(virtualNodes, nodes);
-      // The twin only checks the answers, so building it must not use up the measured ring's time limit.
-      reportProgress(`a ring of ${nodeCount} nodes was built`);
-      return measureLookupSteps(buildRing(virtualNodes, nodes, metered.createRing), twin, countSteps);
-    };
-    const [small, large] = [measure(16, 4), measure(128, 128)];
-    assertThat(
-      large <= small + 100,
-      `Slow lookup: owner takes ${small} steps with 64 tokens, and ${large} with 16,384. Expected at most 100 more. ${stepDefinition}`,
-    );
-  }));
+// # Balance
 
 test("every node owns 1 ± 4/√V times its fair share", () => {
   const prefix = vary("key-");
@@ -79,6 +68,8 @@ test("every node owns 1 ± 4/√V times its fair share", () => {
     for (let start = 0; start < keys.length; start += 50) {
       // Each batch gets a fresh step budget, so that a slow ring fails only the test of lookup cost.
       resetStepBudget();
+      if (start % 1_000 === 0)
+        reportProgress(`${start} keys were looked up with ${virtualNodes} tokens per node`);
       for (const owner of callEach(ring.owner, keys.slice(start, start + 50), ring))
         counts.set(owner, (counts.get(owner) ?? 0) + 1);
     }
@@ -88,11 +79,31 @@ test("every node owns 1 ± 4/√V times its fair share", () => {
     for (const [node, count] of counts) {
       assertThat(
         Math.abs(count / ideal - 1) <= tolerance,
-        `Skew: with ${virtualNodes} tokens per node, ${node} owns ${(count / ideal).toFixed(2)} times its fair share of the keys. Expected 1 ± ${(4 / Math.sqrt(virtualNodes)).toFixed(2)} (invariant 3)`,
+        anomalies.skew.of(node ?? undefined),
+        `with ${virtualNodes} tokens per node, ${node} owns ${(count / ideal).toFixed(2)} times its fair share of the keys. Expected 1 ± ${(4 / Math.sqrt(virtualNodes)).toFixed(2)}`,
       );
     }
   }
 });
+
+// # Costs and conventions
+
+test("a lookup takes O(log n) steps", () =>
+  measureCost<Exercise>("05", (metered, countSteps) => {
+    const measure = (virtualNodes: number, nodeCount: number) => {
+      const nodes = makeNodeIds(nodeCount);
+      const twin = buildRing(virtualNodes, nodes);
+      // The twin only checks the answers, so building it must not use up the measured ring's time limit.
+      reportProgress(`a ring of ${nodeCount} nodes was built`);
+      return measureLookupSteps(buildRing(virtualNodes, nodes, metered.createRing), twin, countSteps);
+    };
+    const [small, large] = [measure(16, 4), measure(128, 128)];
+    assertThat(
+      large <= small + 100,
+      anomalies.slowLookup,
+      `owner takes ${small} steps with 64 tokens, and ${large} with 16,384. Expected at most 100 more. ${stepDefinition}`,
+    );
+  }));
 
 /** Returns node IDs, some of which are prefixes of others. */
 function makeNodeIds(count: number, prefix = "n"): NodeId[] {
@@ -111,7 +122,8 @@ function measureLookupSteps(ring: Ring, twin: Ring, countSteps: StepCounter): nu
   const first = ring.owner(vary("first"));
   assertThat(
     typeof first === "string",
-    `The owner of a key on a ring with members: expected a node, got ${first}`,
+    anomalies.invalidOwner,
+    `the owner of a key on a ring with members: expected a node, got ${first}`,
   );
   const owners: unknown[] = [];
   const steps = countSteps(() => {
@@ -121,7 +133,8 @@ function measureLookupSteps(ring: Ring, twin: Ring, countSteps: StepCounter): nu
   assertEqual(
     owners,
     keys.map((key) => twin.owner(key)),
-    "The owners of 200 keys, compared with those on another ring with the same members",
+    anomalies.divergentRings,
+    "the owners of 200 keys, compared with those on another ring with the same members",
   );
   return Math.round(steps / keys.length);
 }

@@ -4,17 +4,18 @@ import { formatValue } from "#lib/trace";
 import type { Exercise, RangeShard, RangeStore, Scan } from "#protocol/05-partitioning";
 import * as work from "#work/05-partitioning";
 import {
-  AssertionFailure,
   assertEqual,
   assertThat,
   checkModel,
   checkProperty,
+  fail,
   measureCost,
   type StepCounter,
   stepDefinition,
   vary,
 } from "../../testkit/index.ts";
 import { RangeStoreModel } from "./model/range-store.ts";
+import { anomalies } from "./rules.ts";
 import { drawRange, drawRangeKeys, formatKey, formatRange, isInRange } from "./unit/keys.ts";
 
 const { saltedKey, saltedRanges, splitKey }: Exercise = work;
@@ -34,17 +35,20 @@ test("splitKey keeps equal keys together, and makes the halves as even as possib
     if (candidates.length === 0)
       return assertThat(
         boundary === null,
+        anomalies.invalidResult,
         `${summary}. Expected null, since any split would leave one half empty`,
       );
     assertThat(
       typeof boundary === "string" && keys.includes(boundary),
+      anomalies.invalidResult,
       `${summary}. Expected one of the keys`,
     );
     const left = countLeft(boundary);
-    assertThat(left > 0, `${summary}, which leaves the left half empty`);
+    assertThat(left > 0, anomalies.unevenSplit, `${summary}, which leaves the left half empty`);
     assertThat(
       candidates.every((other) => Math.abs(2 * other - keys.length) >= Math.abs(2 * left - keys.length)),
-      `Uneven split: ${summary}, which puts ${left} on the left and ${keys.length - left} on the right. A more even split exists`,
+      anomalies.unevenSplit,
+      `${summary}, which puts ${left} on the left and ${keys.length - left} on the right. A more even split exists`,
     );
   }));
 
@@ -62,21 +66,9 @@ test("merges absorb the right neighbor, in any combination with splits", () =>
 
 // # Scans and salting
 
-test("a scan's cost doesn't grow with the rows of other shards", () =>
-  measureCost<Exercise>("05", ({ createRangeStore }, countSteps) => {
-    const store = createRangeStore();
-    putRows(store, "m", 120);
-    const right = store.split(store.shards()?.[0]?.shard ?? "");
-    store.split(right ?? "");
-    const [, middle] = store.shards() ?? [];
-    assertThat(middle?.to != null, "After two splits of 120 rows, expected three shards");
-    const small = measureScan(store, middle, countSteps);
-    for (const prefix of ["a", "z"]) putRows(store, prefix, 2_000);
-    const large = measureScan(store, middle, countSteps);
-    assertThat(
-      large <= 3 * small + 300,
-      `Slow scan: reading a shard of ${middle.rowCount} rows took ${small} steps, and ${large} once the other shards had 4,000 more rows. Expected about the same. ${stepDefinition}`,
-    );
+test("a scan reads only the shards that overlap its range", () =>
+  checkModel((random) => new RangeStoreModel(work, random, { hasSplits: true, checksShardsRead: true }), {
+    runs: 30,
   }));
 
 test("a salted scan finds each key in the range exactly once, and no others", () =>
@@ -88,20 +80,23 @@ test("a salted scan finds each key in the range exactly once, and no others", ()
     const isEmpty = range.to !== null && (range.from ?? "") >= range.to;
     assertThat(
       Array.isArray(ranges) && (isEmpty || ranges.length === saltCount),
-      `The number of ranges for a scan ${formatRange(range)} with ${saltCount} salts: expected ${saltCount}, got ${ranges?.length}`,
+      anomalies.invalidResult,
+      `the number of ranges for a scan ${formatRange(range)} with ${saltCount} salts: expected ${saltCount}, got ${ranges?.length}`,
     );
     for (const key of keys) {
       const salted = salt(key, saltCount);
       assertEqual(
         saltedKey(key, saltCount),
         salted,
-        `A second saltedKey(${formatKey(key)}, ${saltCount}) (invariant 12)`,
+        anomalies.wrongSalt.of(key),
+        `a second saltedKey(${formatKey(key)}, ${saltCount})`,
       );
       const found = ranges.filter((other) => isInRange(other, salted)).length;
       const wanted = Number(isInRange(range, key));
       assertThat(
         found === wanted,
-        `With ${saltCount} salts, the number of ranges of a scan ${formatRange(range)} that contain ${formatKey(key)}, salted as ${formatKey(salted)}: expected ${wanted}, got ${found} (invariant 12)`,
+        anomalies.wrongSalt.of(key),
+        `with ${saltCount} salts, the number of ranges of a scan ${formatRange(range)} that contain ${formatKey(key)}, salted as ${formatKey(salted)}: expected ${wanted}, got ${found}`,
       );
     }
   }));
@@ -119,14 +114,16 @@ test("salting spreads sequential keys evenly, and keeps distinct keys distinct",
       countByPrefix.set(name, (countByPrefix.get(name) ?? 0) + 1);
     }
     const counts = [...countByPrefix.values()];
-    const summary = `Skew: ${keys.length} sequential keys were spread over ${saltCount} salts`;
+    const summary = `${keys.length} sequential keys were spread over ${saltCount} salts`;
     assertThat(
       counts.length <= saltCount && counts.length > 0.6 * saltCount,
+      anomalies.skew,
       `${summary}. Expected about that many distinct prefixes, got ${counts.length}`,
     );
     assertThat(
       saltCount > 16 ||
         (counts.length === saltCount && Math.max(...counts) <= 160 && Math.min(...counts) >= 50),
+      anomalies.skew,
       `${summary}. Expected about 100 per salt, got ${counts.join(", ")}`,
     );
   }
@@ -135,14 +132,40 @@ test("salting spreads sequential keys evenly, and keeps distinct keys distinct",
   assertEqual(
     new Set(salted).size,
     2_000,
-    "The number of distinct results from salting 2,000 keys (invariant 12)",
+    anomalies.wrongSalt,
+    "the number of distinct results from salting 2,000 keys",
   );
 });
+
+// # Costs and conventions
+
+test("a scan's cost doesn't grow with the rows of other shards", () =>
+  measureCost<Exercise>("05", ({ createRangeStore }, countSteps) => {
+    const store = createRangeStore();
+    putRows(store, "m", 120);
+    const right = store.split(store.shards()?.[0]?.shard ?? "");
+    store.split(right ?? "");
+    const [, middle] = store.shards() ?? [];
+    assertThat(
+      middle?.to != null,
+      anomalies.wrongShardList,
+      "after two splits of 120 rows, expected three shards",
+    );
+    const small = measureScan(store, middle, countSteps);
+    for (const prefix of ["a", "z"]) putRows(store, prefix, 2_000);
+    const large = measureScan(store, middle, countSteps);
+    assertThat(
+      large <= 3 * small + 300,
+      anomalies.slowScan,
+      `reading a shard of ${middle.rowCount} rows took ${small} steps, and ${large} once the other shards had 4,000 more rows. Expected about the same. ${stepDefinition}`,
+    );
+  }));
 
 function salt(key: string, saltCount: number): string {
   const salted = saltedKey(key, saltCount);
   if (typeof salted === "string" && salted.endsWith(key)) return salted;
-  throw new AssertionFailure(
+  fail(
+    anomalies.invalidResult.of(key),
     `saltedKey(${formatKey(key)}, ${saltCount}): expected the key behind a prefix, got ${formatValue(salted)}`,
   );
 }
@@ -163,6 +186,11 @@ function measureScan(store: RangeStore, { from, to, rowCount }: RangeShard, coun
   const steps = countSteps(() => {
     scan = store.scan(from, to);
   });
-  assertEqual(scan?.rows?.length, rowCount, `The number of rows in a scan of ${formatRange({ from, to })}`);
+  assertEqual(
+    scan?.rows?.length,
+    rowCount,
+    anomalies.wrongShardList,
+    `the number of rows in a scan of ${formatRange({ from, to })}, compared with its shard's rowCount`,
+  );
   return steps;
 }

@@ -6,6 +6,7 @@ import { assertThat, checkNode, fuzz, RestartableHarness, runScenario, vary } fr
 import { findKeysIn } from "./cluster/move.ts";
 import { ControllerModel } from "./model/controller.ts";
 import { type ServerFeatures, ServerModel } from "./model/server.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const { Server }: Exercise = work;
@@ -24,8 +25,12 @@ function findDone(sent: readonly SentMessage<ServerMessage>[]): string | null | 
   return sent.flatMap(({ message }) => (message.type === "Done" ? [message.value] : []))[0];
 }
 
-function checkServer(features: ServerFeatures, runs: number, steps: number): void {
-  checkNode<ServerMessage>((random, node) => new ServerModel(work, random, node, features), { runs, steps });
+function checkServer(features: ServerFeatures, runs: number, steps: number, gradesMinorRules = false): void {
+  checkNode<ServerMessage>((random, node) => new ServerModel(work, random, node, features), {
+    runs,
+    steps,
+    gradesMinorRules,
+  });
 }
 
 // # Serving
@@ -38,69 +43,36 @@ test("an acknowledged write survives a crash at any point", () => {
     const reply = findDone(n1.receiveAndSettle("c1", makeRequest(1, "k1", a)));
     assertThat(
       reply !== undefined,
-      `The reply to put k1 = ${a}, in a shard that n1 owns: expected Done, got none`,
+      anomalies.missingReply.of("k1"),
+      `the reply to put k1 = ${a}, in a shard that n1 owns: expected Done, got none`,
     );
     return n1;
   };
   for (const crash of prepare().listCrashPoints("c1", put)) {
     const n1 = prepare();
     const isDone = findDone(n1.receiveCrashAndRestart("c1", put, crash).before) !== undefined;
-    const when = `While overwriting k1 = ${a} with ${b}, ${crash.text}`;
+    const when = `while overwriting k1 = ${a} with ${b}, ${crash.text}`;
     const now = findDone(n1.receiveAndSettle("c2", { ...makeRequest(1, "k1", null), client: "c2" }));
     assertThat(
+      now !== undefined,
+      anomalies.unavailableShard.of("k1"),
+      `${when}. After the restart, expected Done for get k1, got none`,
+    );
+    assertThat(
       now === b || (now === a && !isDone),
+      anomalies.lostWrite.of("k1"),
       isDone
-        ? `Lost write: n1 acknowledged put k1 = ${b}, and then ${crash.text}. After the restart, expected k1 = ${b}, got ${now} (invariant 7)`
-        : `${when}. After the restart, expected k1 to be ${a} or ${b}, got ${now ?? "no value"} (invariant 7)`,
+        ? `n1 acknowledged put k1 = ${b}, and then ${crash.text}. After the restart, expected k1 = ${b}, got ${now}`
+        : `${when}. After the restart, expected k1 to be ${a} or ${b}, got ${now ?? "no value"}`,
     );
     const again = findDone(n1.receiveAndSettle("c1", put));
     assertThat(
       again === a,
-      `${when}. The previous value in the reply to the retransmitted put: expected ${a}, got ${again ?? "none"} (invariant 8)`,
+      (again === undefined ? anomalies.missingReply : anomalies.unrecognizedDuplicate).of("k1", "c1"),
+      `${when}. The previous value in the reply to the retransmitted put: expected ${a}, got ${again ?? "none"}`,
     );
   }
 });
-
-// # Moving a shard
-
-// If every acknowledgment resent the rest, a shard of 1,000 batches would take half a million messages.
-test("neither a RowsOk nor a duplicate BeginMove resends rows that are in flight", () => {
-  const n1 = startServer();
-  for (const [seq, key] of findKeysIn("s1", 12).entries())
-    n1.receiveAndSettle("c1", makeRequest(seq, key, vary("v")));
-  const begin = { type: "BeginMove", shard: "s1", version: 2, to: "n2" } as const;
-  const listBatches = (sent: readonly SentMessage<ServerMessage>[]): Rows[] =>
-    sent.flatMap(({ message }) => (message.type === "Rows" ? [message] : []));
-  const batches = listBatches(n1.receiveAndSettle("d", begin));
-  assertThat(
-    batches.length > 0,
-    "n1 got BeginMove for a shard of 12 rows. Expected Rows, got none (invariant 11)",
-  );
-  const deliver = (from: string, message: ServerMessage, name: string) => {
-    const sentKeys = batches.flatMap(({ rows }) => rows.map(({ key }) => key));
-    const added = listBatches(n1.receiveAndSettle(from, message));
-    const resent = added.flatMap(({ rows }) => rows).find(({ key }) => sentKeys.includes(key));
-    assertThat(
-      resent === undefined,
-      `Premature retransmission: ${name} made n1 send the row ${resent?.key} again. Expected it to wait for retryMs`,
-    );
-    batches.push(...added);
-  };
-  deliver("d", begin, "a duplicate BeginMove");
-  for (const { shard, version, rows } of batches) {
-    const ack = {
-      type: "RowsOk",
-      shard,
-      version,
-      rows: rows.map((row) => ({ key: row.key, version: row.version })),
-    } as const;
-    deliver("n2", ack, "a RowsOk");
-    deliver("n2", ack, "a duplicate RowsOk");
-    deliver("d", begin, "a duplicate BeginMove");
-  }
-});
-
-// # Serving
 
 test("a server serves its own shards, and applies each write at most once", () => checkServer({}, 30, 40));
 
@@ -118,12 +90,16 @@ test("a target acknowledges only what is durable, and serves only after Activate
 test("shards leave and return, and messages from older migrations change nothing", () =>
   checkServer({ isSource: true, isTarget: true }, 50, 70));
 
+test("a duplicate of any earlier message changes nothing, at any stage of a migration", () =>
+  checkServer({ isSource: true, isTarget: true, hasReplays: true }, 3, 0));
+
 test("a shard with hundreds of rows and sessions leaves and returns", () =>
   checkServer({ isSource: true, isTarget: true, isLarge: true }, 2, 0));
 
-function checkController(hasCrashes: boolean, runs: number): void {
-  checkNode<ControllerMessage>((random, node) => new ControllerModel(work, random, node, hasCrashes), {
+function checkController(hasCrashes: boolean, runs: number, gradesMinorRules = false): void {
+  checkNode<ControllerMessage>((random, node) => new ControllerModel(work, random, node, { hasCrashes }), {
     runs,
+    gradesMinorRules,
   });
 }
 
@@ -143,4 +119,50 @@ test("four consecutive migrations succeed in a fault-free run", () => {
 
 test("a shard migrates under concurrent writes and random faults", async () => {
   await fuzz(scenarios.move, work, { minCompleted: 100 });
+});
+
+// # Costs and conventions
+
+// If every acknowledgment resent the rest, a shard of 1,000 batches would take half a million messages.
+test("neither a RowsOk nor a duplicate BeginMove resends rows that are in flight", () => {
+  const n1 = startServer();
+  for (const [seq, key] of findKeysIn("s1", 12).entries())
+    n1.receiveAndSettle("c1", makeRequest(seq, key, vary("v")));
+  const begin = { type: "BeginMove", shard: "s1", version: 2, to: "n2" } as const;
+  const listBatches = (sent: readonly SentMessage<ServerMessage>[]): Rows[] =>
+    sent.flatMap(({ message }) => (message.type === "Rows" ? [message] : []));
+  const batches = listBatches(n1.receiveAndSettle("d", begin));
+  assertThat(
+    batches.length > 0,
+    anomalies.stalledMigration.of("s1"),
+    "n1 got BeginMove for a shard of 12 rows. Expected Rows, got none",
+  );
+  const deliver = (from: string, message: ServerMessage, name: string) => {
+    const sentKeys = batches.flatMap(({ rows }) => rows.map(({ key }) => key));
+    const added = listBatches(n1.receiveAndSettle(from, message));
+    const resent = added.flatMap(({ rows }) => rows).find(({ key }) => sentKeys.includes(key));
+    assertThat(
+      resent === undefined,
+      anomalies.prematureRetransmission.of(resent?.key),
+      `${name} made n1 send the row ${resent?.key} again. Expected it to wait for retryMs`,
+    );
+    batches.push(...added);
+  };
+  deliver("d", begin, "a duplicate BeginMove");
+  for (const { shard, version, rows } of batches) {
+    const ack = {
+      type: "RowsOk",
+      shard,
+      version,
+      rows: rows.map((row) => ({ key: row.key, version: row.version })),
+    } as const;
+    deliver("n2", ack, "a RowsOk");
+    deliver("n2", ack, "a duplicate RowsOk");
+    deliver("d", begin, "a duplicate BeginMove");
+  }
+});
+
+test("a dropped shard leaves nothing on the disk, and no node sends more than it needs to", () => {
+  checkServer({ isSource: true }, 20, 30, true);
+  checkController(true, 10, true);
 });

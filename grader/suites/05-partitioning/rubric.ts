@@ -1,15 +1,17 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "05-partitioning",
   title: "Partitioning and sharding",
-  safetyInvariants: [1, 5, 6, 7, 8, 9, 10, 12],
+  rules,
   parts: [
     {
       part: "05.1",
       title: "Hash partitioning",
       points: 14,
       file: "hash.ts",
+      teaches: ["monotonicity", "balance"],
       hints: [
         "The keys user:1 and user:2 differ only in their last character, which goes through just one multiplication in `fnv1a`. Which of the 32 bits can it affect?",
         "Add a finalizer that mixes every bit into every other, and remember that `Math.imul` and `^` return signed integers. See “Uniformity and avalanche”.",
@@ -27,11 +29,12 @@ export default rubric({
       title: "Consistent hashing",
       points: 18,
       file: "ring.ts",
+      teaches: ["monotonicity", "balance"],
       hints: [
         "Two routers learn of the same nodes in different orders. Does anything in your `add` depend on that order, or on how many nodes have joined so far?",
         "Derive each token from the node's ID alone, and keep all the tokens in one sorted array. See “Lookups and preference lists”.",
         steps(
-          "To add a node, hash its ID, a separator and each number from 0 to V − 1. Then sort the tokens.",
+          "To add a node, hash its ID, a separator and each number from 0 to V − 1. Then sort the tokens by position, and break ties by node ID.",
           "To look up a key, binary-search for the first token at or after its hash.",
           "If there is none, wrap around to the first token.",
           "For the preference list, keep walking from there, skipping nodes that you already have.",
@@ -43,6 +46,7 @@ export default rubric({
       title: "Range partitioning and hot spots",
       points: 18,
       file: "range.ts",
+      teaches: ["balance", "localScans"],
       hints: [
         "One shard ends at m, and the next starts at m. Which of them holds the key m, and in how many places does your code decide that?",
         "Write one function that tests whether a range contains a key and one that tests whether two ranges overlap, and use them everywhere. See “Half-open ranges”.",
@@ -59,6 +63,7 @@ export default rubric({
       title: "Directory-based partitioning and request routing",
       points: 18,
       file: "directory.ts",
+      teaches: ["cachedMap"],
       hints: [
         "Twenty requests are in flight to n1 when its shard is reassigned. What does your router send as the twenty WrongShards come back?",
         "Only the version can tell you which of two maps is newer. Compare the version in every WrongShard and MapReply with that of your cached map. See “Map versions”.",

@@ -9,6 +9,7 @@ import {
   type ShardMap,
   shardOf,
 } from "#protocol/05-partitioning";
+import { anomalies } from "../rules.ts";
 
 export type MoveMessage = ControllerMessage | ServerMessage;
 export type KeyOperation = Operation<Command, string | null>;
@@ -35,6 +36,10 @@ function listSent(event: SimEvent): readonly Sent[] {
   return sent;
 }
 
+function hasWrite({ effects }: SimEvent): boolean {
+  return effects.some(({ effect }) => effect === "write");
+}
+
 export function formatStored(value: string | null | undefined): string {
   return value ?? "null";
 }
@@ -48,7 +53,7 @@ export function monotonicMapVersions(directory: NodeId): Invariant {
   const seen = new Map<number, ShardMap>();
   let newest = 0;
   return {
-    name: "each version identifies one map, and versions never go backward (invariant 6)",
+    anomaly: anomalies.wrongMap,
     onEvent(event) {
       if (event.node !== directory || event.inApp) return undefined;
       for (const { message } of listSent(event)) {
@@ -57,11 +62,11 @@ export function monotonicMapVersions(directory: NodeId): Invariant {
         const before = seen.get(map.version);
         if (before && canonical(before.owners) !== canonical(map.owners)) {
           const text = `${directory} issued two different maps as version ${map.version}. The first had ${formatMap(before)}, and the second has ${formatMap(map)}.`;
-          return { text, about: mapMessageTypes };
+          return { anomaly: anomalies.reusedVersion.of(directory), text, about: mapMessageTypes };
         }
         if (map.version < newest) {
           const text = `${directory} returned version ${map.version} of the map after it had already returned version ${newest}.`;
-          return { text, about: mapMessageTypes };
+          return { anomaly: anomalies.lostMapUpdate.of(directory), text, about: mapMessageTypes };
         }
         seen.set(map.version, map);
         newest = map.version;
@@ -86,7 +91,7 @@ export function appliedAtMostOnce(): Invariant {
   /** The highest `seq` acknowledged for each client in each shard. */
   const newest = new Map<string, number>();
   return {
-    name: "a write is applied at most once (invariant 8)",
+    anomaly: anomalies.unrecognizedDuplicate,
     onEvent(event) {
       const request = event.message as Request | undefined;
       if (request?.type !== "Request" || request.op === "get") return undefined;
@@ -99,13 +104,16 @@ export function appliedAtMostOnce(): Invariant {
         const first = replies.get(name);
         if (first && first.value !== message.value) {
           const once = `${first.node} applied ${client}'s ${formatCommand(request)} (seq ${seq}) and reported the previous value as ${formatStored(first.value)}.`;
-          const wasReapplied = event.effects.some(({ effect }) => effect === "write");
+          const wasReapplied = hasWrite(event);
+          // The client has moved on, so the reply alone misleads nobody.
+          if (last > seq && !wasReapplied) continue;
           const what = `${event.node} ${wasReapplied ? "applied it again and " : ""}reported it as ${formatStored(message.value)}`;
           const text =
             last > seq
               ? `${once} A stale duplicate arrived after ${client}'s seq ${last}, and ${what}. Expected no reply.`
               : `${once} When a duplicate arrived, ${what}.`;
-          return { text, about: [key, "Handover", "Activate"] };
+          const anomaly = wasReapplied ? anomalies.appliedTwice : anomalies.unrecognizedDuplicate;
+          return { anomaly: anomaly.of(key, client), text, about: [key, "Handover", "Activate"] };
         }
         replies.set(name, { node: event.node, value: message.value });
         newest.set(session, Math.max(seq, last));
@@ -120,7 +128,7 @@ export function singleOwner(owners: ShardMap["owners"]): Invariant {
   const activated = new Map<ShardId, { node: NodeId; version: number }>();
   for (const [shard, node] of Object.entries(owners)) activated.set(shard, { node, version: 1 });
   return {
-    name: "at most one server serves a shard (invariant 9)",
+    anomaly: anomalies.secondOwner,
     onEvent(event) {
       const message = event.message as MoveMessage | undefined;
       if (message?.type === "Activate" && event.kind === "message") {
@@ -134,6 +142,8 @@ export function singleOwner(owners: ShardMap["owners"]): Invariant {
       const isReply = ({ to, message: reply }: Sent) =>
         to === message.client && reply.type === "Done" && reply.seq === message.seq;
       if (!listSent(event).some(isReply)) return undefined;
+      // A former owner may answer a duplicate write from its session.
+      if (message.op !== "get" && !hasWrite(event)) return undefined;
       const shard = shardOf(message.key);
       const owner = activated.get(shard);
       if (!owner || owner.node === event.node) return undefined;
@@ -142,7 +152,11 @@ export function singleOwner(owners: ShardMap["owners"]): Invariant {
           ? "has owned it from the start"
           : `was activated as its owner in map version ${owner.version}`;
       const text = `${event.node} served ${message.client}'s ${formatCommand(message)} in shard ${shard}, but ${owner.node} ${since}.`;
-      return { text, about: [message.key, "Handover", "Activate", "Drop"] };
+      return {
+        anomaly: anomalies.secondOwner.of(shard, event.node, owner.node),
+        text,
+        about: [message.key, "Handover", "Activate", "Drop"],
+      };
     },
   };
 }
@@ -152,21 +166,25 @@ export function durableBeforeCutover(controller: NodeId, initial: ShardMap): Inv
   const durable = new Set<string>();
   let known = initial;
   return {
-    name: "a shard is durable on its server before the map names that server (invariant 10)",
+    anomaly: anomalies.prematureCutover,
     onEvent(event) {
       for (const { to, message } of event.inApp ? [] : listSent(event)) {
         if (message.type === "HandoverOk") durable.add(`${event.node} ${message.shard} ${message.version}`);
         if (event.node !== controller) continue;
         if (message.type === "Activate" && !durable.has(`${to} ${message.shard} ${message.version}`)) {
-          const text = `Premature cutover: ${controller} sent ${to} an Activate for ${message.shard} in map version ${message.version}, before ${to} had acknowledged the Handover.`;
-          return { text, about: moveMessageTypes };
+          const text = `${controller} sent ${to} an Activate for ${message.shard} in map version ${message.version}, before ${to} had acknowledged the Handover.`;
+          return { anomaly: anomalies.prematureCutover.of(message.shard, to), text, about: moveMessageTypes };
         }
         if (message.type !== "MapReply" || message.map.version <= known.version) continue;
         const { map } = message;
         for (const [shard, node] of Object.entries(map.owners)) {
           if (known.owners[shard] === node || wasDurable(node, shard, map.version)) continue;
-          const text = `Premature cutover: ${controller} published map version ${map.version}, with ${shard} on ${node}, before ${node} had acknowledged the Handover.`;
-          return { text, about: [...moveMessageTypes, "MapReply"] };
+          const text = `${controller} published map version ${map.version}, with ${shard} on ${node}, before ${node} had acknowledged the Handover.`;
+          return {
+            anomaly: anomalies.prematureCutover.of(shard, node),
+            text,
+            about: [...moveMessageTypes, "MapReply"],
+          };
         }
         known = map;
       }
@@ -201,7 +219,7 @@ interface KeyHistory {
  * during the read, and no older than what an earlier read returned.
  */
 export class AcknowledgedValues implements Invariant {
-  readonly name = "an acknowledged write is never lost (invariant 7)";
+  readonly anomaly = anomalies.lostWrite;
   readonly #keys = new Map<string, KeyHistory>();
   #violation: Violation | undefined;
 
@@ -263,7 +281,12 @@ export class AcknowledgedValues implements Invariant {
 
   #report(text: string, wrong: KeyOperation, against: KeyOperation | undefined): void {
     const operations = [wrong, against].flatMap((operation) => (operation ? [operation.id] : []));
-    this.#violation ??= { text, about: [wrong.input.key, "Activate"], operations };
+    this.#violation ??= {
+      anomaly: anomalies.lostWrite.of(wrong.input.key),
+      text,
+      about: [wrong.input.key, "Activate"],
+      operations,
+    };
   }
 
   #getEntry({ input }: KeyOperation): KeyHistory {

@@ -9,6 +9,7 @@ import {
   type ShardMap,
   shardOf,
 } from "#protocol/05-partitioning";
+import { anomalies } from "../rules.ts";
 import {
   AcknowledgedValues,
   appliedAtMostOnce,
@@ -72,15 +73,19 @@ export function moveCluster(setting: ScenarioContext, plan: MovePlan): Cluster<E
       durableBeforeCutover("d", initialMap),
       monotonicMapVersions("d"),
     ],
-    eventually: {
-      "every migration finishes (invariant 11)": () => operator.missing(),
-      "every operation completes (invariant 11)": () => {
-        const open = history.operations.find((operation) => operation.outcome === "open");
-        if (open)
-          return `${open.process}'s ${open.input.op} of ${open.input.key}, invoked at ${open.invokedMs} ms, never got a reply.`;
-        return clients.every((actor) => actor.isDone) || "A client didn't finish its operations.";
+    eventually: [
+      { anomaly: anomalies.stalledMigration, check: () => operator.missing() },
+      {
+        anomaly: anomalies.stuckOperation,
+        check() {
+          const open = history.operations.find((operation) => operation.outcome === "open");
+          if (!open)
+            return clients.every((actor) => actor.isDone) || "a client didn't finish its operations.";
+          const text = `${open.process}'s ${open.input.op} of ${open.input.key}, invoked at ${open.invokedMs} ms, never got a reply.`;
+          return { anomaly: anomalies.stuckOperation.of(open.process, open.input.key), text };
+        },
       },
-    },
+    ],
     history,
     completed: () => history.count("ok") + operator.movedCount,
   };
@@ -163,7 +168,7 @@ class Operator implements Application<MoveMessage, Wake> {
     const move = this.#moves[this.#index];
     return (
       move === undefined ||
-      `The operator requested a migration of ${move.shard} to ${move.to}, but never got Moved.`
+      `the operator requested a migration of ${move.shard} to ${move.to}, but never got Moved.`
     );
   }
 

@@ -8,7 +8,8 @@ import {
   shardOf,
   type WrongShard,
 } from "#protocol/05-partitioning";
-import { AssertionFailure, type Choices, type NodeDriver, vary } from "../../../testkit/index.ts";
+import { type Choices, fail, type NodeDriver, vary } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import type { ClientCall } from "./register.ts";
 import { drawFirstNumber } from "./setup.ts";
 import type { ShardModel } from "./shard.ts";
@@ -104,7 +105,8 @@ export class ClientPool {
   onReply(client: NodeId, reply: Done | WrongShard): void {
     const call = this.#calls.get(`${client} ${reply.seq}`);
     if (!call)
-      throw new AssertionFailure(
+      fail(
+        anomalies.unexpectedMessage.of(client),
         `n1 sent ${client} ${reply.type} for seq ${reply.seq}, which it never requested`,
       );
     const shard = this.#findShard(call);

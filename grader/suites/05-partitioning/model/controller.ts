@@ -1,5 +1,5 @@
 import { app, canonical, type NodeId } from "#lib/sim";
-import { formatMessage, formatValue } from "#lib/trace";
+import { formatMessage } from "#lib/trace";
 import type {
   BeginMove,
   ControllerMessage,
@@ -9,14 +9,14 @@ import type {
   ShardMap,
 } from "#protocol/05-partitioning";
 import {
-  AssertionFailure,
+  assertEqual,
   assertThat,
-  type Choices,
   drawNodeIds,
-  type NodeDriver,
+  fail,
+  ModelBase,
   type NodeModel,
 } from "../../../testkit/index.ts";
-import type { ReceivedMove, StartedMigration } from "./controller-state.ts";
+import { anomalies } from "../rules.ts";
 import {
   drawMap,
   drawOutageMs,
@@ -27,26 +27,48 @@ import {
   retrySlack,
 } from "./setup.ts";
 
+/** A migration for which the controller has sent BeginMove. */
+interface StartedMigration extends Omit<BeginMove, "type"> {
+  readonly from: NodeId;
+  /** The types of the replies that have ever reached the controller. */
+  readonly replies: Set<string>;
+  /** The types of the messages that it has sent since it last started, and of the replies to those. */
+  readonly recent: Set<string>;
+  /** When ActivateOk and DropOk had both arrived. */
+  acknowledgedMs?: number;
+}
+
+/** A Move that the controller may yet act on. */
+interface ReceivedMove {
+  readonly move: Move;
+  readonly atMs: number;
+  /** Whether it arrived while a migration was certainly in progress. */
+  readonly wasBusy: boolean;
+}
+
 const replyTo = { BeginMove: "Copied", Activate: "ActivateOk", Drop: "DropOk" } as const;
 
 /** The contract of the migration controller. After a crash, it may repeat any step whose reply it has forgotten. */
-export class ControllerModel implements NodeModel<ControllerMessage> {
+export class ControllerModel
+  extends ModelBase<Exercise, ControllerMessage, { readonly hasCrashes: boolean }>
+  implements NodeModel<ControllerMessage>
+{
   readonly self = "d";
-  readonly peers: readonly NodeId[];
-  readonly timeScaleMs: number;
-  readonly faultWeights: NonNullable<NodeModel<ControllerMessage>["faultWeights"]>;
+  readonly #serverIds = drawNodeIds(this.random, 3);
+  readonly peers = [...this.#serverIds, "c1"];
+  readonly timeScaleMs = drawRetryMs(this.random);
+  readonly faultWeights = {
+    deliver: 200,
+    ...(this.options.hasCrashes ? { crash: 12, crashInHandler: 10 } : { crash: 0, crashInHandler: 0 }),
+  };
   readonly events = {
-    move: { weight: 4, run: () => this.#node.deliver(app, this.#drawMove()) },
+    move: { weight: 4, run: () => this.node.deliver(app, this.#drawMove()) },
     poll: { weight: 0.5, run: () => this.#poll() },
-    getMap: { weight: 2, run: () => this.#node.deliver("c1", { type: "GetMap" }) },
+    getMap: { weight: 2, run: () => this.node.deliver("c1", { type: "GetMap" }) },
     repeatReply: { weight: 4, run: () => this.#repeatReply() },
   };
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<ControllerMessage>;
-  readonly #serverIds: readonly NodeId[];
   /** Every map that the controller has revealed, oldest first. */
-  readonly #maps: ShardMap[];
+  readonly #maps = [drawMap(this.random, this.#serverIds)];
   readonly #replies: { readonly from: NodeId; readonly message: ControllerMessage }[] = [];
   #migration: StartedMigration | undefined;
   #moves: ReceivedMove[] = [];
@@ -54,21 +76,12 @@ export class ControllerModel implements NodeModel<ControllerMessage> {
   #lookups: { readonly minVersion: number }[] = [];
   /** Since when the controller has certainly had no migration, if it has none. */
   #idleSinceMs: number | undefined = 0;
-  #mayCrash: boolean;
+  #mayCrash = this.options.hasCrashes;
   #movedCount = 0;
   #progressCount = 0;
 
-  constructor(work: Exercise, random: Choices, node: NodeDriver<ControllerMessage>, hasCrashes: boolean) {
-    [this.#work, this.#random, this.#node, this.#mayCrash] = [work, random, node, hasCrashes];
-    this.faultWeights = { deliver: 200, crash: hasCrashes ? 12 : 0, crashInHandler: hasCrashes ? 10 : 0 };
-    this.#serverIds = drawNodeIds(random, 3);
-    this.peers = [...this.#serverIds, "c1"];
-    this.timeScaleMs = drawRetryMs(random);
-    this.#maps = [drawMap(random, this.#serverIds)];
-  }
-
   createNode() {
-    return new this.#work.MigrationController({ map: this.#maps[0] as ShardMap, retryMs: this.timeScaleMs });
+    return new this.work.MigrationController({ map: this.#maps[0] as ShardMap, retryMs: this.timeScaleMs });
   }
 
   get #map(): ShardMap {
@@ -80,20 +93,20 @@ export class ControllerModel implements NodeModel<ControllerMessage> {
   }
 
   #drawMove(): Move {
-    return { type: "Move", shard: `s${this.#random.size(0, 3)}`, to: this.#random.pick(this.#serverIds) };
+    return { type: "Move", shard: `s${this.random.size(0, 3)}`, to: this.random.pick(this.#serverIds) };
   }
 
   #repeatReply(): void {
-    const reply = this.#replies.at(-1 - this.#random.int(this.#random.pick([3, 8])));
-    if (reply) this.#node.deliver(reply.from, reply.message);
+    const reply = this.#replies.at(-1 - this.random.int(this.random.pick([3, 8])));
+    if (reply) this.node.deliver(reply.from, reply.message);
   }
 
   /** Sends requests more often than `retryMs`, which must not postpone the controller's retransmissions. */
   #poll(): void {
     for (let i = 0; i < 6; i++) {
-      this.#node.deliver(app, this.#drawMove());
-      this.#node.deliver("c1", { type: "GetMap" });
-      this.#node.runOutage(this.timeScaleMs / 2);
+      this.node.deliver(app, this.#drawMove());
+      this.node.deliver("c1", { type: "GetMap" });
+      this.node.runOutage(this.timeScaleMs / 2);
     }
   }
 
@@ -102,12 +115,12 @@ export class ControllerModel implements NodeModel<ControllerMessage> {
     const message = { type: replyTo[request.type], shard: request.shard, version: request.version };
     if (!this.#replies.some((reply) => canonical(reply.message) === canonical(message)))
       this.#replies.push({ from: peer, message });
-    this.#node.enqueue(peer, message);
+    this.node.enqueue(peer, message);
     // The source reports Copied until it gets Drop, so a duplicate often arrives between the two acknowledgments.
     const copied = this.#replies.findLast((reply) => reply.message.type === "Copied");
-    if (copied && request.type === "Activate" && this.#random.chance(0.3))
-      this.#node.enqueue(copied.from, copied.message);
-    if (this.#mayCrash && this.#random.chance(0.4)) planTornWrite(this.#random, this.#node);
+    if (copied && request.type === "Activate" && this.random.chance(0.3))
+      this.node.enqueue(copied.from, copied.message);
+    if (this.#mayCrash && this.random.chance(0.4)) planTornWrite(this.random, this.node);
   }
 
   onStart(): void {
@@ -125,16 +138,22 @@ export class ControllerModel implements NodeModel<ControllerMessage> {
     const [count, ms] = [++this.#progressCount, retrySlack * this.timeScaleMs];
     const migration = this.#migration;
     const findMissing = () => Object.values(replyTo).find((type) => !migration?.replies.has(type));
-    this.#node.expectWithin(
+    this.node.expectWithin(
       ms,
       () => this.#progressCount > count || !this.#isBusy,
+      anomalies.stalledMigration.of(migration?.shard),
       () =>
-        `Stalled migration: d has no ${findMissing()} for migration ${migration?.version}, but sent nothing for ${ms} ms. Expected a retransmission after retryMs, ${this.timeScaleMs} ms (invariant 11)`,
+        `d has no ${findMissing()} for migration ${migration?.version}, but sent nothing for ${ms} ms. Expected a retransmission after retryMs, ${this.timeScaleMs} ms`,
     );
   }
 
   #expectNow(isMet: () => boolean, cause: string, expected: string): void {
-    this.#node.expectWithin(0, isMet, () => `d got ${cause}. Expected ${expected}, got none (invariant 11)`);
+    this.node.expectWithin(
+      0,
+      isMet,
+      anomalies.missingReply,
+      () => `d got ${cause}. Expected ${expected}, got none`,
+    );
   }
 
   onDeliver(_from: NodeId, message: ControllerMessage): void {
@@ -146,7 +165,7 @@ export class ControllerModel implements NodeModel<ControllerMessage> {
     if (message.type === "Copied" && !replies.has("Copied"))
       this.#expectNow(() => recent.has("Activate"), `Copied for migration ${version}`, "Activate");
     replies.add(message.type);
-    if (replies.has("ActivateOk") && replies.has("DropOk")) migration.acknowledgedMs ??= this.#node.nowMs;
+    if (replies.has("ActivateOk") && replies.has("DropOk")) migration.acknowledgedMs ??= this.node.nowMs;
     for (const [request, reply] of Object.entries(replyTo))
       if (reply === message.type && recent.has(request)) recent.add(reply);
     if (recent.has("ActivateOk") && recent.has("DropOk"))
@@ -163,7 +182,7 @@ export class ControllerModel implements NodeModel<ControllerMessage> {
   #onMove(move: Move): void {
     const { shard, to } = move;
     const [migration, movedCount, owner] = [this.#migration, this.#movedCount, this.#map.owners[shard]];
-    this.#moves.push({ move, atMs: this.#node.nowMs, wasBusy: this.#isBusy });
+    this.#moves.push({ move, atMs: this.node.nowMs, wasBusy: this.#isBusy });
     if (this.#idleSinceMs === undefined) return;
     const cause = `a Move of ${shard} from ${owner} to ${to}, with no migration in progress`;
     const hasBegun = () => this.#migration !== migration;
@@ -191,17 +210,27 @@ export class ControllerModel implements NodeModel<ControllerMessage> {
     const migration = this.#migration;
     const { type } = message;
     if (!migration || (type !== "BeginMove" && type !== "Activate" && type !== "Drop"))
-      throw new AssertionFailure(`d sent ${to} an unexpected message: ${formatMessage(message)}`);
-    const { shard, version, from, to: target } = migration;
-    const fail = (text: string) => new AssertionFailure(`d sent ${to} ${formatMessage(message)}${text}`);
-    const recipient = type === "Activate" ? target : from;
-    const isSame = message.shard === shard && message.version === version;
-    if (to !== recipient || !isSame || ("to" in message && message.to !== target))
-      throw fail(
-        `, but the migration in progress is version ${version}, of ${shard} from ${from} to ${target}`,
+      fail(
+        anomalies.unexpectedMessage.of(to),
+        `d sent ${to} an unexpected message: ${formatMessage(message)}`,
       );
-    if (this.#node.nowMs > (this.#idleSinceMs ?? Number.POSITIVE_INFINITY) + maxLagMs)
-      throw fail(", although that migration had ended");
+    const { shard, version, from, to: target } = migration;
+    const summary = () => `d sent ${to} ${formatMessage(message)}`;
+    const recipient = type === "Activate" ? target : from;
+    const isSame =
+      message.shard === shard && message.version === version && !("to" in message && message.to !== target);
+    // Two migrations with one version would accept each other's messages.
+    const isReused = type === "BeginMove" && !isSame;
+    if (to !== recipient || !isSame)
+      fail(
+        (isReused ? anomalies.reusedVersion : anomalies.wrongMigration).of(message.shard, to),
+        `${summary()}, but the migration in progress is version ${version}, of ${shard} from ${from} to ${target}`,
+      );
+    if (
+      this.node.gradesMinorRules &&
+      this.node.nowMs > (this.#idleSinceMs ?? Number.POSITIVE_INFINITY) + maxLagMs
+    )
+      fail(anomalies.needlessRetransmission.of(shard, to), `${summary()}, although that migration had ended`);
     if (type !== "BeginMove") this.#cutOver(migration, `sent ${type} to ${to}`);
     migration.recent.add(type);
     this.#expectProgress();
@@ -211,13 +240,32 @@ export class ControllerModel implements NodeModel<ControllerMessage> {
     const { shard, to, version } = message;
     const summary = `d began migration ${version}, of ${shard} to ${to}`;
     const from = this.#map.owners[shard] as NodeId;
-    assertThat(!this.#isBusy, `${summary}, although migration ${this.#migration?.version} hadn't ended`);
+    const owner = this.#maps.find((map) => map.version === version)?.owners[shard] ?? to;
+    assertThat(
+      owner === to,
+      anomalies.reusedVersion.of(shard, to),
+      `${summary}, but it had already revealed a map with that version, which has ${shard} on ${owner}`,
+    );
+    assertThat(
+      !this.#isBusy,
+      anomalies.wrongMigration.of(shard, to),
+      `${summary}, although migration ${this.#migration?.version} hadn't ended`,
+    );
     assertThat(
       version === this.#map.version + 1,
-      `${summary}, but it had revealed version ${this.#map.version} of the map. Expected the next version (invariant 6)`,
+      anomalies.wrongMigration.of(shard, to),
+      `${summary}, but it had revealed version ${this.#map.version} of the map. Expected the next version`,
     );
-    assertThat(from !== to, `${summary}, which already owns it. Expected an immediate Moved`);
-    assertThat(!!this.#takeMove(message), `${summary}, but got no such Move while it was idle`);
+    assertThat(
+      from !== to,
+      anomalies.wrongMigration.of(shard, to),
+      `${summary}, which already owns it. Expected an immediate Moved`,
+    );
+    assertThat(
+      !!this.#takeMove(message),
+      anomalies.wrongMigration.of(shard, to),
+      `${summary}, but got no such Move while it was idle`,
+    );
     // A Move that needs only a Moved may still be waiting in the same batch.
     this.#moves = this.#listRecentMoves().filter(({ move }) => this.#map.owners[move.shard] === move.to);
     this.#moves = this.#moves.map((received) => ({ ...received, wasBusy: false }));
@@ -226,13 +274,14 @@ export class ControllerModel implements NodeModel<ControllerMessage> {
   }
 
   #listRecentMoves(): ReceivedMove[] {
-    return this.#moves.filter(({ atMs }) => this.#node.nowMs <= atMs + maxLagMs);
+    return this.#moves.filter(({ atMs }) => this.node.nowMs <= atMs + maxLagMs);
   }
 
   #cutOver({ shard, to, version, replies }: StartedMigration, action: string): void {
     if (!replies.has("Copied"))
-      throw new AssertionFailure(
-        `Premature cutover: d ${action} before Copied arrived for migration ${version} (invariant 10)`,
+      fail(
+        anomalies.prematureCutover.of(shard, to),
+        `d ${action} before Copied arrived for migration ${version}`,
       );
     if (this.#map.version < version) this.#maps.push(reassign(this.#map, shard, to));
   }
@@ -243,14 +292,12 @@ export class ControllerModel implements NodeModel<ControllerMessage> {
     if (this.#migration && version === this.#migration.version)
       this.#cutOver(this.#migration, "published the new map");
     if (version < minVersion)
-      throw new AssertionFailure(
-        `Lost cutover: d had already acted on map version ${minVersion}, but then returned version ${version} (invariant 6)`,
+      fail(
+        anomalies.lostMapUpdate,
+        `d had already acted on map version ${minVersion}, but then returned version ${version}`,
       );
     const expected = this.#maps.find((known) => known.version === version) ?? this.#map;
-    if (canonical(map) !== canonical(expected))
-      throw new AssertionFailure(
-        `Wrong map: expected ${formatValue(expected)}, got ${formatValue(map)} (invariant 6)`,
-      );
+    assertEqual(map, expected, anomalies.wrongMap, "the map that d returned");
   }
 
   #checkMoved(moved: Moved): void {
@@ -259,29 +306,38 @@ export class ControllerModel implements NodeModel<ControllerMessage> {
     const summary = `d told the operator that ${shard} is on ${to}`;
     const isEnd =
       !this.#isBusy && migration?.shard === shard && migration.to === to && !migration.recent.has("Moved");
-    if (!isEnd && !this.#takeMove(moved)) {
-      const reason = this.#isBusy
-        ? `migration ${migration?.version} still lacks ActivateOk or DropOk`
-        : "no Move awaits that reply";
-      throw new AssertionFailure(`Unexpected Moved: ${summary}, although ${reason}`);
-    }
+    const owner = this.#map.owners[shard];
     assertThat(
-      this.#map.owners[shard] === to,
-      `${summary}, but the map has it on ${this.#map.owners[shard]} (invariant 12)`,
+      owner === to,
+      anomalies.falseMoved.of(shard, to),
+      `${summary}, but the map has it on ${owner}`,
     );
+    if (!isEnd && !this.#takeMove(moved)) {
+      if (this.#isBusy && migration?.shard === shard && migration.to === to) {
+        const [anomaly, missing] = migration.replies.has("ActivateOk")
+          ? [anomalies.prematureAck, "DropOk"]
+          : [anomalies.falseMoved, "ActivateOk"];
+        fail(
+          anomaly.of(shard, to),
+          `${summary}, although migration ${migration.version} still lacks ${missing}`,
+        );
+      }
+      if (!this.node.gradesMinorRules) return;
+      fail(anomalies.needlessReply.of(shard, to), `${summary}, although no Move awaits that reply`);
+    }
     this.#movedCount++;
     if (this.#isBusy) return;
     migration?.recent.add("Moved");
     this.#moves = this.#listRecentMoves();
     if (this.#moves.every(({ move }) => this.#map.owners[move.shard] === move.to))
-      this.#idleSinceMs ??= this.#node.nowMs;
+      this.#idleSinceMs ??= this.node.nowMs;
   }
 
   /** Retries one last Move until the controller reports it, and then checks the map. */
   finish(): void {
-    const [move, node] = [this.#drawMove(), this.#node];
+    const [move, node] = [this.#drawMove(), this.node];
     this.#mayCrash = false;
-    node.runOutage(drawOutageMs(this.#random, this.timeScaleMs));
+    node.runOutage(drawOutageMs(this.random, this.timeScaleMs));
     const isMoved = () => this.#map.owners[move.shard] === move.to && this.#idleSinceMs !== undefined;
     for (let attempt = 0; attempt < 8 && !isMoved(); attempt++) {
       node.deliver(app, move);
@@ -289,7 +345,8 @@ export class ControllerModel implements NodeModel<ControllerMessage> {
     }
     assertThat(
       isMoved(),
-      `Stalled migration: on a healthy network, the operator sent a Move of ${move.shard} to ${move.to} eight times, but never got Moved (invariant 11)`,
+      anomalies.stalledMigration.of(move.shard, move.to),
+      `on a healthy network, the operator sent a Move of ${move.shard} to ${move.to} eight times, but never got Moved`,
     );
     node.advance(3 * this.timeScaleMs);
     if (this.faultWeights.crash) node.crash();

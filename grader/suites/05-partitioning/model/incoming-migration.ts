@@ -1,6 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import type { Row, RowsOk, Session } from "#protocol/05-partitioning";
-import { AssertionFailure } from "../../../testkit/index.ts";
+import { fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { type MigrationMessage, MigrationModel, type MigrationSetting } from "./migration.ts";
 
 /**
@@ -58,7 +59,10 @@ export class IncomingMigration extends MigrationModel {
   override onSend(to: NodeId, message: MigrationMessage): void {
     super.onSend(to, message);
     if (message.type === "Rows" || message.type === "Handover")
-      throw new AssertionFailure(`n1 sent ${message.type} for ${this.name}, of which it is the target`);
+      fail(
+        anomalies.unexpectedMessage.of(this.id.shard),
+        `n1 sent ${message.type} for ${this.name}, of which it is the target`,
+      );
     if (message.type === "RowsOk") this.#unanswered = removeAcknowledged(this.#unanswered, message);
     if (message.type === "ActivateOk" && this.countSent("ActivateOk") === 1)
       this.setting.shard.phase = "serving";

@@ -1,7 +1,9 @@
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Handover, Row, Rows, RowsOk } from "#protocol/05-partitioning";
-import { AssertionFailure, assertThat } from "../../../testkit/index.ts";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { assertThat, fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { type MigrationMessage, MigrationModel, type MigrationSetting } from "./migration.ts";
 import { maxLagMs, retrySlack } from "./setup.ts";
 
@@ -38,8 +40,9 @@ export class OutgoingMigration extends MigrationModel {
     node.expectWithin(
       ms,
       () => this.#progressCount > count || this.deliveredTypes.has("Drop"),
+      anomalies.stalledMigration.of(this.id.shard),
       () =>
-        `Stalled migration: n1 has no Drop for ${this.name}, but sent nothing for it in ${ms} ms. Expected a retransmission after retryMs, ${config.retryMs} ms (invariant 11)`,
+        `n1 has no Drop for ${this.name}, but sent nothing for it in ${ms} ms. Expected a retransmission after retryMs, ${config.retryMs} ms`,
     );
   }
 
@@ -86,7 +89,10 @@ export class OutgoingMigration extends MigrationModel {
     if (message.type === "DropOk") this.#droppedMs = Math.min(this.#droppedMs, node.nowMs);
     if (message.type !== "Rows" && message.type !== "Handover") return;
     if (node.nowMs > this.#droppedMs + maxLagMs)
-      throw new AssertionFailure(`n1 sent ${message.type} for ${this.name}, after it had sent DropOk for it`);
+      fail(
+        anomalies.revivedMigration.of(this.id.shard),
+        `n1 sent ${message.type} for ${this.name}, after it had sent DropOk for it`,
+      );
     if (message.type === "Rows") this.#checkRows(message);
     else if (!this.deliveredTypes.has("Drop")) this.#checkHandover(message);
   }
@@ -94,44 +100,50 @@ export class OutgoingMigration extends MigrationModel {
   #checkRows(batch: Rows): void {
     const { node, config, shard, peer } = this.setting;
     this.#incarnations.set(batch, node.incarnation);
-    if (batch.rows.length > config.rowsPerMessage) {
-      throw new AssertionFailure(
-        `Oversized batch: expected at most ${config.rowsPerMessage} rows (rowsPerMessage), got ${batch.rows.length}`,
+    if (node.gradesMinorRules && batch.rows.length > config.rowsPerMessage) {
+      fail(
+        anomalies.oversizedBatch.of(shard.id),
+        `expected at most ${config.rowsPerMessage} rows (rowsPerMessage), got ${batch.rows.length}`,
       );
     }
     for (const row of batch.rows) {
       const { key, version, value } = row;
-      const fail = (anomaly: string, reason: string) =>
-        new AssertionFailure(`${anomaly}: in ${this.name}, n1 sent the row ${formatValue(row)}, ${reason}`);
+      const reject = (anomaly: DeclaredAnomaly, reason: string) =>
+        fail(anomaly.of(key, shard.id), `in ${this.name}, n1 sent the row ${formatValue(row)}, ${reason}`);
       if (!shard.keys.includes(key) || !Number.isFinite(version))
-        throw fail("Stray row", `which isn't a versioned row of ${shard.id}`);
+        reject(anomalies.malformedMessage, `which isn't a versioned row of ${shard.id}`);
       const [newest, ack] = [this.#newestRows.get(key), this.#remembered.get(key)];
       if (newest?.version === version && newest.value !== value)
-        throw fail(
-          "Reused row version",
-          `but it had sent that version with the value ${formatValue(newest.value)}, so ${peer} can't tell which is newer (invariant 7)`,
+        reject(
+          anomalies.reusedRowVersion,
+          `but it had sent that version with the value ${formatValue(newest.value)}, so ${peer} can't tell which is newer`,
         );
-      if (ack?.version === version && node.nowMs > ack.atMs + maxLagMs)
-        throw fail(
-          "Needless retransmission",
+      if (node.gradesMinorRules && ack?.version === version && node.nowMs > ack.atMs + maxLagMs)
+        reject(
+          anomalies.needlessRetransmission,
           `which ${peer} had acknowledged ${node.nowMs - ack.atMs} ms earlier`,
         );
       if (newest && newest.version >= version) continue;
       if (this.countSent("Handover") > 0 && value !== (newest?.value ?? null))
-        throw fail("Write after the Handover", `which ${peer} will ignore (invariant 7)`);
+        reject(anomalies.writeAfterHandover, `which ${peer} will ignore`);
       this.#newestRows.set(key, row);
     }
   }
 
   #checkHandover({ sessions }: Handover): void {
     const { shard, peer } = this.setting;
-    assertThat(Array.isArray(sessions), "n1 sent a Handover without an array of sessions");
+    assertThat(
+      Array.isArray(sessions),
+      anomalies.malformedMessage.of(shard.id),
+      "n1 sent a Handover without an array of sessions",
+    );
     if (this.countSent("Handover") === 1) {
       for (const { key, version } of this.#newestRows.values()) {
         const acknowledged = this.#acknowledged.get(key);
         if (version <= (acknowledged ?? -1)) continue;
-        throw new AssertionFailure(
-          `Premature Handover: n1 sent it for ${this.name}, in which it had sent row version ${version} of ${formatValue(key)}. Expected it to wait for a RowsOk for that version in this migration, but from ${peer} it had ${acknowledged === undefined ? "none for that key" : `one only for version ${acknowledged}`} (invariant 7)`,
+        fail(
+          anomalies.prematureHandover.of(key, shard.id, peer),
+          `n1 sent it for ${this.name}, in which it had sent row version ${version} of ${formatValue(key)}. Expected it to wait for a RowsOk for that version in this migration, but from ${peer} it had ${acknowledged === undefined ? "none for that key" : `one only for version ${acknowledged}`}`,
         );
       }
       shard.handOver(this.#newestRows, sessions);
@@ -141,8 +153,17 @@ export class OutgoingMigration extends MigrationModel {
     for (const client of new Set([...expected.keys(), ...actual.keys()])) {
       const [want, got] = [expected.get(client), actual.get(client)];
       if (want?.seq === got?.seq && want?.value === got?.value) continue;
-      throw new AssertionFailure(
-        `The target needs the sessions to detect duplicates. ${client}'s session in ${this.countSent("Handover") > 1 ? "a retransmitted" : "the"} Handover of ${shard.id}: expected ${want ? formatValue(want) : "none"}, got ${got ? formatValue(got) : "none"} (invariant 8)`,
+      // A session that records a later get still keeps the target from repeating a write.
+      const isLaterGet = shard.calls.some(
+        (call) =>
+          call.client === client &&
+          call.op === "get" &&
+          call.seq === got?.seq &&
+          call.seq > (want?.seq ?? -1),
+      );
+      fail(
+        (isLaterGet ? anomalies.malformedMessage : anomalies.wrongSession).of(client, shard.id),
+        `the target needs the sessions to detect duplicates. ${client}'s session in ${this.countSent("Handover") > 1 ? "a retransmitted" : "the"} Handover of ${shard.id}: expected ${want ? formatValue(want) : "none"}, got ${got ? formatValue(got) : "none"}`,
       );
     }
   }

@@ -1,6 +1,8 @@
+import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Range, RangeStore, ShardId } from "#protocol/05-partitioning";
 import { assertEqual, assertThat, type Choices, type ObjectModel, vary } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { drawRange, drawRangeKeys, formatKey, formatRange, isInRange } from "../unit/keys.ts";
 
 interface ExpectedShard extends Range {
@@ -11,6 +13,7 @@ interface ExpectedShard extends Range {
 export interface RangeStoreFeatures {
   readonly hasSplits?: boolean;
   readonly hasMerges?: boolean;
+  readonly checksShardsRead?: boolean;
 }
 
 /** The contract of a range store: one table of rows, and a list of boundaries. */
@@ -53,7 +56,8 @@ export class RangeStoreModel implements ObjectModel {
     const shard = this.#store.shards()?.[0]?.shard;
     assertThat(
       typeof shard === "string",
-      "A new store has no shard with an ID. Expected a single, unbounded one",
+      anomalies.wrongShardList,
+      "a new store has no shard with an ID. Expected a single, unbounded one",
     );
     this.#shards = [{ shard, from: null, to: null }];
     this.#usedIds = [shard];
@@ -84,15 +88,22 @@ export class RangeStoreModel implements ObjectModel {
     const actual = this.#store.put(key, value);
     this.#rows.set(key, value);
     if (actual === owner.shard) return;
-    const label = `A range includes its \`from\` and excludes its \`to\` (invariant 5). The shard that put returned for ${formatKey(key)}, which is in the range ${formatRange(owner)}`;
-    assertEqual(actual, owner.shard, label);
+    const isShard = this.#shards.some(({ shard }) => shard === actual);
+    const label = `the shard that put returned for ${formatKey(key)}, which is in the range ${formatRange(owner)}`;
+    assertEqual(
+      actual,
+      owner.shard,
+      (isShard ? anomalies.misplacedKey : anomalies.invalidResult).of(key),
+      label,
+    );
   }
 
   #get(key: string): void {
-    const [actual, expected] = [this.#store.get(key), this.#rows.get(key) ?? null];
-    assertThat(
-      actual === expected,
-      `Wrong value from get(${formatKey(key)}): expected ${formatValue(expected)}, got ${formatValue(actual)} (invariant 12)`,
+    assertEqual(
+      this.#store.get(key),
+      this.#rows.get(key) ?? null,
+      anomalies.wrongValue.of(key),
+      `get(${formatKey(key)})`,
     );
   }
 
@@ -100,22 +111,25 @@ export class RangeStoreModel implements ObjectModel {
     assertEqual(
       this.#store.delete(key),
       this.#rows.delete(key),
-      `The result of delete(${formatKey(key)}) (invariant 12)`,
+      anomalies.wrongValue.of(key),
+      `the result of delete(${formatKey(key)})`,
     );
   }
 
   #scan(range: Range): void {
     const scan = this.#store.scan(range.from, range.to);
     const rows = this.#listKeys(range).map((key) => [key, this.#rows.get(key)]);
-    assertEqual(scan?.rows, rows, `The rows of a scan ${formatRange(range)} (invariant 12)`);
+    assertEqual(scan?.rows, rows, anomalies.wrongScan, `the rows of a scan ${formatRange(range)}`);
+    if (!this.#features.checksShardsRead) return;
     // If two ranges share any key, they share the greater of their lower bounds.
     const shards = this.#shards.filter((shard) =>
       [shard.from ?? "", range.from ?? ""].some((key) => isInRange(shard, key) && isInRange(range, key)),
     );
     assertEqual(
-      scan.shards,
-      shards.map(({ shard }) => shard),
-      `The shards that a scan ${formatRange(range)} read`,
+      scan.shards?.toSorted(),
+      shards.map(({ shard }) => shard).sort(),
+      anomalies.wrongShardsRead,
+      `the shards that a scan ${formatRange(range)} read`,
     );
   }
 
@@ -126,18 +140,20 @@ export class RangeStoreModel implements ObjectModel {
     const right = this.#store.split(id);
     const summary = `split(${id}), ${parent ? `whose row count is ${keys.length}` : "which doesn't exist"}`;
     if (!parent || keys.length < 2) {
-      assertEqual(right, null, `The result of ${summary}`);
+      assertEqual(right, null, anomalies.invalidResult.of(id), `the result of ${summary}`);
       return this.#checkShards(` after ${summary}`);
     }
     assertThat(
       typeof right === "string" && !this.#usedIds.includes(right),
-      `The result of ${summary}: expected an ID that has never been used, got ${formatValue(right)}`,
+      anomalies.reusedShardId.of(id, right ?? undefined),
+      `the result of ${summary}: expected an ID that has never been used, got ${formatValue(right)}`,
     );
     const medians = [keys[Math.floor(keys.length / 2)], keys[Math.ceil(keys.length / 2)]];
     const boundary = this.#store.shards().find(({ shard }) => shard === right)?.from;
     assertThat(
       typeof boundary === "string" && medians.includes(boundary),
-      `Uneven split: after ${summary}, expected ${right} to start at the median, ${formatValue(medians[0])}, got ${formatValue(boundary)}`,
+      anomalies.unevenSplit.of(id, right),
+      `after ${summary}, expected ${right} to start at the median, ${formatValue(medians[0])}, got ${formatValue(boundary)}`,
     );
     this.#usedIds.push(right);
     this.#shards.splice(
@@ -153,7 +169,12 @@ export class RangeStoreModel implements ObjectModel {
     const index = this.#shards.findIndex(({ shard }) => shard === id);
     const [left, right] = index === -1 ? [] : this.#shards.slice(index);
     const state = left ? `which has ${right ? "a" : "no"} right neighbor` : "which doesn't exist";
-    assertEqual(this.#store.merge(id), right !== undefined, `The result of merge(${id}), ${state}`);
+    assertEqual(
+      this.#store.merge(id),
+      right !== undefined,
+      anomalies.invalidResult.of(id),
+      `the result of merge(${id}), ${state}`,
+    );
     if (left && right) this.#shards.splice(index, 2, { ...left, to: right.to });
     this.#checkShards(` after merge(${id})`);
   }
@@ -166,12 +187,28 @@ export class RangeStoreModel implements ObjectModel {
     const actual = this.#store
       .shards()
       .map(({ shard, from, to, rowCount }) => ({ shard, from, to, rowCount }));
-    assertEqual(actual, expected, `The store's shards${when} (invariant 5)`);
+    if (canonical(actual) === canonical(expected)) return;
+    // A wrong list does no harm by itself, so look for lost rows and uncovered keys first.
+    this.#scan({ from: null, to: null });
+    const isCovered = (key: string) => actual.filter((shard) => isInRange(shard, key)).length === 1;
+    const uncovered = this.#keys.find((key) => !isCovered(key));
+    const anomaly = uncovered === undefined ? anomalies.wrongShardList : anomalies.gap.of(uncovered);
+    assertEqual(actual, expected, anomaly, `the store's shards${when}`);
   }
 
   finish(): void {
     this.#scan({ from: null, to: null });
     for (const key of this.#keys) this.#get(key);
     this.#checkShards("");
+    if (this.#features.hasMerges) this.#mergeAll();
+  }
+
+  /** Merges the shards from left to right, and empties every other one first, since random merges seldom meet one. */
+  #mergeAll(): void {
+    const [first, ...others] = this.#shards as [ExpectedShard, ...ExpectedShard[]];
+    for (const [i, shard] of others.entries()) {
+      if (i % 2 === 0) for (const key of this.#listKeys(shard)) this.#delete(key);
+      this.#merge(first.shard);
+    }
   }
 }

@@ -2,13 +2,14 @@ import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Ring } from "#protocol/05-partitioning";
 import {
-  AssertionFailure,
   assertEqual,
   type Choices,
   drawKeys,
   drawNodeIds,
+  fail,
   type ObjectModel,
 } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { formatKey } from "../unit/keys.ts";
 
 /** The parts of a ring's contract that a test checks, in addition to its owners. */
@@ -48,7 +49,7 @@ export class RingModel implements ObjectModel {
     this.#nodes = [
       ...new Set([`${prefix}1`, `${prefix}11`, ...drawNodeIds(random, random.size(1, 24), prefix)]),
     ];
-    this.#keys = drawKeys(random, 6, { allowUnusual: true, allowInherited: true });
+    this.#keys = drawKeys(random, 6, { allowUnusual: true });
   }
 
   #add(node: NodeId): void {
@@ -75,31 +76,33 @@ export class RingModel implements ObjectModel {
       const list = count === undefined ? undefined : this.#getPreferenceList(key, count);
       const owner = this.#ring.owner(key);
       if (size === 0 ? owner !== null : !this.#members.has(owner as NodeId)) {
-        throw new AssertionFailure(
-          `The owner of ${formatKey(key)} on ${this.#describe()}: expected ${size === 0 ? "null" : "a member"}, got ${formatValue(owner)}`,
+        fail(
+          anomalies.invalidOwner.of(key),
+          `the owner of ${formatKey(key)} on ${this.#describe()}: expected ${size === 0 ? "null" : "a member"}, got ${formatValue(owner)}`,
         );
       }
       if (list?.length && list[0] !== owner) {
-        throw new AssertionFailure(
-          `The preference list of ${formatKey(key)} is ${list.join(", ")}. Expected it to start with the owner, ${owner}`,
+        fail(
+          anomalies.invalidList.of(key),
+          `the preference list of ${formatKey(key)} is ${list.join(", ")}. Expected it to start with the owner, ${owner}`,
         );
       }
-      if (owner !== null) this.#checkRanking(key, list?.length ? list : [owner]);
+      // Needless movement must not hide a disagreement, which is worse, from the test that looks only for that.
+      const checksMovement = this.#features.hasPreferenceLists || !this.#features.hasTwin;
+      if (owner !== null && checksMovement) this.#checkRanking(key, list?.length ? list : [owner]);
     }
   }
 
   #getPreferenceList(key: string, count: number): NodeId[] {
     const list = this.#ring.preferenceList(key, count);
     const length = Math.min(count, this.#members.size);
-    const fail = (text: string) =>
-      new AssertionFailure(
-        `preferenceList(${formatKey(key)}, ${count}) on ${this.#describe()} returned ${formatValue(list)}${text}`,
-      );
+    const summary = `preferenceList(${formatKey(key)}, ${count}) on ${this.#describe()} returned ${formatValue(list)}`;
     if (!Array.isArray(list) || !list.every((node) => this.#members.has(node)))
-      throw fail(". Expected a list of members");
+      fail(anomalies.invalidList.of(key), `${summary}. Expected a list of members`);
     if (new Set(list).size < list.length)
-      throw fail(", which puts two replicas on the same node (invariant 4)");
-    if (list.length !== length) throw fail(`. Expected a list of length ${length}`);
+      fail(anomalies.colocatedReplicas.of(key), `${summary}, which puts two replicas on the same node`);
+    if (list.length !== length)
+      fail(anomalies.invalidList.of(key), `${summary}. Expected a list of length ${length}`);
     return list;
   }
 
@@ -110,8 +113,9 @@ export class RingModel implements ObjectModel {
     const before = previous.ranking.filter((node) => this.#members.has(node));
     const after = ranking.filter((node) => previous.members.has(node));
     if (before.every((node, i) => i >= after.length || after[i] === node)) return;
-    throw new AssertionFailure(
-      `Needless movement: ${formatKey(key)} was placed on ${previous.ranking.join(", ")} by a ring of ${[...previous.members].join(", ")}, and is placed on ${ranking.join(", ")} by ${this.#describe()}. Keys may move only to a node that joined or from one that left (invariant 2)`,
+    fail(
+      anomalies.needlessMovement.of(key),
+      `${formatKey(key)} was placed on ${previous.ranking.join(", ")} by a ring of ${[...previous.members].join(", ")}, and is placed on ${ranking.join(", ")} by ${this.#describe()}. Keys may move only to a node that joined or from one that left`,
     );
   }
 
@@ -126,8 +130,8 @@ export class RingModel implements ObjectModel {
     const look = (ring: Ring, key: string) =>
       this.#features.hasPreferenceLists ? ring.preferenceList(key, order.length) : ring.owner(key);
     for (const key of this.#keys) {
-      const label = `Two rings with the same members disagree (invariant 1). The placement of ${formatKey(key)} on ${this.#describe()}, compared with a new ring that they joined in the order ${order.join(", ")}`;
-      assertEqual(look(this.#ring, key), look(twin, key), label);
+      const label = `the placement of ${formatKey(key)} on ${this.#describe()}, compared with a new ring that they joined in the order ${order.join(", ")}`;
+      assertEqual(look(this.#ring, key), look(twin, key), anomalies.divergentRings.of(key), label);
     }
   }
 }

@@ -1,18 +1,12 @@
 import type { NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import { type Exercise, type ServerConfig, type ServerMessage, shardOf } from "#protocol/05-partitioning";
-import {
-  AssertionFailure,
-  type Choices,
-  drawKeys,
-  type NodeDriver,
-  type NodeModel,
-} from "../../../testkit/index.ts";
+import { type Choices, drawKeys, fail, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
 import { findKeysIn } from "../cluster/move.ts";
+import { anomalies } from "../rules.ts";
 import { ClientPool } from "./clients.ts";
 import { IncomingMigration } from "./incoming-migration.ts";
-import type { MigrationModel } from "./migration.ts";
-import { MigrationRunner } from "./migration-runner.ts";
+import { type MigrationModel, MigrationRunner } from "./migration.ts";
 import { OutgoingMigration } from "./outgoing-migration.ts";
 import { drawOutageMs, drawRetryMs, planTornWrite } from "./setup.ts";
 import { ShardModel } from "./shard.ts";
@@ -25,6 +19,8 @@ export interface ServerFeatures {
   readonly hasSteadyWrites?: boolean;
   /** Whether one shard has hundreds of rows and sessions. */
   readonly isLarge?: boolean;
+  /** Whether the run ends with four migrations, at each stage of which all earlier messages arrive again. */
+  readonly hasReplays?: boolean;
 }
 
 const otherServers = ["n2", "n11"];
@@ -188,6 +184,22 @@ export class ServerModel implements NodeModel<ServerMessage> {
     this.#clients.read(shard, random.pick(shard.keys));
   }
 
+  #migrateWithReplays(shard: ShardModel): void {
+    const migrations = this.#migrations;
+    const replayAndAudit = () => {
+      migrations.replayAll();
+      this.#audit(shard);
+    };
+    this.#begin(shard, true);
+    for (let stage = 0; stage < 8 && migrations.active; stage++) {
+      migrations.runStage();
+      replayAndAudit();
+    }
+    migrations.runToEnd();
+    this.#fill(shard);
+    replayAndAudit();
+  }
+
   /** Writes during a copy, and often crashes the source during or after the write. */
   #disturbCopy(): void {
     if (this.#random.chance(0.4)) planTornWrite(this.#random, this.#node);
@@ -207,7 +219,10 @@ export class ServerModel implements NodeModel<ServerMessage> {
     if (message.type === "Done" || message.type === "WrongShard") return this.#clients.onReply(to, message);
     const migration = "shard" in message && this.#migrations.find(message);
     if (!migration || !("shard" in message))
-      throw new AssertionFailure(`n1 sent ${to} ${formatMessage(message)}, but is part of no such migration`);
+      fail(
+        anomalies.unexpectedMessage.of(to),
+        `n1 sent ${to} ${formatMessage(message)}, but is part of no such migration`,
+      );
     migration.onSend(to, message);
     if (message.type === "DropOk" && migration === this.#migrations.active)
       migration.setting.shard.checkDeleted(this.#shards);
@@ -248,6 +263,7 @@ export class ServerModel implements NodeModel<ServerMessage> {
       migrations.runToEnd();
       this.#audit(hot);
     }
+    for (let i = 0; this.#features.hasReplays && i < 4; i++) this.#migrateWithReplays(hot);
     // Give up some shards, so that old messages run into new migrations and into several dropped shards.
     for (const shard of this.#features.isSource ? this.#shards : []) {
       if (shard.phase !== "serving" || !this.#random.chance(0.5)) continue;

@@ -1,7 +1,8 @@
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Row, ServerMessage, Session, ShardId, WrongShard } from "#protocol/05-partitioning";
-import { AssertionFailure, type NodeDriver } from "../../../testkit/index.ts";
+import { fail, type NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { type ClientCall, describeCall, Register } from "./register.ts";
 
 /** The state of a shard on n1. While it is `activating` or `sending`, n1 may serve or reject a request. */
@@ -66,19 +67,22 @@ export class ShardModel {
     this.#node.expectWithin(
       0,
       () => call.replyCount > replyCount || !needsReply() || this.phase === "sending",
+      anomalies.missingReply.of(call.key, call.client),
       () =>
-        `n1 got ${call.isOpen ? "" : "a duplicate of "}${describeCall(call)}, in ${this.id}. Expected ${phase === "away" ? "WrongShard" : "Done"}, got no reply (invariant 11)`,
+        `n1 got ${call.isOpen ? "" : "a duplicate of "}${describeCall(call)}, in ${this.id}. Expected ${phase === "away" ? "WrongShard" : "Done"}, got no reply`,
     );
   }
 
   onWrongShard(call: ClientCall, { version }: WrongShard): void {
     if (this.phase === "serving" && call.rejectionCredits === 0) {
-      throw new AssertionFailure(
-        `Unavailable shard: n1 ${this.version === 1 ? "is configured to serve" : "has sent ActivateOk for"} ${this.id}, and no later migration has begun. For ${describeCall(call)}, expected Done, got WrongShard (invariant 11)`,
+      fail(
+        anomalies.unavailableShard.of(this.id, call.key),
+        `n1 ${this.version === 1 ? "is configured to serve" : "has sent ActivateOk for"} ${this.id}, and no later migration has begun. For ${describeCall(call)}, expected Done, got WrongShard`,
       );
     }
     if (!call.versions.includes(version)) {
-      throw new AssertionFailure(
+      fail(
+        anomalies.wrongVersion.of(call.key, call.client),
         `WrongShard must echo the request's map version. For ${describeCall(call)}, expected ${call.versions.at(-1)}, got ${version}`,
       );
     }
@@ -88,21 +92,27 @@ export class ShardModel {
   onDone(call: ClientCall, value: string | null): void {
     const hasCredit = call.doneCredits > 0;
     if (hasCredit) call.doneCredits--;
-    if (this.phase === "away" && (!hasCredit || call.isOpen)) {
-      throw new AssertionFailure(
-        `Second owner: n1 served ${describeCall(call)} in ${this.id}, although ${this.absence}. Expected WrongShard, got Done (invariant 9)`,
+    const later = this.#findLaterWrite(call);
+    const isSuperseded = this.#issuedWrites.get(call.client) !== call;
+    // Whoever owns the shard by now, it does no harm to repeat a write's reply, or to send one that nobody awaits.
+    const isRepeat = call.op !== "get" && !call.isOpen && (isSuperseded || call.result === value);
+    if (this.phase === "away" && !isRepeat && (!hasCredit || call.isOpen)) {
+      fail(
+        anomalies.secondOwner.of(this.id, call.key, call.client),
+        `n1 served ${describeCall(call)} in ${this.id}, although ${this.absence}. Expected WrongShard, got Done`,
       );
     }
-    const later = this.#findLaterWrite(call);
-    if (later && !hasCredit) {
-      throw new AssertionFailure(
-        `Stale duplicate: ${describeCall(call)} arrived after that client's seq ${later.seq} had been applied. Expected no reply, got Done (invariant 8)`,
+    if (later && !hasCredit && this.#node.gradesMinorRules) {
+      fail(
+        anomalies.needlessReply.of(call.key, call.client),
+        `${describeCall(call)} arrived after that client's seq ${later.seq} had been applied. Expected no reply, got Done`,
       );
     }
     if (call.isOpen) return this.#complete(call, value);
-    if (call.op === "get" || call.result === value) return;
-    throw new AssertionFailure(
-      `Duplicate not recognized: ${describeCall(call)} had already been applied. Expected the original reply, with the previous value ${formatValue(call.result)}, got ${formatValue(value)} (invariant 8)`,
+    if (call.op === "get" || isRepeat) return;
+    fail(
+      anomalies.unrecognizedDuplicate.of(call.key, call.client),
+      `${describeCall(call)} had already been applied. Expected the original reply, with the previous value ${formatValue(call.result)}, got ${formatValue(value)}`,
     );
   }
 
@@ -110,22 +120,27 @@ export class ShardModel {
     const allowed = this.getRegister(call.key).complete(call, value);
     const verb = call.op === "get" ? "returned" : "reported the previous value as";
     const describe = () => `${describeCall(call)} ${verb} ${formatValue(value)}`;
-    if (allowed) throw this.#explainValue(call.key, describe(), value, allowed);
+    if (allowed) this.#rejectValue(call.key, describe(), value, allowed);
     if (call.op !== "get") this.latestWrites.set(call.client, call);
   }
 
-  #explainValue(key: string, subject: string, value: string | null, allowed: (string | null)[]): Error {
+  #rejectValue(key: string, subject: string, value: string | null, allowed: (string | null)[]): never {
     const { lastWrite, repeated } = this.getRegister(key);
     const expected = `Expected ${[...new Set(allowed)].map((other) => formatValue(other)).join(" or ")}`;
     const repeat = repeated.find((call) => call.value === value);
     if (repeat)
-      return new AssertionFailure(
-        `Write applied twice: ${subject}, after a duplicate of ${describeCall(repeat)}. ${expected} (invariant 8)`,
+      fail(
+        anomalies.appliedTwice.of(key, repeat.client),
+        `${subject}, after a duplicate of ${describeCall(repeat)}. ${expected}`,
       );
-    return new AssertionFailure(
-      lastWrite
-        ? `Lost write: ${subject}, although ${describeCall(lastWrite)} had been acknowledged. ${expected} (invariant 7)`
-        : `Wrong value: ${subject}, although no write to it had been acknowledged. ${expected} (invariant 12)`,
+    if (lastWrite)
+      fail(
+        anomalies.lostWrite.of(key, lastWrite.client),
+        `${subject}, although ${describeCall(lastWrite)} had been acknowledged. ${expected}`,
+      );
+    fail(
+      anomalies.wrongValue.of(key),
+      `${subject}, although no write to it had been acknowledged. ${expected}`,
     );
   }
 
@@ -161,12 +176,13 @@ export class ShardModel {
       for (const call of register.open) if (call.op === "get") register.close(call);
       const [value, allowed] = [rows.get(key)?.value ?? null, register.listValues(applied)];
       if (allowed.length === 0)
-        throw new AssertionFailure(
-          `Wrong session: the Handover of ${this.id} carries ${formatValue(sessions, 200)}, but the unanswered writes to ${formatValue(key)} can't have had those results (invariant 8)`,
+        fail(
+          anomalies.wrongSession.of(this.id, key),
+          `the Handover of ${this.id} carries ${formatValue(sessions, 200)}, but the unanswered writes to ${formatValue(key)} can't have had those results`,
         );
       if (!allowed.includes(value)) {
         const found = rows.has(key) ? `with the value ${formatValue(value)}` : "without any row";
-        throw this.#explainValue(key, `n1 handed over the key ${formatValue(key)} ${found}`, value, allowed);
+        this.#rejectValue(key, `n1 handed over the key ${formatValue(key)} ${found}`, value, allowed);
       }
       for (const call of register.open) if (applied.has(call)) register.close(call, applied.get(call));
       register.reset(value);
@@ -178,6 +194,7 @@ export class ShardModel {
 
   /** Checks that no key, value or client that belongs only to this shard is left on n1's disk. */
   checkDeleted(shards: readonly ShardModel[]): void {
+    if (!this.#node.gradesMinorRules) return;
     const { records, entries } = this.#node.harness.disk;
     const words = new Set(JSON.stringify([[...records], entries]).match(/[a-z]*(?:key|val|client)\d+/g));
     const otherCalls = shards.flatMap((shard) => (shard === this ? [] : shard.calls));
@@ -188,7 +205,10 @@ export class ShardModel {
         (value !== null && words.has(value) && `the value ${value}`) ||
         (words.has(client) && !sharedClients.has(client) && `${client}'s session`);
       if (remnant)
-        throw new AssertionFailure(`n1 has sent DropOk for ${this.id}, but ${remnant} is still on its disk`);
+        fail(
+          anomalies.leftoverData.of(this.id),
+          `n1 has sent DropOk for ${this.id}, but ${remnant} is still on its disk`,
+        );
     }
   }
 }

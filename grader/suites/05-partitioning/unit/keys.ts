@@ -8,10 +8,7 @@ const unicodeKeys = ["!", "/", "0", "100", "Zebra", "Ärger", "日", "😀", "�
 /** Draws `count` distinct keys that are easy to misorder. */
 export function drawRangeKeys(random: Choices, count: number): string[] {
   const unicode = random.shuffle(unicodeKeys).slice(0, random.int(count));
-  return [
-    ...drawKeys(random, count - unicode.length, { allowUnusual: true, allowInherited: true }),
-    ...unicode,
-  ];
+  return [...drawKeys(random, count - unicode.length, { allowUnusual: true }), ...unicode];
 }
 
 /** Draws a range, which may be unbounded, empty or reversed. */
