@@ -2,7 +2,9 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import type { Exercise, LamportTimestamp } from "#protocol/08-clocks";
 import * as work from "#work/08-clocks";
+import type { DeclaredAnomaly } from "../../course/rules.ts";
 import {
+  assertEqual,
   assertThat,
   type Choices,
   checkModel,
@@ -14,7 +16,8 @@ import {
 } from "../../testkit/index.ts";
 import { adaptClock } from "./cluster/execution.ts";
 import { checkLamport } from "./cluster/timestamp-checks.ts";
-import { runExecution } from "./model/execution-driver.ts";
+import { runExecution, runShortExecutions } from "./model/execution-driver.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const { createLamportClock, compareTimestamps, canPrecede }: Exercise = work;
@@ -26,15 +29,18 @@ function createClockModel(random: Choices, readWeight: number): ObjectModel {
   const record = (call: string, ts: number, received = 0) => {
     assertThat(
       Number.isSafeInteger(ts) && ts > 0,
-      `Invalid timestamp from ${call}: expected a positive integer, got ${formatValue(ts)}`,
+      anomalies.invalidTimestamp,
+      `expected ${call} to return a positive integer, got ${formatValue(ts)}`,
     );
     assertThat(
       ts > Math.max(last, received),
-      `Clock condition violated (invariant 1): ${call} ${last ? `followed an event at ${last}` : "was the first event"}. Expected more than ${Math.max(last, received)}, got ${ts}`,
+      anomalies.timestampInversion,
+      `${call} ${last ? `followed an event at ${last}` : "was the first event"}. Expected more than ${Math.max(last, received)}, got ${ts}`,
     );
     assertThat(
       ts > maxRead,
-      `time() is ahead of a later event: it returned ${maxRead}, so expected ${call} to return more, got ${ts}`,
+      anomalies.wrongReading,
+      `time() returned ${maxRead}, so expected ${call} to return more, got ${ts}`,
     );
     last = ts;
   };
@@ -44,7 +50,11 @@ function createClockModel(random: Choices, readWeight: number): ObjectModel {
   };
   const read = () => {
     const time = clock.time();
-    assertThat(time >= last, `time() is behind the last event: expected at least ${last}, got ${time}`);
+    assertThat(
+      time >= last,
+      anomalies.wrongReading,
+      `time() is behind the last event. Expected at least ${last}, got ${time}`,
+    );
     maxRead = Math.max(maxRead, time);
   };
   return {
@@ -57,12 +67,15 @@ function createClockModel(random: Choices, readWeight: number): ObjectModel {
   };
 }
 
-/** Draws two timestamps that often tie, and whose fields sort differently as numbers, as strings and by locale. */
+/** These sort differently as numbers, as strings and by locale. */
+const nodeIds = ["n1", "n2", "n9", "n10", "n11", "N3"].map(vary);
+
+/** Draws two timestamps that often tie, and whose times sort differently as numbers and as strings. */
 function drawPair(random: Choices): [LamportTimestamp, LamportTimestamp] {
   const base = random.pick([1, 8, random.size(1, 2 ** 42)]);
   const draw = () => ({
     time: base + random.pick([0, 0, 1, 2, 2 ** 31, 2 ** 32]),
-    node: vary(random.pick(["n1", "n2", "n9", "n10", "n11", "N3"])),
+    node: random.pick(nodeIds),
   });
   return [draw(), draw()];
 }
@@ -77,12 +90,14 @@ test("clocks don't share state", () => {
   const arrival = one.receive(far);
   assertThat(
     arrival > far,
-    `Clock condition violated (invariant 1): a message was sent at ${far}. Expected its receive to be later, got ${arrival}`,
+    anomalies.timestampInversion,
+    `a message was sent at ${far}. Expected its receive to be later, got ${arrival}`,
   );
   const ts = other.local();
   assertThat(
     ts < far,
-    `Shared state: one clock received a message sent at ${far}, and another clock, which received nothing, jumped too. Expected its first timestamp to be below ${far}, got ${ts}`,
+    anomalies.sharedCounter,
+    `one clock received a message sent at ${far}, and another clock, which received nothing, jumped too. Expected its first timestamp to be below ${far}, got ${ts}`,
   );
 });
 
@@ -92,25 +107,44 @@ test("each timestamp exceeds the previous one and the message's", () =>
 test("time() is at least every earlier timestamp and less than every later one", () =>
   checkModel((random) => createClockModel(random, 3), { runs: 100, steps: 20 }));
 
-test("the clock condition holds in random executions", () =>
-  checkProperty(
-    (random) =>
-      runExecution(random, { createClock: () => adaptClock(createLamportClock()), check: checkLamport }),
-    { runs: 60 },
-  ));
+test("the clock condition holds in every short execution, and in random long ones", () => {
+  const plan = { createClock: () => adaptClock(createLamportClock()), check: checkLamport };
+  runShortExecutions(plan);
+  checkProperty((random) => runExecution(random, plan), { runs: 60 });
+});
 
 // # Comparing timestamps
 
-test("compareTimestamps orders by time, then by node ID", () =>
+function compareSigns(a: LamportTimestamp, b: LamportTimestamp): number {
+  const result = compareTimestamps(a, b);
+  assertThat(
+    typeof result === "number" && !Number.isNaN(result),
+    anomalies.wrongOrder.of(a.node, b.node),
+    `expected compareTimestamps(${formatTs(a)}, ${formatTs(b)}) to return a number, got ${formatValue(result)}`,
+  );
+  return Math.sign(result) || 0;
+}
+
+function assertSign(a: LamportTimestamp, b: LamportTimestamp, sign: number, anomaly: DeclaredAnomaly): void {
+  assertEqual(
+    compareSigns(a, b),
+    sign,
+    anomaly.of(a.node, b.node),
+    `the sign of compareTimestamps(${formatTs(a)}, ${formatTs(b)})`,
+  );
+}
+
+test("compareTimestamps orders by time, and breaks every tie consistently", () =>
   checkProperty(
     (random) => {
       const [a, b] = drawPair(random);
-      const nodes = [a.node, b.node].sort();
-      const sign = Math.sign(a.time - b.time || nodes.indexOf(a.node) - nodes.indexOf(b.node));
-      const result = compareTimestamps(a, b);
+      if (a.time !== b.time || a.node === b.node)
+        return assertSign(a, b, Math.sign(a.time - b.time), anomalies.wrongOrder);
+      const [forward, backward] = [compareSigns(a, b), compareSigns(b, a)];
       assertThat(
-        typeof result === "number" && Math.sign(result) === sign,
-        `Wrong order (invariant 2) from compareTimestamps(${formatTs(a)}, ${formatTs(b)}): expected ${["a negative number", "0", "a positive number"][sign + 1]}, got ${formatValue(result)}`,
+        forward * backward === -1,
+        anomalies.wrongOrder.of(a.node, b.node),
+        `expected comparing ${formatTs(a)} with ${formatTs(b)}, and the reverse, to give opposite signs, got ${forward} and ${backward}`,
       );
     },
     { runs: 1000 },
@@ -127,7 +161,8 @@ test("canPrecede is false only when the timestamps rule out happens-before", () 
       const result = canPrecede(a, b);
       assertThat(
         result === !isRuledOut,
-        `Wrong result for canPrecede(${formatTs(a)}, ${formatTs(b)}): ${why}. Expected ${!isRuledOut}, got ${formatValue(result)}`,
+        anomalies.wrongInference,
+        `in canPrecede(${formatTs(a)}, ${formatTs(b)}), ${why}. Expected ${!isRuledOut}, got ${formatValue(result)}`,
       );
     },
     { runs: 500 },
@@ -137,4 +172,12 @@ test("canPrecede is false only when the timestamps rule out happens-before", () 
 
 test("the clock condition holds when messages are dropped, delayed and duplicated", async () => {
   await fuzz(scenarios.lamport, work, { minCompleted: 60 });
+});
+
+// # Costs and conventions
+
+test("a tie goes to the smaller node ID", () => {
+  const events = nodeIds.toSorted().map((node) => ({ time: 1, node }));
+  for (const [i, a] of events.entries())
+    for (const b of events.slice(i + 1)) assertSign(a, b, -1, anomalies.wrongTieBreak);
 });

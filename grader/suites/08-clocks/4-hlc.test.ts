@@ -14,7 +14,8 @@ import {
 import { adaptHlc } from "./cluster/execution.ts";
 import { checkHlc, epochMs } from "./cluster/timestamp-checks.ts";
 import { runExecution } from "./model/execution-driver.ts";
-import { encodeReference, HlcModel, maxPhysicalMs } from "./model/hlc.ts";
+import { checkShortHlcHistories, encodeReference, HlcModel, maxPhysicalMs } from "./model/hlc.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const { createHlc, decodeHlc, encodeHlc }: Exercise = work;
@@ -42,13 +43,23 @@ function createWallClocks(random: Choices): (node: NodeId) => number {
 test("encodeHlc produces 12 hex digits of physical time and 4 of logical time", () =>
   checkProperty((random) => {
     const time = drawHlcTime(random);
-    assertEqual(encodeHlc(time), encodeReference(time), `Wrong encoding of ${formatValue(time)}`);
+    assertEqual(
+      encodeHlc(time),
+      encodeReference(time),
+      anomalies.wrongEncoding,
+      `the encoding of ${formatValue(time)}`,
+    );
   }));
 
 test("decodeHlc inverts the encoding", () =>
   checkProperty((random) => {
     const time = drawHlcTime(random);
-    assertEqual(decodeHlc(encodeReference(time)), time, `Wrong decoding of "${encodeReference(time)}"`);
+    assertEqual(
+      decodeHlc(encodeReference(time)),
+      time,
+      anomalies.wrongEncoding,
+      `the decoding of "${encodeReference(time)}"`,
+    );
   }));
 
 // # The clock
@@ -59,8 +70,10 @@ test("timestamps follow the wall clock, and keep increasing when it stalls or st
 test("a receive is after its send, but no further ahead than necessary", () =>
   checkModel((random) => new HlcModel(work, random, { hasMessages: true })));
 
-test("a message that is more than maxOffsetMs ahead of the wall clock is rejected, and has no effect", () =>
-  checkModel((random) => new HlcModel(work, random, { hasMessages: true, hasRejections: true })));
+test("a message that is more than maxOffsetMs ahead of the wall clock is rejected, and has no effect", () => {
+  checkModel((random) => new HlcModel(work, random, { hasMessages: true, hasRejections: true }));
+  checkShortHlcHistories(work);
+});
 
 test("timestamps respect causality and track physical time in random executions", () =>
   checkProperty(

@@ -3,11 +3,11 @@ import { pluralize } from "#lib/trace";
 import type { Committed, Transact, TransactionMessage } from "#protocol/08-clocks";
 import * as work from "#work/08-clocks";
 import {
-  AssertionFailure,
   assertEqual,
   checkNode,
   checkScriptedRun,
   createMany,
+  fail,
   fuzz,
   LargeRun,
   largeCount,
@@ -15,12 +15,14 @@ import {
   vary,
 } from "../../testkit/index.ts";
 import { type ServerFeatures, TransactionServerModel } from "./model/transaction-server.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
-function checkServer(features: ServerFeatures, runs: number): void {
+function checkServer(features: ServerFeatures, runs: number, gradesMinorRules = false): void {
   checkNode<TransactionMessage>((random, node) => new TransactionServerModel(work, random, node, features), {
     runs,
     steps: 24,
+    gradesMinorRules,
   });
 }
 
@@ -28,19 +30,17 @@ const retries = { hasConflicts: true, hasDuplicates: true };
 
 // # Transactions
 
-test("transactions on disjoint keys each wait out their own timestamp, in parallel", () =>
-  checkServer({}, 40));
+test("transactions on disjoint keys each wait out their own timestamp", () => checkServer({}, 20));
 
 test("transactions on shared keys read each other's writes in timestamp order", () =>
-  checkServer({ hasConflicts: true }, 60));
+  checkServer({ hasConflicts: true }, 40));
 
-test("a duplicate Transact gets the original reply, and doesn't prolong the wait", () =>
-  checkServer(retries, 60));
+test("a duplicate Transact gets the original reply", () => checkServer(retries, 30));
 
 // # Clocks and crashes
 
 test("timestamps and commit wait stay correct when the clock's interval moves", () =>
-  checkServer({ ...retries, hasClockChanges: true }, 100));
+  checkServer({ ...retries, hasClockChanges: true }, 80));
 
 test("transactions are atomic and durable, and a crash doesn't shorten commit wait", () =>
   checkServer({ ...retries, hasCrashes: true }, 80));
@@ -78,12 +78,13 @@ test("any number of transactions may queue for a key, and one may write any numb
   const commit = (writesByTxn: [string, Transact["writes"]][]) => {
     replies.clear();
     for (const [txn, writes] of writesByTxn) n1.deliver("c1", { type: "Transact", txn, writes });
-    n1.runHealthy(50 * (largeCount + writesByTxn.length), () => replies.size >= writesByTxn.length);
+    n1.runHealthy(2000 * (largeCount + writesByTxn.length), () => replies.size >= writesByTxn.length);
     return writesByTxn.map(([txn]) => {
       const reply = replies.get(txn);
       if (reply) return reply;
-      throw new AssertionFailure(
-        `No reply: n1 received ${pluralize(writesByTxn.length, "transaction")} on ${hotKey} at once. Expected Committed for ${txn}, got none`,
+      return fail(
+        anomalies.noReply.of(txn, hotKey),
+        `n1 received ${pluralize(writesByTxn.length, "transaction")} on ${hotKey} at once. Expected Committed for ${txn}, got none`,
       );
     });
   };
@@ -93,14 +94,16 @@ test("any number of transactions may queue for a key, and one may write any numb
   assertEqual(
     ordered.map(({ before }) => before[hotKey]),
     [null, ...ordered.slice(0, -1).map(({ txn }) => txn)],
-    `${largeCount} transactions each wrote their ID to ${hotKey}. The previous values, in timestamp order (invariants 11 and 12)`,
+    anomalies.wrongPreviousValue.of(hotKey),
+    `${largeCount} transactions each wrote their ID to ${hotKey}. The previous values, in timestamp order`,
   );
   commit([["wide", Object.fromEntries(keys.map((key) => [key, "wide"]))]]);
   const [reader] = commit([["reader", { [hotKey]: "", [lastKey]: "" }]]);
   assertEqual(
     reader?.before[lastKey],
     "wide",
-    `The last of ${largeCount} keys that one transaction wrote (invariant 12)`,
+    anomalies.wrongPreviousValue.of(lastKey),
+    `the last of ${largeCount} keys that one transaction wrote`,
   );
 });
 
@@ -112,4 +115,16 @@ test("a transaction that starts after another is acknowledged gets a larger time
 
 test("transactions are externally consistent under all faults", async () => {
   await fuzz(scenarios.transactions, work, { minCompleted: 20 });
+});
+
+// # Costs and conventions
+
+test("a transaction waits only for those that share a key with it", () => {
+  checkServer({}, 10, true);
+  checkServer({ hasConflicts: true }, 50, true);
+});
+
+test("neither a duplicate nor a crash prolongs the wait", () => {
+  checkServer(retries, 20, true);
+  checkServer({ ...retries, hasClockChanges: true, hasCrashes: true }, 30, true);
 });

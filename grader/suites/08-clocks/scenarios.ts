@@ -56,7 +56,7 @@ export const scenarios = {
         { client: "c2", server: "n2" },
       ];
       // This run uses none of the learner's code, so its lost write isn't reported as a failure.
-      return { ...createRegisterScript(steps, () => byWallClock), eventually: {} };
+      return { ...createRegisterScript(steps, () => byWallClock), eventually: [] };
     },
   }),
   laterWrite: scenario<Exercise>({

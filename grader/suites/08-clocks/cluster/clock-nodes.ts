@@ -1,9 +1,10 @@
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
-import type { Context, Invariant, Node, NodeId } from "#lib/sim";
+import type { Context, Node, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/08-clocks";
+import { anomalies } from "../rules.ts";
 import { type AnyClock, Execution, type ExecutionEvent, formatEventId } from "./execution.ts";
-import { checkRejection, epochMs, type TimestampCheck } from "./timestamp-checks.ts";
+import { checkRejection, epochMs, type TimestampCheck, type TimestampViolation } from "./timestamp-checks.ts";
 
 /** A message that carries the timestamp of its send event. */
 interface Ping<Ts> {
@@ -24,15 +25,6 @@ export interface ClockClusterPlan<Ts> {
   make(work: Exercise, node: NodeId): AnyClock<Ts>;
 }
 
-/** The invariants, by the citation in a violation's message. */
-const invariantNames = new Map([
-  ["(invariant 1)", "an event that happens before another has a smaller timestamp"],
-  ["(invariant 3)", "vector timestamps capture happens-before exactly"],
-  ["(invariant 7)", "physical time is the highest wall-clock reading in the causal past"],
-  ["(invariant 8)", "the logical counter only orders events with the same physical time"],
-  ["(invariant 9)", "a message is rejected if and only if it exceeds the maximum offset"],
-]);
-
 /**
  * Creates a cluster of nodes that generate random events and timestamp them with the submission's clocks.
  * The true happens-before relation is derived from the simulator's messages.
@@ -42,37 +34,31 @@ export function createClockCluster<Ts>(
   plan: ClockClusterPlan<Ts>,
 ): Cluster<Exercise> {
   const execution = new Execution<Ts>();
-  const violations: string[] = [];
+  const violations: TimestampViolation[] = [];
   const tickCounts = new Map<NodeId, number>();
   const random = setting.random("pace");
   const paceMs = random.pick([5, 20, 60]);
   const shared: SharedState<Ts> = { execution, violations, tickCounts, sent: new Map(), plan, paceMs };
-  const invariant: Invariant = {
-    name: "timestamps are well formed",
-    onEvent() {
-      const text = violations[0];
-      if (text === undefined) return undefined;
-      const cited = [...invariantNames].find(([citation]) => text.includes(citation));
-      return cited ? { text, invariant: `${cited[1]} ${cited[0]}` } : { text };
-    },
-  };
   return {
     nodes: Object.fromEntries(
       plan.nodes.map((id) => [id, (work: Exercise) => new ClockNode(plan.make(work, id), shared) as never]),
     ),
-    invariants: [invariant],
-    eventually: {
-      "every node generates all its events": () =>
-        plan.nodes.every((id) => (tickCounts.get(id) ?? 0) >= plan.ticks) ||
-        "A node didn't generate all its events.",
-    },
+    invariants: [{ anomaly: anomalies.invalidTimestamp, onEvent: () => violations[0] }],
+    eventually: [
+      {
+        anomaly: anomalies.noReply,
+        check: () =>
+          plan.nodes.every((id) => (tickCounts.get(id) ?? 0) >= plan.ticks) ||
+          "a node didn't generate all its events.",
+      },
+    ],
     completed: () => execution.count,
   };
 }
 
 interface SharedState<Ts> {
   readonly execution: Execution<Ts>;
-  readonly violations: string[];
+  readonly violations: TimestampViolation[];
   readonly tickCounts: Map<NodeId, number>;
   /** The send events, by ID. */
   readonly sent: Map<string, ExecutionEvent<Ts>>;

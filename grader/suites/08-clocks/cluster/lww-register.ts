@@ -1,6 +1,7 @@
 import type { Cluster } from "#lib/nemesis";
 import type { Application, Context, Node, NodeId } from "#lib/sim";
 import type { Exercise, Hlc } from "#protocol/08-clocks";
+import { anomalies } from "../rules.ts";
 import { epochMs } from "./timestamp-checks.ts";
 
 /** The messages of a last-write-wins register with two replicas. */
@@ -86,17 +87,23 @@ export function createRegisterScript(
       n2: (work) => new LwwReplica("n1", make(work)) as never,
     },
     applications: Object.fromEntries(clients) as never,
-    eventually: {
-      "every operation completes": () => replies.length === steps.length || "An operation got no reply.",
-      "a causally later write has the larger timestamp, and wins (invariant 1)": () => {
-        const last = steps.findLast(({ value }) => value !== undefined)?.value;
-        const read = replies.at(-1);
-        return (
-          read === last ||
-          `Lost write: c2 read c1's value and then overwrote it. On the next read, expected ${last}, got ${read}.`
-        );
+    eventually: [
+      {
+        anomaly: anomalies.noReply,
+        check: () => replies.length === steps.length || "an operation got no reply.",
       },
-    },
+      {
+        anomaly: anomalies.timestampInversion.of("x"),
+        check: () => {
+          const last = steps.findLast(({ value }) => value !== undefined)?.value;
+          const read = replies.at(-1);
+          return (
+            read === last ||
+            `c2 read c1's value and then overwrote it. On the next read, expected ${last}, got ${read}.`
+          );
+        },
+      },
+    ],
     script(sim, event) {
       if (event.index !== 0) return;
       sim.clock("n1").jump(0, 100);

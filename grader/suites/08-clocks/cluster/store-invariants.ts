@@ -1,6 +1,7 @@
 import type { Invariant, NodeId, SimEvent, Violation } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { GetReply, Siblings, StoreMessage, Version } from "#protocol/08-clocks";
+import { anomalies } from "../rules.ts";
 import { isVector } from "./timestamp-checks.ts";
 
 /** The history of one value. Each value belongs to a single Put, which may be delivered more than once. */
@@ -61,7 +62,7 @@ type ObservedRead = PendingRead & { readonly reply: GetReply };
 
 /** Matches replies with their requests, which may have arrived in an earlier event. It must precede its users. */
 class RequestTracker implements Invariant {
-  readonly name = "requests are tracked";
+  readonly anomaly = anomalies.noReply;
   /** The Gets that the current event answered. */
   reads: ObservedRead[] = [];
   readonly #writes: WriteTracker;
@@ -107,13 +108,13 @@ const formatValues = (values: readonly string[]) => values.join(" and ") || "not
 
 function noLostWrites(writes: WriteTracker, requests: RequestTracker): Invariant {
   return {
-    name: "a value disappears only when a client that has read it overwrites it (invariant 4)",
+    anomaly: anomalies.lostWrite,
     onEvent(event): Violation | undefined {
       for (const { key, acknowledged, reply } of requests.reads) {
         const lost = writes.findLost(acknowledged, reply.values);
         if (lost === undefined) continue;
-        const text = `Lost write: ${event.node} acknowledged ${key} = ${lost}, but now returns ${formatValues(reply.values)}. No client that wrote a returned value had read ${lost}.`;
-        return { text, about: [key] };
+        const text = `${event.node} acknowledged ${key} = ${lost}, but now returns ${formatValues(reply.values)}. No client that wrote a returned value had read ${lost}.`;
+        return { anomaly: anomalies.lostWrite.of(event.node, key, lost), text, about: [key] };
       }
       return undefined;
     },
@@ -122,21 +123,21 @@ function noLostWrites(writes: WriteTracker, requests: RequestTracker): Invariant
 
 function noResurrection(writes: WriteTracker, requests: RequestTracker): Invariant {
   return {
-    name: "a value is never returned alongside one that superseded it (invariant 5)",
+    anomaly: anomalies.resurrection,
     onEvent(event): Violation | undefined {
       for (const { key, reply } of requests.reads) {
         for (const value of reply.values) {
           const written = writes.get(value);
           if (!written || written.key !== key) {
             const text = `${event.node} returned ${value} for ${key}, but no client wrote that value to that key.`;
-            return { text, about: [key] };
+            return { anomaly: anomalies.phantomValue.of(event.node, key, value), text, about: [key] };
           }
           // A duplicated Put creates two versions, and a later write may have superseded only one.
           if (written.arrivals > 1) continue;
           const newer = reply.values.find((other) => writes.knew(other, value));
           if (newer === undefined) continue;
-          const text = `Superseded value returned: ${event.node} returned ${formatValues(reply.values)} for ${key}, but ${newer} superseded ${value}.`;
-          return { text, about: [key] };
+          const text = `${event.node} returned ${formatValues(reply.values)} for ${key}, but ${newer} superseded ${value}.`;
+          return { anomaly: anomalies.resurrection.of(event.node, key, value), text, about: [key] };
         }
       }
       return undefined;
@@ -148,7 +149,7 @@ function noResurrection(writes: WriteTracker, requests: RequestTracker): Invaria
 function uniqueDots(): Invariant {
   const values = new Map<string, string>();
   return {
-    name: "no two writes have the same dot (invariant 4)",
+    anomaly: anomalies.reusedDot,
     onEvent(event): Violation | undefined {
       for (const effect of event.effects) {
         const message = effect.effect === "send" ? (effect.message as StoreMessage) : undefined;
@@ -157,8 +158,12 @@ function uniqueDots(): Invariant {
           const name = `${message.key} ${dot.node} ${dot.counter}`;
           const other = values.get(name);
           if (other !== undefined && other !== value) {
-            const text = `Dot reused: (${dot.node}, ${dot.counter}) of ${message.key} identified ${other}, but ${event.node} now gossips it with ${value}.`;
-            return { text, about: [other, value] };
+            const text = `(${dot.node}, ${dot.counter}) of ${message.key} identified ${other}, but ${event.node} now gossips it with ${value}.`;
+            return {
+              anomaly: anomalies.reusedDot.of(message.key, other, value),
+              text,
+              about: [other, value],
+            };
           }
           values.set(name, value);
         }
@@ -171,11 +176,11 @@ function uniqueDots(): Invariant {
 /** Checks the shape of messages, which the clients and the other invariants rely on. */
 function wellFormed(): Invariant {
   return {
-    name: "messages conform to the protocol",
+    anomaly: anomalies.malformedMessage,
     onEvent(event): Violation | undefined {
       for (const effect of event.inApp ? [] : event.effects) {
         if (effect.effect !== "send" || isWellFormed(effect.message as StoreMessage)) continue;
-        return { text: `Malformed message: ${event.node} sent ${formatMessage(effect.message)}.`, about: [] };
+        return { text: `${event.node} sent ${formatMessage(effect.message)}.`, about: [] };
       }
       return undefined;
     },

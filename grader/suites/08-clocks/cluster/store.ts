@@ -2,6 +2,7 @@ import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Application, Context, NodeId } from "#lib/sim";
 import type { Exercise, GetReply, StoreMessage, Vector } from "#protocol/08-clocks";
+import { anomalies } from "../rules.ts";
 import { createStoreInvariants, WriteTracker } from "./store-invariants.ts";
 
 export type StoreInput =
@@ -48,21 +49,30 @@ export function createStoreCluster(setting: ScenarioContext, plan: StorePlan): C
     ),
     applications: { ...Object.fromEntries(ids.map((id, i) => [id, clients[i]])), a1: auditor } as never,
     invariants: createStoreInvariants(writes),
-    eventually: {
-      "once the faults stop, all replicas converge (invariant 6)": () => {
-        if (!clients.every(({ isDone }) => isDone)) return "A client didn't finish its operations.";
-        return auditor.checkConvergence();
+    eventually: [
+      {
+        anomaly: anomalies.noConvergence,
+        check: () => {
+          if (!clients.every(({ isDone }) => isDone)) return "a client didn't finish its operations.";
+          return auditor.checkConvergence();
+        },
       },
-      "every acknowledged value survives unless it is superseded (invariant 4)": () => {
-        for (const key of plan.keys) {
-          const values = auditor.valuesOf(plan.servers[0] as NodeId, key) ?? [];
-          const lost = writes.findLost(writes.listAcknowledged(key), values);
-          if (lost)
-            return `Lost write: ${key} = ${lost} was acknowledged and never superseded, but the replicas converged on ${values.join(" and ") || "nothing"}.`;
-        }
-        return true;
+      {
+        anomaly: anomalies.lostWrite,
+        check: () => {
+          for (const key of plan.keys) {
+            const values = auditor.valuesOf(plan.servers[0] as NodeId, key) ?? [];
+            const lost = writes.findLost(writes.listAcknowledged(key), values);
+            if (lost)
+              return {
+                anomaly: anomalies.lostWrite.of(key, lost),
+                text: `${key} = ${lost} was acknowledged and never superseded, but the replicas converged on ${values.join(" and ") || "nothing"}.`,
+              };
+          }
+          return true;
+        },
       },
-    },
+    ],
     completed: () => history.count("ok"),
   };
 }
@@ -132,7 +142,7 @@ class Auditor implements Application<StoreMessage, "audit"> {
         if (!result) return `${servers[i]} didn't reply to a Get of ${key}.`;
         if (result.join() === results[0]?.join()) continue;
         const states = servers.map((server, n) => `${server} has ${results[n]?.join(" and ") || "nothing"}`);
-        return `Replicas diverged on ${key} after the writes stopped: ${states.join(", ")}.`;
+        return `replicas diverged on ${key} after the writes stopped: ${states.join(", ")}.`;
       }
     }
     return true;
@@ -209,9 +219,12 @@ export function createStoreScript(
     ),
     applications: Object.fromEntries(ids.map((id) => [id, createScriptedClient(id)])) as never,
     invariants: createStoreInvariants(writes),
-    eventually: {
-      "every operation completes": () => done.length === steps.length || "An operation got no reply.",
-    },
+    eventually: [
+      {
+        anomaly: anomalies.noReply,
+        check: () => done.length === steps.length || "an operation got no reply.",
+      },
+    ],
     completed: () => done.length,
   };
 }

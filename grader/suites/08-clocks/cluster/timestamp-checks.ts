@@ -1,6 +1,8 @@
-import type { NodeId } from "#lib/sim";
+import type { Anomaly, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { HlcTime, Relation, Vector } from "#protocol/08-clocks";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { anomalies } from "../rules.ts";
 import {
   describeEvent,
   type Execution,
@@ -10,8 +12,25 @@ import {
   happenedBefore,
 } from "./execution.ts";
 
+/** What is wrong with a timestamp. */
+export interface TimestampViolation {
+  readonly anomaly: Anomaly;
+  readonly text: string;
+}
+
+function blame(
+  anomaly: DeclaredAnomaly,
+  events: readonly ExecutionEvent<unknown>[],
+  text: string,
+): TimestampViolation {
+  return { anomaly: anomaly.of(...events.map(formatEventId)), text };
+}
+
 /** Checks a new event's timestamp against the true causal order, and describes the violation, if any. */
-export type TimestampCheck<Ts> = (event: ExecutionEvent<Ts>, execution: Execution<Ts>) => string | undefined;
+export type TimestampCheck<Ts> = (
+  event: ExecutionEvent<Ts>,
+  execution: Execution<Ts>,
+) => TimestampViolation | undefined;
 
 /** Returns an event's immediate predecessors. The rest of its causal past follows by transitivity. */
 export function listPredecessors<S>({ previous, cause }: ExecutionEvent<S>): ExecutionEvent<S>[] {
@@ -21,11 +40,19 @@ export function listPredecessors<S>({ previous, cause }: ExecutionEvent<S>): Exe
 export const checkLamport: TimestampCheck<number> = (event) => {
   const { ts } = event;
   if (!Number.isSafeInteger(ts) || ts <= 0) {
-    return `Invalid timestamp for ${describeEvent(event)}: expected a positive integer, got ${formatValue(ts)}`;
+    return blame(
+      anomalies.invalidTimestamp,
+      [event],
+      `for ${describeEvent(event)}, expected a positive integer, got ${formatValue(ts)}`,
+    );
   }
   for (const before of listPredecessors(event)) {
     if (before.ts < ts) continue;
-    return `Clock condition violated (invariant 1): ${formatEventId(before)} happens before ${describeEvent(event)}. Expected a timestamp above ${before.ts}, got ${ts}`;
+    return blame(
+      anomalies.timestampInversion,
+      [before, event],
+      `${formatEventId(before)} happens before ${describeEvent(event)}. Expected a timestamp above ${before.ts}, got ${ts}`,
+    );
   }
   return undefined;
 };
@@ -52,7 +79,11 @@ export function isVector(value: unknown): value is Vector {
 
 export const checkVector: TimestampCheck<Vector> = (event, execution) => {
   if (!isVector(event.ts)) {
-    return `Invalid vector for ${describeEvent(event)}: expected a plain object of non-negative integers, got ${formatValue(event.ts)}`;
+    return blame(
+      anomalies.invalidTimestamp,
+      [event],
+      `for ${describeEvent(event)}, expected a plain object of non-negative integers, got ${formatValue(event.ts)}`,
+    );
   }
   for (const before of listPredecessors(event)) {
     const violation = checkPair(before, event);
@@ -71,7 +102,7 @@ export const checkVector: TimestampCheck<Vector> = (event, execution) => {
   return undefined;
 };
 
-function checkPair(a: ExecutionEvent<Vector>, b: ExecutionEvent<Vector>): string | undefined {
+function checkPair(a: ExecutionEvent<Vector>, b: ExecutionEvent<Vector>): TimestampViolation | undefined {
   const actual = compareReference(a.ts, b.ts);
   const expected = happenedBefore(a, b) ? "before" : "concurrent";
   if (actual === expected) return undefined;
@@ -79,7 +110,12 @@ function checkPair(a: ExecutionEvent<Vector>, b: ExecutionEvent<Vector>): string
     expected === "before"
       ? `${formatEventId(a)} happens before ${formatEventId(b)} (${formatCausalPath(a, b)})`
       : `no chain of messages connects ${formatEventId(a)} and ${formatEventId(b)}`;
-  return `Wrong causal relation (invariant 3): ${why}. Comparing ${formatValue(a.ts)} of ${describeEvent(a)} with ${formatValue(b.ts)} of ${describeEvent(b)}, expected "${expected}", got "${actual}"`;
+  const anomaly = expected === "before" ? anomalies.lostCausality : anomalies.falseCausality;
+  return blame(
+    anomaly,
+    [a, b],
+    `${why}. Comparing ${formatValue(a.ts)} of ${describeEvent(a)} with ${formatValue(b.ts)} of ${describeEvent(b)}, expected "${expected}", got "${actual}"`,
+  );
 }
 
 /** Accepts uppercase digits too, so that this mistake fails only the encoding test. */
@@ -106,19 +142,35 @@ export function formatMs(ms: number): string {
 export const checkHlc: TimestampCheck<string> = (event) => {
   const { ts, wallMs, maxWallMs } = event;
   if (typeof ts !== "string" || !hlcPattern.test(ts)) {
-    return `Invalid timestamp for ${describeEvent(event)}: expected 16 hex digits, got ${formatValue(ts)}`;
+    return blame(
+      anomalies.invalidTimestamp,
+      [event],
+      `for ${describeEvent(event)}, expected 16 hex digits, got ${formatValue(ts)}`,
+    );
   }
   const { physicalMs, logical } = parseHlc(ts);
   const name = `${describeEvent(event)} has the timestamp ${formatHlc(ts)}`;
   for (const before of listPredecessors(event)) {
     if (before.ts.toLowerCase() < ts.toLowerCase()) continue;
-    return `Clock condition violated (invariant 1): ${name}, but ${formatEventId(before)}, which happens before it, has ${formatHlc(before.ts)}`;
+    return blame(
+      anomalies.timestampInversion,
+      [before, event],
+      `${name}, but ${formatEventId(before)}, which happens before it, has ${formatHlc(before.ts)}`,
+    );
   }
   if (physicalMs < wallMs) {
-    return `Timestamp behind the wall clock (invariant 7): ${name}, but its node's clock read ${formatMs(wallMs)}`;
+    return blame(
+      anomalies.wrongPhysicalTime,
+      [event],
+      `${name}, but its node's clock read ${formatMs(wallMs)}`,
+    );
   }
   if (physicalMs > maxWallMs) {
-    return `Timestamp ahead of every clock (invariant 7): ${name}, but the highest wall-clock reading in its causal past is ${formatMs(maxWallMs)}`;
+    return blame(
+      anomalies.wrongPhysicalTime,
+      [event],
+      `${name}, but the highest wall-clock reading in its causal past is ${formatMs(maxWallMs)}`,
+    );
   }
   const tied = listPredecessors(event)
     .map((time) => parseHlc(time.ts))
@@ -129,7 +181,11 @@ export const checkHlc: TimestampCheck<string> = (event) => {
       maxLogical === 0
         ? "no event in its causal past has the same physical time"
         : `the highest counter in its causal past with the same physical time is ${maxLogical - 1}`;
-    return `Logical counter too high (invariant 8): ${name}, and ${why}. Expected ${maxLogical}, got ${logical}`;
+    return blame(
+      anomalies.counterTooHigh,
+      [event],
+      `${name}, and ${why}. Expected ${maxLogical}, got ${logical}`,
+    );
   }
   return undefined;
 };
@@ -142,13 +198,19 @@ export function checkRejection(
   /** The return value of `receive`. */
   result: unknown,
   maxOffsetMs: number,
-): string | undefined {
+): TimestampViolation | undefined {
   const isRejected = result === null;
   const ahead = parseHlc(received).physicalMs - wallMs;
   const isTooFar = ahead > maxOffsetMs;
   if (isRejected === isTooFar) return undefined;
-  const what = `its timestamp ${formatHlc(received)} is ${Math.abs(ahead)} ms ${ahead < 0 ? "behind" : "ahead of"} ${node}'s wall clock, ${formatMs(wallMs)}`;
-  return isRejected
-    ? `Valid message rejected (invariant 9): ${what}, and maxOffsetMs is ${maxOffsetMs}. Expected a timestamp, got null`
-    : `Maximum offset not enforced (invariant 9) on a message: ${what}, and maxOffsetMs is ${maxOffsetMs}. Expected null, got ${formatValue(result)}`;
+  const what = `its timestamp ${formatHlc(received)} is ${Math.abs(ahead)} ms ${ahead < 0 ? "behind" : "ahead of"} ${node}'s wall clock, ${formatMs(wallMs)}, and maxOffsetMs is ${maxOffsetMs}`;
+  if (isRejected)
+    return {
+      anomaly: anomalies.needlessRejection.of(received),
+      text: `${what}. Expected a timestamp, got null`,
+    };
+  return {
+    anomaly: anomalies.missedRejection.of(received),
+    text: `a message was accepted, although ${what}. Expected null, got ${formatValue(result)}`,
+  };
 }

@@ -1,6 +1,8 @@
 import { canonical, type Invariant, type Violation } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { Committed, Transact, TransactionMessage } from "#protocol/08-clocks";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { anomalies } from "../rules.ts";
 
 interface TxnRecord {
   /** The transaction with the highest timestamp among those acknowledged before this one began. */
@@ -13,16 +15,9 @@ interface Acknowledged {
   readonly timestamp: number;
 }
 
-const invariantNames = {
-  format: "replies conform to the protocol",
-  order: "timestamps are in the order in which the transactions happened (invariant 10)",
-  reads: "a transaction has a larger timestamp than those whose writes it reads (invariant 11)",
-  once: "a transaction takes effect exactly once (invariant 12)",
-};
-
 /** Checks the servers' replies. The clients report when each transaction begins and is acknowledged. */
 export class TimestampOrder implements Invariant {
-  readonly name = invariantNames.order;
+  readonly anomaly = anomalies.externalInconsistency;
   readonly #transactions = new Map<string, TxnRecord>();
   /** The transaction that read, and therefore overwrote, each version of each key. */
   readonly #readers = new Map<string, string>();
@@ -42,7 +37,9 @@ export class TimestampOrder implements Invariant {
     const record = this.#transactions.get(txn);
     if (!record || this.#violation) return;
     if (!isWellFormed(reply))
-      return this.#report("format", `Malformed reply to ${txn}: ${formatMessage(reply)}.`, [txn]);
+      return this.#report(anomalies.malformedMessage, `the reply to ${txn} is ${formatMessage(reply)}.`, [
+        txn,
+      ]);
     this.#checkRepeatedReply(record, reply);
     this.#checkExternalConsistency(record, reply);
     for (const key of Object.keys(transact.writes)) this.#checkRead(key, transact, reply);
@@ -54,8 +51,8 @@ export class TimestampOrder implements Invariant {
     const first = record.reply;
     if (!first || (first.timestamp === timestamp && canonical(first.before) === canonical(before))) return;
     this.#report(
-      "once",
-      `Duplicate executed (invariant 12): ${txn} got two different replies, with the timestamps ${first.timestamp} and ${timestamp}.`,
+      anomalies.duplicateExecuted,
+      `${txn} got two different replies, with the timestamps ${first.timestamp} and ${timestamp}.`,
       [txn],
     );
   }
@@ -63,8 +60,8 @@ export class TimestampOrder implements Invariant {
   #checkExternalConsistency({ after }: TxnRecord, { txn, timestamp }: Committed): void {
     if (!after || after.timestamp < timestamp) return;
     this.#report(
-      "order",
-      `External consistency violated (invariant 10): ${after.txn} was acknowledged with timestamp ${after.timestamp} before ${txn} began, but ${txn} got timestamp ${timestamp}.`,
+      anomalies.externalInconsistency,
+      `${after.txn} was acknowledged with timestamp ${after.timestamp} before ${txn} began, but ${txn} got timestamp ${timestamp}.`,
       [after.txn, txn],
     );
   }
@@ -78,8 +75,8 @@ export class TimestampOrder implements Invariant {
     const what = found === null ? "nothing" : found;
     if (other !== undefined && other !== txn) {
       this.#report(
-        "once",
-        `Lost write (invariant 12): ${other} and ${txn} both read ${what} from ${key}, so neither saw the other's write.`,
+        anomalies.lostUpdate,
+        `${other} and ${txn} both read ${what} from ${key}, so neither saw the other's write.`,
         [key, other, txn],
       );
     }
@@ -98,14 +95,14 @@ export class TimestampOrder implements Invariant {
   ): void {
     if (written === undefined || written < reader.timestamp) return;
     this.#report(
-      "reads",
-      `Read from the future (invariant 11): ${reader.txn} read ${writer}'s write to ${key}. Expected a timestamp above ${written}, got ${reader.timestamp}.`,
+      anomalies.futureRead,
+      `${reader.txn} read ${writer}'s write to ${key}. Expected a timestamp above ${written}, got ${reader.timestamp}.`,
       [writer, reader.txn],
     );
   }
 
-  #report(invariant: keyof typeof invariantNames, text: string, about: readonly string[]): void {
-    this.#violation ??= { text, about, invariant: invariantNames[invariant] };
+  #report(anomaly: DeclaredAnomaly, text: string, about: readonly string[]): void {
+    this.#violation ??= { text, about, anomaly: anomaly.of(...about) };
   }
 }
 
@@ -117,7 +114,7 @@ export function isWellFormed({ timestamp, before }: Committed): boolean {
 /** Checks commit wait against the simulator's true time, which the servers can't see. */
 export function commitWaitInvariant(): Invariant {
   return {
-    name: "a commit is acknowledged only after its timestamp has passed (invariant 10)",
+    anomaly: anomalies.waitTooShort,
     onEvent(event): Violation | undefined {
       if (event.inApp) return undefined;
       for (const effect of event.effects) {
@@ -125,8 +122,8 @@ export function commitWaitInvariant(): Invariant {
         // A malformed reply is reported when it reaches its client.
         if (message?.type !== "Committed" || !isWellFormed(message)) continue;
         if (message.timestamp < event.ms) continue;
-        const text = `Commit wait too short: ${event.node} acknowledged ${message.txn}, with timestamp ${message.timestamp}, when the true time was only ${event.ms} ms.`;
-        return { text, about: [message.txn] };
+        const text = `${event.node} acknowledged ${message.txn}, with timestamp ${message.timestamp}, when the true time was only ${event.ms} ms.`;
+        return { anomaly: anomalies.waitTooShort.of(event.node, message.txn), text, about: [message.txn] };
       }
       return undefined;
     },

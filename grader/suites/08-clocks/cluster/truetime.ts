@@ -3,6 +3,7 @@ import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { Application, Context, NodeId } from "#lib/sim";
 import type { Committed, Exercise, Transact, TransactionMessage } from "#protocol/08-clocks";
+import { anomalies } from "../rules.ts";
 import { commitWaitInvariant, TimestampOrder } from "./truetime-invariants.ts";
 
 interface RoutedRequest {
@@ -45,14 +46,17 @@ export function createTransactionCluster(setting: ScenarioContext, plan: Transac
     },
     applications: Object.fromEntries(ids.map((id, i) => [id, clients[i]])) as never,
     invariants: [timestamps, commitWaitInvariant()],
-    eventually: {
-      "every transaction is acknowledged": () => {
-        const open = history.operations.find(({ outcome }) => outcome === "open");
-        if (open)
-          return `${open.input.transact.txn} was submitted at ${open.invokedMs} ms and never acknowledged.`;
-        return clients.every(({ isDone }) => isDone) || "A client didn't finish its transactions.";
+    eventually: [
+      {
+        anomaly: anomalies.noReply,
+        check: () => {
+          const open = history.operations.find(({ outcome }) => outcome === "open");
+          if (open)
+            return `${open.input.transact.txn} was submitted at ${open.invokedMs} ms and never acknowledged.`;
+          return clients.every(({ isDone }) => isDone) || "a client didn't finish its transactions.";
+        },
       },
-    },
+    ],
     completed: () => history.count("ok"),
   };
 }
@@ -101,10 +105,12 @@ export function createPhoneCall(uncertaintyMs: number): Cluster<Exercise> {
     applications: { c1: first, c2: second } as never,
     // Omit the commit-wait invariant, so that a server that doesn't wait runs on until the anomaly appears.
     invariants: [timestamps],
-    eventually: {
-      "both transactions are acknowledged": () =>
-        done.length === 2 || "A transaction was never acknowledged.",
-    },
+    eventually: [
+      {
+        anomaly: anomalies.noReply,
+        check: () => done.length === 2 || "a transaction was never acknowledged.",
+      },
+    ],
     script(sim, event) {
       if (event.index !== 0) return;
       sim.clock("n1").jump(0, uncertaintyMs);

@@ -1,8 +1,15 @@
 import type { Random } from "#lib/random";
 import { copyAndFreeze, type NodeId } from "#lib/sim";
-import { AssertionFailure, type Choices, drawNodeIds } from "../../../testkit/index.ts";
-import { type AnyClock, type EventKind, Execution, type ExecutionEvent } from "../cluster/execution.ts";
+import { type Choices, drawNodeIds, fail } from "../../../testkit/index.ts";
+import {
+  type AnyClock,
+  describeEvent,
+  type EventKind,
+  Execution,
+  type ExecutionEvent,
+} from "../cluster/execution.ts";
 import { checkRejection, type TimestampCheck } from "../cluster/timestamp-checks.ts";
+import { enumerateRuns } from "./shared.ts";
 
 export interface ExecutionPlan<Ts> {
   createClock(node: NodeId): AnyClock<Ts>;
@@ -48,17 +55,16 @@ export class ExecutionDriver<Ts> {
     const ts = this.#clocks.get(to)!.receive(wallMs, send.ts);
     if (maxOffsetMs !== undefined) {
       const violation = checkRejection(to, wallMs, String(send.ts), ts, maxOffsetMs);
-      if (violation) throw new AssertionFailure(violation);
+      if (violation) fail(violation.anomaly, violation.text);
       if (ts === null) return;
     }
     this.#add(to, "receive", ts as Ts, wallMs, send);
   }
 
   #add(node: NodeId, kind: EventKind, ts: Ts, wallMs: number, cause?: ExecutionEvent<Ts>) {
-    const copy = copyAndFreeze(ts, "The clock returned", () => "");
-    const event = this.execution.add(node, kind, copy, cause, wallMs);
+    const event = this.execution.add(node, kind, freezeTimestamp(ts), cause, wallMs);
     const violation = this.#plan.check?.(event, this.execution);
-    if (violation) throw new AssertionFailure(violation);
+    if (violation) fail(violation.anomaly, violation.text);
     return event;
   }
 }
@@ -67,4 +73,31 @@ export class ExecutionDriver<Ts> {
 export function runExecution<Ts>(random: Choices, plan: ExecutionPlan<Ts>): void {
   const driver = new ExecutionDriver(random, drawNodeIds(random, random.size(2, 24)), plan);
   random.sequence(random.pickBias([20, 20, 20, 60, 400]), () => driver.step());
+}
+
+function freezeTimestamp<Ts>(ts: Ts): Ts {
+  return copyAndFreeze(ts, "The clock returned", () => "");
+}
+
+/** Runs every execution of five events on three nodes, in which each is a send or the receive of any earlier one. */
+export function runShortExecutions<Ts>({ createClock, check }: ExecutionPlan<Ts>): void {
+  enumerateRuns((pick) => {
+    const execution = new Execution<Ts>();
+    const clocks = new Map<NodeId, AnyClock<Ts>>();
+    const sends: ExecutionEvent<Ts>[] = [];
+    const steps: string[] = [];
+    while (execution.count < 5) {
+      // Nodes that have done nothing yet are interchangeable, so only the first of them is tried.
+      const node = pick(["n2", "n11", "n1"].slice(0, clocks.size + 1));
+      const clock = clocks.get(node) ?? createClock(node);
+      clocks.set(node, clock);
+      const cause = pick([undefined, ...sends.filter((send) => send.node !== node)]);
+      const ts = cause ? (clock.receive(0, cause.ts) as Ts) : clock.send(0);
+      const event = execution.add(node, cause ? "receive" : "send", freezeTimestamp(ts), cause);
+      if (!cause) sends.push(event);
+      steps.push(describeEvent(event));
+      const violation = check?.(event, execution);
+      if (violation) fail(violation.anomaly, `the events were ${steps.join(", ")}, and ${violation.text}`);
+    }
+  });
 }

@@ -1,6 +1,7 @@
+import type { Anomaly } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Hlc, HlcTime } from "#protocol/08-clocks";
-import { AssertionFailure, type Choices, type ObjectModel } from "../../../testkit/index.ts";
+import { type Choices, fail, type ObjectModel } from "../../../testkit/index.ts";
 import {
   checkRejection,
   epochMs,
@@ -9,6 +10,8 @@ import {
   hlcPattern,
   parseHlc,
 } from "../cluster/timestamp-checks.ts";
+import { anomalies } from "../rules.ts";
+import { enumerateRuns } from "./shared.ts";
 
 export const maxPhysicalMs = 2 ** 48 - 1;
 
@@ -28,31 +31,104 @@ interface HlcCall {
   readonly received?: string;
 }
 
-/** The contract of one hybrid logical clock, whose wall clock stalls and jumps in both directions. */
-export class HlcModel implements ObjectModel {
-  readonly events: ObjectModel["events"];
+/** One of the submission's hybrid logical clocks, with the contract that each call must meet. */
+class CheckedHlc {
+  /** The highest physical time in the clock's causal past. */
+  maxMs = 0;
   readonly #work: Exercise;
-  readonly #random: Choices;
   readonly #offsetLimitMs: number;
   readonly #clock: Hlc;
   readonly #accepted: HlcCall[] = [];
   /** For each physical time in the clock's causal past, the highest counter. */
   readonly #counters = new Map<number, number>();
-  #maxMs = 0;
-  #wallMs: number;
   #previous = "";
   #hasRejected = false;
 
+  constructor(work: Exercise, offsetLimitMs: number) {
+    [this.#work, this.#offsetLimitMs, this.#clock] = [work, offsetLimitMs, work.createHlc(offsetLimitMs)];
+  }
+
+  call(call: HlcCall): void {
+    const { wallMs, received } = call;
+    const result = perform(this.#clock, call);
+    if (received !== undefined) {
+      const violation = checkRejection("the node", wallMs, received, result, this.#offsetLimitMs);
+      if (violation) fail(violation.anomaly, violation.text);
+      this.#hasRejected ||= result === null;
+      if (result === null) return;
+      const { physicalMs, logical } = parseHlc(received);
+      this.#counters.set(physicalMs, Math.max(logical, this.#counters.get(physicalMs) ?? 0));
+      this.maxMs = Math.max(this.maxMs, physicalMs);
+    }
+    this.#accepted.push(call);
+    this.maxMs = Math.max(this.maxMs, wallMs);
+    const logical = (this.#counters.get(this.maxMs) ?? -1) + 1;
+    this.#counters.set(this.maxMs, logical);
+    const expected = encodeReference({ physicalMs: this.maxMs, logical });
+    if (typeof result !== "string" || result.toLowerCase() !== expected) this.#fail(call, result, expected);
+    this.#previous = expected;
+  }
+
+  #fail(call: HlcCall, result: string | null, expected: string): never {
+    const isValid = typeof result === "string" && hlcPattern.test(result);
+    const anomaly = isValid
+      ? this.#nameAnomaly(call, result.toLowerCase(), expected)
+      : anomalies.invalidTimestamp;
+    const event = call.received === undefined ? "now() was called" : `${formatHlc(call.received)} arrived`;
+    const previous = this.#previous ? `, after an event at ${formatHlc(this.#previous)}` : "";
+    fail(
+      anomaly,
+      `${event} when the wall clock read ${formatMs(call.wallMs)}${previous}. Expected ${formatHlc(expected)}, got ${isValid ? formatHlc(result) : formatValue(result)}`,
+    );
+  }
+
+  #nameAnomaly({ received = "" }: HlcCall, actual: string, expected: string): Anomaly {
+    if (actual <= this.#previous || actual <= received) return anomalies.timestampInversion;
+    // If a new clock is right without the rejected messages, then they were the cause.
+    const fresh = this.#work.createHlc(this.#offsetLimitMs);
+    if (this.#hasRejected && this.#accepted.map((call) => perform(fresh, call)).at(-1) === expected)
+      return anomalies.appliedRejection;
+    if (parseHlc(actual).physicalMs !== this.maxMs) return anomalies.wrongPhysicalTime;
+    return anomalies.counterTooHigh;
+  }
+}
+
+/** Tries every sequence of three calls in which the times are within 2 ms, so that each kind of tie occurs. */
+export function checkShortHlcHistories(work: Exercise): void {
+  const messages = [0, 1, 2].flatMap((ms) =>
+    [0, 2].map((logical) => encodeReference({ physicalMs: epochMs + ms, logical })),
+  );
+  const calls: HlcCall[] = [epochMs, epochMs + 1].flatMap((wallMs) => [
+    { wallMs },
+    ...messages.map((received) => ({ wallMs, received })),
+  ]);
+  enumerateRuns((pick) => {
+    const clock = new CheckedHlc(work, 1);
+    for (let i = 0; i < 3; i++) clock.call(pick(calls));
+  });
+}
+
+/** Drives a hybrid logical clock whose wall clock stalls and jumps in both directions. */
+export class HlcModel implements ObjectModel {
+  readonly events: ObjectModel["events"];
+  readonly #random: Choices;
+  readonly #offsetLimitMs: number;
+  readonly #clock: CheckedHlc;
+  #wallMs: number;
+
   constructor(work: Exercise, random: Choices, { hasMessages, hasRejections }: HlcFeatures) {
-    [this.#work, this.#random] = [work, random];
+    this.#random = random;
     this.#offsetLimitMs = random.pick([500, 0, 1, 10, 86_400_000]);
     this.#wallMs = random.pick([epochMs, epochMs, 1, 2 ** 32 - 2, maxPhysicalMs - 3]) + random.int(3);
-    this.#clock = work.createHlc(this.#offsetLimitMs);
-    const now = () => this.#call({ wallMs: this.#wallMs });
+    this.#clock = new CheckedHlc(work, this.#offsetLimitMs);
+    const now = () => this.#clock.call({ wallMs: this.#wallMs });
     this.events = {
       now: { weight: 4, run: now },
       burst: { weight: 0.03, run: () => random.list(1, 1100, now, "logarithmic") },
-      tick: { weight: 3, run: () => this.#moveWallClock(random.pick([1, 1, 2, this.#maxMs - this.#wallMs])) },
+      tick: {
+        weight: 3,
+        run: () => this.#moveWallClock(random.pick([1, 1, 2, this.#clock.maxMs - this.#wallMs])),
+      },
       jump: { weight: 1, run: () => this.#moveWallClock(random.pick([1, -1]) * this.#drawDistance()) },
       receive: { weight: hasMessages ? 5 : 0, run: () => this.#receive(0) },
       receiveFromFuture: {
@@ -75,53 +151,11 @@ export class HlcModel implements ObjectModel {
     const [random, wallMs] = [this.#random, this.#wallMs];
     const limitMs = wallMs + this.#offsetLimitMs;
     const nearbyMs =
-      random.pick([wallMs, this.#maxMs, limitMs]) + random.pick([0, 0, 1, -this.#drawDistance()]);
+      random.pick([wallMs, this.#clock.maxMs, limitMs]) + random.pick([0, 0, 1, -this.#drawDistance()]);
     const wantedMs = excessMs > 0 ? limitMs + excessMs : Math.min(limitMs, nearbyMs);
     const physicalMs = Math.min(maxPhysicalMs, Math.max(1, wantedMs));
     const logical = random.size(0, random.pick([3, 20, 50_000]));
-    this.#call({ wallMs, received: encodeReference({ physicalMs, logical }) });
-  }
-
-  #call(call: HlcCall): void {
-    const { wallMs, received } = call;
-    const result = perform(this.#clock, call);
-    if (received !== undefined) {
-      const violation = checkRejection("the node", wallMs, received, result, this.#offsetLimitMs);
-      if (violation) throw new AssertionFailure(violation);
-      this.#hasRejected ||= result === null;
-      if (result === null) return;
-      const { physicalMs, logical } = parseHlc(received);
-      this.#counters.set(physicalMs, Math.max(logical, this.#counters.get(physicalMs) ?? 0));
-      this.#maxMs = Math.max(this.#maxMs, physicalMs);
-    }
-    this.#accepted.push(call);
-    this.#maxMs = Math.max(this.#maxMs, wallMs);
-    const logical = (this.#counters.get(this.#maxMs) ?? -1) + 1;
-    this.#counters.set(this.#maxMs, logical);
-    const expected = encodeReference({ physicalMs: this.#maxMs, logical });
-    if (typeof result !== "string" || result.toLowerCase() !== expected)
-      throw this.#fail(call, result, expected);
-    this.#previous = expected;
-  }
-
-  #fail(call: HlcCall, result: string | null, expected: string): AssertionFailure {
-    const isValid = typeof result === "string" && hlcPattern.test(result);
-    const anomaly = isValid ? this.#nameAnomaly(call, result.toLowerCase(), expected) : "Invalid timestamp";
-    const event = call.received === undefined ? "now() was called" : `${formatHlc(call.received)} arrived`;
-    const previous = this.#previous ? `, after an event at ${formatHlc(this.#previous)}` : "";
-    return new AssertionFailure(
-      `${anomaly}: ${event} when the wall clock read ${formatMs(call.wallMs)}${previous}. Expected ${formatHlc(expected)}, got ${isValid ? formatHlc(result) : formatValue(result)}`,
-    );
-  }
-
-  #nameAnomaly({ received = "" }: HlcCall, actual: string, expected: string): string {
-    if (actual <= this.#previous || actual <= received) return "Clock condition violated (invariant 1)";
-    // If a new clock is right without the rejected messages, then they were the cause.
-    const fresh = this.#work.createHlc(this.#offsetLimitMs);
-    if (this.#hasRejected && this.#accepted.map((call) => perform(fresh, call)).at(-1) === expected)
-      return "A rejected message changed the clock (invariant 9)";
-    if (parseHlc(actual).physicalMs !== this.#maxMs) return "Wrong physical time (invariant 7)";
-    return "Logical counter too high (invariant 8)";
+    this.#clock.call({ wallMs, received: encodeReference({ physicalMs, logical }) });
   }
 }
 

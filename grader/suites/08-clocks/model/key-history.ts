@@ -1,7 +1,9 @@
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Put, Siblings, Vector } from "#protocol/08-clocks";
-import { AssertionFailure, maxBatchMs } from "../../../testkit/index.ts";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { fail, maxBatchMs } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { findSuperseded, formatDot, formatVersion, getEntry, joinVectors } from "./siblings.ts";
 
 /** The information that one Put or Gossip gives the replica. */
@@ -104,7 +106,7 @@ export class KeyHistory {
     const certain = [...bounds.updates];
     const known = joinVectors(certain.map((update) => update.known));
     this.#checkPresent(observation, bounds, known);
-    this.#checkVector(observation, known);
+    this.#checkVector(observation, certain, known);
     const counter = getEntry(observation.vector, this.#self);
     for (const version of bounds.assigned) version.maxCounter = Math.min(version.maxCounter, counter);
     const identified = [...observation.values].flatMap((value) => {
@@ -131,27 +133,25 @@ export class KeyHistory {
       const { dot, value } = version;
       const name = formatDot(dot);
       const earlier = this.#valuesByDot.get(name) ?? value;
-      const fail = (anomaly: string, expected: string) =>
-        new AssertionFailure(
-          `${anomaly}: ${this.#self} gossiped ${formatVersion(version)} for the key ${formatValue(this.#key)}. Expected ${expected}`,
+      const report = (anomaly: DeclaredAnomaly, expected: string) =>
+        fail(
+          anomaly.of(this.#self, this.#key, value),
+          `${this.#self} gossiped ${formatVersion(version)} for the key ${formatValue(this.#key)}. Expected ${expected}`,
         );
       if (earlier !== value)
-        throw fail(
-          "Dot reused (invariant 4)",
-          `a new dot, since it gossiped ${formatValue(earlier)} with that one`,
-        );
-      if (dots.has(name)) throw fail("Duplicate version", "it once in the message, got it twice");
+        report(anomalies.reusedDot, `a new dot, since it gossiped ${formatValue(earlier)} with that one`);
+      if (dots.has(name)) report(anomalies.duplicateVersion, "it once in the message, got it twice");
       if (dot.counter > getEntry(versionVector, dot.node))
-        throw fail("Dot not covered", `a version vector that covers it, got ${formatValue(versionVector)}`);
+        report(anomalies.uncoveredDot, `a version vector that covers it, got ${formatValue(versionVector)}`);
       const candidates = this.#listVersions(value).filter(({ node }) => node === dot.node);
       if (candidates.length > 0 && candidates.every(({ minCounter }) => dot.counter < minCounter))
-        throw fail("Dot reused (invariant 4)", `a counter of at least ${candidates[0]?.minCounter}`);
+        report(anomalies.reusedDot, `a counter of at least ${candidates[0]?.minCounter}`);
       if (
         !candidates.some(
           ({ minCounter, maxCounter }) => minCounter <= dot.counter && dot.counter <= maxCounter,
         )
       )
-        throw fail("Wrong dot", "the dot that the write got from the replica that accepted it");
+        report(anomalies.wrongDot, "the dot that the write got from the replica that accepted it");
       this.#valuesByDot.set(name, value);
       dots.add(name);
     }
@@ -165,37 +165,32 @@ export class KeyHistory {
       if (put) {
         if (put.isDuplicate || !bounds.updates.has(put.update)) continue;
         const expected = `${text} too, which it had acknowledged or revealed, and which nothing has superseded`;
-        throw this.#fail("Lost write (invariant 4)", observation, expected);
+        this.#fail(anomalies.lostWrite, observation, expected);
       }
       if (minCounter <= getEntry(observation.vector, node)) {
         const expected = `${text} too, since the vector covers that write of ${node}'s and nothing has superseded it`;
-        throw this.#fail("Lost write (invariant 4)", observation, expected);
+        this.#fail(anomalies.lostWrite, observation, expected);
       }
       if (minCounter <= getEntry(known, node))
-        throw this.#fail(
-          "Gossip not merged (invariant 6)",
-          observation,
-          `${text} too, which a peer had gossiped`,
-        );
+        this.#fail(anomalies.unmergedGossip, observation, `${text} too, which a peer had gossiped`);
     }
   }
 
-  #checkVector(observation: Observation, known: Vector): void {
+  #checkVector(observation: Observation, certain: readonly KeyUpdate[], known: Vector): void {
     const maybeKnown = joinVectors(this.#updates.map((update) => update.known));
     for (const node of Object.keys({ ...known, ...observation.vector })) {
       const [min, max] = [getEntry(known, node), getEntry(maybeKnown, node)];
       const entry = getEntry(observation.vector, node);
       if (entry < min) {
-        const anomaly = `Version vector too low (invariant ${node === this.#self ? 4 : 5})`;
-        throw this.#fail(
-          anomaly,
-          observation,
-          `at least ${min} for ${node}, to cover every write it knows of`,
-        );
+        // Ignoring gossip is no worse than losing it, but forgetting a Put's context revives what that Put superseded.
+        const isFromPut = certain.some((update) => !update.isGossip && entry < getEntry(update.known, node));
+        const ofPeer = isFromPut ? anomalies.vectorTooLow : anomalies.unmergedGossip;
+        const anomaly = node === this.#self ? anomalies.forgottenDot : ofPeer;
+        this.#fail(anomaly, observation, `at least ${min} for ${node}, to cover every write it knows of`);
       }
       if (entry > max && node !== this.#self) {
         const expected = `at most ${max} for ${node}, since no message has covered a later write`;
-        throw this.#fail("Version vector too high (invariant 4)", observation, expected);
+        this.#fail(anomalies.vectorTooHigh, observation, expected);
       }
     }
   }
@@ -207,17 +202,18 @@ export class KeyHistory {
       if (covered.some(({ node, maxCounter }) => maxCounter > getEntry(superseded, node))) continue;
       const text = formatValue(value);
       if (all.length === 0)
-        throw this.#fail("Phantom value", observation, `no ${text}, which was never written to that key`);
+        this.#fail(anomalies.phantomValue, observation, `no ${text}, which was never written to that key`);
       if (covered.length === 0)
-        throw this.#fail("Dot not covered", observation, `a vector that covers a new dot for ${text}`);
+        this.#fail(anomalies.uncoveredDot, observation, `a vector that covers a new dot for ${text}`);
       const expected = `no ${text}, since it knows of a write whose context covers that version`;
-      throw this.#fail("Superseded value returned (invariant 5)", observation, expected);
+      this.#fail(anomalies.resurrection, observation, expected);
     }
   }
 
-  #fail(anomaly: string, { type, values, vector }: Observation, expected: string): AssertionFailure {
-    return new AssertionFailure(
-      `${anomaly}: ${this.#self}'s ${type} for the key ${formatValue(this.#key)} has the values ${formatValue([...values], 100)} and the vector ${formatValue(vector, 100)}. Expected ${expected}`,
+  #fail(anomaly: DeclaredAnomaly, { type, values, vector }: Observation, expected: string): never {
+    fail(
+      anomaly.of(this.#self, this.#key),
+      `${this.#self}'s ${type} for the key ${formatValue(this.#key)} has the values ${formatValue([...values], 100)} and the vector ${formatValue(vector, 100)}. Expected ${expected}`,
     );
   }
 }

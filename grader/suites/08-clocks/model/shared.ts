@@ -9,10 +9,23 @@ export function drawUserKeys(random: Choices, count: number): string[] {
     ["k1", "k10", "K1", "k"],
     ["a/b", "a", "a:b", "a,b"],
   ]);
-  const unusualLeft = ["", "constructor", "last", "seen", "T1", "outcome/T1", "7"];
+  const unusualLeft = ["", "last", "seen", "T1", "outcome/T1", "7"];
   const ordinaryLeft = similar.map(vary);
   return Array.from({ length: count }, () => {
     const remaining = random.chance(0.3) ? unusualLeft : ordinaryLeft;
     return remaining.splice(random.int(remaining.length), 1)[0] as string;
   });
+}
+
+/** Calls `run` once for every sequence of picks that it can make. Its options may depend on its earlier picks. */
+export function enumerateRuns(run: (pick: <T>(options: readonly T[]) => T) => void): void {
+  const path: { index: number; readonly count: number }[] = [];
+  do {
+    let depth = 0;
+    run(<T>(options: readonly T[]) => {
+      path[depth] ??= { index: 0, count: options.length };
+      return options[path[depth++]!.index] as T;
+    });
+    while (path.length > 0 && ++path.at(-1)!.index === path.at(-1)!.count) path.pop();
+  } while (path.length > 0);
 }

@@ -64,6 +64,20 @@ export function drawState(random: Choices, histories: readonly Version[][]): Sib
   return { versionVector, versions: random.chance(0.5) ? random.shuffle(versions) : versions };
 }
 
+/** Lists all 36 states of a key that two replicas have written twice each. Both write the same two values. */
+export function listSmallStates(): Siblings[] {
+  const listFor = (node: NodeId): Siblings[] => {
+    const history = ["a", "b"].map((value, i) => ({ dot: { node, counter: i + 1 }, value: vary(value) }));
+    return [0, 1, 2].flatMap((known) =>
+      Array.from({ length: known + 1 }, (_, superseded) => ({
+        versionVector: known > 0 ? { [node]: known } : {},
+        versions: history.slice(superseded, known),
+      })),
+    );
+  };
+  return listFor("n1").flatMap((first) => listFor("n2").map((second) => joinStates(first, second)));
+}
+
 export function formatDot({ node, counter }: Dot): string {
   return `(${node}, ${counter})`;
 }

@@ -2,16 +2,18 @@ import type { NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type { Exercise, Get, Gossip, Put, Siblings, StoreMessage, Vector } from "#protocol/08-clocks";
 import {
-  AssertionFailure,
   type Choices,
   drawNodeIds,
+  fail,
   largeCount,
+  ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
 import { isWellFormed } from "../cluster/store-invariants.ts";
+import { anomalies } from "../rules.ts";
 import { KeyHistory, type KeyUpdate, type ReadBounds } from "./key-history.ts";
 import { drawUserKeys, noCrashes } from "./shared.ts";
 import { getEntry, joinStates } from "./siblings.ts";
@@ -50,7 +52,10 @@ interface Delivery {
 const clients = ["c1", "c2"];
 
 /** The contract of a replica, with its clients and peers. {@link KeyHistory} judges the states that it reveals. */
-export class StoreModel implements NodeModel<StoreMessage> {
+export class StoreModel
+  extends ModelBase<Exercise, StoreMessage, StoreFeatures>
+  implements NodeModel<StoreMessage>
+{
   readonly self: NodeId;
   readonly peers: readonly NodeId[];
   /** The replica's `gossipMs`. */
@@ -62,10 +67,6 @@ export class StoreModel implements NodeModel<StoreMessage> {
     peerWrite: { weight: 2, isEnabled: () => this.#replicas.length > 0, run: () => this.#writeAtPeer() },
     peerGossip: { weight: 2, isEnabled: () => this.#replicas.length > 0, run: () => this.#gossipFromPeer() },
   };
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<StoreMessage>;
-  readonly #features: StoreFeatures;
   readonly #replicas: readonly NodeId[];
   readonly #keys = new Map<string, KeyState>();
   readonly #lastRequestIds = new Map<NodeId, number>();
@@ -73,7 +74,7 @@ export class StoreModel implements NodeModel<StoreMessage> {
   #valueCount = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<StoreMessage>, features: StoreFeatures) {
-    [this.#work, this.#random, this.#node, this.#features] = [work, random, node, features];
+    super(work, random, node, features);
     const peerCount = features.many ? 1 : random.pick([1, 2, 2, 3, 6]);
     const [self, ...replicas] = drawNodeIds(random, features.hasPeers ? 1 + peerCount : 1);
     [this.self, this.#replicas, this.peers] = [self as NodeId, replicas, [...replicas, ...clients]];
@@ -86,7 +87,7 @@ export class StoreModel implements NodeModel<StoreMessage> {
   }
 
   createNode() {
-    return new this.#work.Store({ peers: this.#replicas, gossipMs: this.timeScaleMs });
+    return new this.work.Store({ peers: this.#replicas, gossipMs: this.timeScaleMs });
   }
 
   #addKey(key: string): KeyState {
@@ -104,57 +105,57 @@ export class StoreModel implements NodeModel<StoreMessage> {
   }
 
   #pickKey(): KeyState {
-    return this.#random.pick([...this.#keys.values()]);
+    return this.random.pick([...this.#keys.values()]);
   }
 
   /** Picks the last item or, less often, an earlier one. */
   #pickRecent<T>(items: readonly T[]): T {
-    return items.at(-this.#random.size(1, items.length)) as T;
+    return items.at(-this.random.size(1, items.length)) as T;
   }
 
   #drawValue(): string {
-    if (this.#features.repeatsValues) return vary("same");
-    if (this.#random.chance(0.15)) return this.#random.pick([vary("same"), ""]);
+    if (this.options.repeatsValues) return vary("same");
+    if (this.random.chance(0.15)) return this.random.pick([vary("same"), ""]);
     return vary(`v${++this.#valueCount}`);
   }
 
   /** Picks a client and its next request ID. Clients count independently, so their IDs collide. */
   #nextRequest(): [client: NodeId, requestId: number] {
-    const client = this.#random.pick(clients);
+    const client = this.random.pick(clients);
     const requestId = (this.#lastRequestIds.get(client) ?? -1) + 1;
     this.#lastRequestIds.set(client, requestId);
     return [client, requestId];
   }
 
   #send(from: NodeId, message: StoreMessage): void {
-    if (this.#random.chance(0.2)) this.#node.enqueue(from, message);
-    else this.#node.deliver(from, message);
+    if (this.random.chance(0.2)) this.node.enqueue(from, message);
+    else this.node.deliver(from, message);
   }
 
   #get({ key }: KeyState): void {
     const [client, requestId] = this.#nextRequest();
-    this.#node.deliver(client, { type: "Get", requestId, key });
+    this.node.deliver(client, { type: "Get", requestId, key });
   }
 
   #put({ key, contexts }: KeyState): void {
     const [client, requestId] = this.#nextRequest();
-    const context = this.#random.chance(0.7) ? this.#pickRecent(contexts) : {};
+    const context = this.random.chance(0.7) ? this.#pickRecent(contexts) : {};
     this.#send(client, { type: "Put", requestId, key, value: this.#drawValue(), context });
   }
 
   #writeAtPeer(): void {
     const { key, history, contexts, peerStates } = this.#pickKey();
-    const node = this.#random.pick(this.#replicas);
+    const node = this.random.pick(this.#replicas);
     const [value, context] = [this.#drawValue(), this.#pickRecent(contexts)];
     const previous = peerStates.get(node) ?? { versionVector: {}, versions: [] };
     const { versionVector, versions } = joinStates(previous, { versionVector: context, versions: [] });
-    const counter = getEntry(versionVector, node) + this.#random.pick([1, 1, 9]);
+    const counter = getEntry(versionVector, node) + this.random.pick([1, 1, 9]);
     const siblings = {
       versionVector: { ...versionVector, [node]: counter },
       versions: [...versions, { dot: { node, counter }, value }],
     };
     history.addPeerWrite(node, counter, value, context);
-    this.#node.note(node, `accepts ${formatValue(value)} with the context ${formatValue(context)}`);
+    this.node.note(node, `accepts ${formatValue(value)} with the context ${formatValue(context)}`);
     this.#publish(node, key, siblings);
   }
 
@@ -162,7 +163,7 @@ export class StoreModel implements NodeModel<StoreMessage> {
   #gossipFromPeer(): void {
     const { key, gossiped, peerStates } = this.#pickKey();
     if (gossiped.length === 0) return;
-    const node = this.#random.pick(this.#replicas);
+    const node = this.random.pick(this.#replicas);
     const received = this.#pickRecent(gossiped);
     this.#publish(node, key, joinStates(peerStates.get(node) ?? received, received));
   }
@@ -172,13 +173,13 @@ export class StoreModel implements NodeModel<StoreMessage> {
     peerStates.set(peer, siblings);
     contexts.push(siblings.versionVector);
     gossiped.push(siblings);
-    if (!this.#random.chance(0.25)) this.#send(peer, { type: "Gossip", key, siblings });
+    if (!this.random.chance(0.25)) this.#send(peer, { type: "Gossip", key, siblings });
   }
 
   onDeliver(from: NodeId, message: StoreMessage): void {
     const request = message as Get | Put | Gossip;
     const state = this.#keys.get(request.key) as KeyState;
-    const atMs = this.#node.nowMs;
+    const atMs = this.node.nowMs;
     if (request.type === "Gossip") {
       state.history.addGossip(request.siblings, atMs);
       if (request.siblings.versions.length > 0) this.#requireGossip(state, atMs + maxBatchMs);
@@ -191,18 +192,19 @@ export class StoreModel implements NodeModel<StoreMessage> {
         : { bounds: state.history.getBounds(atMs) };
     const delivery = { from, request, atMs, isAnswered: false, ...effect };
     this.#deliveries.push(delivery);
-    this.#node.expectWithin(
+    this.node.expectWithin(
       0,
       () => delivery.isAnswered,
-      () => `No reply: ${from} sent ${formatMessage(request)}. Expected a ${request.type}Reply, got none`,
+      anomalies.noReply.of(from, request.key),
+      () => `${from} sent ${formatMessage(request)}. Expected a ${request.type}Reply, got none`,
     );
   }
 
   onSend(to: NodeId, message: StoreMessage): void {
     if (!isWellFormed(message))
-      throw new AssertionFailure(`Malformed message: ${this.self} sent ${formatMessage(message)}`);
+      fail(anomalies.malformedMessage.of(this.self), `${this.self} sent ${formatMessage(message)}`);
     if (message.type === "Gossip") return this.#checkGossip(to, message);
-    const { nowMs } = this.#node;
+    const { nowMs } = this.node;
     const matches = this.#deliveries.filter(
       ({ from, request }) =>
         request.requestId === message.requestId && from === to && `${request.type}Reply` === message.type,
@@ -210,8 +212,9 @@ export class StoreModel implements NodeModel<StoreMessage> {
     // A reply may be meant for any duplicate of the request that is recent enough.
     const delivery = matches.find(({ atMs }) => atMs + maxBatchMs >= nowMs) ?? matches.at(-1);
     if (!delivery)
-      throw new AssertionFailure(
-        `Unexpected message: ${this.self} sent ${to} ${formatMessage(message)}, which answers no request from ${to}`,
+      fail(
+        anomalies.unexpectedMessage.of(this.self, to),
+        `${this.self} sent ${to} ${formatMessage(message)}, which answers no request from ${to}`,
       );
     for (const match of matches) match.isAnswered = true;
     const { request, update, bounds } = delivery;
@@ -229,10 +232,11 @@ export class StoreModel implements NodeModel<StoreMessage> {
   #checkGossip(to: NodeId, { type, key, siblings }: Gossip): void {
     const state = this.#keys.get(key);
     if (!state || !this.#replicas.includes(to))
-      throw new AssertionFailure(
-        `Unexpected gossip: ${this.self} sent ${to} the key ${formatValue(key)}. Expected gossip only to its peers, and only for keys that clients have used`,
+      fail(
+        anomalies.unexpectedMessage.of(this.self, to, key),
+        `${this.self} sent ${to} the key ${formatValue(key)}. Expected gossip only to its peers, and only for keys that clients have used`,
       );
-    const { nowMs } = this.#node;
+    const { nowMs } = this.node;
     const { history, gossiped, owedSinceMs } = state;
     const values = new Set(siblings.versions.map(({ value }) => value));
     const bounds = history.getBounds(nowMs - maxBatchMs - 1);
@@ -249,10 +253,11 @@ export class StoreModel implements NodeModel<StoreMessage> {
 
   #checkGossipInterval({ key, owedSinceMs }: KeyState): void {
     for (const [peer, sinceMs] of owedSinceMs) {
-      const silentMs = this.#node.nowMs - sinceMs;
+      const silentMs = this.node.nowMs - sinceMs;
       if (silentMs <= this.timeScaleMs + maxBatchMs) continue;
-      throw new AssertionFailure(
-        `Missing gossip (invariant 6): ${this.self} holds the key ${formatValue(key)}, but didn't send it to ${peer} for ${silentMs} ms. Expected a Gossip every ${this.timeScaleMs} ms`,
+      fail(
+        anomalies.missingGossip.of(this.self, peer, key),
+        `${this.self} holds the key ${formatValue(key)}, but didn't send it to ${peer} for ${silentMs} ms. Expected a Gossip every ${this.timeScaleMs} ms`,
       );
     }
   }
@@ -271,24 +276,34 @@ export class StoreModel implements NodeModel<StoreMessage> {
 
   onStart(): void {
     for (const state of this.#keys.values())
-      if (state.history.isDurable) this.#requireGossip(state, this.#node.nowMs);
+      if (state.history.isDurable) this.#requireGossip(state, this.node.nowMs);
+  }
+
+  /** Writes keys that differ only in their case or in what follows a separator. */
+  putSimilarKeys(): void {
+    for (const key of ["b", "B", "b/c", "b:c", "b,c", "b c"].map(vary)) {
+      this.#addKey(key);
+      this.node.deliver("c1", { type: "Put", requestId: this.#keys.size, key, value: key, context: {} });
+      this.node.settle();
+    }
+    this.node.advance(2 * this.timeScaleMs);
   }
 
   finish(): void {
-    if (this.#features.many === "siblings") {
+    if (this.options.many === "siblings") {
       const crowded = { ...this.#pickKey(), contexts: [{}] };
       this.#put(crowded);
-      this.#node.runHealthy(maxBatchMs);
-      this.#node.runOutage(largeCount * this.timeScaleMs);
+      this.node.runHealthy(maxBatchMs);
+      this.node.runOutage(largeCount * this.timeScaleMs);
       this.check();
-      this.#random.list(150, 300, () => this.#put(crowded));
+      this.random.list(150, 300, () => this.#put(crowded));
     }
-    if (this.#features.many === "keys")
-      this.#random.list(largeCount, largeCount, (i) => this.#put(this.#addKey(vary(`key${i}`))));
-    if (this.#features.many) this.#node.runHealthy(maxBatchMs);
-    if (this.#features.hasCrashes) this.#node.crash();
+    if (this.options.many === "keys")
+      this.random.list(largeCount, largeCount, (i) => this.#put(this.#addKey(vary(`key${i}`))));
+    if (this.options.many) this.node.runHealthy(maxBatchMs);
+    if (this.options.hasCrashes) this.node.crash();
     for (const state of this.#keys.values()) this.#get(state);
-    this.#node.advance(2 * this.timeScaleMs + 3 * maxBatchMs);
+    this.node.advance(2 * this.timeScaleMs + 3 * maxBatchMs);
     this.check();
   }
 }

@@ -1,7 +1,8 @@
 import { canonical, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type { Committed, Transact } from "#protocol/08-clocks";
-import { AssertionFailure, maxBatchMs } from "../../../testkit/index.ts";
+import { fail, maxBatchMs } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { ClockHistory } from "./clock-history.ts";
 
 export interface ClientTransaction {
@@ -50,18 +51,20 @@ export class TransactionHistory {
     this.open.clear();
   }
 
-  onReply(txn: ClientTransaction, reply: Committed, nowMs: number): void {
+  onReply(txn: ClientTransaction, reply: Committed, nowMs: number, gradesLatency: boolean): void {
     const attempt = this.open.get(txn);
     if (!txn.reply) this.#checkTimestamp(txn, reply, nowMs);
     else if (
       canonical([txn.reply.timestamp, txn.reply.before]) !== canonical([reply.timestamp, reply.before])
     )
-      throw new AssertionFailure(
-        `Duplicate executed (invariant 12): ${formatTxn(txn)} got two different replies. Expected ${formatMessage(txn.reply)} again, got ${formatMessage(reply)}`,
+      fail(
+        anomalies.duplicateExecuted.of(txn.transact.txn),
+        `${formatTxn(txn)} got two different replies. Expected ${formatMessage(txn.reply)} again, got ${formatMessage(reply)}`,
       );
+    if (gradesLatency && !txn.reply) this.#checkPadding(txn, reply, nowMs);
     txn.reply = reply;
     if (!attempt) return;
-    this.#checkDelay(attempt, reply, nowMs);
+    if (gradesLatency) this.#checkDelay(attempt, reply, nowMs);
     attempt.endMs = nowMs;
     this.open.delete(txn);
   }
@@ -113,18 +116,24 @@ export class TransactionHistory {
     const arrivalMs = txn.firstArrivalMs as number;
     const { minLatest, maxEarliest } = this.clock.getExtremes(arrivalMs, nowMs);
     if (timestamp < minLatest)
-      throw new AssertionFailure(
-        `Timestamp too low (invariant 10): latest has been at least ${minLatest} since ${formatTxn(txn)} arrived. Expected a timestamp of at least that, got ${timestamp}`,
+      fail(
+        anomalies.timestampTooLow.of(txn.transact.txn),
+        `latest has been at least ${minLatest} since ${formatTxn(txn)} arrived. Expected a timestamp of at least that, got ${timestamp}`,
       );
     if (maxEarliest <= timestamp)
-      throw new AssertionFailure(
-        `Commit wait too short (invariant 10): ${formatTxn(txn)} was acknowledged while its timestamp could still be in the future. Expected earliest to have passed ${timestamp}, but it had only reached ${maxEarliest}`,
+      fail(
+        anomalies.waitTooShort.of(txn.transact.txn),
+        `${formatTxn(txn)} was acknowledged while its timestamp could still be in the future. Expected earliest to have passed ${timestamp}, but it had only reached ${maxEarliest}`,
       );
+  }
+
+  #checkPadding(txn: ClientTransaction, { timestamp }: Committed, nowMs: number): void {
     const deadlineMs = this.#findExecutionDeadline(this.open.get(txn), nowMs);
     const max = this.#findMaxTimestamp(deadlineMs);
     if (timestamp > max)
-      throw new AssertionFailure(
-        `Timestamp too high: ${formatTxn(txn)} arrived at ${arrivalMs} ms, and could execute by ${deadlineMs} ms. Expected a timestamp of at most ${max}, got ${timestamp}. Either it queued needlessly, or its timestamp was padded by more than ${slackMs} ms`,
+      fail(
+        anomalies.timestampTooHigh.of(txn.transact.txn),
+        `${formatTxn(txn)} arrived at ${txn.firstArrivalMs} ms, and could execute by ${deadlineMs} ms. Expected a timestamp of at most ${max}, got ${timestamp}. Either it queued needlessly, or its timestamp was padded by more than ${slackMs} ms`,
       );
   }
 
@@ -133,8 +142,9 @@ export class TransactionHistory {
     const releases = this.#listConflicts(attempt).flatMap(({ endMs }) => (endMs <= nowMs ? [endMs] : []));
     const deadlineMs = Math.max(passedMs, attempt.startMs, ...releases) + slackMs + maxBatchMs;
     if (nowMs > deadlineMs)
-      throw new AssertionFailure(
-        `Commit wait too long: ${formatTxn(attempt.txn)} arrived at ${attempt.startMs} ms, and earliest had passed its timestamp, ${timestamp}, by ${passedMs + 1} ms. Expected a reply by ${deadlineMs} ms, got one at ${nowMs} ms`,
+      fail(
+        anomalies.waitTooLong.of(attempt.txn.transact.txn),
+        `${formatTxn(attempt.txn)} arrived at ${attempt.startMs} ms, and earliest had passed its timestamp, ${timestamp}, by ${passedMs + 1} ms. Expected a reply by ${deadlineMs} ms, got one at ${nowMs} ms`,
       );
   }
 }
@@ -156,12 +166,14 @@ export function checkSerialOrder(txns: readonly ClientTransaction[]): void {
       const candidates = before[key] === expected ? [previous] : sorted.slice(index + 1);
       const writer = candidates.find((other) => other?.transact.writes[key] === before[key]);
       if (writer)
-        throw new AssertionFailure(
-          `Read from the future (invariant 11): ${summary}, which ${formatTxn(writer)} wrote. Expected a timestamp above ${getTimestamp(writer)}, got ${timestamp}`,
+        fail(
+          anomalies.futureRead.of(txn.transact.txn, writer.transact.txn, key),
+          `${summary}, which ${formatTxn(writer)} wrote. Expected a timestamp above ${getTimestamp(writer)}, got ${timestamp}`,
         );
       const source = previous ? `which ${formatTxn(previous)} wrote at ${getTimestamp(previous)}` : "";
-      throw new AssertionFailure(
-        `Wrong previous value (invariant 12): at timestamp ${timestamp}, ${summary}. Expected ${formatValue(expected)}, ${source || "since no earlier transaction wrote that key"}`,
+      fail(
+        anomalies.wrongPreviousValue.of(txn.transact.txn, key),
+        `at timestamp ${timestamp}, ${summary}. Expected ${formatValue(expected)}, ${source || "since no earlier transaction wrote that key"}`,
       );
     }
   }

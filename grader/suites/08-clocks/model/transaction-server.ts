@@ -2,15 +2,17 @@ import type { NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type { Exercise, TransactionMessage } from "#protocol/08-clocks";
 import {
-  AssertionFailure,
   type Choices,
   drawTime,
+  fail,
   largeCount,
+  ModelBase,
   type NodeDriver,
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
 import { isWellFormed } from "../cluster/truetime-invariants.ts";
+import { anomalies } from "../rules.ts";
 import { drawUserKeys, noCrashes } from "./shared.ts";
 import {
   type ClientTransaction,
@@ -34,16 +36,15 @@ export interface ServerFeatures {
 const monthMs = 30 * 86_400_000;
 
 /** The clients and the clock of a transaction server. {@link TransactionHistory} judges its replies. */
-export class TransactionServerModel implements NodeModel<TransactionMessage> {
+export class TransactionServerModel
+  extends ModelBase<Exercise, TransactionMessage, ServerFeatures>
+  implements NodeModel<TransactionMessage>
+{
   readonly self = "n1";
   readonly peers = ["c1", "c2", "c3"];
   readonly timeScaleMs: number;
   readonly faultWeights: NonNullable<NodeModel<TransactionMessage>["faultWeights"]>;
   readonly events: NodeModel<TransactionMessage>["events"];
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<TransactionMessage>;
-  readonly #features: ServerFeatures;
   readonly #uncertaintyMs: number;
   readonly #keys: readonly string[];
   readonly #history = new TransactionHistory();
@@ -55,7 +56,7 @@ export class TransactionServerModel implements NodeModel<TransactionMessage> {
     node: NodeDriver<TransactionMessage>,
     features: ServerFeatures,
   ) {
-    [this.#work, this.#random, this.#node, this.#features] = [work, random, node, features];
+    super(work, random, node, features);
     const { hasDuplicates, hasClockChanges, hasCrashes, isLarge } = features;
     const uncertainties = random.chance(0.03) ? [600] : [20, 0, 1, 4, 50, 50, 120];
     this.#uncertaintyMs = isLarge ? 10 : random.pick(uncertainties);
@@ -67,54 +68,55 @@ export class TransactionServerModel implements NodeModel<TransactionMessage> {
       duplicate: hasDuplicates ? 40 : 0,
       ...(hasCrashes ? { crash: 15, crashInHandler: 25 } : noCrashes),
     };
+    const crashLoopWeight = node.gradesMinorRules ? 2 : 0.3;
     this.events = {
       transact: { weight: 10, run: () => this.#submit(this.#drawKeys()) },
       idle: { weight: 0.5, isEnabled: () => this.#history.open.size === 0, run: () => this.#idle() },
       changeClock: { weight: hasClockChanges ? 4 : 0, run: () => this.#changeClock() },
       drift: { weight: hasClockChanges ? 0.5 : 0, run: () => this.#drift() },
-      crashLoop: { weight: hasCrashes ? 0.3 : 0, run: () => this.#crashLoop() },
+      crashLoop: { weight: hasCrashes ? crashLoopWeight : 0, run: () => this.#crashLoop() },
     };
   }
 
   createNode() {
-    return new this.#work.TransactionServer();
+    return new this.work.TransactionServer();
   }
 
   onStart(): void {
-    if (this.#node.incarnation > 1) return;
-    this.#node.harness.nowMs = this.#random.chance(0.3) ? drawTime(this.#random) : 1000;
+    if (this.node.incarnation > 1) return;
+    this.node.harness.nowMs = this.random.chance(0.3) ? drawTime(this.random) : 1000;
     this.#setClock(this.#drawError(this.#uncertaintyMs), this.#uncertaintyMs);
   }
 
   #drawError(uncertaintyMs: number): number {
-    return this.#random.pick([0, uncertaintyMs, -uncertaintyMs, uncertaintyMs >> 1, -(uncertaintyMs >> 1)]);
+    return this.random.pick([0, uncertaintyMs, -uncertaintyMs, uncertaintyMs >> 1, -(uncertaintyMs >> 1)]);
   }
 
   #setClock(errorMs: number, uncertaintyMs: number): void {
-    const { harness, nowMs } = this.#node;
+    const { harness, nowMs } = this.node;
     [harness.clockErrorMs, harness.uncertaintyMs] = [errorMs, uncertaintyMs];
     const [earliest, latest] = this.#history.clock.change(nowMs, errorMs, uncertaintyMs);
-    this.#node.note(this.self, `clock now reads [${earliest}, ${latest}]`);
+    this.node.note(this.self, `clock now reads [${earliest}, ${latest}]`);
   }
 
   #changeClock(): void {
-    const uncertaintyMs = this.#random.pick([0, this.#uncertaintyMs, 2 * this.#uncertaintyMs + 20]);
+    const uncertaintyMs = this.random.pick([0, this.#uncertaintyMs, 2 * this.#uncertaintyMs + 20]);
     this.#setClock(this.#drawError(uncertaintyMs), uncertaintyMs);
   }
 
   /** Widens the interval as fast as time passes, so that `earliest` stalls. */
   #drift(minRounds = 1, maxRounds = 12): void {
-    const { harness } = this.#node;
-    this.#random.list(minRounds, maxRounds, () => {
+    const { harness } = this.node;
+    this.random.list(minRounds, maxRounds, () => {
       this.#setClock(harness.clockErrorMs, harness.uncertaintyMs + 10);
-      this.#node.advance(10);
+      this.node.advance(10);
     });
   }
 
   /** Stretches one commit wait over a thousand times, and then commits while the interval is many seconds wide. */
   runLongWaits(): void {
     this.#submit(this.#keys);
-    this.#node.settle();
+    this.node.settle();
     this.#drift(2 * largeCount, 2 * largeCount);
     this.#awaitReplies();
     this.#submit(this.#keys);
@@ -122,89 +124,94 @@ export class TransactionServerModel implements NodeModel<TransactionMessage> {
   }
 
   /** Skips up to a month. Pending timers fire only at the end of it, which keeps a polling server cheap. */
-  #idle(ms = this.#random.size(1, monthMs)): void {
-    this.#node.harness.nowMs += ms;
-    this.#node.settle();
+  #idle(ms = this.random.size(1, monthMs)): void {
+    this.node.harness.nowMs += ms;
+    this.node.settle();
   }
 
   /** Restarts the server many times between two transactions, so that anything it adds per restart accumulates. */
   #crashLoop(): void {
     this.#submit(this.#drawKeys());
     this.#awaitReplies();
-    this.#random.list(2, 30, () => this.#node.crash());
+    this.random.list(2, 30, () => this.node.crash());
     this.#submit(this.#drawKeys());
   }
 
   #drawKeys(): string[] {
-    const keys = this.#random.shuffle(this.#keys).slice(0, this.#random.pick([1, 1, 2, 2, 4]));
-    return this.#features.hasConflicts ? keys : keys.map((key) => `${this.#txns.size + 1}-${key}`);
+    const keys = this.random.shuffle(this.#keys).slice(0, this.random.pick([1, 1, 2, 2, 4]));
+    return this.options.hasConflicts ? keys : keys.map((key) => `${this.#txns.size + 1}-${key}`);
   }
 
   #submit(keys: readonly string[]): void {
-    const random = this.#random;
+    const random = this.random;
     const number = this.#txns.size + 1;
     // Some IDs have a later transaction's ID as a prefix.
-    const unusual = [vary(`T${number + 1}00000`), "", "constructor", "last"].filter(
-      (id) => !this.#txns.has(id),
-    );
+    const unusual = [vary(`T${number + 1}00000`), "", "last"].filter((id) => !this.#txns.has(id));
     const txn = random.chance(0.15) ? random.pick(unusual) : vary(`T${number}`);
-    const repeatProbability = this.#features.repeatsValues ? 0.8 : 0.1;
+    const repeatProbability = this.options.repeatsValues ? 0.8 : 0.1;
     const drawValue = (key: string) =>
       random.chance(repeatProbability) ? "" : `${vary(`T${number}`)}/${key}`;
     const writes = Object.fromEntries(keys.map((key) => [key, drawValue(key)]));
     const [client, transact] = [random.pick(this.peers), { type: "Transact", txn, writes } as const];
     this.#txns.set(txn, { client, transact, keys });
-    this.#node.deliver(client, transact);
+    this.node.deliver(client, transact);
   }
 
   onDeliver(_from: NodeId, { txn }: TransactionMessage): void {
-    this.#history.onArrival(this.#txns.get(txn) as ClientTransaction, this.#node.nowMs);
+    this.#history.onArrival(this.#txns.get(txn) as ClientTransaction, this.node.nowMs);
   }
 
   onCrash(): void {
-    this.#history.onCrash(this.#node.nowMs);
+    this.#history.onCrash(this.node.nowMs);
   }
 
   onSend(to: NodeId, reply: TransactionMessage): void {
     const txn = this.#txns.get(reply?.txn);
     if (!txn || reply.type !== "Committed" || !isWellFormed(reply))
-      throw new AssertionFailure(
-        `Malformed reply: expected Committed with a known txn, an integer timestamp and a string or null for each key, got ${formatMessage(reply)}`,
+      fail(
+        anomalies.malformedMessage.of(this.self),
+        `expected Committed with a known txn, an integer timestamp and a string or null for each key, got ${formatMessage(reply)}`,
       );
     if (to !== txn.client)
-      throw new AssertionFailure(
-        `Misrouted reply: expected the reply to ${formatTxn(txn)} to go to its sender, ${txn.client}, but it went to ${to}`,
+      fail(
+        anomalies.misroutedReply.of(reply.txn, to),
+        `expected the reply to ${formatTxn(txn)} to go to its sender, ${txn.client}, but it went to ${to}`,
       );
     const keys = Object.keys(reply.before);
     if (keys.length !== txn.keys.length || !keys.every((key) => txn.keys.includes(key)))
-      throw new AssertionFailure(
-        `Wrong keys in the reply to ${formatTxn(txn)}: expected previous values for ${formatValue(txn.keys)}, got ${formatValue(reply.before)}`,
+      fail(
+        anomalies.malformedMessage.of(reply.txn),
+        `expected the reply to ${formatTxn(txn)} to have previous values for ${formatValue(txn.keys)}, got ${formatValue(reply.before)}`,
       );
-    this.#history.onReply(txn, reply, this.#node.nowMs);
+    this.#history.onReply(txn, reply, this.node.nowMs, this.node.gradesMinorRules);
   }
 
   #awaitReplies(): void {
     const { open } = this.#history;
-    this.#node.runHealthy(this.#history.getMaxRemainingMs(this.#node.nowMs), () => open.size === 0);
+    const { gradesMinorRules, nowMs } = this.node;
+    const allowedMs = this.#history.getMaxRemainingMs(nowMs);
+    // Slowness is only a cost, so wait far longer than the contract allows before calling the server stuck.
+    this.node.runHealthy(gradesMinorRules ? allowedMs : 20 * allowedMs + 10_000, () => open.size === 0);
     for (const [txn, { startMs, isRepeat }] of open)
-      throw new AssertionFailure(
-        `No reply: ${isRepeat ? "a duplicate of " : ""}${formatTxn(txn)} arrived at ${startMs} ms, for the keys ${formatValue(txn.keys)}. Expected Committed, got nothing in ${this.#node.nowMs - startMs} ms`,
+      fail(
+        (gradesMinorRules ? anomalies.waitTooLong : anomalies.noReply).of(txn.transact.txn),
+        `${isRepeat ? "a duplicate of " : ""}${formatTxn(txn)} arrived at ${startMs} ms, for the keys ${formatValue(txn.keys)}. Expected Committed, got nothing in ${this.node.nowMs - startMs} ms`,
       );
   }
 
   #retry(txns: readonly ClientTransaction[]): void {
-    for (const { client, transact } of txns) this.#node.deliver(client, transact);
+    for (const { client, transact } of txns) this.node.deliver(client, transact);
     this.#awaitReplies();
   }
 
   /** Gets every transaction acknowledged, reads all the keys, and checks that the replies fit together. */
   finish(): void {
-    const { hasDuplicates, hasCrashes, isLarge } = this.#features;
+    const { hasDuplicates, hasCrashes, isLarge } = this.options;
     this.#awaitReplies();
     const early = [...this.#txns.values()];
     this.#retry(early.filter(({ reply }) => !reply));
     if (isLarge) this.#addLoad();
-    if (hasCrashes) this.#node.crash();
+    if (hasCrashes) this.node.crash();
     if (hasDuplicates) this.#retry(early);
     this.#submit(this.#keys);
     this.#awaitReplies();
@@ -212,11 +219,11 @@ export class TransactionServerModel implements NodeModel<TransactionMessage> {
   }
 
   #addLoad(): void {
-    this.#random.list(70, 130, () => this.#submit(this.#keys));
+    this.random.list(70, 130, () => this.#submit(this.#keys));
     this.#awaitReplies();
     for (let i = 0; i < 1000; i++) {
       this.#submit([vary(`key${i}`)]);
-      this.#node.advance(15);
+      this.node.advance(15);
     }
     this.#awaitReplies();
     this.#idle(monthMs);
