@@ -13,18 +13,17 @@ type OfficeContext = Context<TicketMessage, Timer>;
  * Every Sell gets exactly one SellReply, sent to `app` (from #lib/sim),
  * unless the office crashes first. It succeeds immediately if the office owns
  * a ticket, even during a partition. Otherwise it succeeds as soon as Gossip
- * brings a ticket for it, if not before, oldest Sell first, or fails
- * `deadlineMs` after it was received. The office sends RequestTickets to all
- * the other offices as soon as a Sell has to wait, and at least every `retryMs`
- * until none is waiting.
+ * brings a ticket for it, or fails `deadlineMs` after it was received. The
+ * office sends RequestTickets to all the other offices as soon as a Sell has to
+ * wait, and at least every `retryMs` until none is waiting.
  *
  * An office answers RequestTickets with Gossip. If the requester has run out
  * and this office hasn't, it first transfers at least one ticket; how many is
  * up to you. An office may ask repeatedly, because a reply was lost or because
  * it has sold out again.
  *
- * No ticket may be sold twice or lost, although messages may be lost,
- * duplicated or delayed. A sale or transfer must be durable before any message
+ * Safety: no ticket is sold twice or lost, although messages may be lost,
+ * duplicated or delayed. A sale or transfer is durable before any message
  * reveals it.
  *
  * You choose the format of `state` in RequestTickets and Gossip.

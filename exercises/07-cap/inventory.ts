@@ -23,7 +23,7 @@ type RegionContext = Context<Message, Timer>;
  * or delayed. Partitions can last any length of time, clocks can't be trusted,
  * and regions may pause, or crash between any two effects. Disks survive.
  *
- * Correctness:
+ * Safety:
  * - No overselling (invariant 12). The number of purchases answered Sold never
  *   exceeds the initial stock plus the units of all Restocks sent so far.
  * - Idempotence (13). A request takes effect at most once, however often it is
@@ -31,8 +31,9 @@ type RegionContext = Context<Message, Timer>;
  * - SoldOut is justified (14). Count the initial stock, and every Restock that
  *   any region had answered before the Buy was first sent. At least that many
  *   purchases, among those sent before the SoldOut, must end up Sold.
- * - Progress (15). A request may wait while there are faults. Once they end,
- *   every request, new or repeated, is answered within 5 seconds.
+ *
+ * Progress (15). A request may wait while there are faults. Once they end,
+ * every request, new or repeated, is answered within 5 seconds.
  *
  * Budgets (16), averaged over several runs of a sale without faults. About 60
  * purchases arrive per second, 80% of them at one region, which changes every

@@ -5,25 +5,24 @@ import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
 import { type CpFeatures, CpRegisterModel } from "./model/cp-register.ts";
 import { scenarios } from "./scenarios.ts";
 
-function checkRegister(features: CpFeatures, runs: number): void {
+function checkRegister(features: CpFeatures, runs: number, gradesMinorRules = false): void {
   checkNode<CpMessage>((random, node) => new CpRegisterModel(work, random, node, features), {
     runs,
     steps: 60,
+    gradesMinorRules,
   });
 }
 
 // # Requests
 
-test("a request needs a majority, is retransmitted, and ends by its deadline", () =>
-  checkRegister({}, 60));
+test("a request needs a majority, is retransmitted, and ends by its deadline", () => checkRegister({}, 60));
 
 test("a read writes back the newest value in its quorum, and a write supersedes it", () =>
   checkRegister({ otherCoordinators: true }, 150));
 
 // # Crashes
 
-test("versions and opIds are never reused after a crash", () =>
-  checkRegister({ crashes: true }, 50));
+test("versions and opIds are never reused after a crash", () => checkRegister({ crashes: true }, 50));
 
 test("a replica keeps the newest version that it has acknowledged, even through a crash", () =>
   checkRegister({ otherCoordinators: true, crashes: true }, 120));
@@ -41,3 +40,8 @@ test("the majority side stays available as the partition changes", () => {
 test("the register is linearizable under random faults", async () => {
   await fuzz(scenarios.cpFuzz, work, { minCompleted: 12 });
 });
+
+// # Costs and conventions
+
+test("a reply says no more and no less than the node knows, and ends the request's messages", () =>
+  checkRegister({ otherCoordinators: true }, 15, true));

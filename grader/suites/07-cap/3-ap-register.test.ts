@@ -26,11 +26,20 @@ test("replicas converge however long a partition has lasted", () =>
     steps: 4,
   }));
 
-test("whatever a node has revealed survives a crash", () =>
+test("an acknowledged update survives a crash", () =>
   checkModel((random, trace) => new ApRegisterModel(work, random, trace, "crashes"), {
     runs: 80,
     steps: 50,
   }));
+
+test("an update replaces exactly what its client lists, even if the node has crashed since the read", () => {
+  for (const replacedCounts of [[1, 2], [1], [2], []])
+    checkModel(
+      (random, trace) =>
+        new ApRegisterModel(work, random, trace, "none").addUpdateAcrossCrash(replacedCounts),
+      { runs: 2, steps: 0 },
+    );
+});
 
 // # In a cluster
 

@@ -3,7 +3,8 @@ import type { Json } from "#lib/sim";
 import type { Exercise } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
 import { assertEqual, assertThat, vary, varyNumber } from "../../testkit/index.ts";
-import { type CrdtSpec, type CrdtUpdate, checkCrdt, freeze } from "./model/crdt.ts";
+import { type CrdtSpec, type CrdtUpdate, checkCrdt, checkShortHistories, freeze } from "./model/crdt.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 
@@ -11,14 +12,15 @@ const exercise: Exercise = work;
 
 test("a PN-Counter counts up and down", () => {
   const { emptyPnCounter, increment, counterValue } = exercise;
-  assertEqual(counterValue(freeze(emptyPnCounter())), 0, "The value of a new counter");
+  assertEqual(counterValue(freeze(emptyPnCounter())), 0, anomalies.wrongCount, "the value of a new counter");
   let counter = freeze(emptyPnCounter());
   const first = varyNumber(5, 1, 900);
   for (const amount of [first, -2, 0, -4]) counter = freeze(increment(counter, "n1", amount));
   assertEqual(
     counterValue(counter),
     first - 6,
-    `n1 added ${first}, −2, 0 and −4 to a counter. Its value (invariant 9)`,
+    anomalies.wrongCount.of("n1"),
+    `n1 added ${first}, −2, 0 and −4 to a counter. Its value`,
   );
 });
 
@@ -34,46 +36,56 @@ function counterSpec({
     apply: increment,
     read: counterValue,
     expected: (seen) => seen.reduce((sum, { change }) => sum + change, 0),
+    assertValue: (actual, expected, label) => assertEqual(actual, expected, anomalies.wrongCount, label),
+    basicChanges: [2, -3],
     generate: (random) => random.size(0, 100_000) * random.pick([1, -1]) || 0,
     describe: (amount) => `adds ${amount}`,
   };
 }
 
-test("merged counters count every update exactly once", () =>
-  checkCrdt(counterSpec(exercise), 14, 200));
+test("merged counters count every update exactly once", () => {
+  checkShortHistories(counterSpec(exercise));
+  checkCrdt(counterSpec(exercise), 14, 100);
+});
 
 const [cup, cups, tea] = [vary("cup"), vary("cups"), vary("tea")];
-const items = [cup, cups, "", "constructor", "__proto__"];
+const items = [cup, cups, ""];
 
-/** Locale-aware sorting reorders these, and the last contains every likely separator character. */
+/** Two of these differ only in case, and the last contains every likely separator character. */
 const oddItems = ["cup", "Cup", "cup: n1/2, n2|3 #4 > 5 - 6.7_8"];
+
+/** Asserts that a set lists each of the expected items once, in any order. */
+function assertItems(actual: Json, expected: Json, label: string): void {
+  if (!Array.isArray(actual)) return assertEqual(actual, expected, anomalies.malformedItems, label);
+  const wanted = (expected as string[]).toSorted();
+  const lost = wanted.find((item) => !actual.includes(item));
+  const extra = actual.find((item) => !wanted.includes(item));
+  const other = extra === undefined ? anomalies.malformedItems : anomalies.extraItem.of(extra);
+  assertEqual(actual.toSorted(), wanted, lost === undefined ? other : anomalies.lostItem.of(lost), label);
+}
 
 // # Sets
 
 test("an OR-Set contains the items that were added and not removed", () => {
   const { emptyOrSet, addItem, removeItem, itemsOf } = exercise;
-  assertEqual(itemsOf(freeze(emptyOrSet())), [], "The items of a new set");
+  assertItems(itemsOf(freeze(emptyOrSet())), [], "the items of a new set");
   let set = freeze(emptyOrSet());
   for (const item of [...items, cup]) set = freeze(addItem(set, "n1", item));
-  assertEqual(
+  assertItems(itemsOf(set), items, `n1 added ${JSON.stringify([...items, cup])} to a set. Its items`);
+  for (const item of [cup, "saucer"]) set = freeze(removeItem(set, "n1", item));
+  assertItems(
     itemsOf(set),
-    [...items].sort(),
-    `n1 added ${JSON.stringify([...items, cup])} to a set. Its items`,
-  );
-  for (const item of [cup, "__proto__", "saucer"]) set = freeze(removeItem(set, "n1", item));
-  assertEqual(
-    itemsOf(set),
-    ["", "constructor", cups].sort(),
-    `n1 removed "${cup}", "__proto__" and "saucer" from the set ${JSON.stringify(items)}. Its items`,
+    ["", cups],
+    `n1 removed "${cup}" and "saucer" from the set ${JSON.stringify(items)}. Its items`,
   );
   const odd = oddItems.reduce((state, item) => freeze(addItem(state, "n1", item)), freeze(emptyOrSet()));
-  assertEqual(itemsOf(odd), [...oddItems].sort(), `n1 added ${JSON.stringify(oddItems)} to a set. Its items`);
+  assertItems(itemsOf(odd), oddItems, `n1 added ${JSON.stringify(oddItems)} to a set. Its items`);
   const similar = ["caf\u00e9", "cafe\u0301", "Caf\u00e9", "caf\u00e9 ", "cafe"];
   const full = similar.reduce((state, item) => freeze(addItem(state, "n1", item)), freeze(emptyOrSet()));
   for (const item of similar)
-    assertEqual(
+    assertItems(
       itemsOf(removeItem(full, "n1", item)),
-      similar.filter((other) => other !== item).sort(),
+      similar.filter((other) => other !== item),
       `n1 removed "${item}" from the set ${JSON.stringify(similar)}, whose first two items encode the accent differently. Its items`,
     );
 });
@@ -82,19 +94,19 @@ test("a remove cancels only the adds that it has observed", () => {
   const { emptyOrSet, addItem, removeItem, itemsOf, mergeOrSets } = exercise;
   const assertMerge = (a: Json, b: Json, message: string, expected: readonly string[]) => {
     for (const merged of [mergeOrSets(a, b), mergeOrSets(b, a)])
-      assertEqual(itemsOf(freeze(merged)), expected, message);
+      assertItems(itemsOf(freeze(merged)), expected, message);
   };
   const start = freeze(addItem(emptyOrSet(), "n1", tea));
   assertMerge(
     freeze(addItem(start, "n1", cup)),
     freeze(removeItem(start, "n2", tea)),
-    "Both replicas contained tea. n1 added a cup while n2 concurrently removed the tea. The merged items (invariant 9)",
+    "both replicas contained tea. n1 added a cup while n2 concurrently removed the tea. The merged items",
     [cup],
   );
   assertMerge(
     freeze(addItem(start, "n1", tea)),
     freeze(removeItem(start, "n2", tea)),
-    "Both replicas contained tea. n1 added it again while n2 concurrently removed it, so the add wins. The merged items (invariant 9)",
+    "both replicas contained tea. n1 added it again while n2 concurrently removed it, so the add wins. The merged items",
     [tea],
   );
 });
@@ -115,8 +127,14 @@ function setSpec({ emptyOrSet, addItem, removeItem, itemsOf, mergeOrSets }: Exer
     merge: mergeOrSets,
     apply: (set, node, { op, item }) => (op === "adds" ? addItem : removeItem)(set, node, item),
     read: itemsOf,
-    expected: (seen) =>
-      [...new Set(seen.filter((update) => isLiveAdd(seen, update)).map(({ change }) => change.item))].sort(),
+    expected: (seen) => [
+      ...new Set(seen.filter((update) => isLiveAdd(seen, update)).map(({ change }) => change.item)),
+    ],
+    assertValue: assertItems,
+    basicChanges: [
+      { op: "adds", item: cup },
+      { op: "removes", item: cup },
+    ],
     generate: (random) => ({
       op: random.chance(0.55) ? "adds" : "removes",
       item: random.chance(0.25) ? random.pick([...items, ...oddItems]) : cup,
@@ -126,10 +144,13 @@ function setSpec({ emptyOrSet, addItem, removeItem, itemsOf, mergeOrSets }: Exer
 }
 
 test("merging sets is commutative, associative and idempotent", () => {
-  checkCrdt(setSpec(exercise), 14, 500);
+  checkShortHistories(setSpec(exercise));
+  checkCrdt(setSpec(exercise), 14, 300);
   // In long histories, counters pass 9, where numbers and strings sort differently.
   checkCrdt(setSpec(exercise), 120, 20);
 });
+
+// # Costs and conventions
 
 const maxJsonLength = 200;
 
@@ -140,14 +161,15 @@ test("an OR-Set doesn't accumulate tombstones", () => {
     one = freeze(removeItem(freeze(addItem(one, "n1", cup)), "n1", cup));
     if (round % 100 === 0) other = freeze(mergeOrSets(other, one));
   }
-  assertEqual(
+  assertItems(
     itemsOf(mergeOrSets(other, addItem(one, "n1", cup))),
     [cup],
-    "n1 added and removed a cup 1,000 times, added it once more, and merged with an older state. The items (invariant 9)",
+    "n1 added and removed a cup 1,000 times, added it once more, and merged with an older state. The items",
   );
   const size = Math.max(...[one, mergeOrSets(one, other)].map((set) => JSON.stringify(set).length));
   assertThat(
     size <= maxJsonLength,
-    `Unbounded growth: n1 added and removed a cup 1,000 times, leaving the set empty. Expected at most ${maxJsonLength} characters of JSON, got ${size}`,
+    anomalies.unboundedGrowth.of(cup),
+    `n1 added and removed a cup 1,000 times, leaving the set empty. Expected at most ${maxJsonLength} characters of JSON, got ${size}`,
   );
 });

@@ -2,13 +2,14 @@ import { test } from "vitest";
 import { pluralize } from "#lib/trace";
 import type { Deployment, Exercise, Latency, RoundTrips } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
-import { assertEqual, assertThat, type Choices, checkProperty } from "../../testkit/index.ts";
+import { assertEqual, type Choices, checkProperty } from "../../testkit/index.ts";
 import { buildRoundTrips, measureLatency, regions } from "./cluster/regions.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 
 function describeDeployment(deployment: Deployment): string {
-  const replicas = `Replicas in ${deployment.replicas.join(", ")}`;
+  const replicas = `replicas in ${deployment.replicas.join(", ")}`;
   if (deployment.kind === "quorum") return `${replicas}; w = ${deployment.w}, r = ${deployment.r}`;
   const reads = deployment.readsNearest ? "the nearest replica" : "the leader";
   return `${replicas}; leader in ${deployment.leader} with ${pluralize(deployment.syncFollowers, "synchronous follower")}; reads go to ${reads}`;
@@ -37,7 +38,8 @@ function assertLatency(
   assertEqual(
     work.latencyOf(deployment, roundTrips, from)[field],
     expected,
-    `${describeDeployment(deployment)}${describeRoundTrips(deployment, roundTrips, from)}. ${field} for a client in ${from} (invariant 10)`,
+    anomalies.wrongLatency.of(from),
+    `${describeDeployment(deployment)}${describeRoundTrips(deployment, roundTrips, from)}. ${field} for a client in ${from}`,
   );
 }
 
@@ -116,9 +118,11 @@ test("the best leader minimizes total write latency", () =>
       });
       const actual = exercise.bestLeader(replicas, roundTrips, syncFollowers, Object.fromEntries(writes));
       const expected = replicas[totals.indexOf(Math.min(...totals))];
-      assertThat(
-        actual === expected,
-        `The leader has ${pluralize(syncFollowers, "synchronous follower")}, and the writes are ${writes.map(([from, count]) => `${count} from ${from}`).join(", ") || "none"}. Their total latency is ${replicas.map((leader, i) => `${totals[i]} ms if ${leader} leads`).join(", ")}, and ties go to the first. Expected ${expected}, got ${actual} (invariant 10)`,
+      assertEqual(
+        actual,
+        expected,
+        anomalies.wrongLeader,
+        `the leader has ${pluralize(syncFollowers, "synchronous follower")}, and the writes are ${writes.map(([from, count]) => `${count} from ${from}`).join(", ") || "none"}. Their total latency is ${replicas.map((leader, i) => `${totals[i]} ms if ${leader} leads`).join(", ")}, and ties go to the first. The best leader`,
       );
     },
     { runs: 100 },

@@ -4,6 +4,7 @@ import type { TicketConfig } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
 import { assertEqual, assertThat, fuzz, runScenario, varyNumber } from "../../testkit/index.ts";
 import { type Customer, checkTicketOffices, TicketOffices } from "./model/ticket-offices.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 const retryMs = 20 * varyNumber(4, 4, 12);
@@ -18,8 +19,12 @@ function run(offices: TicketOffices, ms: number, reachable: readonly NodeId[]): 
   offices.run(ms, ({ to }) => reachable.includes(to));
 }
 
-function assertSold({ ok }: Customer, setup: string): void {
-  assertThat(ok === true, `${setup}. Expected a sale, got ${ok === undefined ? "no reply" : "a rejection"}`);
+function assertSold({ ok, office, id }: Customer, setup: string): void {
+  assertThat(
+    ok === true,
+    anomalies.missedSale.of(office, id),
+    `${setup}. Expected a sale, got ${ok === undefined ? "no reply" : "a rejection"}`,
+  );
 }
 
 // # Sales and transfers
@@ -29,6 +34,7 @@ test("an office sells its own tickets immediately, even when isolated", () => {
   assertEqual(
     ["n1", "n2", "n1"].map((office) => offices.sell(office).ok ?? "no reply"),
     [true, true, true],
+    anomalies.missedSale.of("n1", "n2"),
     "n1 has two tickets and n2 has one, and both are isolated. The immediate results of Sells at n1, n2 and n1",
   );
   for (const office of ["n1", "n11"]) offices.sell(office);
@@ -57,7 +63,8 @@ test("a transfer serves every waiting customer that it can", () => {
   offices.sell("n2");
   assertThat(
     before >= customers.length || offices.soldCount === before,
-    `Three customers were waiting at n2 when a transfer arrived, and it served ${before}. Expected it to have no tickets left, but it sold another as soon as a fourth customer arrived`,
+    anomalies.unservedCustomer.of("n2"),
+    `three customers were waiting at n2 when a transfer arrived, and it served ${before}. Expected it to have no tickets left, but it sold another as soon as a fourth customer arrived`,
   );
 });
 

@@ -5,7 +5,7 @@ import type { Exercise } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
 import {
   AssertionFailure,
-  assertWithinBudget,
+  assertThat,
   type Choices,
   checkProperty,
   checkTradeoff,
@@ -20,16 +20,11 @@ import {
   observeScenario,
 } from "./cluster/inventory-costs.ts";
 import { defineScenario, idleTimes, recoveredMs } from "./cluster/inventory-scenarios.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
 function throwIfFailed({ failure }: RunResult, replay?: string): void {
-  if (!failure) return;
-  const error = new AssertionFailure(failure.message, {
-    invariant: failure.invariant,
-    ...(replay && { replay }),
-  });
-  if (failure.error instanceof Error && failure.error.stack) error.stack = failure.error.stack;
-  throw error;
+  if (failure) throw AssertionFailure.fromRun(failure, replay);
 }
 
 /** Runs generated requests on a healthy network. Half of the runs have reboots in between. */
@@ -112,9 +107,13 @@ function measureCosts(scenario: Scenario<Exercise>, runs: number, fromMs: number
 }
 
 function assertRecovers(axis: "x" | "y"): void {
-  const budget = inventoryTradeoff[axis];
-  const costs = measureCosts(scenarios.recoveringSale, 3, recoveredMs);
-  assertWithinBudget({ ...budget, label: `${budget.label}, after faults` }, costs[axis]);
+  const { label, unit, budget } = inventoryTradeoff[axis];
+  const cost = Number(measureCosts(scenarios.recoveringSale, 3, recoveredMs)[axis].toFixed(2));
+  assertThat(
+    cost <= budget,
+    anomalies.slowRecovery,
+    `${label}, after faults: expected at most ${budget}${unit}, got ${cost}${unit}`,
+  );
 }
 
 // # Correctness
@@ -152,8 +151,7 @@ test("purchases rarely wait, and regions send few messages", () =>
 
 test("purchases stop waiting soon after a crash and a partition", () => assertRecovers("y"));
 
-test("traffic returns to normal soon after a crash and a partition", () =>
-  assertRecovers("x"));
+test("traffic returns to normal soon after a crash and a partition", () => assertRecovers("x"));
 
 test("idle regions are quiet, even when little stock is left", () => {
   for (let seed = 1; seed <= 8; seed++) {
@@ -164,7 +162,7 @@ test("idle regions are quiet, even when little stock is left", () => {
       if (countedMs >= 0 && countedMs < idleTimes.countMs) messages += countMessages(event);
     });
     runScenario(observed, work, { seed });
-    const budget = { label: "messages per second while idle", unit: "", budget: 15 };
-    assertWithinBudget(budget, (1_000 * messages) / idleTimes.countMs);
+    const rate = (1_000 * messages) / idleTimes.countMs;
+    assertThat(rate <= 15, anomalies.idleTraffic, `expected at most 15 messages per second, got ${rate}`);
   }
 });

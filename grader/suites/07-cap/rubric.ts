@@ -1,9 +1,10 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "07-cap",
   title: "CAP and CRDTs",
-  safetyInvariants: [1, 3, 5, 6, 7, 8, 9, 11, 12, 13],
+  rules,
   parts: [
     {
       part: "07.1",
@@ -51,7 +52,7 @@ export default rubric({
           "Load the state from disk, defaulting to no siblings and an empty version vector.",
           "On Update, increment this node's entry in `versionVector`, remove the replaced siblings, and add the new one.",
           "Write the state under a single key, and sync before replying.",
-          "On Gossip, call `mergeSiblings`, write the result, and sync that too.",
+          "On Gossip, call `mergeSiblings`, write the result, and sync it, so that a client never reads a dot that a crash could make you forget.",
           "Set the timer in `onStart`. Whenever it fires, set it again and send your state to your peers.",
         ),
       ],
@@ -113,6 +114,7 @@ export default rubric({
       points: 25,
       stretch: true,
       file: "inventory.ts",
+      teaches: ["budgets"],
       hints: [
         "A region sells 50 units a second, and a round trip takes 80 ms. How many units must it still have when it asks for more? And when it has none, what must it hear, and from whom, before it can say SoldOut?",
         "Use escrow, but prefetch: ask for a batch that matches your recent demand before you run out, either from your peers or from a home region. Treat SoldOut as a read of the whole stock, which needs replies that are newer than the purchase. See “Escrow”.",

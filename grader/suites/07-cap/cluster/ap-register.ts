@@ -2,6 +2,7 @@ import { History } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, RegisterConfig } from "#protocol/07-cap";
+import { anomalies } from "../rules.ts";
 import { type Action, type ActionHistory, ApClient, type ApClientPlan } from "./ap-client.ts";
 import { WriteHistory } from "./write-history.ts";
 
@@ -52,22 +53,25 @@ export function createApCluster(
     history: history as never,
     invariants: [
       {
-        name: "no acknowledged write is lost (invariant 5)",
+        anomaly: anomalies.lostWrite,
         onEnd: () => (hasConverged() ? writes.findLostWrite(clients[0]?.finalSiblings ?? []) : undefined),
       },
       {
-        name: "a replaced value is never resurrected (invariant 6)",
+        anomaly: anomalies.resurrection,
         onEnd: () => (hasConverged() ? writes.findResurrection(clients[0]?.finalSiblings ?? []) : undefined),
       },
     ],
-    eventually: {
-      "replicas converge once the network heals (invariant 7)": () => {
-        if (clients.some((client) => !client.isDone)) return "A client hasn't finished its operations.";
-        if (hasConverged()) return true;
-        const states = clients.map((client, i) => `${config.nodes[i]} has ${formatSiblings(client)}`);
-        return `${states.join("; ")}.`;
+    eventually: [
+      {
+        anomaly: anomalies.noConvergence,
+        check: () => {
+          if (clients.some((client) => !client.isDone)) return "a client hasn't finished its operations.";
+          if (hasConverged()) return true;
+          const states = clients.map((client, i) => `${config.nodes[i]} has ${formatSiblings(client)}`);
+          return `${states.join("; ")}.`;
+        },
       },
-    },
+    ],
     completed: () => history.count("ok"),
   };
 }

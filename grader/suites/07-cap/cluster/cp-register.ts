@@ -3,6 +3,7 @@ import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Json, NodeId, Simulation } from "#lib/sim";
 import type { Exercise, RegisterConfig, Reply } from "#protocol/07-cap";
+import { anomalies } from "../rules.ts";
 
 export const timeouts = { retryMs: 100, deadlineMs: 400 };
 
@@ -44,9 +45,7 @@ function createClient(
 }
 
 function linearizabilityInvariant(history: RegisterHistory) {
-  return historyInvariant("the register is linearizable (invariant 1)", () =>
-    linearizable(history.operations, register),
-  );
+  return historyInvariant(anomalies.nonlinearizable, () => linearizable(history.operations, register));
 }
 
 export interface CpPlan {
@@ -71,18 +70,22 @@ export function createCpCluster(setting: ScenarioContext, plan: CpPlan): Cluster
     applications: Object.fromEntries(clients) as never,
     history: history as never,
     invariants: [linearizabilityInvariant(history)],
-    eventually: {
-      "requests succeed once the faults stop (invariant 4)": () => {
-        const failed = history.operations.find(
-          (op) => op.invokedMs >= healedMs && !isOkOrPending(op.outcome),
-        );
-        if (failed)
-          return `${failed.process}'s ${failed.input.type} began at ${failed.invokedMs} ms, after the faults had stopped. Expected ok, got ${failed.outcome}.`;
-        return (
-          [...clients.values()].every((client) => client.isDone) || "A client hasn't finished its operations."
-        );
+    eventually: [
+      {
+        anomaly: anomalies.stalledRequest,
+        check: () => {
+          const failed = history.operations.find(
+            (op) => op.invokedMs >= healedMs && !isOkOrPending(op.outcome),
+          );
+          if (failed)
+            return `${failed.process}'s ${failed.input.type} began at ${failed.invokedMs} ms, after the faults had stopped. Expected ok, got ${failed.outcome}.`;
+          return (
+            [...clients.values()].every((client) => client.isDone) ||
+            "a client hasn't finished its operations."
+          );
+        },
       },
-    },
+    ],
     completed: () => history.count("ok"),
   };
 }
@@ -116,14 +119,15 @@ export function createPartitionedCluster(
     invariants: [
       ...(cluster.invariants ?? []),
       {
-        name: "requests succeed on the majority side, and only there (invariant 4)",
+        anomaly: anomalies.stalledRequest,
         onEnd() {
           for (const { process, input, outcome, invokedMs, returnedMs } of history.operations) {
             const [before, after] = [groupAt(invokedMs, process), groupAt(returnedMs ?? invokedMs, process)];
             if (before !== after) continue; // The partition changed during the request.
             const isMajority = before.length > 2;
-            const text = `At ${invokedMs} ms, ${process} could reach ${before.length - 1} of its 4 peers. Expected its ${input.type} to ${isMajority ? "succeed" : "time out"}, got ${outcome}.`;
-            if (isMajority !== (outcome === "ok")) return text;
+            const text = `at ${invokedMs} ms, ${process} could reach ${before.length - 1} of its 4 peers. Expected its ${input.type} to ${isMajority ? "succeed" : "time out"}, got ${outcome}.`;
+            const anomaly = isMajority ? anomalies.stalledRequest : anomalies.noQuorum;
+            if (isMajority !== (outcome === "ok")) return { anomaly: anomaly.of(process), text };
           }
           return undefined;
         },

@@ -1,6 +1,7 @@
 import type { RunResult, Scenario } from "#lib/nemesis";
 import { app, type SimEvent } from "#lib/sim";
 import type { Exercise, InventoryRequest } from "#protocol/07-cap";
+import { anomalies } from "../rules.ts";
 
 /** The budgets of 07.7, and the costs of its reference designs. */
 export const inventoryTradeoff = {
@@ -31,7 +32,7 @@ export function observeScenario(
     ...scenario,
     build(setting) {
       const cluster = scenario.build(setting);
-      const observer = { name: "observer", onEvent: (event: SimEvent) => void observe(event) };
+      const observer = { anomaly: anomalies.noAnswer, onEvent: (event: SimEvent) => void observe(event) };
       return { ...cluster, invariants: [observer, ...(cluster.invariants ?? [])] };
     },
   };

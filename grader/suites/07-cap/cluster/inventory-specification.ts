@@ -1,12 +1,8 @@
-import { app, type NodeId, type SimEvent } from "#lib/sim";
+import { app, type NodeId, type SimEvent, type Violation } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { InventoryAnswer, InventoryRequest } from "#protocol/07-cap";
-
-const rules = {
-  overselling: "the stock is never oversold (invariant 12)",
-  idempotence: "every request has one answer (invariant 13)",
-  soldOut: "SoldOut is justified (invariant 14)",
-};
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { anomalies } from "../rules.ts";
 
 interface Entry {
   readonly request: InventoryRequest;
@@ -25,11 +21,9 @@ interface Refusal {
   possibleSales: number;
 }
 
-type Problem = { readonly invariant: string; readonly text: string; readonly about: readonly string[] };
-
 /** The safety rules of 07.7. They depend only on the messages between each region and its application. */
 export class InventorySpecification {
-  readonly name = rules.idempotence;
+  readonly anomaly = anomalies.changedAnswer;
   /** The initial stock plus every restock that has been sent. */
   suppliedUnits: number;
   /** The purchases that have been sent and not refused. */
@@ -43,7 +37,7 @@ export class InventorySpecification {
     this.suppliedUnits = this.#knownUnits = initialUnits;
   }
 
-  onEvent({ effects, inApp, node }: SimEvent): Problem | undefined {
+  onEvent({ effects, inApp, node }: SimEvent): Violation | undefined {
     for (const effect of effects) {
       if (effect.effect !== "send") continue;
       if (inApp) this.#onRequest(node, effect.message as InventoryRequest);
@@ -61,35 +55,39 @@ export class InventorySpecification {
     else this.possibleSales++;
   }
 
-  #onAnswer(region: NodeId, message: unknown): Problem | undefined {
+  #onAnswer(region: NodeId, message: unknown): Violation | undefined {
     const { type, id = "" } = (message ?? {}) as Partial<InventoryAnswer>;
     const entry = this.#entriesById.get(id);
-    const fail = (invariant: string, text: string) => ({ invariant, text, about: [String(id)] });
+    const report = (anomaly: DeclaredAnomaly, text: string) => ({
+      anomaly: anomaly.of(region, id),
+      text,
+      about: [String(id)],
+    });
     if (entry?.region !== region) {
       const text = `${region} sent ${JSON.stringify(message)} to its application, which made no request with that ID.`;
-      return fail("a region answers its own requests", text);
+      return report(anomalies.strayReply, text);
     }
     const { request, answer } = entry;
     const allowed = request.type === "Buy" ? ["Sold", "SoldOut"] : ["Restocked"];
     if (type === undefined || !allowed.includes(type)) {
       const text = `${region} answered ${request.type} ${id}. Expected ${allowed.join(" or ")}, got ${type}.`;
-      return fail("a region answers its own requests", text);
+      return report(anomalies.malformedMessage, text);
     }
     if (answer === type) return undefined;
     if (answer) {
-      const text = `Changed answer: ${region} answered ${id} again. Expected ${answer}, as before, got ${type}.`;
-      return fail(rules.idempotence, text);
+      const text = `${region} answered ${id} again. Expected ${answer}, as before, got ${type}.`;
+      return report(anomalies.changedAnswer, text);
     }
     entry.answer = type;
     if (request.type === "Restock") this.#knownUnits += request.quantity;
     if (type === "SoldOut") return this.#onRefusal(entry);
     if (type !== "Sold" || ++this.#soldCount <= this.suppliedUnits) return undefined;
-    const text = `Oversold: ${region} answered ${id} with Sold, but the whole supply was gone. Expected at most ${pluralize(this.suppliedUnits, "sale")}, got ${pluralize(this.#soldCount, "sale")}.`;
-    return { ...fail(rules.overselling, text), about: [] };
+    const text = `${region} answered ${id} with Sold, but the whole supply was gone. Expected at most ${pluralize(this.suppliedUnits, "sale")}, got ${pluralize(this.#soldCount, "sale")}.`;
+    return { ...report(anomalies.oversoldStock, text), about: [] };
   }
 
   /** An earlier SoldOut may have relied on this purchase to take a unit, so all open ones are checked again. */
-  #onRefusal(refused: Entry): Problem | undefined {
+  #onRefusal(refused: Entry): Violation | undefined {
     const possibleSales = this.possibleSales--;
     this.#refusals.push({ entry: refused, requestCount: this.#entriesById.size, possibleSales });
     for (const refusal of this.#refusals) {
@@ -97,8 +95,8 @@ export class InventorySpecification {
       const { region, request, knownUnits } = refusal.entry;
       if (refusal.possibleSales >= knownUnits) continue;
       return {
-        invariant: rules.soldOut,
-        text: `Unjustified SoldOut: ${region} refused ${request.id}, but ${pluralize(knownUnits, "unit")} had been stocked before that purchase began, and at most ${refusal.possibleSales} had been sold. Expected Sold, got SoldOut.`,
+        anomaly: anomalies.unjustifiedSoldOut.of(region, request.id),
+        text: `${region} refused ${request.id}, but ${pluralize(knownUnits, "unit")} had been stocked before that purchase began, and at most ${refusal.possibleSales} had been sold. Expected Sold, got SoldOut.`,
         about: [],
       };
     }

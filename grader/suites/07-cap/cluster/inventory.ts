@@ -2,6 +2,7 @@ import { History, type Operation } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Application, Context, NodeId, SimEvent, Simulation } from "#lib/sim";
 import type { Exercise, InventoryAnswer, InventoryConfig, InventoryRequest } from "#protocol/07-cap";
+import { anomalies } from "../rules.ts";
 import { InventorySpecification } from "./inventory-specification.ts";
 
 export const inventoryRegions = ["eu", "us", "asia"] as const;
@@ -126,8 +127,6 @@ class Storefront implements Application<InventoryRequest | InventoryAnswer, Stor
   }
 }
 
-const progressRule = "every request is answered once the faults end (invariant 15)";
-
 /** Builds three regions with their applications, and checks the specification of 07.7. */
 export function createInventoryCluster(setting: ScenarioContext, plan: InventoryPlan): Cluster<Exercise> {
   const config: InventoryConfig = { regions: inventoryRegions, stock: plan.stock };
@@ -139,18 +138,24 @@ export function createInventoryCluster(setting: ScenarioContext, plan: Inventory
     const [oldest] = sale.open.values();
     if (!oldest || ms <= oldest.invokedMs + progressMs) return undefined;
     const { process, input, invokedMs } = oldest;
-    return `No answer: ${process} was sent ${input.type} ${input.id} at ${invokedMs} ms, and there have been no faults since ${plan.healedMs} ms. Expected an answer within 5 seconds, got none.`;
+    return {
+      anomaly: anomalies.noAnswer.of(process, input.id),
+      text: `${process} was sent ${input.type} ${input.id} at ${invokedMs} ms, and there have been no faults since ${plan.healedMs} ms. Expected an answer within 5 seconds, got none.`,
+    };
   };
   return {
     nodes: Object.fromEntries(inventoryRegions.map((id) => [id, (work) => new work.InventoryRegion(config)])),
     applications: Object.fromEntries(storefronts) as never,
     history: sale.history as never,
-    invariants: [specification, { name: progressRule, onEvent: findOverdue }],
-    eventually: {
-      [progressRule]: () =>
-        (sale.open.size === 0 && storefronts.every(([, { isDone }]) => isDone)) ||
-        "The run ended before every request was answered.",
-    },
+    invariants: [specification, { anomaly: anomalies.noAnswer, onEvent: findOverdue }],
+    eventually: [
+      {
+        anomaly: anomalies.noAnswer,
+        check: () =>
+          (sale.open.size === 0 && storefronts.every(([, { isDone }]) => isDone)) ||
+          "the run ended before every request was answered.",
+      },
+    ],
     script(sim, event) {
       if (event.index === 0) plan.schedule?.(sim);
       if (event.kind !== "crash" || sale.firstCrashed || !plan.hasRushAfterCrash) return;

@@ -2,6 +2,7 @@ import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, SellReply, TicketConfig } from "#protocol/07-cap";
+import { anomalies } from "../rules.ts";
 
 const timeouts = { retryMs: 80, deadlineMs: 300 };
 
@@ -45,22 +46,25 @@ export function createTicketCluster(setting: ScenarioContext, plan: TicketPlan):
     history: history as never,
     invariants: [
       {
-        name: "no ticket is sold twice (invariant 11)",
+        anomaly: anomalies.oversoldTickets,
         onEvent: () =>
           soldCount() > ticketCount
-            ? `Oversold: expected at most ${ticketCount} sales, got ${soldCount()}.`
+            ? `expected at most ${ticketCount} sales, got ${soldCount()}.`
             : undefined,
       },
     ],
-    eventually: {
-      "all tickets are eventually sold (invariant 11)": () => {
-        if (clients.some((client) => !client.isDone)) return "A customer is still waiting.";
-        // If an office crashed during a sale, the ticket may or may not have been sold.
-        const unknown = history.count("info");
-        if (wasShrunk() || soldCount() + unknown >= ticketCount) return true;
-        return `Demand exceeded supply, but tickets went unsold. Expected ${ticketCount} sales, got ${soldCount()}${unknown > 0 ? `, plus ${unknown} with an unknown outcome` : ""}.`;
+    eventually: [
+      {
+        anomaly: anomalies.missedSale,
+        check: () => {
+          if (clients.some((client) => !client.isDone)) return "a customer is still waiting.";
+          // If an office crashed during a sale, the ticket may or may not have been sold.
+          const unknown = history.count("info");
+          if (wasShrunk() || soldCount() + unknown >= ticketCount) return true;
+          return `demand exceeded supply, but tickets went unsold. Expected ${ticketCount} sales, got ${soldCount()}${unknown > 0 ? `, plus ${unknown} with an unknown outcome` : ""}.`;
+        },
       },
-    },
+    ],
     completed: () => soldCount(),
   };
 }

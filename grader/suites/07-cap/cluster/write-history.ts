@@ -1,5 +1,6 @@
-import type { Json, NodeId } from "#lib/sim";
+import type { Json, NodeId, Violation } from "#lib/sim";
 import type { Sibling, Update } from "#protocol/07-cap";
+import { anomalies } from "../rules.ts";
 
 interface Entry {
   readonly update: Update;
@@ -26,7 +27,7 @@ export class WriteHistory {
   }
 
   /** Describes an acknowledged value that is missing although no client replaced it, if there is one. */
-  findLostWrite(values: readonly Sibling[]): string | undefined {
+  findLostWrite(values: readonly Sibling[]): Violation | undefined {
     const entry = this.#entries.find(
       ({ update, isAcknowledged }) =>
         isAcknowledged &&
@@ -35,17 +36,23 @@ export class WriteHistory {
     );
     if (!entry) return undefined;
     const survivors = values.map(({ value }) => JSON.stringify(value)).join(" and ") || "no value";
-    return `Lost write: ${entry.node} acknowledged ${JSON.stringify(entry.update.value)} and no client replaced it, but the replicas converged on ${survivors}.`;
+    return {
+      anomaly: anomalies.lostWrite.of(entry.node, String(entry.update.value)),
+      text: `${entry.node} acknowledged ${JSON.stringify(entry.update.value)} and no client replaced it, but the replicas converged on ${survivors}.`,
+    };
   }
 
   /** Describes a value that is present although an acknowledged update replaced it, if there is one. */
-  findResurrection(values: readonly Sibling[]): string | undefined {
+  findResurrection(values: readonly Sibling[]): Violation | undefined {
     for (const { value } of values) {
       const entry = this.#entries.find(
         ({ replaced, isAcknowledged }) => isAcknowledged && replaced.includes(value),
       );
       if (entry)
-        return `Resurrection: ${entry.node} acknowledged replacing ${JSON.stringify(value)} with ${JSON.stringify(entry.update.value)}, but the final siblings include ${JSON.stringify(value)}.`;
+        return {
+          anomaly: anomalies.resurrection.of(entry.node, String(value)),
+          text: `${entry.node} acknowledged replacing ${JSON.stringify(value)} with ${JSON.stringify(entry.update.value)}, but the final siblings include ${JSON.stringify(value)}.`,
+        };
     }
     return undefined;
   }

@@ -1,7 +1,8 @@
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import { isNewer, type Read, type Reply, type Version, type Versioned, type Write } from "#protocol/07-cap";
-import { AssertionFailure } from "../../../testkit/index.ts";
+import { fail, maxBatchMs } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 
 /** A request from n1's application. */
 export interface Operation {
@@ -13,6 +14,10 @@ export interface Operation {
   readonly reports: Map<NodeId, Version | undefined>;
   /** The version that n1 chose for a Write. */
   version?: Version;
+  /** Whether n1 has sent a new opId since the request arrived. */
+  hasNewOpId?: boolean;
+  /** The opId of an ended request, if n1 has sent one since this request arrived. */
+  endedOpId?: string;
   state: "pending" | "failed" | "finished" | "lost in a crash";
 }
 
@@ -22,10 +27,6 @@ export function formatVersion(version: Version | undefined): string {
 
 export function describe({ request }: Operation): string {
   return request.type === "Read" ? `read ${request.id}` : `write of ${formatValue(request.value)}`;
-}
-
-export function fail(message: string): never {
-  throw new AssertionFailure(message);
 }
 
 function isAtLeast(version: Version | undefined, other: Version | undefined): boolean {
@@ -60,14 +61,30 @@ export class AbdRules {
     return this.operations.filter(({ state }) => state === "pending");
   }
 
-  checkOpId(opId: string): void {
-    const owners = this.#opIds.get(opId) ?? this.pending;
-    this.#opIds.set(opId, owners);
-    if (owners.some(({ state }) => state === "pending")) return;
-    const isReuse = owners.some(({ state }) => state === "lost in a crash");
-    fail(
-      `n1 sent a ReplicaRead with opId ${formatValue(opId)}, whose request ${isReuse ? "was before a crash" : "has ended"}. A delayed reply to it could count toward a newer one (invariant ${isReuse ? 1 : 2})`,
-    );
+  /** Records a query's opId, and returns whether its request has ended. */
+  onQuery(opId: string): boolean {
+    const { pending } = this;
+    if (!this.#opIds.has(opId)) {
+      this.#opIds.set(opId, pending);
+      for (const operation of pending) operation.hasNewOpId = true;
+    }
+    const owners = this.#opIds.get(opId) ?? [];
+    if (owners.some(({ state }) => state === "pending")) return false;
+    for (const operation of pending) operation.endedOpId = opId;
+    return true;
+  }
+
+  /** An ended request's opId is only a late retransmission, unless it is all that a new request was sent with. */
+  checkOpIds(nowMs: number): void {
+    for (const operation of this.pending) {
+      const { hasNewOpId, endedOpId, startMs } = operation;
+      if (hasNewOpId || endedOpId === undefined || nowMs < startMs + maxBatchMs) continue;
+      const isFromCrash = this.#opIds.get(endedOpId)?.some(({ state }) => state === "lost in a crash");
+      fail(
+        anomalies.reusedOpId.of("n1", endedOpId),
+        `for its ${describe(operation)}, n1 sent a ReplicaRead with opId ${formatValue(endedOpId)}, whose request ${isFromCrash ? "was before a crash" : "has ended"}. A delayed reply to it could count toward the new one`,
+      );
+    }
   }
 
   onPeerHas(peer: NodeId, version: Version | undefined): void {
@@ -83,9 +100,10 @@ export class AbdRules {
     const [name, known] = [formatVersion(version), this.writes.get(formatVersion(version))];
     if (known && canonical(known.value) === canonical(value)) return;
     if (known) {
-      const anomaly = version.node === "n1" ? "Version reused" : "Torn write";
+      const anomaly = version.node === "n1" ? anomalies.reusedVersion : anomalies.tornWrite;
       fail(
-        `${anomaly}: n1 sent ${formatValue(value)} under version ${name}, which belongs to ${formatValue(known.value)} (invariant 1)`,
+        anomaly.of("n1", name),
+        `n1 sent ${formatValue(value)} under version ${name}, which belongs to ${formatValue(known.value)}`,
       );
     }
     const write = this.operations.find(
@@ -93,22 +111,26 @@ export class AbdRules {
     );
     if (!write || version.node !== "n1")
       fail(
-        `n1 sent ${formatValue(value)} under version ${name}. Expected an existing version, or a new one of its own for a Write (invariant 1)`,
+        anomalies.wrongVersion.of("n1", name),
+        `n1 sent ${formatValue(value)} under version ${name}. Expected an existing version, or a new one of its own for a Write`,
       );
     if (write.state === "failed")
       fail(
-        `A failed write took effect: n1 replied fail to its ${describe(write)}, and then sent that value (invariant 3)`,
+        anomalies.falseFailure.of("n1", write.request.id),
+        `n1 replied fail to its ${describe(write)}, and then sent that value`,
       );
     if (write.version)
       fail(
-        `n1 sent its ${describe(write)} under two versions. Expected ${formatVersion(write.version)} every time, got ${name} (invariant 1)`,
+        anomalies.wrongVersion.of("n1", name),
+        `n1 sent its ${describe(write)} under two versions. Expected ${formatVersion(write.version)} every time, got ${name}`,
       );
     if (
       write.state === "pending" &&
       !this.#hasQueryQuorum(write, (reported) => (reported?.counter ?? 0) < version.counter)
     )
       fail(
-        `n1 chose version ${name} for its ${describe(write)}. ${this.#describeReports(write)} Expected a counter above those of a majority (invariant 1)`,
+        anomalies.lowVersion.of("n1", name),
+        `n1 chose version ${name} for its ${describe(write)}. ${this.#describeReports(write)} Expected a counter above those of a majority`,
       );
     write.version = version;
     this.writes.set(name, { version, value });
@@ -132,28 +154,42 @@ export class AbdRules {
       : this.#nodeCount;
   }
 
-  checkReply({ id, outcome, value }: Reply, nowMs: number, deadlineMs: number): void {
+  checkReply(
+    { id, outcome, value }: Reply,
+    nowMs: number,
+    deadlineMs: number,
+    gradesMinorRules: boolean,
+  ): void {
     const operation = this.pending.find(({ request }) => request.id === id);
     if (!operation)
       fail(
-        `n1 sent a Reply for request ${id}, which isn't in flight. Expected exactly one per request (invariant 2)`,
+        anomalies.strayReply.of("n1", id),
+        `n1 sent a Reply for request ${id}, which isn't in flight. Expected exactly one per request`,
       );
     const summary = `n1 ended its ${describe(operation)} with ${outcome}`;
-    if (value !== null && (outcome !== "ok" || operation.request.type === "Write"))
-      fail(`${summary}. Only a successful read returns a value. Expected null, got ${formatValue(value)}`);
+    if (gradesMinorRules && value !== null && (outcome !== "ok" || operation.request.type === "Write"))
+      fail(
+        anomalies.strayValue.of("n1", id),
+        `${summary}. Only a successful read returns a value. Expected null, got ${formatValue(value)}`,
+      );
     operation.state = outcome === "fail" ? "failed" : "finished";
     if (outcome === "ok") return this.#checkSuccess(operation, value);
     const ageMs = nowMs - operation.startMs;
     if (outcome === "fail" && operation.version)
       fail(
-        `${summary}, but it had sent a ReplicaWrite, which may yet take effect. Expected unknown (invariant 3)`,
+        anomalies.falseFailure.of("n1", id),
+        `${summary}, but it had sent a ReplicaWrite, which may yet take effect. Expected unknown`,
       );
     if (ageMs < deadlineMs)
       fail(
-        `Premature timeout: ${summary} after ${ageMs} ms. Expected it to keep trying for ${deadlineMs} ms (invariant 4)`,
+        anomalies.prematureTimeout.of("n1", id),
+        `${summary} after ${ageMs} ms. Expected it to keep trying for ${deadlineMs} ms`,
       );
-    if (outcome !== "fail" && !operation.version)
-      fail(`${summary}, although it can't have written anything. Expected fail (invariant 2)`);
+    if (gradesMinorRules && outcome !== "fail" && !operation.version)
+      fail(
+        anomalies.needlessUnknown.of("n1", id),
+        `${summary}, although it can't have written anything. Expected fail`,
+      );
   }
 
   /** Checks that an operation may complete with `value`. */
@@ -162,17 +198,19 @@ export class AbdRules {
       operation.request.type === "Write" ? [operation.version] : this.#listReadVersions(operation, value);
     if (operation.request.type === "Write" && !operation.version)
       fail(
-        `n1 replied ok to its ${describe(operation)}, but never sent that value under a new version (invariant 1)`,
+        anomalies.noQuorum.of("n1", operation.request.id),
+        `n1 replied ok to its ${describe(operation)}, but never sent that value under a new version`,
       );
     const best = candidates.reduce((a, b) => (this.#countPeersWith(b) > this.#countPeersWith(a) ? b : a));
     const peerCount = this.#countPeersWith(best);
     if (peerCount + 1 < this.majority) {
-      const result =
+      const [anomaly, result] =
         operation.request.type === "Read"
-          ? `Missing write-back: n1's ${describe(operation)} returned ${formatValue(value)}`
-          : `No quorum: n1 replied ok to its ${describe(operation)}`;
+          ? [anomalies.missingWriteBack, `n1's ${describe(operation)} returned ${formatValue(value)}`]
+          : [anomalies.noQuorum, `n1 replied ok to its ${describe(operation)}`];
       fail(
-        `${result}, at version ${formatVersion(best)}. Expected it to be on ${this.majority} of ${this.#nodeCount} nodes, but n1 knew of it on at most ${peerCount + 1} (invariant 1)`,
+        anomaly.of("n1", operation.request.id),
+        `${result}, at version ${formatVersion(best)}. Expected it to be on ${this.majority} of ${this.#nodeCount} nodes, but n1 knew of it on at most ${peerCount + 1}`,
       );
     }
     if (peerCount < this.majority) this.onOwnClaim(best);
@@ -190,7 +228,8 @@ export class AbdRules {
     );
     if (fresh.length > 0) return fresh;
     fail(
-      `Possibly stale read: n1's ${describe(read)} returned ${formatValue(value)}. ${this.#describeReports(read)} Expected the newest value of a majority (invariant 1)`,
+      anomalies.staleRead.of("n1", read.request.id),
+      `n1's ${describe(read)} returned ${formatValue(value)}. ${this.#describeReports(read)} Expected the newest value of a majority`,
     );
   }
 }

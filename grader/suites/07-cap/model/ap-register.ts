@@ -1,21 +1,24 @@
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue, type Trace } from "#lib/trace";
 import type { ApMessage, Exercise, RegisterConfig, Sibling } from "#protocol/07-cap";
-import { type Choices, drawJson, type ObjectModel } from "../../../testkit/index.ts";
-import { fail } from "./abd-rules.ts";
+import { type Choices, drawJson, fail, type ObjectModel } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { Cluster, type Packet } from "./cluster.ts";
 
 interface AcceptedWrite extends Sibling {
+  readonly node: NodeId;
   readonly replaces: readonly string[];
 }
 
 /** What one node has told its clients. */
 interface NodeView {
   writeCount: number;
-  /** Every dot that it has returned. */
-  readonly seen: Set<string>;
-  /** Every dot that it is known to have replaced. */
-  readonly replaced: Set<string>;
+  /** The incarnation that sent its latest reply. */
+  incarnation: number;
+  /** Its own dots, and every dot that this incarnation has returned. */
+  seen: Set<string>;
+  /** The dots that its own updates replaced, and those that this incarnation has shown to be replaced. */
+  replaced: Set<string>;
   /** The dots of its recent replies, from which clients choose what to replace. */
   replies: readonly (readonly string[])[];
   gossipCount: number;
@@ -30,6 +33,8 @@ export class ApRegisterModel implements ObjectModel {
   readonly #views = new Map<NodeId, NodeView>();
   readonly #writes = new Map<string, AcceptedWrite>();
   #request: { readonly node: NodeId; readonly id: number; reply?: readonly Sibling[] } = { node: "", id: 0 };
+  /** The incarnation that sent the latest reply, which may have crashed since. */
+  #replyIncarnation = 1;
 
   constructor(
     work: Exercise,
@@ -47,6 +52,7 @@ export class ApRegisterModel implements ObjectModel {
     for (const id of nodes)
       this.#views.set(id, {
         writeCount: 0,
+        incarnation: 1,
         seen: new Set(),
         replaced: new Set(),
         replies: [[]],
@@ -82,7 +88,9 @@ export class ApRegisterModel implements ObjectModel {
     const count = view.gossipCount;
     const describe = () =>
       `${node} sent no Gossip for ${2 * retryMs} ms. Expected it every ${retryMs} ms, whether the node is busy or idle`;
-    this.#cluster.drivers.get(node)!.expectWithin(2 * retryMs, () => view.gossipCount > count, describe);
+    this.#cluster.drivers
+      .get(node)!
+      .expectWithin(2 * retryMs, () => view.gossipCount > count, anomalies.missingGossip.of(node), describe);
   }
 
   #onSend(from: NodeId, _to: NodeId, message: ApMessage): void {
@@ -94,9 +102,11 @@ export class ApRegisterModel implements ObjectModel {
     const request = this.#request;
     if (message.type !== "Values" || from !== request.node || message.id !== request.id || request.reply)
       fail(
-        `${from} sent its application a ${message.type} that answers no open request. Expected exactly one reply to each (invariant 2)`,
+        anomalies.strayReply.of(from),
+        `${from} sent its application a ${message.type} that answers no open request. Expected exactly one reply to each`,
       );
     request.reply = message.values;
+    this.#replyIncarnation = this.#cluster.drivers.get(from)!.incarnation;
   }
 
   /** Returns the reply, or undefined if the node crashes first. It may try its peers, which don't answer. */
@@ -108,7 +118,8 @@ export class ApRegisterModel implements ObjectModel {
     while (!this.#request.reply && driver.incarnation === incarnation) {
       if (driver.nowMs > nowMs + deadlineMs)
         fail(
-          `Unavailable: ${node} received a ${message.type} while isolated. Expected a reply within ${deadlineMs} ms, got none (invariant 2)`,
+          anomalies.missingReply.of(node),
+          `${node} received a ${message.type} while isolated. Expected a reply within ${deadlineMs} ms, got none`,
         );
       this.#cluster.advance();
     }
@@ -123,12 +134,26 @@ export class ApRegisterModel implements ObjectModel {
     this.#checkSiblings(node, this.#fetch(node));
   }
 
-  /** Lets a node reveal what it has just heard, and checks that it still knows it after a crash. */
+  /** Lets a node reveal what it has just heard, and then crash before its client replaces it. */
   #readAndCrash(node: NodeId): void {
     this.#cluster.run(10);
     this.#read(node);
     this.#cluster.drivers.get(node)!.crash();
-    this.#read(node);
+    if (this.#random.chance(0.5)) this.#update(node);
+    else this.#read(node);
+  }
+
+  /** Has a client read two of a peer's writes, and replace some of them after a crash that may have lost both. */
+  addUpdateAcrossCrash(replacedCounts: readonly number[]): this {
+    const [writer, node] = this.#config.nodes as [NodeId, NodeId];
+    for (let i = 0; i < 2; i++) this.#update(writer, []);
+    this.#awaitConvergence([]);
+    this.#cluster.drivers.get(node)!.crash();
+    this.#update(
+      node,
+      replacedCounts.map((count) => `${writer}:${count}`),
+    );
+    return this;
   }
 
   /** Gives a node more than ten siblings, so that some dots are prefixes of others. */
@@ -157,7 +182,7 @@ export class ApRegisterModel implements ObjectModel {
 
   #update(node: NodeId, replaces = this.#drawReplaced(this.#views.get(node)!)): void {
     const [random, view] = [this.#random, this.#views.get(node)!];
-    const write = { dot: `${node}:${view.writeCount + 1}`, value: drawJson(random) as Json, replaces };
+    const write = { node, dot: `${node}:${view.writeCount + 1}`, value: drawJson(random) as Json, replaces };
     const reply = this.#call(node, {
       type: "Update",
       id: this.#request.id + 1,
@@ -166,10 +191,12 @@ export class ApRegisterModel implements ObjectModel {
     });
     const siblings = reply ?? this.#fetch(node);
     const isApplied = siblings.some(({ dot }) => dot === write.dot);
-    if (reply && !isApplied)
-      fail(
-        `${node} accepted its update number ${view.writeCount + 1}, of ${formatValue(write.value)}. Expected a sibling with the dot ${write.dot}, got ${formatValue(siblings, 300)} (invariant 5)`,
-      );
+    if (!isApplied) {
+      const text = `${node} accepted its update number ${view.writeCount + 1}, of ${formatValue(write.value)}. Expected a sibling with the dot ${write.dot}, got ${formatValue(siblings, 300)}`;
+      if (siblings.some(({ dot }) => !this.#writes.has(dot)))
+        fail(anomalies.misnumberedDot.of(node, write.dot), text);
+      if (reply) fail(anomalies.unappliedUpdate.of(node, write.dot), text);
+    }
     if (isApplied) this.#writes.set(write.dot, write);
     if (isApplied) view.writeCount++;
     this.#checkSiblings(node, siblings);
@@ -183,30 +210,40 @@ export class ApRegisterModel implements ObjectModel {
     const view = this.#views.get(node)!;
     const dots = siblings.map(({ dot }) => dot);
     const result = () => `${node} returned ${formatValue(siblings, 300)}`;
+    if (view.incarnation < this.#replyIncarnation) {
+      // A crash may lose whatever came from gossip, since the peers will send it again.
+      const own = [...this.#writes.values()].filter((write) => write.node === node);
+      view.incarnation = this.#replyIncarnation;
+      view.seen = new Set(own.map(({ dot }) => dot));
+      view.replaced = new Set(own.flatMap(({ replaces }) => replaces));
+    }
     for (const { dot, value } of siblings) {
       const write = this.#writes.get(dot);
-      if (
-        !write ||
-        canonical(write.value) !== canonical(value) ||
-        dots.indexOf(dot) !== dots.lastIndexOf(dot)
-      )
+      if (!write || canonical(write.value) !== canonical(value))
         fail(
-          `${result()}. Expected ${write ? `the dot ${dot} once, with the value ${formatValue(write.value)}` : `no dot ${dot}, since no surviving update has it`} (invariant 5)`,
+          anomalies.phantomSibling.of(node, dot),
+          `${result()}. Expected ${write ? `the dot ${dot} to have the value ${formatValue(write.value)}` : `no dot ${dot}, since no surviving update has it`}`,
         );
       for (const replaced of write.replaces) view.replaced.add(replaced);
       view.seen.add(dot);
     }
     const resurrected = dots.find((dot) => view.replaced.has(dot));
     if (resurrected)
-      fail(`Resurrection: ${result()}, although it has shown that ${resurrected} was replaced (invariant 6)`);
+      fail(
+        anomalies.resurrection.of(node, resurrected),
+        `${result()}, although it has acknowledged or shown that ${resurrected} was replaced`,
+      );
     for (const dot of view.seen) {
       if (dots.includes(dot) || view.replaced.has(dot)) continue;
       if (!this.#isReplaced(dot))
         fail(
-          `Lost write: ${result()}. Expected ${dot} too, which it had returned before and no client has replaced (invariant 5)`,
+          anomalies.lostWrite.of(node, dot),
+          `${result()}. Expected ${dot} too, which it had returned before and no client has replaced`,
         );
       view.replaced.add(dot);
     }
+    if (new Set(dots).size < dots.length)
+      fail(anomalies.malformedMessage.of(node), `${result()}. Expected each sibling once`);
     view.replies = [...view.replies.slice(-4), dots];
   }
 
@@ -216,8 +253,14 @@ export class ApRegisterModel implements ObjectModel {
 
   /** Heals the network, or all of it except one link, and waits for every node to hold exactly the live values. */
   finish(): void {
+    const { nodes } = this.#config;
+    this.#awaitConvergence(
+      nodes.length > 2 && this.#random.chance(0.5) ? this.#random.shuffle(nodes).slice(0, 2) : [],
+    );
+  }
+
+  #awaitConvergence(cut: readonly NodeId[]): void {
     const { nodes, retryMs } = this.#config;
-    const cut = nodes.length > 2 && this.#random.chance(0.5) ? this.#random.shuffle(nodes).slice(0, 2) : [];
     const isDelivered = ({ from, to }: Packet<ApMessage>) => !cut.includes(from) || !cut.includes(to);
     const live = [...this.#writes.keys()].filter((dot) => !this.#isReplaced(dot)).sort();
     const getDots = (node: NodeId) => this.#views.get(node)!.replies.at(-1)!.toSorted();
@@ -228,10 +271,11 @@ export class ApRegisterModel implements ObjectModel {
       const lagging = nodes.find((node) => getDots(node).join() !== live.join());
       if (!lagging) return;
       const network =
-        cut.length > 0 ? `Every link but ${cut.join("–")} was healthy` : "The network was healthy";
+        cut.length > 0 ? `every link but ${cut.join("–")} was healthy` : "the network was healthy";
       if (periods >= 80)
         fail(
-          `No convergence: ${network} for ${periods * retryMs} ms. At ${lagging}, expected the dots ${formatValue(live, 200)}, got ${formatValue(getDots(lagging), 200)} (invariant 7)`,
+          anomalies.noConvergence.of(lagging),
+          `${network} for ${periods * retryMs} ms. At ${lagging}, expected the dots ${formatValue(live, 200)}, got ${formatValue(getDots(lagging), 200)}`,
         );
     }
   }

@@ -3,13 +3,16 @@ import { type CpMessage, type Exercise, isNewer, type RegisterConfig, type Versi
 import {
   type Choices,
   drawJson,
+  fail,
+  ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { AbdPeers } from "./abd-peers.ts";
-import { AbdRules, describe, fail, formatVersion, type Operation } from "./abd-rules.ts";
+import { AbdRules, describe, formatVersion, type Operation } from "./abd-rules.ts";
 
 /** What a test adds to n1's own requests over an unreliable network. */
 export interface CpFeatures {
@@ -18,16 +21,16 @@ export interface CpFeatures {
 }
 
 /** The contract of n1, as a replica and as a coordinator. Its peers are correct replicas. */
-export class CpRegisterModel implements NodeModel<CpMessage> {
+export class CpRegisterModel
+  extends ModelBase<Exercise, CpMessage, CpFeatures>
+  implements NodeModel<CpMessage>
+{
   readonly self = "n1";
   readonly peers;
   readonly timeScaleMs;
   readonly events;
   readonly faultWeights;
   readonly hasReliableLoopback = true;
-  readonly #work: Exercise;
-  readonly #random: Choices;
-  readonly #node: NodeDriver<CpMessage>;
   readonly #config: RegisterConfig;
   readonly #rules: AbdRules;
   readonly #peers: AbdPeers;
@@ -37,7 +40,7 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
   #queryCount = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<CpMessage>, features: CpFeatures) {
-    [this.#work, this.#random, this.#node] = [work, random, node];
+    super(work, random, node, features);
     this.peers = ["n2", "n0", "n11", "n3"].slice(0, random.pick([2, 4, 4, 3, 1]));
     this.timeScaleMs = random.pick([100, 60]);
     this.#config = {
@@ -71,64 +74,66 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
   }
 
   createNode() {
-    return new this.#work.LinearizableRegister(this.#config);
+    return new this.work.LinearizableRegister(this.#config);
   }
 
   /** Draws a value that n1 hasn't written yet, so that a ReplicaWrite identifies its Write. */
   #drawOwnValue(): Json {
     const { operations } = this.#rules;
-    const value = drawJson(this.#random);
+    const value = drawJson(this.random);
     const isUsed = operations.some(
       ({ request }) => request.type === "Write" && canonical(request.value) === canonical(value),
     );
     return isUsed ? vary(`v${operations.length + 1}`) : value;
   }
 
-  #request(isWrite = this.#random.chance(0.5)): Operation {
+  #request(isWrite = this.random.chance(0.5)): Operation {
     const [id, { deadlineMs }] = [++this.#lastId, this.#config];
     const request = isWrite
       ? ({ type: "Write", id, value: this.#drawOwnValue() } as const)
       : ({ type: "Read", id } as const);
     const started: Operation = {
       request,
-      startMs: this.#node.nowMs,
+      startMs: this.node.nowMs,
       ownStored: this.#rules.stored,
       reports: new Map(),
       state: "pending",
     };
     this.#rules.operations.push(started);
-    this.#node.expectWithin(
+    this.node.expectWithin(
       deadlineMs,
       () => started.state !== "pending",
-      () => `Expected a Reply to n1's ${describe(started)} within ${deadlineMs} ms, got none (invariant 2)`,
+      anomalies.missingReply.of("n1", id),
+      () => `expected a Reply to n1's ${describe(started)} within ${deadlineMs} ms, got none`,
     );
     const queryCount = this.#queryCount;
-    this.#node.expectWithin(
+    this.node.expectWithin(
       0,
       () => this.#queryCount > queryCount || started.state !== "pending",
+      anomalies.missingQuery.of("n1", id),
       () =>
-        `n1 sent no ReplicaRead for its ${describe(started)}. Expected one at once, however many requests are in flight (invariant 4)`,
+        `n1 sent no ReplicaRead for its ${describe(started)}. Expected one at once, however many requests are in flight`,
     );
-    this.#node.deliver(app, request);
+    this.node.deliver(app, request);
     return started;
   }
 
   #requestMany(): void {
-    const operations = this.#random.list(12, 140, () => this.#request(), "logarithmic");
-    this.#node.settle();
+    const operations = this.random.list(12, 140, () => this.#request(), "logarithmic");
+    this.node.settle();
     operations.push(this.#request());
-    this.#node.settle();
+    this.node.settle();
     this.#expectSuccess(operations, "had many requests at once");
   }
 
   /** Reads while the replicas disagree, and then delivers messages that concern a different version. */
   #readPartialWrites(): void {
-    this.#random.list(1, 3, () => this.#peers.write());
-    const [node, start] = [this.#node, this.#node.network.delivered.length];
-    this.#readPartway(this.#random.between(2, 5) * this.peers.length - this.#random.int(2));
+    this.random.list(1, 3, () => this.#peers.write());
+    const [node, start] = [this.node, this.node.network.delivered.length];
+    this.#readPartway(this.random.between(2, 5) * this.peers.length - this.random.int(2));
     this.#peers.write();
     // Either the first read gets late replies to its query, or a second read gets the first one's acknowledgments.
-    const isSecondRead = this.#random.chance(0.5);
+    const isSecondRead = this.random.chance(0.5);
     const earlier = node.network.delivered.slice(start);
     if (isSecondRead) this.#readPartway(2 * this.peers.length);
     const type = isSecondRead ? "ReplicaWriteAck" : "ReplicaRead";
@@ -138,43 +143,43 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
 
   /** Starts a read, delivers some messages in order, and loses the rest. */
   #readPartway(messageCount: number): void {
-    const { network } = this.#node;
+    const { network } = this.node;
     const end = network.delivered.length + messageCount;
     network.inFlight.length = 0;
     this.#request(false);
-    this.#node.runHealthy(4 * maxBatchMs, () => network.delivered.length >= end);
+    this.node.runHealthy(4 * maxBatchMs, () => network.delivered.length >= end);
     network.inFlight.length = 0;
   }
 
   /** Crashes n1 as it stores another coordinator's write, and asks what it has. */
   #interruptStore(): void {
-    const random = this.#random;
-    this.#node.plannedCrash = {
+    const random = this.random;
+    this.node.plannedCrash = {
       minWrites: 1,
       position: random.int(60),
       survivingWrites: random.int(4),
       downMs: 0,
     };
     this.#peers.write([this.self]);
-    this.#node.settle();
+    this.node.settle();
     this.#probe();
   }
 
   /** Crashes n1 as a write reaches the disk, loses the messages in flight, and starts another write. */
   #interruptWrite(): void {
-    const node = this.#node;
-    if (this.#random.chance(0.4)) this.#peers.write(this.peers, 100_000);
+    const node = this.node;
+    if (this.random.chance(0.4)) this.#peers.write(this.peers, 100_000);
     const write = this.#request(true);
-    node.plannedCrash = { minWrites: 1, position: this.#random.int(60), survivingWrites: 0, downMs: 0 };
+    node.plannedCrash = { minWrites: 1, position: this.random.int(60), survivingWrites: 0, downMs: 0 };
     node.runHealthy(4 * maxBatchMs, () => write.state !== "pending");
     node.network.inFlight.length = 0;
     this.#request(true);
   }
 
   #probe(): void {
-    this.#node.deliver(this.#random.pick(this.peers), {
+    this.node.deliver(this.random.pick(this.peers), {
       type: "ReplicaRead",
-      opId: vary(`query${this.#node.nowMs}`),
+      opId: vary(`query${this.node.nowMs}`),
     });
   }
 
@@ -189,10 +194,11 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
         stored: this.#rules.stored,
       };
       this.#unanswered.push(request);
-      this.#node.expectWithin(
+      this.node.expectWithin(
         0,
         () => !this.#unanswered.includes(request),
-        () => `n1 received a ${message.type} from ${from}. Expected a reply, got none (invariant 4)`,
+        anomalies.silentReplica.of("n1", from),
+        () => `n1 received a ${message.type} from ${from}. Expected a reply, got none`,
       );
     }
     if (from === this.self) return;
@@ -207,33 +213,46 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
 
   onSend(to: NodeId, message: CpMessage): void {
     if (message.type === "Reply")
-      return this.#rules.checkReply(message, this.#node.nowMs, this.#config.deadlineMs);
+      return this.#rules.checkReply(
+        message,
+        this.node.nowMs,
+        this.#config.deadlineMs,
+        this.node.gradesMinorRules,
+      );
     if (message.type === "ReplicaRead") this.#queryCount++;
     if (message.type === "ReplicaWrite") this.#rules.checkVersioned(message);
     if (message.type === "ReplicaRead" || message.type === "ReplicaWrite") {
-      if (this.#rules.pending.length === 0)
+      const isLate =
+        message.type === "ReplicaRead" ? this.#rules.onQuery(message.opId) : this.#rules.pending.length === 0;
+      if (isLate && this.node.gradesMinorRules)
         fail(
-          `n1 sent ${to} a ${message.type}, although all of its requests have ended. Expected no messages after a Reply (invariant 2)`,
+          anomalies.lateMessage.of("n1", to),
+          `n1 sent ${to} a ${message.type} for a request that has ended. Expected no messages after a Reply`,
         );
-      if (message.type === "ReplicaRead") this.#rules.checkOpId(message.opId);
       return;
     }
     if (message.type !== "ReplicaReadReply" && message.type !== "ReplicaWriteAck")
-      fail(`n1 sent ${message.type}, which only an application sends`);
+      fail(anomalies.malformedMessage.of("n1"), `n1 sent ${message.type}, which only an application sends`);
     const key = `${to} ${"opId" in message ? message.opId : formatVersion(message.version)}`;
     const index = this.#unanswered.findIndex((request) => request.key === key);
     if (index < 0)
       fail(
-        `n1 sent ${to} a ${message.type} that matches no request. Expected it to echo the opId or version that it received (invariant 4)`,
+        anomalies.strayReply.of("n1", to),
+        `n1 sent ${to} a ${message.type} that matches no request. Expected it to echo the opId or version that it received`,
       );
     const [{ stored } = { stored: undefined }] = this.#unanswered.splice(index, 1);
     if (message.type === "ReplicaWriteAck") return this.#rules.onOwnClaim(message.version);
     if (stored && isNewer(stored, message.stored?.version))
       fail(
-        `Lost write: n1 had acknowledged or reported version ${formatVersion(stored)}, or counted itself in its quorum. It then reported ${formatVersion(message.stored?.version)} (invariant 1)`,
+        anomalies.forgottenVersion.of("n1", formatVersion(stored)),
+        `n1 had acknowledged or reported version ${formatVersion(stored)}, or counted itself in its quorum. It then reported ${formatVersion(message.stored?.version)}`,
       );
     if (message.stored) this.#rules.checkVersioned(message.stored);
     this.#rules.onOwnClaim(message.stored?.version);
+  }
+
+  check(): void {
+    this.#rules.checkOpIds(this.node.nowMs);
   }
 
   onCrash(): void {
@@ -243,15 +262,16 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
 
   #expectSuccess(operations: readonly Operation[], setup: string, ms = 2 * this.#config.retryMs): void {
     const findPending = () => operations.find(({ state }) => state === "pending");
-    if (this.#node.runHealthy(ms + 8 * maxBatchMs, () => !findPending())) return;
+    if (this.node.runHealthy(ms + 8 * maxBatchMs, () => !findPending())) return;
     fail(
-      `n1 ${setup}, and could reach a majority of ${this.#config.nodes.length} nodes. Expected ok for its ${describe(findPending()!)}, got no Reply (invariant 4)`,
+      anomalies.stalledRequest.of("n1", findPending()?.request.id),
+      `n1 ${setup}, and could reach a majority of ${this.#config.nodes.length} nodes. Expected ok for its ${describe(findPending()!)}, got no Reply`,
     );
   }
 
   /** Checks that a bare majority is enough, even if the first messages are lost, and that n1's replica is durable. */
   finish(): void {
-    const [random, node, { retryMs }] = [this.#random, this.#node, this.#config];
+    const [random, node, { retryMs }] = [this.random, this.node, this.#config];
     const quorum = random.shuffle(this.peers).slice(0, this.#rules.majority - 1);
     const operation = this.#request();
     this.#peers.reachable = [];

@@ -1,5 +1,6 @@
-import { canonical, copyAndFreeze, type Json, type NodeId } from "#lib/sim";
+import { copyAndFreeze, type Json, type NodeId } from "#lib/sim";
 import { assertEqual, type Choices, checkProperty, drawNodeIds } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 
 /** Pairs one of the submission's CRDTs with its specification, for randomized testing. */
 export interface CrdtSpec<Change> {
@@ -9,6 +10,10 @@ export interface CrdtSpec<Change> {
   readonly read: (state: Json) => Json;
   /** Computes the correct value for a replica that has seen exactly these updates. */
   readonly expected: (seen: readonly CrdtUpdate<Change>[]) => Json;
+  /** Fails unless a value that `read` returned means the same as the expected one. */
+  readonly assertValue: (actual: Json, expected: Json, label: string) => void;
+  /** The few changes whose short histories are all tried. */
+  readonly basicChanges: readonly Change[];
   readonly generate: (random: Choices) => Change;
   readonly describe: (change: Change) => string;
 }
@@ -30,6 +35,28 @@ export function freeze(state: Json): Json {
   return copyAndFreeze(state, "Your function returned", () => "");
 }
 
+function formatSteps(steps: readonly string[]): string {
+  return steps.map((step, i) => `(${i + 1}) ${step}`).join("; ");
+}
+
+function checkValue<Change>(
+  spec: CrdtSpec<Change>,
+  actual: Json,
+  seen: readonly CrdtUpdate<Change>[],
+  describe: () => string,
+): void {
+  const expected = spec.expected(seen);
+  if (differ(actual, expected)) spec.assertValue(actual, expected, describe());
+}
+
+function addUpdate<Change>(
+  seen: readonly CrdtUpdate<Change>[],
+  id: number,
+  change: Change,
+): CrdtUpdate<Change>[] {
+  return [...seen, { id, change, observed: new Set(seen.map((other) => other.id)) }];
+}
+
 /** Has three replicas make random updates and merge each other's states, including stale and duplicate ones. */
 export function checkCrdt<Change>(spec: CrdtSpec<Change>, maxSteps: number, runs: number): void {
   checkProperty(
@@ -43,10 +70,7 @@ export function checkCrdt<Change>(spec: CrdtSpec<Change>, maxSteps: number, runs
       const update = (node: NodeId, { state, seen }: Replica<Change>, id: number): Replica<Change> => {
         const change = spec.generate(random);
         steps.push(`${node} ${spec.describe(change)}`);
-        return {
-          state: spec.apply(state, node, change),
-          seen: [...seen, { id, change, observed: new Set(seen.map((other) => other.id)) }],
-        };
+        return { state: spec.apply(state, node, change), seen: addUpdate(seen, id, change) };
       };
       const merge = (node: NodeId, local: Replica<Change>, id: number): Replica<Change> => {
         const from = random.pick(nodes);
@@ -65,15 +89,90 @@ export function checkCrdt<Change>(spec: CrdtSpec<Change>, maxSteps: number, runs
         const node = random.pick(nodes);
         const { state, seen } = (random.chance(0.45) ? merge : update)(node, replicas.get(node)!, id);
         replicas.set(node, { state: freeze(state), seen });
-        const [actual, expected] = [spec.read(state), spec.expected(seen)];
-        if (canonical(actual) === canonical(expected)) return;
-        assertEqual(
-          actual,
-          expected,
-          `${steps.map((step, i) => `(${i + 1}) ${step}`).join("; ")}. The value at ${node} (invariant 9)`,
-        );
+        checkValue(spec, spec.read(state), seen, () => `${formatSteps(steps)}. The value at ${node}`);
       });
     },
     { runs },
   );
+}
+
+/** A replica's state just after the update in `step`. */
+interface Snapshot<Change> extends Replica<Change> {
+  readonly node: NodeId;
+  readonly step: number;
+}
+
+const maxEnumeratedUpdates = 4;
+
+/**
+ * Tries every history of up to four updates at three replicas. Before each update, its replica may merge any earlier
+ * state of another. After it, the result is merged with itself and with every earlier state, in both orders.
+ */
+export function checkShortHistories<Change>(spec: CrdtSpec<Change>): void {
+  const empty: Replica<Change> = { state: freeze(spec.empty()), seen: [] };
+  // Most pairs of states recur in many histories, and a call into the sandbox is slow.
+  const merges = new Map<string, { state: Json; value: Json }>();
+  const merge = (a: Replica<Change>, b: Replica<Change>) => {
+    const key = JSON.stringify([a.state, b.state]);
+    if (!merges.has(key)) {
+      const state = freeze(spec.merge(a.state, b.state));
+      merges.set(key, { state, value: spec.read(state) });
+    }
+    return { ...merges.get(key)!, seen: [...new Set([...a.seen, ...b.seen])] };
+  };
+  const check = (
+    latest: Snapshot<Change>,
+    history: readonly Snapshot<Change>[],
+    steps: readonly string[],
+  ) => {
+    const value = spec.read(latest.state);
+    checkValue(spec, value, latest.seen, () => `${formatSteps(steps)}. The value at ${latest.node}`);
+    const describe = (other: string) =>
+      `${formatSteps(steps)}. The value of the last state, merged with ${other}`;
+    const twice = merge(latest, latest).value;
+    if (differ(twice, value)) assertEqual(twice, value, anomalies.nonidempotentMerge, describe("itself"));
+    for (const other of history) {
+      const [merged, swapped] = [merge(latest, other), merge(other, latest)];
+      const name = `the one after step ${other.step}`;
+      if (differ(swapped.value, merged.value))
+        assertEqual(
+          swapped.value,
+          merged.value,
+          anomalies.noncommutativeMerge,
+          describe(`${name}, with the arguments swapped`),
+        );
+      checkValue(spec, merged.value, merged.seen, () => describe(name));
+    }
+  };
+  const extend = (history: readonly Snapshot<Change>[], steps: readonly string[], updateCount: number) => {
+    const step = history.length + 1;
+    // Replicas that have done nothing yet are interchangeable, so only the first of them is tried.
+    for (const node of ["n2", "n11", "n1"].slice(0, new Set(history.map(({ node }) => node)).size + 1)) {
+      const own = history.findLast((snapshot) => snapshot.node === node) ?? empty;
+      const unseen = history.filter((other) => !own.seen.some(({ id }) => id === other.step));
+      for (const source of [undefined, ...unseen]) {
+        const { state, seen } = source ? merge(own, source) : own;
+        const prefix = source ? `${node} merges the state after step ${source.step}, and` : node;
+        for (const change of spec.basicChanges) {
+          const next = {
+            node,
+            step,
+            state: freeze(spec.apply(state, node, change)),
+            seen: addUpdate(seen, step, change),
+          };
+          const nextSteps = [...steps, `${prefix} ${spec.describe(change)}`];
+          if (step === updateCount) check(next, history, nextSteps);
+          else extend([...history, next], nextSteps, updateCount);
+        }
+      }
+    }
+  };
+  // Deepening one update at a time reports a shortest failing history.
+  for (let updateCount = 1; updateCount <= maxEnumeratedUpdates; updateCount++) extend([], [], updateCount);
+}
+
+/** Compares two values, ignoring the order of a set's items. */
+function differ(a: Json, b: Json): boolean {
+  const normalize = (value: Json) => JSON.stringify(Array.isArray(value) ? value.toSorted() : value);
+  return normalize(a) !== normalize(b);
 }

@@ -1,8 +1,8 @@
 import type { NodeId } from "#lib/sim";
 import { pluralize, type Trace } from "#lib/trace";
 import type { Exercise, TicketConfig, TicketMessage } from "#protocol/07-cap";
-import { type Choices, checkModel, maxBatchMs } from "../../../testkit/index.ts";
-import { fail } from "./abd-rules.ts";
+import { type Choices, checkModel, fail, maxBatchMs } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { Cluster } from "./cluster.ts";
 
 /** A customer, and the answer that she got, if any. */
@@ -48,8 +48,13 @@ export class TicketOffices extends Cluster<TicketMessage> {
     const isFirst = !this.#waiting.some((other) => other.office === office);
     this.#waiting.push(customer);
     const describe = () =>
-      `Sell ${customer.id} reached ${office} at ${customer.arrivedMs} ms. Expected a SellReply within ${deadlineMs} ms, got none (invariant 2)`;
-    driver.expectWithin(deadlineMs, () => customer.ok !== undefined, describe);
+      `Sell ${customer.id} reached ${office} at ${customer.arrivedMs} ms. Expected a SellReply within ${deadlineMs} ms, got none`;
+    driver.expectWithin(
+      deadlineMs,
+      () => customer.ok !== undefined,
+      anomalies.missingReply.of(office, customer.id),
+      describe,
+    );
     for (const peer of isFirst ? this.#config.nodes : [])
       if (peer !== office) this.#expectRequest(office, peer, 0);
     this.request(office, { type: "Sell", id: customer.id });
@@ -63,8 +68,9 @@ export class TicketOffices extends Cluster<TicketMessage> {
     this.drivers.get(office)!.expectWithin(
       ms,
       () => getCount() > count || !this.#waiting.some((customer) => customer.office === office),
+      anomalies.missingRequest.of(office, peer),
       () =>
-        `A customer is waiting at ${office}. Expected RequestTickets to ${peer} at once, and then every ${this.#config.retryMs} ms, but it sent none for ${ms + maxBatchMs} ms`,
+        `a customer is waiting at ${office}. Expected RequestTickets to ${peer} at once, and then every ${this.#config.retryMs} ms, but it sent none for ${ms + maxBatchMs} ms`,
     );
   }
 
@@ -80,26 +86,24 @@ export class TicketOffices extends Cluster<TicketMessage> {
       this.#expectRequest(office, to, 1.5 * this.#config.retryMs);
     }
     if (message.type !== "SellReply") return;
-    const queue = this.#waiting.filter((waiting) => waiting.office === office);
-    const customer = queue.find(({ id }) => id === message.id);
+    const customer = this.#waiting.find((waiting) => waiting.office === office && waiting.id === message.id);
     if (!customer)
       fail(
-        `${office} sent a SellReply for Sell ${message.id}, which isn't waiting. Expected exactly one per Sell (invariant 2)`,
+        anomalies.strayReply.of(office, message.id),
+        `${office} sent a SellReply for Sell ${message.id}, which isn't waiting. Expected exactly one per Sell`,
       );
     customer.ok = message.ok;
     this.#waiting = this.#waiting.filter((other) => other !== customer);
     const waitedMs = this.drivers.get(office)!.nowMs - customer.arrivedMs;
     if (!message.ok && waitedMs < this.#config.deadlineMs)
       fail(
-        `Premature timeout: ${office} rejected Sell ${customer.id} after ${waitedMs} ms. Expected it to wait for ${this.#config.deadlineMs} ms (invariant 2)`,
+        anomalies.prematureRejection.of(office, customer.id),
+        `${office} rejected Sell ${customer.id} after ${waitedMs} ms. Expected it to wait for ${this.#config.deadlineMs} ms`,
       );
     if (message.ok && ++this.soldCount > this.ticketCount)
       fail(
-        `Oversold: the offices began with ${pluralize(this.ticketCount, "ticket")}, and ${office} made sale number ${this.soldCount} (invariant 11)`,
-      );
-    if (message.ok && customer !== queue[0])
-      fail(
-        `${office} served Sell ${customer.id} while Sell ${queue[0]?.id} was waiting. Expected the oldest first`,
+        anomalies.oversoldTickets.of(office),
+        `the offices began with ${pluralize(this.ticketCount, "ticket")}, and ${office} made sale number ${this.soldCount}`,
       );
   }
 
@@ -115,7 +119,8 @@ export class TicketOffices extends Cluster<TicketMessage> {
     const minCount = this.ticketCount - this.abandonedCount;
     if (this.soldCount < minCount)
       fail(
-        `Lost ticket: on a healthy network, every office turned a customer away. Of ${pluralize(this.ticketCount, "ticket")}, expected at least ${minCount} to be sold, got ${this.soldCount} (invariant 11)`,
+        anomalies.lostTicket,
+        `on a healthy network, every office turned a customer away. Of ${pluralize(this.ticketCount, "ticket")}, expected at least ${minCount} to be sold, got ${this.soldCount}`,
       );
   }
 }

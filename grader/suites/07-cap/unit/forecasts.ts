@@ -1,6 +1,7 @@
 import type { Exercise, System } from "#protocol/07-cap";
 import { assertThat } from "../../../testkit/index.ts";
 import { observe } from "../cluster/forecast-run.ts";
+import { anomalies } from "../rules.ts";
 
 /** Compares a forecast with a simulation of that system, and shows the timeline if they differ. */
 export function assertForecast({ forecast }: Exercise, system: System): void {
@@ -9,7 +10,8 @@ export function assertForecast({ forecast }: Exercise, system: System): void {
   for (const field of ["minorityWrite", "majorityWrite", "staleRead", "lostWrite"] as const) {
     assertThat(
       predicted[field] === observed[field],
-      `Wrong forecast for ${system}: you predicted ${field} = ${JSON.stringify(predicted[field])}, but the simulation gave ${JSON.stringify(observed[field])}. Timeline: ${timeline.join("; ")}`,
+      anomalies.wrongForecast.of(system),
+      `for ${system}, you predicted ${field} = ${JSON.stringify(predicted[field])}, but the simulation gave ${JSON.stringify(observed[field])}. Timeline: ${timeline.join("; ")}`,
     );
   }
 }
