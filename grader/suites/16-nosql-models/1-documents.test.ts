@@ -2,8 +2,17 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import type { Condition, Document, Exercise } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { assertEqual, assertThat, checkProperty, createMany, largeCount, vary } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  checkProperty,
+  createMany,
+  largeCount,
+  vary,
+} from "../../testkit/index.ts";
 import { DocumentGenerator, satisfies } from "./model/documents.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 const allOperators = ["=", "<", ">=", "exists", "elemMatch"] as const;
@@ -15,7 +24,8 @@ function checkQuery(document: Document, where: readonly Condition[]): void {
   assertEqual(
     actual,
     expected,
-    `The result of matches for the conditions ${formatValue(where, 300)} on the document ${formatValue(document, 400)} (invariant 13)`,
+    expected ? anomalies.missedMatch : anomalies.falseMatch,
+    `the result of matches for the conditions ${formatValue(where, 300)} on the document ${formatValue(document, 400)}`,
   );
 }
 
@@ -64,24 +74,31 @@ test("equality and existence conditions follow paths through objects and arrays"
 
 test("range conditions only match values of the same type", () => checkQueries(["<", ">="]));
 
-test("elemMatch tests one value at a time", () =>
-  checkQueries([...allOperators, "elemMatch"]));
+test("elemMatch tests one value at a time", () => checkQueries([...allOperators, "elemMatch"]));
 
 // # Indexes and shards
 
-test("a multikey index lists a document once under each of its values", () =>
-  checkProperty((random) => {
-    const generator = new DocumentGenerator(random);
-    const document = generator.drawDocument();
-    for (const path of new Set(random.list(1, 16, () => generator.drawPath()))) {
-      const keys = exercise.indexKeys(document, path);
-      const context = `The index keys for the path ${path} in ${formatValue(document, 400)}`;
-      assertThat(Array.isArray(keys), `${context}: expected an array, got ${formatValue(keys)}`);
-      const expected = generator.scalars.filter((to) => satisfies(document, { path, is: "=", to }));
-      const sorted = keys.toSorted((a, b) => expected.indexOf(a) - expected.indexOf(b));
-      assertEqual(sorted, expected, `${context} (invariant 1)`);
-    }
-  }));
+/** Checks `indexKeys` for several paths of a generated document. */
+function checkIndexKeys(random: Choices, gradesDuplicates: boolean): void {
+  const generator = new DocumentGenerator(random);
+  const document = generator.drawDocument();
+  for (const path of new Set(random.list(1, 16, () => generator.drawPath()))) {
+    const keys = exercise.indexKeys(document, path);
+    const context = `the index keys for the path ${path} in ${formatValue(document, 400)}`;
+    assertThat(
+      Array.isArray(keys),
+      anomalies.malformedResult,
+      `${context}: expected an array, got ${formatValue(keys)}`,
+    );
+    const expected = generator.scalars.filter((to) => satisfies(document, { path, is: "=", to }));
+    const sorted = keys.toSorted((a, b) => expected.indexOf(a) - expected.indexOf(b));
+    assertEqual([...new Set(sorted)], expected, anomalies.wrongIndexKeys.of(path), context);
+    if (gradesDuplicates) assertEqual(sorted, expected, anomalies.duplicateIndexKey.of(path), context);
+  }
+}
+
+test("a multikey index lists a document under each of its values", () =>
+  checkProperty((random) => checkIndexKeys(random, false)));
 
 test("an array may be any length, and a path may be long", () => {
   const tags = createMany((i) => vary(`tag${i}`));
@@ -93,7 +110,8 @@ test("an array may be any length, and a path may be long", () => {
   assertEqual(
     exercise.indexKeys({ items }, "items.tag")?.toSorted(),
     tags.toSorted(),
-    `The index keys of a document with ${largeCount} tags, sorted (invariant 1)`,
+    anomalies.wrongIndexKeys.of("items.tag"),
+    `the index keys of a document with ${largeCount} tags, sorted`,
   );
   const fields = createMany(() => vary("a"), 40);
   const nested = fields.reduce<Document>((inner, name) => ({ [name]: inner }), { tag: 7 });
@@ -115,9 +133,16 @@ test("a query targets one shard only if no other shard can hold a match", () =>
     const where = random.list(0, 6, () => generator.drawCondition([...allOperators, "=", "elemMatch"]));
     for (const shardKey of random.list(1, 6, () => generator.drawPath())) {
       const isSingle = exercise.isSingleShard(where, shardKey);
-      const context = `The result of isSingleShard for the shard key ${shardKey} and the conditions ${formatValue(where, 400)}`;
+      const context = `the result of isSingleShard for the shard key ${shardKey} and the conditions ${formatValue(where, 400)}`;
       const topLevel = where.filter(({ is }) => is !== "elemMatch");
-      if (fixesValue(topLevel, shardKey)) assertEqual(isSingle, true, context);
-      if (!fixesValue(where, shardKey)) assertEqual(isSingle, false, `${context} (invariant 2)`);
+      if (fixesValue(topLevel, shardKey))
+        assertEqual(isSingle, true, anomalies.needlessScatter.of(shardKey), context);
+      if (!fixesValue(where, shardKey))
+        assertEqual(isSingle, false, anomalies.misroutedQuery.of(shardKey), context);
     }
   }));
+
+// # Costs and conventions
+
+test("a multikey index lists a document only once under a value", () =>
+  checkProperty((random) => checkIndexKeys(random, true), { runs: 80 }));

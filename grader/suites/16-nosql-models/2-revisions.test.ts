@@ -1,4 +1,5 @@
 import { test } from "vitest";
+import type { Anomaly } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Revision } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
@@ -13,6 +14,7 @@ import {
   vary,
 } from "../../testkit/index.ts";
 import { findLeaves, findWinner, formatLeaves, getId } from "./model/revisions.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 
@@ -39,10 +41,15 @@ function drawTree(random: Choices, maxSize: number, deleteProbability: number): 
 function checkWinner(random: Choices, deleteProbability: number): void {
   const leaves = findLeaves(drawTree(random, random.pick([4, 4, 8, 30]), deleteProbability));
   for (const order of [leaves, random.shuffle(leaves), []]) {
-    const context = `The winner among the leaves ${order.length > 0 ? formatLeaves(order) : "of an empty tree"}`;
+    const context = `the winner among the leaves ${order.length > 0 ? formatLeaves(order) : "of an empty tree"}`;
     const [actual, expected] = [exercise.winner(order), findWinner(order) ?? null];
-    assertEqual(actual?.history?.[0] ?? actual, expected && getId(expected), `${context} (invariant 3)`);
-    assertEqual(actual, expected, context);
+    assertEqual(
+      actual?.history?.[0] ?? actual,
+      expected && getId(expected),
+      anomalies.wrongWinner.of(...order.map(getId)),
+      context,
+    );
+    assertEqual(actual, expected, anomalies.corruptedRevision, context);
   }
 }
 
@@ -53,6 +60,32 @@ test("the highest generation wins, whatever the order of the leaves", () =>
 
 test("a live leaf beats a deleted one", () =>
   checkProperty((random) => checkWinner(random, random.pick([0.5, 0.9])), { runs: 100 }));
+
+/** Returns the anomaly that it is if the IDs of the leaves differ from the wanted ones. */
+function classifyLeaves(ids: readonly (string | null)[], wanted: readonly string[]): Anomaly {
+  const lost = wanted.find((id) => !ids.includes(id));
+  if (lost) return anomalies.lostEdit.of(lost);
+  const extra = ids.find((id) => id !== null && !wanted.includes(id));
+  return extra ? anomalies.falseConflict.of(extra) : anomalies.malformedResult;
+}
+
+/** Tries every tree of up to four revisions, in every order of arrival. Even generations are deletions. */
+function checkSmallTrees(revisions: readonly Revision[] = []): void {
+  if (revisions.length === 4) {
+    for (const order of listOrders(revisions)) checkMerges(order);
+    return;
+  }
+  for (const ancestors of [[], ...revisions.map(({ history }) => history)]) {
+    const history = [`${ancestors.length + 1}-${vary("a")}${revisions.length}`, ...ancestors];
+    const isDeleted = history.length % 2 === 0;
+    checkSmallTrees([...revisions, { history, isDeleted, body: isDeleted ? null : vary("x") }]);
+  }
+}
+
+function listOrders<T>(items: readonly T[]): T[][] {
+  if (items.length === 0) return [[]];
+  return items.flatMap((item, i) => listOrders(items.toSpliced(i, 1)).map((rest) => [item, ...rest]));
+}
 
 /** Merges the revisions in order, and checks the leaves after each one. */
 function checkMerges(revisions: readonly Revision[]): void {
@@ -66,15 +99,25 @@ function checkMerges(revisions: readonly Revision[]): void {
     );
     const context = `${formatLeaves([revision])}, with the history ${formatValue(revision.history, 100)}, was merged into leaves with the histories ${histories}`;
     const merged = exercise.merge(leaves, revision);
-    assertThat(JSON.stringify([leaves, revision]) === before, `${context}. merge modified its input`);
-    assertThat(Array.isArray(merged), `${context}. Expected an array, got ${formatValue(merged)}`);
+    assertThat(
+      JSON.stringify([leaves, revision]) === before,
+      anomalies.modifiedInput,
+      `${context}. merge modified its input`,
+    );
+    assertThat(
+      Array.isArray(merged),
+      anomalies.malformedResult,
+      `${context}. Expected an array, got ${formatValue(merged)}`,
+    );
     const ids = merged.map((leaf) => leaf?.history?.[0] ?? null);
-    assertEqual(ids.toSorted(), expected.map(getId).sort(), `${context}. The resulting leaves (invariant 4)`);
+    const wanted = expected.map(getId).sort();
+    assertEqual(ids.toSorted(), wanted, classifyLeaves(ids, wanted), `${context}. The resulting leaves`);
     for (const leaf of expected)
       assertEqual(
         merged[ids.indexOf(getId(leaf))],
         leaf,
-        `${context}. The leaf ${getId(leaf)} (invariant 4)`,
+        anomalies.corruptedRevision.of(getId(leaf)),
+        `${context}. The leaf ${getId(leaf)}`,
       );
     leaves = expected;
   }
@@ -90,14 +133,16 @@ test("concurrent revisions are all kept as leaves", () =>
     runs: 30,
   }));
 
-test("revisions may arrive late, or more than once", () =>
+test("revisions may arrive late, or more than once", () => {
+  checkSmallTrees();
   checkProperty(
     (random) => {
       const revisions = drawTree(random, 6, 0.3);
       checkMerges(random.list(1, 10, () => random.pick(revisions)));
     },
     { runs: 80 },
-  ));
+  );
+});
 
 test("a tree may have any depth and any number of leaves", () => {
   const createRevision = (history: string[]) => ({ history, isDeleted: false, body: vary("x") });
@@ -105,11 +150,12 @@ test("a tree may have any depth and any number of leaves", () => {
   const [root, deep] = [createRevision(ids.slice(-1)), createRevision(ids)];
   checkMerges([root, deep, root]);
   const leaves = createMany((i) => createRevision([`1-${vary(`b${10_000 + i}`)}`]));
-  const context = `A document has ${largeCount} leaves`;
-  assertEqual(exercise.winner(leaves), leaves.at(-1), `${context}. The winner (invariant 3)`);
+  const context = `a document has ${largeCount} leaves`;
+  assertEqual(exercise.winner(leaves), leaves.at(-1), anomalies.wrongWinner, `${context}. The winner`);
   assertEqual(
     exercise.merge(leaves, root)?.length,
     largeCount + 1,
-    `${context}, and a concurrent revision was merged. The number of leaves (invariant 4)`,
+    anomalies.lostEdit,
+    `${context}, and a concurrent revision was merged. The number of leaves`,
   );
 });

@@ -13,18 +13,23 @@ import {
   largeCount,
   vary,
 } from "../../testkit/index.ts";
+import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
 
 type Feature = "versions" | "column tombstones" | "family tombstones";
 
+function hides(other: Cell, cell: Cell): boolean {
+  return (
+    other.value === null &&
+    cell.timestamp <= other.timestamp &&
+    [cell.column, `${cell.column.split(":")[0]}:`].includes(other.column)
+  );
+}
+
 /** The contract of `slice`. It decides about each cell separately, by counting the cells that precede it. */
 function computeSlice(cells: readonly Cell[], query: Slice): Cell[] {
   const row = cells.filter((cell) => cell.row === query.row);
-  const hides = (other: Cell, cell: Cell) =>
-    other.value === null &&
-    cell.timestamp <= other.timestamp &&
-    [cell.column, `${cell.column.split(":")[0]}:`].includes(other.column);
   const live = row
     .filter(({ column }) => query.from <= column && (query.to === null || column < query.to))
     .filter((cell) => !row.some((other) => hides(other, cell)));
@@ -86,12 +91,26 @@ function checkSlices(features: readonly Feature[], runs: number): void {
       const before = JSON.stringify(cells);
       for (const query of queries) {
         const [actual, expected] = [exercise.slice(cells, query), computeSlice(cells, query)];
-        assertThat(JSON.stringify(cells) === before, "slice modified its input array");
+        assertThat(
+          JSON.stringify(cells) === before,
+          anomalies.modifiedInput,
+          "slice modified its input array",
+        );
         if (canonical(actual) === canonical(expected)) continue;
         const table = formatValue(cells.map(formatCell), 500);
-        const context = `The table holds ${table} (row/column@timestamp; † is a tombstone). The slice ${formatValue(query, 150)} (invariant 8)`;
-        if (Array.isArray(actual)) assertEqual(actual.map(formatCell), expected.map(formatCell), context);
-        assertEqual(actual, expected, context);
+        const context = `the table holds ${table} (row/column@timestamp; † is a tombstone). The slice ${formatValue(query, 150)}`;
+        if (!Array.isArray(actual)) return assertEqual(actual, expected, anomalies.malformedResult, context);
+        const returned = new Set(actual.map(formatCell));
+        const deleted = cells.find(
+          (cell) =>
+            returned.has(formatCell(cell)) &&
+            cells.some((other) => other.row === cell.row && hides(other, cell)),
+        );
+        const anomaly = deleted
+          ? anomalies.deletedCell.of(deleted.row, deleted.column)
+          : anomalies.wrongSlice.of(query.row);
+        assertEqual(actual.map(formatCell), expected.map(formatCell), anomaly, context);
+        assertEqual(actual, expected, anomalies.malformedResult, context);
       }
     },
     { runs },
@@ -123,6 +142,7 @@ test("a slice may have any number of columns and versions", () => {
   assertEqual(
     exercise.slice(expected.toReversed(), query),
     expected,
-    `A row has one column with ${largeCount} versions, and ${largeCount} more columns. The slice ${formatValue(query, 150)} (invariant 8)`,
+    anomalies.wrongSlice.of(row),
+    `a row has one column with ${largeCount} versions, and ${largeCount} more columns. The slice ${formatValue(query, 150)}`,
   );
 });

@@ -1,17 +1,10 @@
 import { test } from "vitest";
-import type { Exercise, StoreMessage } from "#protocol/16-nosql-models";
+import type { Exercise } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import {
-  assertThat,
-  type Choices,
-  checkNode,
-  checkProperty,
-  fuzz,
-  largeCount,
-  vary,
-} from "../../testkit/index.ts";
+import { assertThat, type Choices, checkProperty, fuzz, largeCount, vary } from "../../testkit/index.ts";
 import { sweepCrashes } from "./model/crash-sweep.ts";
-import { type StoreFocus, StoreModel, type StoreSetup } from "./model/store.ts";
+import { checkStore, type StoreSetup } from "./model/store.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkManyKeys } from "./unit/large-store.ts";
 import { makeMarker, StoreHarness } from "./unit/store-harness.ts";
@@ -32,13 +25,6 @@ function drawSetup(random: Choices, isLarge = false): StoreSetup {
   };
 }
 
-function checkStore(focus: StoreFocus, runs: number, isLarge = false): void {
-  checkNode<StoreMessage>((random, node) => new StoreModel(random, node, drawSetup(random, isLarge), focus), {
-    runs,
-    steps: isLarge ? 4 : 30,
-  });
-}
-
 // # Reads and writes
 
 test("the memtable is flushed only when it is full", () => {
@@ -47,27 +33,27 @@ test("the memtable is flushed only when it is full", () => {
   const writeCount = n1.written.filter((write) => write.includes("«")).length;
   assertThat(
     writeCount <= 100,
-    `80 keys were written with memtableSize = 4. The store made ${writeCount} disk writes containing values; expected at most 100, for 80 WAL appends and 20 SSTables (invariant 10)`,
+    anomalies.writeAmplification,
+    `80 keys were written with memtableSize = 4. The store made ${writeCount} disk writes containing values; expected at most 100, for 80 WAL appends and 20 SSTables`,
   );
 });
 
 test("a Get returns the latest write, and a tombstone hides older values", () =>
-  checkStore("replies", 20));
+  checkStore(drawSetup, "replies", 20));
 
-test("each value is written twice, and recovery reads no SSTables", () =>
-  checkStore("layout", 20));
+test("each value is written twice, and survives a restart", () => checkStore(drawSetup, "layout", 20));
 
 // # Crashes
 
 test("an acknowledged write survives a crash at any point", () => {
   checkProperty((random) => sweepCrashes(random, drawSetup(random)), { runs: 4 });
-  checkStore("crashes", 30);
+  checkStore(drawSetup, "crashes", 30);
 });
 
 // # At scale
 
 test("a store with hundreds of SSTables recovers them in order", () =>
-  checkStore("layout", 3, true));
+  checkStore(drawSetup, "layout", 3, { isLarge: true }));
 
 test("a store may have any number of SSTables, of any size", () => {
   checkManyKeys(LsmStore, { memtableSize: 1, maxSSTables }, largeCount);
@@ -80,3 +66,7 @@ test("a store may have any number of SSTables, of any size", () => {
 test("a Get returns the latest write despite random crashes", async () => {
   await fuzz(scenarios.sstables, work, { minCompleted: 30 });
 });
+
+// # Costs and conventions
+
+test("recovery reads no SSTables", () => checkStore(drawSetup, "layout", 6, { gradesMinorRules: true }));

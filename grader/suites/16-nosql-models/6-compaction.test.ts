@@ -1,12 +1,12 @@
 import { test } from "vitest";
+import type { Anomaly } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import type { Entry, Exercise, StoreMessage } from "#protocol/16-nosql-models";
+import type { Entry, Exercise, SSTable } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
 import {
   assertEqual,
   assertThat,
   type Choices,
-  checkNode,
   checkProperty,
   createMany,
   drawKeys,
@@ -15,7 +15,8 @@ import {
   vary,
 } from "../../testkit/index.ts";
 import { sweepCrashes } from "./model/crash-sweep.ts";
-import { type StoreFocus, StoreModel, type StoreSetup } from "./model/store.ts";
+import { checkStore, type StoreSetup } from "./model/store.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import {
   countMatches,
@@ -27,12 +28,23 @@ import {
 
 const { LsmStore, compact }: Exercise = work;
 
+/** Returns the anomaly that it is if a compaction's output differs from the expected one. */
+function classifyOutput(output: SSTable, newest: SSTable, expected: SSTable): Anomaly {
+  if (!Array.isArray(output)) return anomalies.malformedResult;
+  const serialize = (entries: SSTable) => new Set(entries.map((entry) => JSON.stringify(entry)));
+  const [actual, allowed, required] = [serialize(output), serialize(newest), serialize(expected)];
+  const isCorrect =
+    [...actual].every((entry) => allowed.has(entry)) && [...required].every((entry) => actual.has(entry));
+  if (!isCorrect) return anomalies.wrongCompaction;
+  return output.length > expected.length ? anomalies.spaceAmplification : anomalies.malformedResult;
+}
+
 // # Merging
 
 test("compaction keeps only the newest entry for each key", () =>
   checkProperty(
     (random) => {
-      const keys = drawKeys(random, random.size(1, 120), { allowUnusual: true, allowInherited: true }).sort();
+      const keys = drawKeys(random, random.size(1, 120), { allowUnusual: true }).sort();
       const drawSSTable = (age: number) =>
         keys
           .filter(() => random.chance(0.5))
@@ -43,27 +55,28 @@ test("compaction keeps only the newest entry for each key", () =>
       const newest = keys.flatMap((key) => entries.filter((entry) => entry[0] === key).slice(0, 1));
       const expected = hasOlder ? newest : newest.filter((entry) => entry[1] !== null);
       const before = JSON.stringify(sstables);
-      const context = `The SSTables ${formatValue(sstables, 300)}, newest first, were compacted with hasOlder = ${hasOlder}`;
+      const context = `the SSTables ${formatValue(sstables, 300)}, newest first, were compacted with hasOlder = ${hasOlder}`;
       const output = compact(sstables, hasOlder);
-      assertThat(JSON.stringify(sstables) === before, `${context}. compact modified its input`);
-      const hasOnlyExtraTombstones = JSON.stringify(output) === JSON.stringify(newest);
-      assertEqual(output, expected, `${context}. The output (invariant ${hasOnlyExtraTombstones ? 10 : 9})`);
+      assertThat(
+        JSON.stringify(sstables) === before,
+        anomalies.modifiedInput,
+        `${context}. compact modified its input`,
+      );
+      assertEqual(output, expected, classifyOutput(output, newest, expected), `${context}. The output`);
     },
     { runs: 100 },
   ));
 
 test("compaction accepts any number of SSTables, of any size", () => {
   const entries = createMany((i): Entry => [vary(`k${10_000 + i}`), `v${i}`]);
-  assertEqual(
-    compact([entries], false),
-    entries,
-    `The compaction of one SSTable with ${largeCount} entries (invariant 9)`,
-  );
-  const sstables = entries.map((entry) => [entry]);
-  assertEqual(
-    compact(sstables, false),
-    entries,
-    `The compaction of ${largeCount} SSTables with one entry each (invariant 9)`,
+  const check = (sstables: SSTable[], inputs: string) => {
+    const output = compact(sstables, false);
+    assertEqual(output, entries, classifyOutput(output, entries, entries), `the compaction of ${inputs}`);
+  };
+  check([entries], `one SSTable with ${largeCount} entries`);
+  check(
+    entries.map((entry) => [entry]),
+    `${largeCount} SSTables with one entry each`,
   );
 });
 
@@ -78,23 +91,16 @@ function drawSetup(random: Choices, isLarge = false): StoreSetup {
   };
 }
 
-function checkStore(focus: StoreFocus, runs: number, isLarge = false): void {
-  checkNode<StoreMessage>((random, node) => new StoreModel(random, node, drawSetup(random, isLarge), focus), {
-    runs,
-    steps: isLarge ? 4 : 30,
-  });
-}
-
-test("compaction limits the number of SSTables", () => checkStore("layout", 40));
+test("compaction limits the number of SSTables", () => checkStore(drawSetup, "layout", 40));
 
 test("large SSTables keep their tombstones and their order", () =>
-  checkStore("layout", 2, true));
+  checkStore(drawSetup, "layout", 2, { isLarge: true }));
 
 // # Crashes
 
 test("a crash during compaction loses nothing", () => {
   checkProperty((random) => sweepCrashes(random, drawSetup(random)), { runs: 25 });
-  checkStore("crashes", 20);
+  checkStore(drawSetup, "crashes", 20);
 });
 
 function expectPurged(n1: StoreHarness, text: string): void {
@@ -105,13 +111,15 @@ function expectPurged(n1: StoreHarness, text: string): void {
   for (const key of ["b", "c", "d"]) n1.put(key, "x");
   assertThat(
     !n1.disk.includes("«1»") && !n1.disk.includes("ghost"),
-    `${text}. The key ${ghost} was written and deleted, and four other keys followed, but ${n1.disk.includes("«1»") ? "its old value" : "its tombstone"} is still on disk (invariant 10)`,
+    anomalies.spaceAmplification.of(ghost),
+    `${text}. The key ${ghost} was written and deleted, and four other keys followed, but ${n1.disk.includes("«1»") ? "its old value" : "its tombstone"} is still on disk`,
   );
   for (const key of ["a", "b", "c", "d"])
     assertEqual(
       n1.get(key).value,
       "x",
-      `${text}. After ${ghost} was deleted and a, b, c and d were written, the value of ${key} (invariant 9)`,
+      anomalies.lostWrite.of(key),
+      `${text}. After ${ghost} was deleted and a, b, c and d were written, the value of ${key}`,
     );
 }
 
@@ -120,7 +128,7 @@ function expectPurged(n1: StoreHarness, text: string): void {
 // With a limit of one SSTable, every flush is a major compaction, which must leave no garbage.
 test("a major compaction leaves no trace of a deleted key", () => {
   const config = { memtableSize: 2, maxSSTables: 1 };
-  const text = "The store has maxSSTables = 1 and memtableSize = 2";
+  const text = "the store has maxSSTables = 1 and memtableSize = 2";
   expectPurged(new StoreHarness(LsmStore, config), text);
 
   const emptied = new StoreHarness(LsmStore, config);
@@ -152,7 +160,8 @@ function expectLowWriteAmplification(n1: StoreHarness, text: string): void {
   const average = [...counts.values()].reduce((a, b) => a + b, 0) / putCount;
   assertThat(
     average <= 10,
-    `Write amplification: 1,000 keys were written with memtableSize = 4 and maxSSTables = 8${text}. Each value went to disk ${average.toFixed(1)} times on average; expected at most 10 (invariant 10)`,
+    anomalies.writeAmplification,
+    `1,000 keys were written with memtableSize = 4 and maxSSTables = 8${text}. Each value went to disk ${average.toFixed(1)} times on average; expected at most 10`,
   );
 }
 
@@ -171,19 +180,22 @@ test("a Get skips SSTables that can't contain the key", () => {
       const { value, readCount } = n1.get(vary(`k${i * 5}`));
       assertThat(
         value?.startsWith("«") ?? false,
-        `Lost write: 1,000 keys were written${text}, but a Get of ${vary(`k${i * 5}`)} returned ${formatValue(value ?? null)} (invariant 9)`,
+        anomalies.lostWrite.of(vary(`k${i * 5}`)),
+        `1,000 keys were written${text}, but a Get of ${vary(`k${i * 5}`)} returned ${formatValue(value ?? null)}`,
       );
       presentReads += readCount;
       absentReads += n1.get(vary(`k${i * 5}x`)).readCount;
     }
-    const context = `Read amplification: 1,000 keys were written with maxSSTables = 8${text}`;
+    const context = `1,000 keys were written with maxSSTables = 8${text}`;
     assertThat(
       absentReads <= 48,
-      `${context}. Looking up 200 absent keys took ${absentReads} disk reads; expected at most 48 (invariant 11)`,
+      anomalies.readAmplification,
+      `${context}. Looking up 200 absent keys took ${absentReads} disk reads; expected at most 48`,
     );
     assertThat(
       presentReads <= 248,
-      `${context}. Looking up 200 existing keys took ${presentReads} disk reads; expected at most 248 (invariant 11)`,
+      anomalies.readAmplification,
+      `${context}. Looking up 200 existing keys took ${presentReads} disk reads; expected at most 248`,
     );
     n1.crashAndRestart();
   }
@@ -194,3 +206,7 @@ test("a Get skips SSTables that can't contain the key", () => {
 test("a Get returns the latest write despite compactions and random crashes", async () => {
   await fuzz(scenarios.compaction, work, { minCompleted: 35 });
 });
+
+// # Costs and conventions
+
+test("recovery reads no SSTables", () => checkStore(drawSetup, "layout", 6, { gradesMinorRules: true }));

@@ -1,18 +1,19 @@
 import { test } from "vitest";
-import type { Exercise, StoreMessage } from "#protocol/16-nosql-models";
+import type { Exercise } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
 import {
   assertEqual,
   assertThat,
   type Choices,
-  checkNode,
   checkProperty,
+  fail,
   fuzz,
   largeCount,
   vary,
 } from "../../testkit/index.ts";
 import { sweepCrashes } from "./model/crash-sweep.ts";
-import { type StoreFocus, StoreModel, type StoreSetup } from "./model/store.ts";
+import { checkStore, type StoreSetup } from "./model/store.ts";
+import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkManyKeys } from "./unit/large-store.ts";
 import { fillStore, makeKey, withSizeRatio } from "./unit/levels.ts";
@@ -37,21 +38,14 @@ function drawSetup(random: Choices, isLarge = false): StoreSetup {
   };
 }
 
-function checkStore(focus: StoreFocus, runs: number, isLarge = false): void {
-  checkNode<StoreMessage>((random, node) => new StoreModel(random, node, drawSetup(random, isLarge), focus), {
-    runs,
-    steps: isLarge ? 4 : 30,
-  });
-}
-
 // # Levels
 
 test("the leveled store handles writes, deletes and restarts, with small SSTables", () => {
-  checkStore("layout", 18);
+  checkStore(drawSetup, "layout", 18);
 });
 
 test("a store with more than ten levels searches them in order", () =>
-  checkStore("layout", 2, true));
+  checkStore(drawSetup, "layout", 2, { isLarge: true }));
 
 test("the memtable and the SSTables may be any size", () =>
   checkManyKeys(
@@ -64,7 +58,7 @@ test("the memtable and the SSTables may be any size", () =>
 
 test("a crash during leveled compaction loses nothing", () => {
   checkProperty((random) => sweepCrashes(random, drawSetup(random)), { runs: 10 });
-  checkStore("crashes", 15);
+  checkStore(drawSetup, "crashes", 15);
 });
 
 // # Cost
@@ -79,9 +73,9 @@ test("level 1 doesn't outgrow its capacity", () => {
       n1.put(vary(key), makeMarker(keyCount++));
     if (keyCount > 32 && new Set(listMarkers(n1.written)).size < keyCount) return;
   }
-  assertThat(
-    false,
-    `With memtableSize = 4 and sizeRatio = 8, level 1 holds at most 32 entries, but every flush from there up to ${keyCount} keys rewrote the whole store. Expected some SSTables to have moved to level 2, and to be left alone there (invariant 12)`,
+  fail(
+    anomalies.oversizedLevel,
+    `with memtableSize = 4 and sizeRatio = 8, level 1 holds at most 32 entries, but every flush from there up to ${keyCount} keys rewrote the whole store. Expected some SSTables to have moved to level 2, and to be left alone there`,
   );
 });
 
@@ -100,7 +94,8 @@ function expectDisjointLevels(n1: StoreHarness): void {
     const covering = sstables.filter((keys) => keys.some((k) => k <= key) && keys.some((k) => k >= key));
     assertThat(
       covering.length <= maxLevels,
-      `500 keys were written ${configText}, and ${covering.length} SSTables have key ranges that cover ${vary(key)}; expected at most ${maxLevels}, one per level (invariant 12)`,
+      anomalies.overlappingSSTables.of(vary(key)),
+      `500 keys were written ${configText}, and ${covering.length} SSTables have key ranges that cover ${vary(key)}; expected at most ${maxLevels}, one per level`,
     );
   }
 }
@@ -110,7 +105,8 @@ function expectSizeRatioRespected(work: Exercise): void {
   const max = Math.max(...Array.from({ length: 200 }, (_, i) => n1.get(vary(`k${i}x`)).readCount));
   assertThat(
     max <= 2,
-    `Read amplification: 200 keys fit in two levels with memtableSize = 4 and sizeRatio = 16, but a Get read ${max} SSTables (invariant 12)`,
+    anomalies.tooManyReads,
+    `200 keys fit in two levels with memtableSize = 4 and sizeRatio = 16, but a Get read ${max} SSTables`,
   );
 }
 
@@ -123,14 +119,15 @@ test("a Get reads at most one SSTable per level", () => {
     for (let i = 0; i < 500; i += 5) {
       const key = vary(makeKey(i, 500));
       const { value, readCount } = n1.get(key);
-      assertEqual(value, makeMarker(i), `${context}. The value of ${key} (invariant 9)`);
+      assertEqual(value, makeMarker(i), anomalies.lostWrite.of(key), `${context}. The value of ${key}`);
       for (const [name, count] of [
         [key, readCount],
         [`${key}x`, n1.get(`${key}x`).readCount],
       ] as const)
         assertThat(
           count <= maxLevels,
-          `Read amplification: ${context}. A Get of ${name} read ${count} SSTables; expected at most ${maxLevels}, one per level (invariant 12)`,
+          anomalies.tooManyReads,
+          `${context}. A Get of ${name} read ${count} SSTables; expected at most ${maxLevels}, one per level`,
         );
     }
     n1.crashAndRestart();
@@ -144,12 +141,14 @@ test("no single Put rewrites more than a few SSTables", () => {
   assertEqual(
     counts.slice(0, 3),
     [1, 1, 1],
-    `Three keys were written to an empty store ${configText}. The number of entries written to disk for each, including the WAL (invariant 10)`,
+    anomalies.writeAmplification,
+    `three keys were written to an empty store ${configText}. The number of entries written to disk for each, including the WAL`,
   );
   const max = Math.max(...counts);
   assertThat(
     max <= 100,
-    `Write stall: 500 keys were written ${configText}, and Put number ${counts.indexOf(max) + 1} alone wrote ${max} entries to disk; expected at most 100 (invariant 12)`,
+    anomalies.writeStall,
+    `500 keys were written ${configText}, and Put number ${counts.indexOf(max) + 1} alone wrote ${max} entries to disk; expected at most 100`,
   );
 });
 
@@ -158,7 +157,8 @@ test("write amplification is bounded", () => {
   const average = counts.reduce((a, b) => a + b, 0) / counts.length;
   assertThat(
     average <= 15,
-    `Write amplification: 100 keys were written ten times each ${configText}. The average Put wrote ${average.toFixed(1)} entries to disk; expected at most 15 (invariant 10)`,
+    anomalies.writeAmplification,
+    `100 keys were written ten times each ${configText}. The average Put wrote ${average.toFixed(1)} entries to disk; expected at most 15`,
   );
 });
 
@@ -170,7 +170,8 @@ test("most deleted keys are purged from the disk", () => {
   const left = countMatches([n1.disk], /ghost \d+\./g).size;
   assertThat(
     left <= 100,
-    `Space amplification: 500 keys were written and deleted, ten at a time, ${configText}, but ${left} of them still appear on disk; expected at most 100 (invariant 10)`,
+    anomalies.spaceAmplification,
+    `500 keys were written and deleted, ten at a time, ${configText}, but ${left} of them still appear on disk; expected at most 100`,
   );
 });
 
@@ -179,3 +180,7 @@ test("most deleted keys are purged from the disk", () => {
 test("a Get returns the latest write despite leveled compactions and random crashes", async () => {
   await fuzz(scenarios.leveled, work, { minCompleted: 35 });
 });
+
+// # Costs and conventions
+
+test("recovery reads no SSTables", () => checkStore(drawSetup, "layout", 6, { gradesMinorRules: true }));

@@ -1,9 +1,10 @@
 import { rubric, steps } from "../../course/rubric.ts";
+import { rules } from "./rules.ts";
 
 export default rubric({
   chapter: "16-nosql-models",
   title: "NoSQL data models and LSM trees",
-  safetyInvariants: [1, 2, 3, 4, 5, 6, 8, 9, 13],
+  rules,
   parts: [
     {
       part: "16.1",
@@ -76,6 +77,7 @@ export default rubric({
       title: "An LSM tree: WAL, memtable and SSTables",
       points: 20,
       file: "store.ts",
+      teaches: ["writeAmplification"],
       hints: [
         "The node crashes halfway through a flush. Where on disk are the memtable's entries?",
         "An entry must stay in the WAL until an SSTable that contains it is durable, and a Get must search from newest to oldest. See “Crash recovery”.",
@@ -93,6 +95,7 @@ export default rubric({
       points: 16,
       file: "compaction.ts",
       also: ["bloom-filter.ts", "store.ts"],
+      teaches: ["writeAmplification", "readAmplification"],
       hints: [
         "You compact the newest two of three SSTables, and find a tombstone. What might the third hold for that key?",
         "Compact only SSTables that are adjacent in age, and keep tombstones while any older SSTable remains. See “When a tombstone can go”.",
@@ -111,6 +114,7 @@ export default rubric({
       points: 10,
       stretch: true,
       file: "levels.ts",
+      teaches: ["writeAmplification", "leveling"],
       hints: [
         "An SSTable with keys from d to h moves down a level. Which SSTables in that level have to be rewritten?",
         "Each level is one sorted run, split into small SSTables, so a compaction touches only those whose key ranges overlap its input. See “Leveled compaction”.",

@@ -74,7 +74,7 @@ test.each([
   ["14-distributed-sql", "deposits:1:no-faults", undefined, undefined],
   ["15-htap", "transfer:1:drop.db-to-col.1", "skips-read-index", "no query returns a stale result"],
   ["15-htap", "transfer:1:drop.db-to-col.1", undefined, undefined],
-  ["16-nosql-models", "contact:1:no-faults", "only-the-winner-is-kept", "reaches every replica"],
+  ["16-nosql-models", "contact:1:no-faults", "only-the-winner-is-kept", "kept and passed on"],
   ["16-nosql-models", "contact:1:no-faults", undefined, undefined],
   ["16-nosql-models", "deleted:1:no-faults", "tombstones-dropped-early", "the latest write"],
   ["16-nosql-models", "deleted:1:no-faults", undefined, undefined],

@@ -1,6 +1,7 @@
 import { type Scenario, scenario } from "#lib/nemesis";
 import { type Application, type Context, canonical, type Json, type NodeId } from "#lib/sim";
 import type { Exercise, ReplicaMessage, Revision, StoreMessage } from "#protocol/16-nosql-models";
+import { anomalies } from "../rules.ts";
 
 /* Fault-free runs for the chapter's traces and figures. The reader injects any faults. */
 
@@ -76,12 +77,11 @@ const card: Scenario<Exercise> = scenario({
       applications: editors as never,
       invariants: [
         {
-          name: "an acknowledged edit reaches every replica (invariant 4)",
+          anomaly: anomalies.lostEdit.of("bob"),
           onEnd() {
             for (const [name, { leaves }] of Object.entries(editors))
               for (const change of ["bob@new", "777"])
-                if (!canonical(leaves).includes(change))
-                  return `Lost edit: no leaf at ${name} contains ${change}.`;
+                if (!canonical(leaves).includes(change)) return `no leaf at ${name} contains ${change}.`;
             return undefined;
           },
         },
@@ -123,9 +123,8 @@ const deleted: Scenario<Exercise> = scenario({
       applications: { n1: application as never },
       invariants: [
         {
-          name: "a Get returns the latest write (invariant 9)",
-          onEvent: () =>
-            found ? `Resurrection: phone was deleted, but a Get returned ${found}.` : undefined,
+          anomaly: anomalies.resurrection.of("phone"),
+          onEvent: () => (found ? `phone was deleted, but a Get returned ${found}.` : undefined),
         },
       ],
       completed: () => (found === undefined ? 0 : 1),

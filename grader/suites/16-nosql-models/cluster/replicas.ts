@@ -1,8 +1,9 @@
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
-import { canonical, type Json, type NodeId } from "#lib/sim";
+import { canonical, type Json, type NodeId, type Violation } from "#lib/sim";
 import type { Exercise, ReplicaMessage, Revision, RevisionId } from "#protocol/16-nosql-models";
+import { anomalies } from "../rules.ts";
 
 const devices: readonly NodeId[] = ["n1", "n2", "n3"];
 const documents = ["bob", "tea"];
@@ -101,26 +102,35 @@ export function replicaCluster(context: ScenarioContext, editCount: number): Clu
     ),
     applications: Object.fromEntries(users.map(({ self, client }) => [self, client as never])),
     history: history as never,
-    eventually: {
-      "an acknowledged edit reaches every replica (invariant 4)": () => {
-        const busy = users.find(({ isDone }) => !isDone);
-        return busy
-          ? `The application on ${busy.self} hasn't finished its edits.`
-          : (findLostEdit(users) ?? true);
+    eventually: [
+      {
+        anomaly: anomalies.strandedRevision,
+        check: () => {
+          const busy = users.find(({ isDone }) => !isDone);
+          return busy
+            ? `the application on ${busy.self} hasn't finished its edits.`
+            : (findStrandedEdit(users) ?? true);
+        },
       },
-      "all replicas converge to the same leaves (invariant 5)": () => findDivergence(users) ?? true,
-    },
+      {
+        anomaly: anomalies.noConvergence,
+        check: () => findDivergence(users) ?? true,
+      },
+    ],
     completed: () => history.count("ok"),
   };
 }
 
-function findLostEdit(users: readonly User[]): string | undefined {
+function findStrandedEdit(users: readonly User[]): Violation | undefined {
   for (const { self, acknowledged } of users)
     for (const { id, revision } of acknowledged)
       for (const other of users) {
         const leaves = other.seen.get(id) ?? [];
         if (!leaves.some(({ history }) => history.includes(revision)))
-          return `Lost edit: ${self} acknowledged revision ${revision} of ${id}, but it isn't in the history of any leaf at ${other.self}.`;
+          return {
+            anomaly: anomalies.strandedRevision.of(id, revision, other.self),
+            text: `${self} acknowledged revision ${revision} of ${id}, but it isn't in the history of any leaf at ${other.self}.`,
+          };
       }
   return undefined;
 }
@@ -130,7 +140,7 @@ function findDivergence([first, ...others]: readonly User[]): string | undefined
     for (const other of others) {
       const [here, there] = [first!, other].map(({ seen }) => seen.get(id) ?? []);
       if (serializeLeaves(here!) !== serializeLeaves(there!))
-        return `The replicas of ${id} have diverged: ${first!.self} has the leaves ${formatLeaves(here!)}, but ${other.self} has ${formatLeaves(there!)} (each lists its winner first).`;
+        return `the replicas of ${id} have diverged: ${first!.self} has the leaves ${formatLeaves(here!)}, but ${other.self} has ${formatLeaves(there!)} (each lists its winner first).`;
     }
   return undefined;
 }

@@ -3,6 +3,7 @@ import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Json, Node } from "#lib/sim";
 import type { Exercise, StoreMessage } from "#protocol/16-nosql-models";
+import { anomalies } from "../rules.ts";
 
 /** Builds one store, with a local application that writes, reads and deletes a few keys. */
 export function storeCluster(
@@ -42,19 +43,18 @@ export function storeCluster(
     nodes: { n1: (work) => createStore(work) as never },
     applications: { n1: client as never },
     history: history as never,
-    invariants: [
-      historyInvariant("a Get returns the latest write (invariant 9)", () =>
-        linearizable(history.operations, kv),
-      ),
-    ],
-    eventually: {
-      "every request gets a reply": () => {
-        const open = history.operations.find(({ outcome }) => outcome === "open");
-        if (open)
-          return `The ${open.input.type} of ${open.input.key} has been waiting for a reply since ${open.invokedMs} ms.`;
-        return client.isDone || "The application hasn't finished its requests.";
+    invariants: [historyInvariant(anomalies.nonlinearizable, () => linearizable(history.operations, kv))],
+    eventually: [
+      {
+        anomaly: anomalies.noReply,
+        check: () => {
+          const open = history.operations.find(({ outcome }) => outcome === "open");
+          if (open)
+            return `the ${open.input.type} of ${open.input.key} has been waiting for a reply since ${open.invokedMs} ms.`;
+          return client.isDone || "the application hasn't finished its requests.";
+        },
       },
-    },
+    ],
     completed: () => history.count("ok"),
   };
 }

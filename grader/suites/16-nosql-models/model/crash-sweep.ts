@@ -1,8 +1,8 @@
 import { app, DurableDisk } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Entry } from "#protocol/16-nosql-models";
-import { AssertionFailure, type Choices, drawKeys } from "../../../testkit/index.ts";
-import { StoreHarness } from "../unit/store-harness.ts";
+import { type Choices, drawKeys, fail } from "../../../testkit/index.ts";
+import { classifyBadRead, StoreHarness } from "../unit/store-harness.ts";
 import type { StoreSetup } from "./store.ts";
 
 /** The number of recent unsynced writes of which every subset is tried. Any earlier ones survive. */
@@ -49,8 +49,9 @@ export function sweepCrashes(random: Choices, setup: StoreSetup): void {
         for (const other of keys) {
           const [actual, expected] = [recovered.get(other).value, acknowledged.get(other) ?? null];
           if (actual === expected || (other === key && actual === value)) continue;
-          throw new AssertionFailure(
-            `${expected === null ? "Resurrection" : "Lost write"}: with ${setup.description}, the Puts were ${formatValue(puts, 400)}. During the last one, the store crashed just after the disk write ${formatValue(effect.change, 150)}, losing ${lostCount} of its earlier unsynced writes. After the restart, the value of ${JSON.stringify(other)}: expected ${formatValue(expected)}, got ${formatValue(actual)} (invariant 9)`,
+          fail(
+            classifyBadRead(other, expected, actual),
+            `with ${setup.description}, the Puts were ${formatValue(puts, 400)}. During the last one, the store crashed just after the disk write ${formatValue(effect.change, 150)}, losing ${lostCount} of its earlier unsynced writes. After the restart, the value of ${JSON.stringify(other)}: expected ${formatValue(expected)}, got ${formatValue(actual)}`,
           );
         }
       }

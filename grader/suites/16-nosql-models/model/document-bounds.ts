@@ -1,7 +1,15 @@
-import { canonical } from "#lib/sim";
+import { type Anomaly, canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Revision, RevisionId } from "#protocol/16-nosql-models";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { anomalies } from "../rules.ts";
 import { descendsFrom, getId } from "./revisions.ts";
+
+/** A way in which a message violates the contract. */
+export interface ReplicaProblem {
+  readonly anomaly: Anomaly;
+  readonly text: string;
+}
 
 /**
  * What the replica may hold of one document, and what it must hold. The two differ because a request that has no reply
@@ -20,8 +28,10 @@ export class DocumentBounds {
   offered: { readonly leaves: string; readonly upTo: number } | undefined;
   /** The revisions that the replica's messages have shown it to have. */
   #shown: { readonly revision: Revision; readonly atMs: number; isDurable: boolean }[] = [];
+  readonly #id: string;
 
   constructor(id: string) {
+    this.#id = id;
     this.name = JSON.stringify(id);
   }
 
@@ -50,25 +60,61 @@ export class DocumentBounds {
     return isPresent && !this.possible.some((revision) => descendsFrom(revision, id));
   }
 
-  /** Says why `ids` can't have been the document's leaves at any time since `ms`, if there is a reason. */
-  findLeafProblem(ids: readonly RevisionId[], ms: number): string | undefined {
+  /** Returns a problem with this document and, optionally, one of its revisions. */
+  blame(anomaly: DeclaredAnomaly, revisionId: RevisionId | null | undefined, text: string): ReplicaProblem {
+    return { anomaly: anomaly.of(this.#id, revisionId ?? undefined), text };
+  }
+
+  /**
+   * Says why `ids` can't have been the document's leaves at any time since `ms`, if there is a reason.
+   *
+   * @param peerHas For an offer, whether its recipient has a revision, so that omitting it is harmless.
+   */
+  findLeafProblem(
+    ids: readonly RevisionId[],
+    ms: number,
+    context: string,
+    peerHas?: (id: RevisionId) => boolean,
+  ): ReplicaProblem | undefined {
+    const blame = (anomaly: DeclaredAnomaly, id: RevisionId | undefined, reason: string) =>
+      this.blame(anomaly, id, `${context}, but ${reason}`);
     const unknown = ids.findIndex((id) => !this.all.has(id) || !this.mayHave(id));
-    if (unknown >= 0) return `n1 never accepted a revision ${ids[unknown]} of that document`;
-    if (new Set(ids).size < ids.length) return "each leaf should appear once";
+    if (unknown >= 0)
+      return blame(
+        anomalies.phantomRevision,
+        ids[unknown],
+        `n1 never accepted a revision ${ids[unknown]} of that document`,
+      );
     const leaves = ids.map((id) => this.all.get(id) as Revision);
-    const replaced = ids.find((id) => leaves.some((leaf) => descendsFrom(leaf, id)));
-    if (replaced) return `${replaced} is an ancestor of another, so it isn't a leaf`;
     const lost = this.findCertain(
       ms,
-      (revision) => !leaves.some(({ history }) => history.includes(getId(revision))),
+      (revision) =>
+        !leaves.some(({ history }) => history.includes(getId(revision))) && !peerHas?.(getId(revision)),
     );
-    return lost && `n1 had already accepted ${getId(lost)}. Expected that revision or a descendant`;
+    if (lost)
+      return blame(
+        anomalies.lostEdit,
+        getId(lost),
+        `n1 had already accepted ${getId(lost)}. Expected that revision or a descendant`,
+      );
+    const replaced = ids.find((id) => leaves.some((leaf) => descendsFrom(leaf, id)));
+    // An ancestor in an offer misleads nobody, since the peer discards it when it merges.
+    const anomaly = peerHas ? anomalies.malformedMessage : anomalies.falseConflict;
+    if (replaced)
+      return blame(anomaly, replaced, `${replaced} is an ancestor of another, so it isn't a leaf`);
+    if (new Set(ids).size < ids.length)
+      return blame(anomalies.malformedMessage, undefined, "each leaf should appear once");
+    return undefined;
   }
 
   /** Says how a revision in one of the replica's messages differs from the original, if it does. */
-  findCorruption(revision: Revision): string | undefined {
+  findCorruption(revision: Revision): ReplicaProblem | undefined {
     const original = this.all.get(revision?.history?.[0] as RevisionId) ?? "a revision that exists";
     if (canonical(revision) === canonical(original)) return undefined;
-    return `Corrupted revision of ${this.name}: expected ${formatValue(original, 250)}, got ${formatValue(revision, 250)} (invariant 4)`;
+    return this.blame(
+      anomalies.corruptedRevision,
+      revision?.history?.[0],
+      `in ${this.name}, expected ${formatValue(original, 250)}, got ${formatValue(revision, 250)}`,
+    );
   }
 }

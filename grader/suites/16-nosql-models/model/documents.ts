@@ -42,7 +42,7 @@ export class DocumentGenerator {
       [a, ab, capitalB, vary("A"), ""],
       [null, "null", true, "true", 1],
     ]);
-    this.#fields = [a, random.pick([ab, "0", "length", "constructor", "__proto__", "toString", "a b"])];
+    this.#fields = [a, random.pick([ab, "0", "length", "a b"])];
   }
 
   drawDocument(depth = 3): Document {

@@ -7,10 +7,19 @@ import {
   type ReplicaMessage,
   type Revision,
 } from "#protocol/16-nosql-models";
-import { AssertionFailure, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { DocumentBounds } from "./document-bounds.ts";
 import { ReplicaPeer } from "./replica-peer.ts";
-import { findReplyProblem, listRevisions, type ReplicaRequest, subtract } from "./replica-replies.ts";
+import {
+  findReplyProblem,
+  findWaste,
+  formatRef,
+  listRevisions,
+  type ReplicaRequest,
+  type RevisionRef,
+  subtract,
+} from "./replica-replies.ts";
 import { getId } from "./revisions.ts";
 
 /** How stale a Changes message may be, since the replica can batch both its input and its output. */
@@ -87,6 +96,7 @@ export class ReplicaContract {
     this.node.expectWithin(
       0,
       () => request.isAnswered || isOptional(),
+      anomalies.noReply.of(from),
       () =>
         `n1 received ${formatMessage(message)}. Expected ${allowedReplies[message.type]?.join(" or ")}, got no reply`,
     );
@@ -98,8 +108,7 @@ export class ReplicaContract {
   }
 
   onSend(to: NodeId, message: ReplicaMessage): void {
-    if (!isWellFormed(message))
-      throw new AssertionFailure(`n1 sent a malformed message: ${formatValue(message, 300)}`);
+    if (!isWellFormed(message)) fail(anomalies.malformedMessage, `n1 sent ${formatValue(message, 300)}`);
     if (message.type === "Changes" && this.replicas.has(to)) return this.#checkOffer(to, message);
     // Duplicates and retransmissions share an upTo, so the reply may belong to any of several requests.
     const requests = this.#requests.filter(
@@ -110,13 +119,20 @@ export class ReplicaContract {
         !(to === app && request.isAnswered),
     );
     if (requests.length === 0)
-      throw new AssertionFailure(
+      fail(
+        anomalies.strayReply.of(to),
         `n1 sent ${to === app ? "its application" : to} ${formatMessage(message)}, which answers no request. Expected a reply to echo its request's ${to === app ? "seq" : "upTo"}`,
       );
     if (message.type === "Conflict") this.#withdrawEdit(requests[0] as ReplicaRequest);
-    const problems = requests.map((request) => findReplyProblem(request, message, this.getBounds));
+    const problems = requests.map(
+      (request) =>
+        findReplyProblem(request, message, this.getBounds) ??
+        (this.node.gradesMinorRules ? findWaste(request, message, this.getBounds) : undefined),
+    );
     const answered = requests.filter((_, i) => problems[i] === undefined);
-    if (answered.length === 0) throw new AssertionFailure(problems.at(-1) as string);
+    // The reply proves a safety violation only if it is one for every request that it could be answering.
+    const problem = problems.findLast((other) => other?.anomaly.rule.class !== "safety") ?? problems.at(-1);
+    if (problem && answered.length === 0) fail(problem.anomaly, problem.text);
     for (const request of answered) request.isAnswered = true;
     this.#recordReply(answered, message);
   }
@@ -147,31 +163,46 @@ export class ReplicaContract {
     const replica = this.replicas.get(peer) as ReplicaPeer;
     this.#checkOfferInterval(peer, replica);
     replica.lastOfferMs = nowMs;
-    const settled = replica.acknowledgments.filter(({ atMs }) => atMs < nowMs - lagMs);
-    const checkpoint = Math.max(0, ...settled.map((acknowledgment) => acknowledgment.upTo));
     const context = `n1's Changes to ${peer}, with upTo = ${upTo},`;
     const missing = this.findUnreplicated(replica, nowMs - lagMs, new Set(entries.map(({ id }) => id)));
-    if (missing)
-      throw new AssertionFailure(
-        `Stranded revision: n1 accepted ${missing}, which ${peer} lacks. ${context} lists ${pluralize(entries.length, "document")}. Expected it to include that one (invariant 4)`,
+    if (missing) {
+      // If upTo covers every change that n1 can have made, the peer's checkpoint will move past this one.
+      const given = [...this.documents.values()].map(({ possible }) => new Set(possible.map(getId)).size);
+      const isSkipped = upTo >= given.reduce((a, b) => a + b, 0);
+      fail(
+        (isSkipped ? anomalies.skippedRevision : anomalies.strandedRevision).of(
+          peer,
+          missing.id,
+          missing.revisionId,
+        ),
+        `n1 accepted ${formatRef(missing)}, which ${peer} lacks. ${context} lists ${pluralize(entries.length, "document")}. Expected it to include that one`,
       );
+    }
     for (const { id, revisions } of entries) {
       const bounds = this.getBounds(id);
       const leaves = revisions.toSorted().join(", ");
-      const problem = bounds.findLeafProblem(revisions, nowMs - lagMs);
-      if (problem)
-        throw new AssertionFailure(
-          `${context} lists [${leaves}] as the leaves of ${bounds.name}, but ${problem} (invariant 4)`,
-        );
+      const listing = `${context} lists [${leaves}] as the leaves of ${bounds.name}`;
+      const problem = bounds.findLeafProblem(revisions, nowMs - lagMs, listing, (leaf) =>
+        replica.has(id, leaf),
+      );
+      if (problem) fail(problem.anomaly, problem.text);
       for (const revisionId of revisions) bounds.confirm(revisionId, nowMs, false);
       if (bounds.offered?.leaves !== leaves) bounds.offered = { leaves, upTo };
-      if (bounds.offered.upTo <= checkpoint && checkpoint > 0)
-        throw new AssertionFailure(
-          `${context} lists ${bounds.name}, whose leaves haven't changed since sequence number ${bounds.offered.upTo}. Expected only the documents that have changed since ${peer}'s checkpoint, ${checkpoint} (invariant 7)`,
+    }
+    if (!this.node.gradesMinorRules) return;
+    const settled = replica.acknowledgments.filter(({ atMs }) => atMs < nowMs - lagMs);
+    const checkpoint = Math.max(0, ...settled.map((acknowledgment) => acknowledgment.upTo));
+    for (const { id } of entries) {
+      const { name, offered } = this.getBounds(id);
+      if (offered && offered.upTo <= checkpoint && checkpoint > 0)
+        fail(
+          anomalies.redundantOffer.of(peer, id),
+          `${context} lists ${name}, whose leaves haven't changed since sequence number ${offered.upTo}. Expected only the documents that have changed since ${peer}'s checkpoint, ${checkpoint}`,
         );
     }
     if (!(upTo > checkpoint))
-      throw new AssertionFailure(
+      fail(
+        anomalies.redundantOffer.of(peer),
         `${context} doesn't go beyond ${peer}'s checkpoint, ${checkpoint}. Expected a higher upTo, or no message`,
       );
   }
@@ -180,8 +211,9 @@ export class ReplicaContract {
     const dueMs = this.node.nowMs - this.syncMs - lagMs;
     const missing = replica.lastOfferMs < dueMs && this.findUnreplicated(replica, dueMs - lagMs);
     if (missing)
-      throw new AssertionFailure(
-        `Stranded revision: n1 accepted ${missing}, which ${peer} lacks, but n1 sent it no Changes for ${this.node.nowMs - replica.lastOfferMs} ms. Expected an offer every ${this.syncMs} ms (invariant 4)`,
+      fail(
+        anomalies.strandedRevision.of(peer, missing.id, missing.revisionId),
+        `n1 accepted ${formatRef(missing)}, which ${peer} lacks, but n1 sent it no Changes for ${this.node.nowMs - replica.lastOfferMs} ms. Expected an offer every ${this.syncMs} ms`,
       );
   }
 
@@ -189,16 +221,16 @@ export class ReplicaContract {
     for (const [peer, replica] of this.replicas) this.#checkOfferInterval(peer, replica);
   }
 
-  /** Describes a revision that n1 had before `ms` and that a peer lacks, if there is one. */
+  /** Returns a revision that n1 had before `ms` and that a peer lacks, if there is one. */
   protected findUnreplicated(
     replica: ReplicaPeer,
     ms: number,
     ignoredIds?: ReadonlySet<string>,
-  ): string | undefined {
+  ): RevisionRef | undefined {
     for (const [id, bounds] of this.documents) {
       if (ignoredIds?.has(id)) continue;
       const missing = bounds.findCertain(ms, (revision) => !replica.has(id, getId(revision)));
-      if (missing) return `${getId(missing)} of ${bounds.name}`;
+      if (missing) return { id, revisionId: getId(missing) };
     }
     return undefined;
   }

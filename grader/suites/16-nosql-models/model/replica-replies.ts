@@ -1,4 +1,4 @@
-/* The rules for a replica's replies. Each function returns a failure message, or undefined if the reply is allowed. */
+/* The rules for a replica's replies. Each function returns a problem, or undefined if the reply is allowed. */
 
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
@@ -11,7 +11,9 @@ import type {
   Revision,
   RevisionId,
 } from "#protocol/16-nosql-models";
-import type { DocumentBounds } from "./document-bounds.ts";
+import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import { anomalies } from "../rules.ts";
+import type { DocumentBounds, ReplicaProblem } from "./document-bounds.ts";
 import { descendsFrom, findWinner, formatLeaves, getId } from "./revisions.ts";
 
 /** A message that the replica has received, and should answer. */
@@ -47,7 +49,11 @@ export function subtract(refs: readonly RevisionRef[], others: readonly Revision
   return refs.filter(({ id, revisionId }) => !excluded.has(`${revisionId} ${id}`));
 }
 
-const formatRef = ({ id, revisionId }: RevisionRef) => `${revisionId} of ${JSON.stringify(id)}`;
+export const formatRef = ({ id, revisionId }: RevisionRef) => `${revisionId} of ${JSON.stringify(id)}`;
+
+function blameRef(anomaly: DeclaredAnomaly, { id, revisionId }: RevisionRef, text: string): ReplicaProblem {
+  return { anomaly: anomaly.of(id, revisionId), text };
+}
 
 export function findReplyProblem(request: ReplicaRequest, reply: ReplicaMessage, getBounds: GetBounds) {
   const { message } = request;
@@ -60,53 +66,65 @@ export function findReplyProblem(request: ReplicaRequest, reply: ReplicaMessage,
 
 function findEditProblem(request: ReplicaRequest, reply: ReplicaMessage, bounds: DocumentBounds) {
   const { parent } = request.message as Edit;
-  const context = `An edit of ${bounds.name} has the parent ${parent}`;
+  const context = `an edit of ${bounds.name} has the parent ${parent}`;
   if (reply.type !== "Edited") {
     if (!bounds.isCertainLeaf(parent, request.atMs)) return undefined;
-    return `${context}, ${parent ? "which is a leaf" : "and the document is new"}. Expected Edited, got Conflict`;
+    return bounds.blame(
+      anomalies.needlessConflict,
+      parent,
+      `${context}, ${parent ? "which is a leaf" : "and the document is new"}. Expected Edited, got Conflict`,
+    );
   }
   if (!request.revision || (parent !== null && !bounds.mayHave(parent)))
-    return `${context}, which isn't a revision of that document at n1. Expected Conflict, got Edited (invariant 6)`;
+    return bounds.blame(
+      anomalies.staleEdit,
+      parent,
+      `${context}, which isn't a revision of that document at n1. Expected Conflict, got Edited`,
+    );
   const newer = bounds.findCertain(request.atMs, (revision) => descendsFrom(revision, parent));
   if (newer || bounds.editedParents.has(parent))
-    return `Stale edit: ${context}, but n1 already had ${newer ? formatLeaves([newer]) : "an edit"}, which supersedes that. Expected Conflict, got Edited (invariant 6)`;
+    return bounds.blame(
+      anomalies.staleEdit,
+      parent,
+      `${context}, but n1 already had ${newer ? formatLeaves([newer]) : "an edit"}, which supersedes that. Expected Conflict, got Edited`,
+    );
   if (reply.revision === getId(request.revision)) return undefined;
-  return `${context}. The ID of the new revision: expected ${getId(request.revision)}, got ${formatValue(reply.revision)}`;
+  return bounds.blame(
+    anomalies.wrongRevisionId,
+    reply.revision,
+    `${context}. The ID of the new revision: expected ${getId(request.revision)}, got ${formatValue(reply.revision)}`,
+  );
 }
 
 function findReadProblem({ atMs }: ReplicaRequest, leaves: readonly Revision[], bounds: DocumentBounds) {
   const corruption = leaves.map((leaf) => bounds.findCorruption(leaf)).find(Boolean);
   if (corruption) return corruption;
-  const context = `Asked for the leaves of ${bounds.name}, n1 returned ${formatLeaves(leaves)}`;
-  const problem = bounds.findLeafProblem(leaves.map(getId), atMs);
-  if (problem) return `${context}, but ${problem} (invariant 4)`;
+  const context = `asked for the leaves of ${bounds.name}, n1 returned ${formatLeaves(leaves)}`;
+  const problem = bounds.findLeafProblem(leaves.map(getId), atMs, context);
+  if (problem) return problem;
   const best = findWinner(leaves);
   if (best && best !== leaves[0])
-    return `${context}. Expected the winner, ${getId(best)}, first (invariant 3)`;
+    return bounds.blame(
+      anomalies.wrongWinner,
+      getId(best),
+      `${context}. Expected the winner, ${getId(best)}, first`,
+    );
   return undefined;
 }
 
-function findDiffProblem(
-  { from, message, atMs }: ReplicaRequest,
-  reply: ReplicaMessage,
-  getBounds: GetBounds,
-) {
+function findDiffProblem({ from, message }: ReplicaRequest, reply: ReplicaMessage, getBounds: GetBounds) {
   const [offered, requested] = [listRevisions(message), listRevisions(reply)];
   const skipped = subtract(offered, requested).find(
     ({ id, revisionId }) => !getBounds(id).mayHave(revisionId),
   );
-  if (skipped)
-    return `Lost edit: ${from} offered ${formatRef(skipped)}, which n1 doesn't have. Expected a RevsDiff that requests it, got a ${reply.type} that doesn't (invariant 4)`;
-  const [extra] = subtract(requested, offered);
-  if (extra) return `n1 requested ${formatRef(extra)}, which ${from} didn't offer`;
-  const known = requested.find(({ id, revisionId }) =>
-    getBounds(id).findCertain(atMs, ({ history }) => history.includes(revisionId)),
+  return (
+    skipped &&
+    blameRef(
+      anomalies.skippedRevision,
+      skipped,
+      `${from} offered ${formatRef(skipped)}, which n1 doesn't have. Expected a RevsDiff that requests it, got a ${reply.type} that doesn't`,
+    )
   );
-  if (known)
-    return `n1 requested ${formatRef(known)} from ${from}, although it is in the history of one of n1's leaves. Expected a request only for missing revisions (invariant 7)`;
-  if (reply.type === "RevsDiff" && requested.length === 0)
-    return `n1 has every revision that ${from} offered. Expected Checkpoint, got an empty RevsDiff`;
-  return undefined;
 }
 
 function findDocsProblem({ from, message, atMs }: ReplicaRequest, reply: BulkDocs, getBounds: GetBounds) {
@@ -114,14 +132,54 @@ function findDocsProblem({ from, message, atMs }: ReplicaRequest, reply: BulkDoc
     .map(({ id, revision }) => getBounds(id).findCorruption(revision))
     .find(Boolean);
   if (corruption) return corruption;
-  const [requested, sent] = [listRevisions(message), listRevisions(reply)];
-  const [extra] = subtract(sent, requested);
-  if (extra) return `n1's BulkDocs contains ${formatRef(extra)}, which ${from} didn't request (invariant 7)`;
-  const omitted = subtract(requested, sent).find(({ id, revisionId }) =>
+  const omitted = subtract(listRevisions(message), listRevisions(reply)).find(({ id, revisionId }) =>
     getBounds(id).isCertainLeaf(revisionId, atMs),
   );
   return (
     omitted &&
-    `Lost edit: ${from} requested ${formatRef(omitted)}, which is still a leaf. Expected it in n1's BulkDocs, but it is missing (invariant 4)`
+    blameRef(
+      anomalies.skippedRevision,
+      omitted,
+      `${from} requested ${formatRef(omitted)}, which is still a leaf. Expected it in n1's BulkDocs, but it is missing`,
+    )
+  );
+}
+
+/** Finds something in a correct reply that didn't need to be sent. */
+export function findWaste(
+  { from, message, atMs }: ReplicaRequest,
+  reply: ReplicaMessage,
+  getBounds: GetBounds,
+): ReplicaProblem | undefined {
+  const listed = listRevisions(reply);
+  const [extra] = subtract(listed, listRevisions(message));
+  if (reply.type === "BulkDocs")
+    return (
+      extra &&
+      blameRef(
+        anomalies.unrequestedRevision,
+        extra,
+        `n1's BulkDocs contains ${formatRef(extra)}, which ${from} didn't request`,
+      )
+    );
+  if (reply.type !== "RevsDiff") return undefined;
+  const { redundantRequest } = anomalies;
+  if (extra)
+    return blameRef(redundantRequest, extra, `n1 requested ${formatRef(extra)}, which ${from} didn't offer`);
+  if (listed.length === 0)
+    return {
+      anomaly: redundantRequest.of(from),
+      text: `n1 has every revision that ${from} offered. Expected Checkpoint, got an empty RevsDiff`,
+    };
+  const known = listed.find(({ id, revisionId }) =>
+    getBounds(id).findCertain(atMs, ({ history }) => history.includes(revisionId)),
+  );
+  return (
+    known &&
+    blameRef(
+      redundantRequest,
+      known,
+      `n1 requested ${formatRef(known)} from ${from}, although it is in the history of one of n1's leaves. Expected a request only for missing revisions`,
+    )
   );
 }

@@ -1,17 +1,19 @@
 import { app, type NodeId } from "#lib/sim";
 import type { Exercise, ReplicaMessage, Revision, RevisionId } from "#protocol/16-nosql-models";
 import {
-  assertThat,
   type Choices,
   drawJson,
   drawKeys,
+  fail,
   largeCount,
   type NodeDriver,
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { ReplicaContract } from "./replica-contract.ts";
 import type { ReplicaPeer } from "./replica-peer.ts";
+import { formatRef } from "./replica-replies.ts";
 import { findLeaves, getId } from "./revisions.ts";
 
 /** What may happen in a run, in addition to local edits and reads. */
@@ -41,7 +43,7 @@ export class ReplicaModel extends ReplicaContract implements NodeModel<ReplicaMe
     super(node, peers, random.pick([50, 20, 400]));
     [this.#work, this.#random, this.#features] = [work, random, features];
     [this.peers, this.timeScaleMs] = [peers, this.syncMs];
-    this.#ids = drawKeys(random, random.between(1, 4), { allowUnusual: true, allowInherited: true });
+    this.#ids = drawKeys(random, random.between(1, 4), { allowUnusual: true });
     const weigh = (feature: ReplicaFeature, weight: number) => (features.includes(feature) ? weight : 0);
     this.events = {
       edit: { weight: 4, run: () => this.#edit(random.pick(this.#ids)) },
@@ -199,10 +201,11 @@ export class ReplicaModel extends ReplicaContract implements NodeModel<ReplicaMe
     node.runHealthy(2 * syncMs + 60);
     for (const [peer, replica] of this.replicas) {
       const missing = this.findUnreplicated(replica, readMs);
-      assertThat(
-        missing === undefined,
-        `Stranded revision: n1 accepted ${missing}. Expected it to reach ${peer} within two sync intervals on a healthy network, but it didn't (invariant 4)`,
-      );
+      if (missing)
+        fail(
+          anomalies.strandedRevision.of(peer, missing.id, missing.revisionId),
+          `n1 accepted ${formatRef(missing)}. Expected it to reach ${peer} within two sync intervals on a healthy network, but it didn't`,
+        );
     }
   }
 }

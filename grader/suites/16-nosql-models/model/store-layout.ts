@@ -1,6 +1,7 @@
-import type { DiskImage, DiskWrite, Json } from "#lib/sim";
+import type { Anomaly, DiskImage, DiskWrite, Json } from "#lib/sim";
 import type { StoreConfig } from "#protocol/16-nosql-models";
-import { AssertionFailure } from "../../../testkit/index.ts";
+import { fail } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { listMarkers } from "../unit/store-harness.ts";
 
 /** The rules for a store's disk, which depend on its kind and configuration. */
@@ -53,7 +54,8 @@ export class StoreLayout {
       this.#writeCounts.set(value, count);
       if (count > (this.#limits.maxWritesPerValue ?? count))
         this.#fail(
-          `${value} was written to disk ${count} times. Expected twice: to the WAL and to one SSTable (invariant 10)`,
+          anomalies.writeAmplification.of(value),
+          `${value} was written to disk ${count} times. Expected twice: to the WAL and to one SSTable`,
         );
     }
   }
@@ -63,7 +65,8 @@ export class StoreLayout {
     const [value] = listMarkers(records);
     if (value && !this.#hasWritten)
       this.#fail(
-        `recovery read a record that contains the value ${value}. Expected it to read no SSTables (invariant 11)`,
+        anomalies.slowRecovery.of(value),
+        `recovery read a record that contains the value ${value}. Expected it to read no SSTables`,
       );
   }
 
@@ -77,27 +80,31 @@ export class StoreLayout {
       .size;
     if (keyCount >= memtableSize)
       this.#fail(
-        `the WAL holds writes to ${keyCount} or more keys. Expected a flush to have emptied it (invariant 10)`,
+        anomalies.missedFlush,
+        `the WAL holds writes to ${keyCount} or more keys. Expected a flush to have emptied it`,
       );
     if (!shouldCheckSSTables) return;
     const sstables = [...disk.records.values()].map(listMarkers).filter((values) => values.length > 0);
     if (sstables.length > maxSSTables)
       this.#fail(
-        `the disk holds ${sstables.length} SSTables. Expected at most ${maxSSTables} (invariant 10)`,
+        anomalies.tooManySSTables,
+        `the disk holds ${sstables.length} SSTables. Expected at most ${maxSSTables}`,
       );
     for (const values of sstables) {
       if (values.length > maxSSTableSize)
         this.#fail(
-          `an SSTable holds ${values.length} values. Expected at most ${maxSSTableSize} (invariant 12)`,
+          anomalies.oversizedSSTable,
+          `an SSTable holds ${values.length} values. Expected at most ${maxSSTableSize}`,
         );
       if (new Set(values.map((value) => this.#keysByValue.get(value))).size < values.length)
         this.#fail(
-          `an SSTable holds ${values.join(", ")}, two of which have the same key. Expected one entry per key (invariant 10)`,
+          anomalies.spaceAmplification.of(...values),
+          `an SSTable holds ${values.join(", ")}, two of which have the same key. Expected one entry per key`,
         );
     }
   }
 
-  #fail(problem: string): never {
-    throw new AssertionFailure(`With ${this.#limits.description}, ${problem}`);
+  #fail(anomaly: Anomaly, problem: string): never {
+    fail(anomaly, `with ${this.#limits.description}, ${problem}`);
   }
 }

@@ -2,14 +2,16 @@ import { app, type Effect, type Node } from "#lib/sim";
 import { formatMessage, formatValue, pluralize } from "#lib/trace";
 import type { StoreMessage } from "#protocol/16-nosql-models";
 import {
-  AssertionFailure,
   type Choices,
+  checkNode,
   drawKeys,
+  fail,
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
 import { MeteredNode } from "../cluster/metered.ts";
-import { makeMarker, type StoreClass } from "../unit/store-harness.ts";
+import { anomalies } from "../rules.ts";
+import { classifyBadRead, makeMarker, type StoreClass } from "../unit/store-harness.ts";
 import { StoreLayout, type StoreLimits } from "./store-layout.ts";
 
 /** A store under test, with its configuration. */
@@ -31,8 +33,22 @@ interface KeyHistory {
   floor: number;
 }
 
+/** Runs a store under generated events. A large setup gets few of them, because `finish` writes every key anyway. */
+export function checkStore(
+  drawSetup: (random: Choices, isLarge: boolean) => StoreSetup,
+  focus: StoreFocus,
+  runs: number,
+  { isLarge = false, gradesMinorRules = false } = {},
+): void {
+  checkNode<StoreMessage>((random, node) => new StoreModel(random, node, drawSetup(random, isLarge), focus), {
+    runs,
+    steps: isLarge ? 4 : 30,
+    gradesMinorRules,
+  });
+}
+
 /** The contract that `LsmStore` and `LeveledStore` share. */
-export class StoreModel implements NodeModel<StoreMessage> {
+class StoreModel implements NodeModel<StoreMessage> {
   readonly self = "n1";
   readonly peers = [];
   readonly timeScaleMs = 20;
@@ -54,7 +70,7 @@ export class StoreModel implements NodeModel<StoreMessage> {
   constructor(random: Choices, node: NodeDriver<StoreMessage>, setup: StoreSetup, focus: StoreFocus) {
     [this.#random, this.#node, this.#setup, this.#focus] = [random, node, setup, focus];
     this.#layout = new StoreLayout(setup);
-    this.#keys = drawKeys(random, setup.keyCount, { allowUnusual: true, allowInherited: true });
+    this.#keys = drawKeys(random, setup.keyCount, { allowUnusual: true });
     for (const key of this.#keys)
       this.#histories.set(key, { writes: [{ value: null, incarnation: 0 }], floor: 0 });
     const crashWeight = focus === "crashes" ? 1 : 0;
@@ -103,7 +119,7 @@ export class StoreModel implements NodeModel<StoreMessage> {
     node.settle();
     node.settle();
     node.crash(-1);
-    if (this.#focus === "layout") this.#layout.checkRecovery(this.#metered?.read ?? []);
+    if (node.gradesMinorRules) this.#layout.checkRecovery(this.#metered?.read ?? []);
   }
 
   /** Writes until the store leaves something unsynced, and crashes it with any subset of those writes. */
@@ -138,6 +154,7 @@ export class StoreModel implements NodeModel<StoreMessage> {
     this.#node.expectWithin(
       0,
       () => !this.#open.has(seq),
+      anomalies.noReply.of(key),
       () =>
         `n1 received ${formatMessage(message)}. Expected ${type === "Put" ? "Stored" : "Value"}, got no reply`,
     );
@@ -150,7 +167,8 @@ export class StoreModel implements NodeModel<StoreMessage> {
   onSend(to: string, reply: StoreMessage): void {
     const request = this.#open.get(reply?.seq);
     if (to !== app || !request || reply.type !== (request.type === "Put" ? "Stored" : "Value"))
-      throw new AssertionFailure(
+      fail(
+        anomalies.strayReply,
         `n1 sent ${formatValue(reply)}. Expected one Stored per Put and one Value per Get, sent to app`,
       );
     this.#open.delete(reply.seq);
@@ -161,18 +179,22 @@ export class StoreModel implements NodeModel<StoreMessage> {
     }
     const index = history.writes.findIndex(({ value }, i) => i >= request.index && value === reply.value);
     const write = history.writes[index];
-    if (!write) throw new AssertionFailure(this.#describeBadRead(request.key, request.index, reply.value));
+    if (!write) this.#failRead(request.key, request.index, reply.value);
     // A write that has been seen to survive a crash is durable, even if it was never acknowledged.
     if (write.incarnation < this.#node.incarnation) history.floor = Math.max(history.floor, index);
   }
 
-  #describeBadRead(key: string, floor: number, actual: string | null): string {
+  #failRead(key: string, floor: number, actual: string | null): never {
     const values = (this.#histories.get(key) as KeyHistory).writes.map(({ value }) => value);
-    const staleAnomaly =
-      values[floor] === null ? "Resurrection" : actual === null ? "Lost write" : "Stale read";
+    const anomaly = values.includes(actual)
+      ? classifyBadRead(key, values[floor] ?? null, actual)
+      : anomalies.wrongValue.of(key);
     const allowed = [...new Set(values.slice(floor))].map((value) => JSON.stringify(value)).join(" or ");
     const context = `${this.#setup.description}, after ${pluralize(this.#node.incarnation - 1, "restart")}`;
-    return `${values.includes(actual) ? staleAnomaly : "Wrong value"}: with ${context}, a Get of ${JSON.stringify(key)} didn't return the latest write. Expected ${allowed}, got ${JSON.stringify(actual)} (invariant 9)`;
+    fail(
+      anomaly,
+      `with ${context}, a Get of ${JSON.stringify(key)} didn't return the latest write. Expected ${allowed}, got ${JSON.stringify(actual)}`,
+    );
   }
 
   check(): void {

@@ -1,6 +1,7 @@
 import { formatValue } from "#lib/trace";
 import type { StoreConfig } from "#protocol/16-nosql-models";
 import { assertEqual, createMany, vary } from "../../../testkit/index.ts";
+import { anomalies } from "../rules.ts";
 import { type StoreClass, StoreHarness } from "./store-harness.ts";
 
 /** Writes many keys, one with a very long value, and reads a sample of them before and after a restart. */
@@ -15,7 +16,12 @@ export function checkManyKeys(Store: StoreClass, config: StoreConfig, keyCount: 
   for (const suffix of ["", ", and the store restarted"]) {
     const situation = `${keyCount} keys were written with memtableSize = ${config.memtableSize}${suffix}`;
     for (const [key, value] of sample)
-      assertEqual(n1.get(key).value, value, `${situation}. The value of ${formatValue(key)} (invariant 9)`);
+      assertEqual(
+        n1.get(key).value,
+        value,
+        anomalies.lostWrite.of(key),
+        `${situation}. The value of ${formatValue(key)}`,
+      );
     n1.crashAndRestart();
   }
 }

@@ -1,9 +1,10 @@
-import { app, type DiskImage, type Effect } from "#lib/sim";
+import { type Anomaly, app, type DiskImage, type Effect } from "#lib/sim";
 import type { Exercise, SSTable, StoreConfig, StoreMessage } from "#protocol/16-nosql-models";
-import { AssertionFailure } from "../../../testkit/assert.ts";
+import { fail } from "../../../testkit/assert.ts";
 import { maxBatchMs } from "../../../testkit/node-model.ts";
 import { RestartableHarness } from "../../../testkit/restartable-harness.ts";
 import { MeteredNode } from "../cluster/metered.ts";
+import { anomalies } from "../rules.ts";
 
 export type StoreClass = Exercise["LsmStore"];
 
@@ -48,19 +49,22 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
   put(key: string, value: string | null): void {
     const reply = this.#request({ type: "Put", seq: ++this.#seq, key, value });
     if (reply?.type !== "Stored")
-      throw new AssertionFailure(
+      fail(
+        anomalies.noReply.of(key),
         `n1 received a Put of ${key}. Expected Stored, got ${reply?.type ?? "no reply"}`,
       );
   }
 
-  /** Sends a Get. Returns the value (undefined if there was no reply) and the number of records read. */
-  get(key: string): { readonly value: string | null | undefined; readonly readCount: number } {
+  /** Sends a Get, and returns the value and the number of records read. */
+  get(key: string): { readonly value: string | null; readonly readCount: number } {
     this.reads.length = 0;
     const reply = this.#request({ type: "Get", seq: ++this.#seq, key });
-    return {
-      value: reply?.type === "Value" ? reply.value : undefined,
-      readCount: this.reads.length,
-    };
+    if (reply?.type !== "Value")
+      fail(
+        anomalies.noReply.of(key),
+        `n1 received a Get of ${key}. Expected Value, got ${reply?.type ?? "no reply"}`,
+      );
+    return { value: reply.value, readCount: this.reads.length };
   }
 
   /** The entire contents of the disk, as JSON. */
@@ -96,6 +100,12 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
     for (const effect of effects)
       if (effect.effect === "write") this.written.push(JSON.stringify(effect.change));
   }
+}
+
+/** Returns the anomaly that it is if a Get returns `actual`, a value that was written earlier, instead of `expected`. */
+export function classifyBadRead(key: string, expected: string | null, actual: string | null): Anomaly {
+  if (expected === null) return anomalies.resurrection.of(key);
+  return (actual === null ? anomalies.lostWrite : anomalies.staleRead).of(key);
 }
 
 /** Matches marker values, which appear nowhere else and can be counted in any disk format. */
