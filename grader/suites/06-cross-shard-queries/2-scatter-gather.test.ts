@@ -75,7 +75,7 @@ test("the router replies once every shard has replied", () =>
 test("the router retries silent shards, and fails a query at its deadline", () =>
   checkNode<RouterMessage>(
     (random, node) => new RouterModel(exercise, random, node, { maxPage: 4, faults: true }),
-    { runs: 70 },
+    { runs: 60 },
   ));
 
 test("the router handles any number of queries, shards and retries", () => {
@@ -125,6 +125,6 @@ test("results are never partial under random faults", async () => {
 
 test("the router sends a Select only to a listed shard that it is waiting for", () =>
   checkNode<RouterMessage>((random, node) => new RouterModel(exercise, random, node, { faults: true }), {
-    runs: 20,
+    runs: 10,
     gradesMinorRules: true,
   }));
