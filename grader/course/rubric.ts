@@ -83,7 +83,7 @@ export interface TestSource {
  * Returns the titles that a part's test files declare, in order.
  *
  * They are read from the source because running a file would load the submission, and no submission may influence which
- * tests count. A pattern is used instead of a parser to keep the CLI's startup fast; `dev/checks/rubric.test.ts` verifies
+ * tests count. A pattern is used instead of a parser to keep the CLI's startup fast; `dev/checks/rubric.slow.test.ts` verifies
  * that Vitest finds the same titles.
  *
  * @param path The path of the part's main test file, for error messages.

@@ -73,7 +73,7 @@ test.each([
     ':4: This line is outside any variant. Add a heading "## variant-name" above it.',
   ],
   ["## off-by-one", "## off-by-one on other", ':3: Invalid heading "## off-by-one on other"'],
-  ["> expected 4, got 5\n", "", ':3: off-by-one has no message. Add "> part of'],
+  ["> expected 4, got 5\n", "", ':3: off-by-one has no message. Add "> Anomaly name'],
   ["> expected 4, got 5", ">", ":3: off-by-one has no message"],
   ["> expected", "> twice\n> expected", ":5: off-by-one has a second message"],
   ["diff add.ts", "ts", ':5: "```ts" doesn\'t name the file to patch'],

@@ -118,10 +118,10 @@ test("the parts of the course's shared files can be reset separately, unless the
     }
   }
   expect(refused).toEqual([
-    "11.4: Leader.onMessage belongs to each of 11.4, 11.5",
-    "11.5: Leader.onMessage belongs to each of 11.4, 11.5",
+    "11.4: Leader.#onBecomeLeader has been renamed or removed",
     // The solution is organized differently from the stub.
     "13.2: Server.#onRefused has been renamed or removed",
     "13.4: Server.#onLeaseEnd has been renamed or removed",
+    "13.5: KeyValueStore.#expire has been renamed or removed",
   ]);
 });

@@ -59,7 +59,7 @@ function restoreStub(slug: string, file: string, stub: string, part: string): st
   return `import { todo } from "#lib/exercise";\n${solution.replace(exported, undo)}`;
 }
 
-test.each(inject("tier") === "full" ? chapters : ["04-quorum-store"])(
+test.each({ quick: [], ci: ["04-quorum-store"], full: chapters }[inject("tier")])(
   "no part of %s needs a stretch part",
   async (slug) => {
     const { parts } = await loadRubric(projectRoot, slug);

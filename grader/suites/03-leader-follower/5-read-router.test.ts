@@ -16,7 +16,7 @@ function checkRouter(options: RouterModelOptions, runs: number, gradesMinorRules
 
 // # Routing
 
-test("reads are monotonic", () => {
+test("the reads of a session are monotonic", () => {
   checkRouter({ faultWeights: noFaults, hasWrites: false, hasMaxLag: false }, 15);
 });
 

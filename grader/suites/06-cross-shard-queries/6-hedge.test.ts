@@ -21,7 +21,7 @@ function checkHedger(features: HedgerFeatures, runs: number, steps: number): voi
 test("a slow Fetch is hedged after the delay, and the first reply wins", () =>
   checkHedger({ maxFastCount: 12 }, 6, 20));
 
-test("unused budget accumulates", () => checkHedger({ maxFastCount: 12, savings: true }, 1, 10));
+test("budget that goes unused accumulates", () => checkHedger({ maxFastCount: 12, savings: true }, 1, 10));
 
 test("hedging tolerates lost and duplicated replies, and clock jumps", () =>
   checkHedger({ maxFastCount: 12, faults: true }, 12, 25));

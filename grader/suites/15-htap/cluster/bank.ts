@@ -68,10 +68,7 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
     immuneNodes: ["db"],
     applications: { db: writer, ...Object.fromEntries(clients) } as never,
     invariants: [
-      {
-        anomaly: anomalies.wrongRows,
-        onEvent: firstViolation("wrong"),
-      },
+      { anomaly: anomalies.wrongRows, onEvent: firstViolation("wrong") },
       { anomaly: anomalies.staleRead, onEvent: firstViolation("stale") },
       { anomaly: anomalies.strayResult, onEvent: firstViolation("duplicate") },
       durability,
