@@ -88,8 +88,8 @@ export class ReadRouterModel
   }
 
   #overtake(): void {
-    const isWrite = this.options.hasWrites && this.random.chance(0.5);
-    const request = () => (isWrite ? this.#write() : this.#get(true));
+    const isWriteRequest = this.options.hasWrites && this.random.chance(0.5);
+    const request = () => (isWriteRequest ? this.#write() : this.#get(true));
     this.#servers.overtake(request, (isShared) => this.#get(isShared));
   }
 
@@ -208,10 +208,10 @@ export class ReadRouterModel
         `r answered ${formatRequest(request)} ${nowMs - request.answeredMs!} ms ago, but sent it to ${to} again`,
       );
     const expected = this.#findNextServer(request);
-    const isWrite = message.type === "Write";
-    if (to !== expected && (isWrite || gradesMinorRules)) {
+    const isWriteRequest = message.type === "Write";
+    if (to !== expected && (isWriteRequest || gradesMinorRules)) {
       fail(
-        (isWrite ? anomalies.unexpectedMessage : anomalies.wrongServer).of(to, message.key),
+        (isWriteRequest ? anomalies.unexpectedMessage : anomalies.wrongServer).of(to, message.key),
         `the followers are [${this.peers.slice(0, -1).join(", ")}], and the leader is ${this.#leader}. Expected attempt ${request.attempts.length + 1} at ${formatRequest(request)} to go to ${expected}, got ${to}`,
       );
     }

@@ -53,7 +53,7 @@ class LeaderModel implements NodeModel<LeaderMessage> {
   /** What has become of the latest Propose for each value. */
   readonly #outcomes = new Map<string, OpenCommand["outcome"]>();
   /** Each slot and value that the node has ever proposed together. */
-  readonly #proposed = new Set<string>();
+  readonly #proposedKeys = new Set<string>();
   #mayStartBallot = false;
   #roleChangedMs: number | undefined;
   /** When each acceptor was last sent the request of a phase. */
@@ -205,8 +205,8 @@ class LeaderModel implements NodeModel<LeaderMessage> {
     const { record, first } = this.#rules.onAccept(accept);
     this.#onRequest(to, record, record.proposals.get(slot)!, slot);
     const key = `${slot} ${canonical(value)}`;
-    const isRepeat = this.#proposed.has(key);
-    this.#proposed.add(key);
+    const isRepeat = this.#proposedKeys.has(key);
+    this.#proposedKeys.add(key);
     if (!first || value === noOp || (first.isAdopted && !this.#rules.isSettled(record.quorumMs))) return;
     if (!(first.isFree && this.#closeCommand(value, "Accept")) && !first.isAdopted) {
       const outcome = this.#outcomes.get(canonical(value));
