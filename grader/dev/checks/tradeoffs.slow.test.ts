@@ -6,7 +6,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { listChapters, loadRubric } from "../../course/chapters.ts";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
-import { commonAnomalies } from "../../course/rules.ts";
 import { Grader } from "../../runner/grader.ts";
 import type { TradeoffReference } from "../../runner/worker/tradeoff-plot.ts";
 import { buildVariantOverlay } from "../../variants/variants.ts";
@@ -38,7 +37,7 @@ async function gradeDesign(chapter: string, part: string, variant: string) {
       `Exactly one test of ${part} must reach checkTradeoff for ${variant}.\n${failures.join("\n")}`,
     );
   const isCorrect = tests.every(
-    ({ status, outcome }) => status === "passed" || outcome.anomaly?.name === commonAnomalies.overBudget.name,
+    ({ status, outcome }) => status === "passed" || outcome.anomaly?.rule.class === "cost",
   );
   const kind: TradeoffReference["kind"] =
     failures.length === 0 ? "correct" : isCorrect ? "over-budget" : "wrong";

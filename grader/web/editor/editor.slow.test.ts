@@ -55,7 +55,7 @@ async function checkTypeErrors(page: Page): Promise<void> {
   await page.keyboard.press("Control+Enter");
   await page.getByText("0 of 9 points").waitFor();
   await poll(() => page.locator("#results").innerText()).toMatch(
-    /Did you mean 'amount'\?.*A counter starts at 0/s,
+    /Did you mean 'amount'\?.*Missing reply: a client read/s,
   );
   await page.addScriptTag({ path: createRequire(import.meta.url).resolve("axe-core/axe.min.js") });
   const audit = `axe.run("#workspace").then(({ violations }) => violations

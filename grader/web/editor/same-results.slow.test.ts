@@ -223,7 +223,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
       return null;
     }`;
     const { text } = await expectSameVerdict("09-consistency-models", "09.4", { "checker.ts": checker });
-    expect(text).toMatch(/Search too slow.*got 1\d{6} /);
+    expect(text).toMatch(/Search too slow.*got 1\d{6}\./);
   });
 
   test("a shared link shows the failing run without touching the recipient's code", async () => {
