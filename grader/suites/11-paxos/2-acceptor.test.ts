@@ -21,7 +21,9 @@ test("accepting a proposal also promises its ballot", () => {
       slot: 1,
       ballot: ballot(round, from),
       value: vary(from),
-    }).map(({ message }) => message.type);
+    })
+      .map(({ message }) => message.type)
+      .filter((type, i, types) => types.indexOf(type) === i);
   const first = accept("p1", 5);
   assertEqual(
     first,
@@ -76,7 +78,7 @@ test("a promise reports every slot of a long log", () => {
 
 // # Costs and conventions
 
-test("a promise reports only the slots that were asked for", () =>
+test("a request gets one reply, which reports only the slots that were asked for", () =>
   checkNode<AcceptorMessage>((random, node) => new AcceptorModel(work, random, node, "none"), {
     runs: 20,
     gradesMinorRules: true,

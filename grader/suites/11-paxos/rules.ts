@@ -114,6 +114,7 @@ export const { rules, anomalies } = defineRules({
     class: "cost",
     statement: "a node sends only what its recipient may still need",
     anomalies: {
+      repeatedReply: "Repeated reply",
       oversizedPromise: "Oversized promise",
       needlessRequest: "Needless request",
       oversizedCatchUp: "Oversized catch-up",

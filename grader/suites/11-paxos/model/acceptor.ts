@@ -65,6 +65,7 @@ export class AcceptorModel
   /** The value that each ballot proposes for each slot. Correct proposers never change it. */
   readonly #values = new Map<string, Json>();
   readonly #received: (Prepare | Accept)[] = [];
+  readonly #replies: [NodeId, AcceptorMessage][] = [];
   #open: OpenRequest[] = [];
   /** The promises that have been sent, with the first slot that each covers. */
   readonly #promises: (PromiseReply & { readonly fromSlot: number })[] = [];
@@ -126,6 +127,12 @@ export class AcceptorModel
     const open = candidates.at(reply.type === "Nack" ? -1 : 0);
     const isInvented = () =>
       reply.type === "Accepted" && !this.#received.some((request) => isReplyTo(reply, request));
+    if (open === undefined && this.#replies.some((sent) => canonical(sent) === canonical([to, reply]))) {
+      // The network could have duplicated the reply just as well.
+      const text = `a1 sent ${to} the same ${reply.type} twice. Expected one reply per request`;
+      return assertThat(!this.node.gradesMinorRules, anomalies.repeatedReply.of("a1", to), text);
+    }
+    this.#replies.push([to, reply]);
     if (open === undefined)
       fail(
         (isInvented() ? anomalies.phantomAcceptance : anomalies.strayReply).of("a1", to),
