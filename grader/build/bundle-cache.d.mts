@@ -27,8 +27,12 @@ export declare function bundleViewer(scenePath?: string): Promise<string>;
 export declare function bundleSuites(root: string, slug: string): Promise<string>;
 /** Bundles a module that exports a task, for a worker to load. */
 export declare function bundleTask(file: string): Promise<string>;
-/** Bundles the run-time exports of a chapter's protocol.ts, for a worker to load. */
-export declare function bundleProtocol(root: string, slug: string): Promise<string>;
+/** Bundles the run-time exports of a chapter's protocol.ts and those of its layers, for a worker to load. */
+export declare function bundleProtocol(
+  root: string,
+  slug: string,
+  layers: readonly string[],
+): Promise<string>;
 /** Evaluates a chapter's rubric and caches it as JSON. */
 export declare function bundleRubric(root: string, slug: string): Promise<string>;
 /** Bundles TypeScript source code for a worker to load. Returns the bundled code, and doesn't cache it. */

@@ -2,13 +2,15 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { folders, projectRoot } from "../course/paths.ts";
 import { readTextFile } from "../course/text-file.ts";
+import { addLayers, type LayerReader } from "./choose-layers.ts";
 import {
   type CompiledFile,
   type CompiledSubmission,
   compileFiles,
+  type SourceFile,
   type SubmissionSource,
 } from "./compile-files.ts";
-import { displayPath, findFile, listOverlayFiles, type Overlay } from "./overlay.ts";
+import { displayPath, findFile, getLayerOverlay, listOverlayFiles, type Overlay } from "./overlay.ts";
 import { rejectUnparsable } from "./parser-trial.ts";
 
 export type { CompiledFile, CompiledSubmission } from "./compile-files.ts";
@@ -22,25 +24,38 @@ export function compile(
   slug: string,
   overlay: Overlay,
   lineTracking?: SubmissionSource["lineTracking"],
+  replacedLayer?: string,
 ): CompiledSubmission {
   if (cache.size > maxCachedFiles) cache.clear();
-  return compileFiles({ ...rejectUnparsable(readSubmissionSource(slug, overlay)), lineTracking }, cache);
+  return compileFiles(
+    { ...rejectUnparsable(readSubmissionSource(slug, overlay, replacedLayer)), lineTracking },
+    cache,
+  );
 }
 
-/** Reads the source files of the submission in an overlay. */
-export function readSubmissionSource(slug: string, overlay: Overlay): SubmissionSource {
-  const files = listOverlayFiles(overlay)
-    .filter((name) => name !== "index.ts")
-    .map((file) => {
-      const path = findFile(overlay, file) as string;
-      return { file, path: displayPath(path), text: readTextFile(path) };
-    });
+function readFiles(overlay: Overlay): SourceFile[] {
+  return listOverlayFiles(overlay).map((file) => {
+    const path = findFile(overlay, file) as string;
+    return { file, path: displayPath(path), text: readTextFile(path) };
+  });
+}
+
+/** Reads the source files of the submission in an overlay, and of its layers. `replacedLayer` gets its substitute. */
+export function readSubmissionSource(
+  slug: string,
+  overlay: Overlay,
+  replacedLayer?: string,
+): SubmissionSource {
+  const files = readFiles(overlay).filter(({ file }) => file !== "index.ts");
   const indexes = [...overlay].reverse().map((folder) => join(folder, "index.ts"));
   const libFolder = join(projectRoot, folders.lib);
-  return {
+  const source = {
     slug,
     files,
     indexes: indexes.filter((path) => existsSync(path)).map((path) => readTextFile(path)),
     libraries: readdirSync(libFolder).filter((name) => existsSync(join(libFolder, name, "index.ts"))),
   };
+  const readLayer: LayerReader = (layer, isSubstitute) =>
+    readFiles(getLayerOverlay(overlay, layer, isSubstitute));
+  return addLayers(source, readLayer, replacedLayer);
 }

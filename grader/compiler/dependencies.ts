@@ -1,4 +1,6 @@
 /* Determines which files of a submission can affect a given set of its exports, so that results can be reused. */
+
+import { resolveImportedFile } from "../course/layers.ts";
 import { type AstNode, getChild, getChildren, walk } from "./ast.ts";
 import type { CompiledSubmission } from "./compile-files.ts";
 
@@ -47,7 +49,7 @@ export function serializeDependencies(
     const visit = (name: string | undefined) => {
       if (name === undefined || reached.has(name)) return;
       reached.add(name);
-      for (const { from } of find(name)?.imports ?? []) if (from.startsWith("./")) visit(from.slice(2));
+      for (const { from } of find(name)?.imports ?? []) visit(resolveImportedFile(name, from));
     };
     roots.forEach(visit);
     return [...reached];

@@ -1,5 +1,7 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
-import { isAbsolute, join, relative, sep } from "node:path";
+import { basename, isAbsolute, join, relative, sep } from "node:path";
+import { listLayerSlugs } from "../course/layers.ts";
+import { folders, projectRoot } from "../course/paths.ts";
 
 /** A stack of folders that acts as one. Each file comes from the first folder that has it. */
 export type Overlay = readonly string[];
@@ -7,6 +9,16 @@ export type Overlay = readonly string[];
 /** Returns the path of a file in the first folder that has it. */
 export function findFile(overlay: Overlay, file: string): string | undefined {
   return overlay.map((folder) => join(folder, file)).find((path) => existsSync(path));
+}
+
+/**
+ * Returns the overlay of one of a submission's layers, or of its substitute. A layer comes from next to the chapter, so
+ * exercises/ gets the learner's layers, and only a submission that overlays the solution gets those of the solutions.
+ */
+export function getLayerOverlay(overlay: Overlay, layer: string, isSubstitute = false): Overlay {
+  if (isSubstitute) return [join(projectRoot, folders.substitutes, layer)];
+  const chapterFolders = overlay.filter((folder) => listLayerSlugs(basename(folder)).includes(layer));
+  return chapterFolders.map((folder) => join(folder, "..", layer)).filter(isFolder);
 }
 
 /** These files are in the exercise folder but aren't graded: the course's protocol and the learner's properties. */

@@ -1,3 +1,4 @@
+import { listChapterImports } from "../course/layers.ts";
 import {
   type AstNode,
   getChild,
@@ -19,7 +20,7 @@ export interface RestrictionViolation {
 
 /** The modules that a submission is allowed to import. */
 export interface RestrictionOptions {
-  /** The chapter's slug, such as "05-partitioning". Only this chapter's protocol may be imported. */
+  /** The chapter's slug, such as "05-partitioning". It determines which protocols and layers may be imported. */
   readonly slug: string;
   /** Returns whether the submission has a file, such as "hash.ts". */
   hasFile(file: string): boolean;
@@ -90,7 +91,7 @@ function checkImport(
     report(node, `imports "${from}", but this chapter has you write a checker; use your own`);
     return;
   }
-  if (from === `#protocol/${slug}` || (library !== undefined && hasLibrary(library))) return;
+  if (listChapterImports(slug).includes(from) || (library !== undefined && hasLibrary(library))) return;
   if (/^\.\/[a-z0-9-]+\.ts$/i.test(from) && hasFile(from.slice(2))) return;
   const fixed = /^\.\/protocol(\.ts)?$/.test(from) ? `#protocol/${slug}` : `${from}.ts`;
   if (fixed === `#protocol/${slug}` || (/^\.\/[a-z0-9-]+$/i.test(from) && hasFile(fixed.slice(2)))) {
@@ -101,7 +102,7 @@ function checkImport(
   } else {
     report(
       node,
-      `imports "${from}"; an exercise may import only #lib/…, #protocol/${slug} and its own ./files.ts`,
+      `imports "${from}"; an exercise may import only #lib/…, ${listChapterImports(slug).join(", ")} and its own ./files.ts`,
     );
   }
 }

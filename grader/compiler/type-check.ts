@@ -3,7 +3,8 @@ import { existsSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { basename, join, resolve } from "node:path";
 import { projectRoot } from "../course/paths.ts";
-import { displayPath, findFile, listOverlayFiles, type Overlay } from "./overlay.ts";
+import { readSubmissionSource } from "./compile-folder.ts";
+import { displayPath, findFile, getLayerOverlay, listOverlayFiles, type Overlay } from "./overlay.ts";
 import { removeInstallAdvice } from "./type-error-text.ts";
 
 /** A type error in a submission. Type errors are reported, but cost no points. */
@@ -33,11 +34,23 @@ export async function typeCheck(
     paths: {
       "#lib/*": [join(projectRoot, "lib/*/index.ts")],
       "#protocol/*": [join(root, "exercises/*/protocol.ts")],
+      ...mapLayerPaths(overlay),
     },
   };
   const config = { extends: join(projectRoot, "tsconfig.json"), compilerOptions, files, include: [] };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
   return parseDiagnostics(await runTsc(folder), folder, files);
+}
+
+/** Maps the specifier of each layer to the index.ts that grading uses. An overlay's last folder is named after its chapter. */
+function mapLayerPaths(overlay: Overlay): { [specifier: string]: string[] } {
+  const { layers = [] } = readSubmissionSource(basename(overlay.at(-1) ?? ""), overlay);
+  return Object.fromEntries(
+    layers.flatMap(({ chapter, isSubstitute }) => {
+      const index = findFile(getLayerOverlay(overlay, chapter, isSubstitute), "index.ts");
+      return index === undefined ? [] : [[`#work/${chapter}`, [index]]];
+    }),
+  );
 }
 
 function parseDiagnostics(output: string, folder: string, files: readonly string[]): TypeDiagnostic[] {

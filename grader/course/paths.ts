@@ -21,6 +21,8 @@ export const folders = {
   lib: "lib",
   grader: "grader",
   suites: "grader/suites",
+  /** The built-in replacements for the layers that a learner may skip. */
+  substitutes: "grader/compiler/substitutes",
   web: "grader/web",
   optional: "grader/build/optional",
   /** Everything that commands write: reports, caches, progress and backups. Git ignores it. */

@@ -7,6 +7,7 @@ import { bundleProtocol } from "../build/bundle-cache.mjs";
 import { parse, walk } from "../compiler/ast.ts";
 import { type CompiledSubmission, compileFiles, type SubmissionSource } from "../compiler/compile-files.ts";
 import { getSuitesScript, readPristineStubs } from "../course/chapters.ts";
+import { listLayerSlugs } from "../course/layers.ts";
 import { type LoadedChapter, loadChapter } from "../runner/worker/load-chapter.ts";
 import { loadSubmission } from "../runner/worker/module-loader.ts";
 
@@ -55,7 +56,10 @@ export function toScriptUrl(path: string): string {
 
 async function load(root: string, submission: CompiledSubmission): Promise<LoadedChapter> {
   const { slug, libraries } = submission;
-  const bundles = { suites: await getSuitesScript(root, slug), protocol: await bundleProtocol(root, slug) };
+  const bundles = {
+    suites: await getSuitesScript(root, slug),
+    protocol: await bundleProtocol(root, slug, listLayerSlugs(slug)),
+  };
   installTraps();
   return await loadChapter(slug, bundles, (modules) =>
     loadSubmission(submission, Object.fromEntries(libraries.map((id) => [id, modules[id]]))),

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { bundleProgram, bundleProtocol } from "../build/bundle-cache.mjs";
 import { getSuitesScript } from "../course/chapters.ts";
+import { listLayerSlugs } from "../course/layers.ts";
 import {
   type Pool,
   type PoolJob,
@@ -62,7 +63,7 @@ export class WorkerPool implements Pool {
   async run({ submission, suites, settings, task }: PoolJob): Promise<PoolResult> {
     const bundles = {
       suites: await getSuitesScript(this.#root, submission.slug),
-      protocol: await bundleProtocol(this.#root, submission.slug),
+      protocol: await bundleProtocol(this.#root, submission.slug, listLayerSlugs(submission.slug)),
     };
     const result = {
       suites: [] as SuiteResult[],

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { listChapterImports, listProtocolImports } from "../../course/layers.ts";
 import { isTestFile } from "./source-files.ts";
 
 /** The modules of lib/ that each module may import. A module without an entry may import none. */
@@ -77,9 +78,9 @@ function checkChapterCodeImport(
   slug: string,
   specifier: string,
 ): string | undefined {
-  if (specifier.startsWith("#lib/") || specifier === `#protocol/${slug}`) return undefined;
+  if (specifier.startsWith("#lib/") || listChapterImports(slug).includes(specifier)) return undefined;
   if (resolveRelative(path, specifier)?.startsWith(`${posix.dirname(path)}/`)) return undefined;
-  return `${kind} may import only #lib, #protocol/${slug} and their own folder`;
+  return `${kind} may import only #lib, ${listChapterImports(slug).join(", ")} and their own folder`;
 }
 
 /** The runner substitutes the submission for `#work/NN-slug`. Any other route would bypass it and its sandbox. */
@@ -117,9 +118,9 @@ function isScenarioFile(path: string): boolean {
 
 /** Scenarios must run unchanged in the grader, in a replay, in the browser and in a real process. */
 function checkScenarioImport(slug: string, specifier: string, target = ""): string | undefined {
-  if (specifier.startsWith("#lib/") || specifier === `#protocol/${slug}`) return undefined;
+  if (specifier.startsWith("#lib/") || listProtocolImports(slug).includes(specifier)) return undefined;
   // This module only builds plain data, and imports nothing at run time.
   if (target === "grader/course/rules.ts") return undefined;
   if (target.startsWith(`grader/suites/${slug}/`) && isScenarioFile(target)) return undefined;
-  return `scenarios may import only #lib, #protocol/${slug} and their chapter's other scenario files`;
+  return `scenarios may import only #lib, ${listProtocolImports(slug).join(", ")} and their chapter's other scenario files`;
 }

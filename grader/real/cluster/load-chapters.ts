@@ -5,6 +5,7 @@ import { type CompiledSubmission, compile } from "../../compiler/compile-folder.
 import { findFile, isFolder, listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { UsageError } from "../../course/chapters.ts";
+import { listLayerSlugs } from "../../course/layers.ts";
 import type { StoreDefinition } from "./stores/store.ts";
 
 /** The compiled chapters that a store's processes run. */
@@ -51,7 +52,7 @@ export async function loadStoreChapters(
     }
     submissions.push(compile(needed, overlay));
     implemented.push(...listImplementedParts(needed, overlay));
-    protocols[needed] = await bundleProtocol(root, needed);
+    protocols[needed] = await bundleProtocol(root, needed, listLayerSlugs(needed));
   }
   return { submissions, protocols, implemented, fallbackNotices };
 }

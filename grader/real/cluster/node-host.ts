@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { app, type Json, type NodeId } from "#lib/sim";
+import { splitProtocolBundle } from "../../course/layers.ts";
 import { explainError } from "../../runner/worker/explain-error.ts";
 import { libModules } from "../../runner/worker/lib-modules.ts";
 import { loadBundle } from "../../runner/worker/load-script.ts";
@@ -120,7 +121,7 @@ async function instantiateChapters({ submissions, protocols }: StoreProcessConfi
   const exports: { [slug: string]: unknown } = {};
   for (const submission of submissions) {
     const protocol = loadBundle(protocols[submission.slug]!, (name) => libModules[name]);
-    await loadSubmission(submission, { ...libModules, [`#protocol/${submission.slug}`]: protocol });
+    await loadSubmission(submission, { ...libModules, ...splitProtocolBundle(submission.slug, protocol) });
     // Merge in the protocol's exports. Stores can't import them directly, because a handout may omit the chapter.
     exports[submission.slug] = Object.assign({}, await instantiateSubmission(submission.slug), protocol);
   }

@@ -31,7 +31,7 @@ function compileAlone(file: SourceFile, index: number): SourceFile {
   writeSync(2, ".");
   try {
     const files = skipped.map((other, i) => (i === index ? file : other));
-    compileFiles({ ...source, files, indexes: [] }, cache);
+    compileFiles({ ...source, files, indexes: [], layers: undefined }, cache);
     return file;
   } catch (error) {
     if (!(error instanceof CompilerError)) throw error;

@@ -1,5 +1,6 @@
 import * as exercise from "#lib/exercise";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
+import { splitProtocolBundle } from "../../course/layers.ts";
 import { redirectConsole } from "../worker/console.ts";
 import { evaluate } from "../worker/evaluate.ts";
 import { libModules } from "../worker/lib-modules.ts";
@@ -33,7 +34,8 @@ export function loadInstances(compiled: CompiledSubmission, protocolCode: string
   instantiate = () => {
     const protocol = {};
     runProtocol(protocol, (id) => libraries[id]);
-    submission.setLibrary(`#protocol/${compiled.slug}`, protocol);
+    for (const [id, module] of Object.entries(splitProtocolBundle(compiled.slug, protocol)))
+      submission.setLibrary(id, module);
     return submission.instantiate();
   };
   functionInstance = instantiate();

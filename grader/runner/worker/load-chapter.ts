@@ -1,4 +1,5 @@
 import { createRequire } from "node:module";
+import { splitProtocolBundle } from "../../course/layers.ts";
 import { type SuiteTest, setModuleLoader } from "./chapter-modules.ts";
 import { libModules } from "./lib-modules.ts";
 import { loadBundle } from "./load-script.ts";
@@ -47,7 +48,7 @@ export async function loadChapter(
     "workbook:testkit": {},
   };
   const require = (id: string) => (id in modules ? modules[id] : nodeRequire(id));
-  modules[`#protocol/${slug}`] = loadBundle(bundles.protocol, require);
+  Object.assign(modules, splitProtocolBundle(slug, loadBundle(bundles.protocol, require)));
   const exports = await loadWork(modules);
   modules[`#work/${slug}`] = exports;
   const loadSuiteFiles = (overrides: Modules = {}) =>

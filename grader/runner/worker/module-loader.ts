@@ -1,6 +1,7 @@
 import { resetStepBudget, takeRunawayLocation, todo } from "#lib/exercise";
 import { removedSimExports } from "../../compiler/built-ins.ts";
 import type { CompiledFile, CompiledSubmission } from "../../compiler/compile-files.ts";
+import { getFileLayer, resolveImportedFile } from "../../course/layers.ts";
 import { submissionConsole } from "./console.ts";
 import { evaluate } from "./evaluate.ts";
 import { withMeteredBuiltIns } from "./metered-built-ins.ts";
@@ -203,7 +204,7 @@ export class InProcessSubmission implements LoadedSubmission {
         return fail(
           `An import refers to "./${name}", but the file is named ${intended}: write "./${intended}".`,
         );
-      const number = this.#submission.slug.slice(0, 2);
+      const number = (getFileLayer(name) ?? this.#submission.slug).slice(0, 2);
       return fail(
         `${name} is missing: \`npm run reset ${number}\` restores the stub, after backing up your other files to another folder.`,
       );
@@ -290,21 +291,18 @@ export class InProcessSubmission implements LoadedSubmission {
         );
       return library;
     }
-    if (!from.startsWith("./")) return {};
-    const target = this.#load(from.slice(2), loaded);
+    const imported = resolveImportedFile(file.file, from);
+    if (imported === undefined) return {};
+    const target = this.#load(imported, loaded);
     if (target instanceof ModuleLoadError) throw new ModuleLoadError(target.file, target.message);
     const missing = names.find((name) => name !== "*" && !(name in target));
-    if (missing && this.#hasExports(from, loaded)) {
+    if (missing && Object.keys(target).length > 0) {
       throw new ModuleLoadError(
         file.file,
         `${file.path} imports ${missing} from "${from}", which does not export it.`,
       );
     }
     return target;
-  }
-
-  #hasExports(from: string, loaded: Map<string, SubmissionExports | ModuleLoadError>): boolean {
-    return Object.keys(loaded.get(from.slice(2)) ?? {}).length > 0;
   }
 
   /** Returns the function that runs a file. It is compiled once and shared by all instances. */

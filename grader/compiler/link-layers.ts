@@ -1,0 +1,66 @@
+/*
+ * Compiles only as much of each layer as a chapter imports. A sandbox instantiates every module again for each
+ * incarnation of a node, and a mistake in a file that the chapter doesn't use must not affect it.
+ */
+import { getFileLayer, listLayers, resolveImportedFile } from "../course/layers.ts";
+import type { CompiledFile, SourceFile } from "./compile-files.ts";
+
+type FileCompiler = (source: SourceFile) => CompiledFile;
+
+/** Returns the chapter's own files, followed by the files of its layers that they import, directly or not. */
+export function linkLayers(
+  slug: string,
+  sources: readonly SourceFile[],
+  compile: FileCompiler,
+): CompiledFile[] {
+  const own = sources
+    .filter(({ file }) => getFileLayer(file) === undefined)
+    .map((source) => {
+      const file = compile(source);
+      const error = checkLayerImports(slug, file);
+      return error === undefined ? file : compile({ ...source, error });
+    });
+  const linked = new Map(own.map((file) => [file.file, file]));
+  // Iterating over a map also visits the entries that are added along the way.
+  for (const importer of linked.values()) {
+    for (const { from } of importer.imports) {
+      const name = resolveImportedFile(importer.file, from);
+      const source = sources.find(({ file }) => file === name);
+      if (!source || linked.has(source.file)) continue;
+      const isIndex = from.startsWith("#");
+      linked.set(
+        source.file,
+        isIndex ? narrowIndex(source, listImportedNames(own, from), compile) : compile(source),
+      );
+    }
+  }
+  return [...linked.values()];
+}
+
+function listImportedNames(files: readonly CompiledFile[], specifier: string): string[] {
+  const imports = files.flatMap((file) => file.imports).filter(({ from }) => from === specifier);
+  return [...new Set(imports.flatMap(({ names }) => names.map(([name]) => name)))].sort();
+}
+
+/** Returns an error if a file imports something that a layer's substitute lacks, which would make it irreplaceable. */
+function checkLayerImports(slug: string, file: CompiledFile): string | undefined {
+  for (const { slug: layer, substituteExports: allowed } of listLayers(slug)) {
+    const extra =
+      allowed && listImportedNames([file], `#work/${layer}`).find((name) => !allowed.includes(name));
+    if (extra)
+      return `${file.path} imports ${extra} from #work/${layer}; import only { ${allowed.join(", ")} }, so that the built-in substitute can take that chapter's place.`;
+  }
+  return undefined;
+}
+
+/** Compiles a layer's index.ts with only the given exports. It stays whole unless it re-exports each of them by name. */
+function narrowIndex(source: SourceFile, used: readonly string[], compile: FileCompiler): CompiledFile {
+  const whole = compile(source);
+  const quote = JSON.stringify;
+  const lines = whole.imports.flatMap(({ from, names, isReexport }) =>
+    names
+      .filter(([, name]) => isReexport && name !== "*" && used.includes(name))
+      .map(([inner, name]) => `export { ${quote(inner)} as ${quote(name)} } from ${quote(from)};`),
+  );
+  return lines.length === used.length ? compile({ ...source, text: lines.join("\n") }) : whole;
+}

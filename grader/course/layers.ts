@@ -1,0 +1,68 @@
+/* The earlier chapters that a chapter's code may import, which are its *layers*. This module also runs in the browser. */
+
+/** A chapter that another one imports as `#work/NN-slug`. */
+export interface ChapterLayer {
+  readonly slug: string;
+  /** What messages call it, after "your" or "the built-in". */
+  readonly name: string;
+  /** The parts that the importing chapter relies on, in order. */
+  readonly parts: readonly string[];
+  /** The exports of its built-in substitute, which are all that may be imported. Without one, it is a prerequisite. */
+  readonly substituteExports?: readonly string[];
+}
+
+const layersByChapter: { readonly [slug: string]: readonly ChapterLayer[] } = {
+  "19-your-database": [
+    { slug: "05-partitioning", name: "hash ring", parts: ["05.2"], substituteExports: ["createRing"] },
+    {
+      slug: "12-raft",
+      name: "replicated log",
+      parts: ["12.1", "12.2", "12.3", "12.4", "12.5", "12.6"],
+      substituteExports: ["Raft"],
+    },
+    {
+      slug: "14-distributed-sql",
+      name: "transaction layer",
+      parts: ["14.1", "14.2", "14.3", "14.4", "14.5", "14.6", "14.7"],
+    },
+  ],
+};
+
+/** Returns the layers of a chapter, lowest first. Most chapters have none. */
+export function listLayers(slug: string): readonly ChapterLayer[] {
+  return layersByChapter[slug] ?? [];
+}
+
+/** Returns the slugs of a chapter's layers. */
+export function listLayerSlugs(slug: string): string[] {
+  return listLayers(slug).map((layer) => layer.slug);
+}
+
+/** Returns the specifiers of the protocols that a chapter may import: its own, and those of its layers. */
+export function listProtocolImports(slug: string): string[] {
+  return [slug, ...listLayerSlugs(slug)].map((chapter) => `#protocol/${chapter}`);
+}
+
+/** Returns the specifiers that a chapter's code may import, apart from libraries and its own files. */
+export function listChapterImports(slug: string): string[] {
+  return [...listProtocolImports(slug), ...listLayerSlugs(slug).map((layer) => `#work/${layer}`)];
+}
+
+/** Splits the exports of a bundle from `bundleProtocol` into one module per protocol, keyed by specifier. */
+export function splitProtocolBundle(slug: string, bundle: unknown): { [specifier: string]: object } {
+  const exports = bundle as { readonly [name: string]: object };
+  return Object.fromEntries(listProtocolImports(slug).map((id) => [id, exports[id] ?? exports]));
+}
+
+/** Returns the layer that a file of a submission belongs to. A layer's files have names such as "12-raft/log.ts". */
+export function getFileLayer(file: string): string | undefined {
+  const slash = file.indexOf("/");
+  return slash < 0 ? undefined : file.slice(0, slash);
+}
+
+/** Returns the file of the submission that an import in `importer` refers to, or undefined for a library or a protocol. */
+export function resolveImportedFile(importer: string, specifier: string): string | undefined {
+  if (specifier.startsWith("#work/")) return `${specifier.slice("#work/".length)}/index.ts`;
+  if (!specifier.startsWith("./")) return undefined;
+  return importer.slice(0, importer.indexOf("/") + 1) + specifier.slice(2);
+}
