@@ -10,6 +10,7 @@ const libDependencies: { readonly [module: string]: readonly string[] } = {
   history: ["sim", "random"],
   log: ["sim", "random"],
   sql: ["sim"],
+  component: ["sim"],
   trace: ["nemesis", "history", "sim", "random"],
   nemesis: ["history", "sim", "random", "exercise"],
   check: ["history", "sim", "random"],

@@ -1,4 +1,5 @@
 import * as check from "#lib/check";
+import * as component from "#lib/component";
 import * as exercise from "#lib/exercise";
 import * as explore from "#lib/explore";
 import * as history from "#lib/history";
@@ -10,7 +11,7 @@ import * as sim from "#lib/sim";
 import * as sql from "#lib/sql";
 import * as trace from "#lib/trace";
 
-const all = { check, exercise, explore, history, log, nemesis, query, random, sim, sql, trace };
+const all = { check, component, exercise, explore, history, log, nemesis, query, random, sim, sql, trace };
 
 /**
  * Every library, keyed by its import specifier, such as "#lib/sim". A bundled program can't resolve these at run time.

@@ -6,6 +6,7 @@ import type { CompiledSubmission } from "../../compiler/compile-files.ts";
  * a module constant that is only read must be frozen.
  */
 const statelessExports: { readonly [library: string]: readonly string[] } = {
+  "#lib/component": ["Component"],
   "#lib/exercise": ["todo"],
   "#lib/query": ["compareCells", "compareRowsBy", "select", "toSql"],
   "#lib/random": ["hashString", "Stream"],

@@ -1,0 +1,76 @@
+/*
+ * One node of your database. Every part adds to it.
+ *
+ * Goal: join your Raft, your shard and your gateway into one server. Import
+ * them from your earlier chapters, and run the nodes in a `Component`:
+ *
+ *   import { Component } from "#lib/component";
+ *   import { createRing } from "#work/05-partitioning";
+ *   import { Raft } from "#work/12-raft";
+ *   import { Gateway, newShard } from "#work/14-distributed-sql";
+ *
+ * Only protocol.ts and the exports of index.ts are fixed. The other files state
+ * each part's guarantees and suggest a structure. Delete any stub that your
+ * design doesn't use.
+ *
+ * Faults: messages are lost, delayed, duplicated and reordered, and links fail
+ * in one or both directions. Any number of nodes pause, or crash and lose their
+ * unsynced writes. `ctx.now` jumps, and timers and `ctx.monotonicNow` run up to
+ * 5% fast or slow. Rules marked "Safety" hold through all of that.
+ *
+ * Availability: while a majority of each group is up, connected and timely, a
+ * node that can reach those majorities answers within 3 seconds, or within 10
+ * for a transaction or a move. A message normally takes 10 ms.
+ */
+import type { HostContext } from "#lib/component";
+import { todo } from "#lib/exercise";
+import { app, type Node, type NodeId } from "#lib/sim";
+import type {
+  DatabaseConfig,
+  DatabaseRequest,
+} from "#protocol/19-your-database";
+import type { PeerMessage } from "./messages.ts";
+
+export class Database implements Node<unknown, unknown> {
+  readonly #config: DatabaseConfig;
+
+  constructor(config: DatabaseConfig) {
+    this.#config = config;
+  }
+
+  /** Starts a `Replica` for each group that this node belongs to. */
+  onStart(ctx: HostContext): void {
+    todo("19.1");
+  }
+
+  onMessage(ctx: HostContext, from: NodeId, message: unknown): void {
+    if (from === app) this.#onClientRequest(ctx, message as DatabaseRequest);
+    else this.#onPeerMessage(ctx, from, message as PeerMessage);
+  }
+
+  /** Passes a `ComponentTimeout`, or a timer of your own, to its owner. */
+  onTimer(ctx: HostContext, timer: unknown): void {
+    todo("19.1");
+  }
+
+  #onClientRequest(ctx: HostContext, request: DatabaseRequest): void {
+    switch (request.type) {
+      case "Call": // See replica.ts, and then router.ts.
+        if (Object.keys(this.#config.groups).length > 1) return todo("19.2");
+        return todo("19.1");
+      case "GetTimestamp": // See oracle.ts.
+        return todo("19.3");
+      case "Execute": // See transactions.ts.
+        return todo("19.4");
+      case "Transact": // See sessions.ts.
+        return todo("19.5");
+      case "MoveReplica": // See moves.ts.
+        return todo("19.6");
+    }
+  }
+
+  /** Handles a message from a node. One sent to `ctx.self` arrives at once. */
+  #onPeerMessage(ctx: HostContext, from: NodeId, message: PeerMessage): void {
+    todo("19.1");
+  }
+}

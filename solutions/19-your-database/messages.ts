@@ -1,0 +1,37 @@
+/*
+ * Suggested messages between nodes. The grader never looks inside them, so
+ * change them as you like. The book's console labels a message by its `type`
+ * and its `group`, if it has them.
+ */
+import type { Rpc } from "#protocol/12-raft";
+import type { Command, GetTimestamp, ReplyMessage, TimestampReply } from "#protocol/14-distributed-sql";
+import type { Call, CallResult, GroupId, MoveReplica, ReplicaMoved } from "#protocol/19-your-database";
+
+/** What a group can be asked. A bare `Command` comes from a gateway. */
+export type GroupRequest = Call | Command | GetTimestamp | MoveReplica;
+export type GroupReply = CallResult | ReplyMessage | TimestampReply | ReplicaMoved;
+
+/** A request or its reply, and who on the requesting node is waiting for it. */
+export interface Addressed<Body> {
+  readonly caller: "app" | "gateway";
+  readonly body: Body;
+}
+
+/** Router → replica. */
+export interface Request {
+  readonly type: "Request";
+  readonly group: GroupId;
+  readonly requests: readonly Addressed<GroupRequest>[];
+}
+
+/** Leader → router. */
+export interface Response {
+  readonly type: "Response";
+  readonly group: GroupId;
+  readonly replies: readonly Addressed<GroupReply>[];
+}
+
+/** Replica → replica: one of Raft's messages, with its group added. */
+export type GroupRpc = Rpc & { readonly group: GroupId };
+
+export type PeerMessage = Request | Response | GroupRpc;
