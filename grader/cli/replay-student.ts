@@ -1,9 +1,8 @@
-import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, mkdtempSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { bundleProgram } from "../build/bundle-cache.mjs";
-import { readPristineStubs, UsageError } from "../course/chapters.ts";
-import { exercisePath, statePath } from "../course/paths.ts";
+import { UsageError, writeSubmission } from "../course/chapters.ts";
+import { statePath } from "../course/paths.ts";
 import { removeFolder } from "../runner/pool.ts";
 import { isCommandAvailable } from "./help.ts";
 
@@ -39,11 +38,7 @@ export async function withStudentFolder<T>(
   mkdirSync(statePath(root, "runs"), { recursive: true });
   const scratch = mkdtempSync(statePath(root, "runs", `${process.pid}-`));
   try {
-    const folder = exercisePath(scratch, chapter);
-    mkdirSync(folder, { recursive: true });
-    for (const [file, text] of Object.entries({ ...readPristineStubs(root, chapter), ...files }))
-      writeFileSync(join(folder, file), text);
-    return await use(folder);
+    return await use(writeSubmission(root, chapter, files, scratch));
   } finally {
     removeFolder(scratch);
   }

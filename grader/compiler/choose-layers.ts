@@ -1,6 +1,6 @@
 /* Decides whose code each layer of a submission runs. It neither parses nor does I/O, so it is safe on any text, anywhere. */
-import { type ChapterLayer, listLayers } from "../course/layers.ts";
-import type { SourceFile, SubmissionSource } from "./compile-files.ts";
+import { type ChapterLayer, getFileLayer, listLayers } from "../course/layers.ts";
+import type { CompiledSubmission, SourceFile, SubmissionSource } from "./compile-files.ts";
 
 /** The code that a submission runs as one of its layers. */
 export interface LayerChoice {
@@ -45,4 +45,13 @@ function listUnfinishedParts({ parts }: ChapterLayer, files: readonly SourceFile
   if (texts.length === 0) return parts;
   const hasTodo = (part: string) => new RegExp(`\\btodo\\(["']${part}["']\\)`).test(texts.join("\n"));
   return parts.filter(hasTodo);
+}
+
+/** Returns whether a path is that of a file which the learner wrote. An error in a substitute is located at its caller. */
+export function isLearnerPath({ files, layers = [] }: CompiledSubmission, path: string): boolean {
+  const found = files.find((file) => file.path === path);
+  return (
+    found !== undefined &&
+    !layers.some(({ chapter, isSubstitute }) => isSubstitute && chapter === getFileLayer(found.file))
+  );
 }

@@ -33,6 +33,15 @@ export function listLayers(slug: string): readonly ChapterLayer[] {
   return layersByChapter[slug] ?? [];
 }
 
+/** Returns what messages call a layer, such as "hash ring". */
+export function getLayerName(layer: string): string {
+  return (
+    Object.values(layersByChapter)
+      .flat()
+      .find(({ slug }) => slug === layer)?.name ?? layer
+  );
+}
+
 /** Returns the slugs of a chapter's layers. */
 export function listLayerSlugs(slug: string): string[] {
   return listLayers(slug).map((layer) => layer.slug);
@@ -65,4 +74,26 @@ export function resolveImportedFile(importer: string, specifier: string): string
   if (specifier.startsWith("#work/")) return `${specifier.slice("#work/".length)}/index.ts`;
   if (!specifier.startsWith("./")) return undefined;
   return importer.slice(0, importer.indexOf("/") + 1) + specifier.slice(2);
+}
+
+/** Returns the path of a submission's file in a learner's project, such as "exercises/12-raft/log.ts". */
+export function toExercisePath(slug: string, file: string): string {
+  return getFileLayer(file) === undefined ? `exercises/${slug}/${file}` : `exercises/${file}`;
+}
+
+/** Renames a layer's files to what they are called in the submission that imports them. */
+export function toLayerFiles(
+  layer: string,
+  files: { readonly [file: string]: string },
+): { [file: string]: string } {
+  return Object.fromEntries(Object.entries(files).map(([file, text]) => [`${layer}/${file}`, text]));
+}
+
+/** Returns the files of one layer of a submission under their plain names or, without `layer`, the chapter's own. */
+export function selectLayerFiles(
+  files: { readonly [file: string]: string },
+  layer?: string,
+): { [file: string]: string } {
+  const selected = Object.entries(files).filter(([file]) => getFileLayer(file) === layer);
+  return Object.fromEntries(selected.map(([file, text]) => [file.slice(file.indexOf("/") + 1), text]));
 }

@@ -4,8 +4,10 @@ import { getDefaultLimits } from "../runner/limits.ts";
 import type { ChapterVerdict, PartVerdict } from "../runner/score.ts";
 import { sanitize } from "../runner/worker/sandbox-protocol.ts";
 import { defaultRuns, defaultSeed } from "../runner/worker/settings.ts";
+import { blameLayers } from "./diagnosis/blame-layers.ts";
 import { applyDiagnosis, type Diagnosis, type DiagnosisRequest, planDiagnosis } from "./diagnosis/request.ts";
 import { explainTask } from "./explain-task.ts";
+import { createLayerExperiments } from "./layer-experiments.ts";
 import { attachViewer, removeViewerFiles } from "./viewer-files.ts";
 
 /**
@@ -39,6 +41,10 @@ export async function runDiagnosis(
 export interface ExplainOptions {
   /** The verdict's base seed. */
   readonly seed?: number;
+  /** The number of seeds that its fuzz tests tried. */
+  readonly runs?: number;
+  /** Called before a part of this chapter or of one of its layers is graded to find the layer at fault. */
+  onExperiment?(part: string): void;
   /** Called before each diagnosis, with the verdict so far and the part that is next. */
   onNextPart?(verdict: ChapterVerdict, part: string): void;
 }
@@ -51,15 +57,19 @@ export async function explainFailures(
   grader: Grader,
   verdict: ChapterVerdict,
   overlay: Overlay,
-  { seed = defaultSeed, onNextPart }: ExplainOptions = {},
+  { seed = defaultSeed, runs = defaultRuns, onExperiment, onNextPart }: ExplainOptions = {},
 ): Promise<ChapterVerdict> {
   const parts: PartVerdict[] = [...verdict.parts];
   removeViewerFiles(
     grader.root,
     parts.map(({ rubric }) => rubric.part),
   );
-  for (const [i, part] of verdict.parts.entries()) {
-    const request = planDiagnosis(verdict.rubric.chapter, part, seed);
+  const { chapter } = verdict.rubric;
+  const experiments = createLayerExperiments(grader, { chapter, overlay, seed, runs, onExperiment });
+  for (const [i, graded] of verdict.parts.entries()) {
+    const part = await blameLayers(chapter, graded, experiments);
+    parts[i] = part;
+    const request = planDiagnosis(chapter, part, seed);
     if (!request) continue;
     onNextPart?.({ ...verdict, parts }, request.part);
     const diagnosis = await runDiagnosis(grader, overlay, request);

@@ -1,4 +1,5 @@
 import { appendFileSync } from "node:fs";
+import { formatLayerAdvice, isLayerBlamed } from "../runner/layer-findings.ts";
 import type { GradeReport, PartReport } from "./json.ts";
 
 /**
@@ -12,14 +13,13 @@ export function annotateGitHub(report: GradeReport, env: NodeJS.ProcessEnv): str
 }
 
 /** Annotates only a part's first failure, because GitHub shows at most ten errors per step. */
-function formatAnnotation({ part, title, tests }: PartReport): string[] {
+function formatAnnotation({ part, title, tests, layers }: PartReport): string[] {
   const failed = tests.find(({ status }) => status === "failed");
   if (!failed) return [];
   const [, file, line] = /(exercises\/[\w-]+\/[\w-]+\.ts):(\d+)/.exec(failed.message) ?? [];
-  const location = file === undefined ? "" : `file=${file},line=${line},`;
-  return [
-    `::error ${location}title=${escapeProperty(`${part} ${title}`)}::${escapeData(`${failed.name}\n${failed.message}`)}`,
-  ];
+  const text = [...formatLayerAdvice({ layers }), failed.name, failed.message].join("\n");
+  const location = file === undefined || isLayerBlamed({ layers }) ? "" : `file=${file},line=${line},`;
+  return [`::error ${location}title=${escapeProperty(`${part} ${title}`)}::${escapeData(text)}`];
 }
 
 function escapeData(text: string): string {

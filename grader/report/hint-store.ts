@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { type HintedFailure, listHints, type OfferedHint } from "../course/hints.ts";
 import { statePath } from "../course/paths.ts";
 import type { PartRubric } from "../course/rubric.ts";
+import { findBlockingPart } from "../runner/layer-findings.ts";
 import { findLeadFailure, type PartVerdict } from "../runner/score.ts";
 import { writeFileAtomic } from "./json.ts";
 
@@ -9,6 +10,7 @@ interface PartHintState {
   readonly status?: PartVerdict["status"];
   /** The failure that led the part's verdict when it was last graded. */
   readonly lead?: HintedFailure;
+  readonly layers?: PartVerdict["layers"];
   /** The keys of the hints that the learner has seen. */
   readonly revealed?: readonly string[];
 }
@@ -30,6 +32,11 @@ export class HintStore {
     return this.#parts[part]?.status;
   }
 
+  /** Returns the part of an earlier chapter that was in the way when a part was last graded. */
+  findBlockingPart(part: string): string | undefined {
+    return this.getStatus(part) === "passed" ? undefined : findBlockingPart(this.#parts[part] ?? {});
+  }
+
   /** Lists a part's hints, given its latest failure. */
   list(part: HintedPart): OfferedHint[] {
     return listHints(part, this.#parts[part.part]?.lead ?? {}, this.#getRevealed(part.part));
@@ -49,6 +56,7 @@ export class HintStore {
       const { anomaly, cause, suspects } = findLeadFailure(verdict)?.outcome ?? {};
       this.#parts[part] = {
         status: verdict.status,
+        layers: verdict.layers,
         lead: { anomaly: anomaly && { name: anomaly.name }, cause, suspects },
         revealed: this.#getRevealed(part),
       };

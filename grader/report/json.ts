@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import type { Anomaly } from "#lib/sim";
 import { moveFile } from "../build/move-file.mjs";
 import { statePath } from "../course/paths.ts";
+import type { LayerFinding } from "../runner/layer-findings.ts";
 import {
   type ChapterVerdict,
   formatTestMessage,
@@ -40,6 +41,8 @@ export interface PartReport {
   readonly stretch: boolean;
   readonly status: PartVerdict["status"];
   readonly tests: readonly TestReport[];
+  /** The earlier chapters that the part ran on, and what a diagnosis found out about them. */
+  readonly layers?: readonly LayerFinding[];
 }
 
 /** The result of one test. */
@@ -88,6 +91,7 @@ export function buildPartReport({
   cappedBy,
   status,
   tests,
+  layers,
 }: PartVerdict): PartReport {
   const { part, title, stretch = false } = rubric;
   return {
@@ -99,6 +103,7 @@ export function buildPartReport({
     stretch,
     status,
     tests: tests.map(buildTestReport),
+    ...(layers && { layers }),
   };
 }
 

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { displayPath } from "../compiler/overlay.ts";
 import { chapterPath, chaptersRoot } from "../course/paths.ts";
+import { findBlockingPart } from "../runner/layer-findings.ts";
 import {
   type ChapterVerdict,
   findCurrentStage,
@@ -35,6 +36,9 @@ function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: Termi
   const files = [displayPath(join(context.folder, rubric.file)), ...(rubric.also ?? [])];
   const file = files.join(status === "not-started" ? " and " : " or ");
   if (status === "error") return `report to the course's authors that ${rubric.part} could not be graded.`;
+  const blocking = findBlockingPart(part);
+  if (blocking)
+    return `get ${blocking} to pass, because ${rubric.part} runs on it: npm run grade ${blocking}`;
   if (status === "not-started")
     return `read ${formatChapterPath(verdict.rubric.chapter)}, section ${rubric.part}, and write ${file}.`;
   if (hasLoadError(part)) return "fix the error above. No test can run until your code loads.";

@@ -1,3 +1,4 @@
+import { formatLayerAdvice } from "../runner/layer-findings.ts";
 import type { ChapterVerdict, PartVerdict } from "../runner/score.ts";
 import { formatBrief, formatCause, formatReplayCommand, listFailures } from "./failures.ts";
 import { bold, cyan } from "./style.ts";
@@ -21,7 +22,7 @@ export function formatRecap(
   const verdict = verdicts.find(({ parts }) => parts.some(isFailed));
   const part = verdict?.parts.find(isFailed);
   const [test] = part ? listFailures(part) : [];
-  if (!verdict || !test) return [];
+  if (!verdict || !part || !test) return [];
   const lines = verdicts.flatMap((item) => formatChapter(item, getContext(item.rubric.chapter)));
   if (lines.length + footerHeight <= screenRows) return [];
   const [typeError] = listTypeErrors(verdict);
@@ -29,6 +30,7 @@ export function formatRecap(
   return [
     "",
     ...wrap("Start here (scroll up for the details):", 2).map(bold),
+    ...formatLayerAdvice(part).flatMap((text) => wrapHanging("    ! ", text)),
     ...(typeError ? wrapHanging("    ! ", typeError) : []),
     ...formatBrief(message, maxMessageLines),
     ...(cause ? formatCause(cause) : where ? [`    where    ${cyan(where)}`] : []),

@@ -1,12 +1,18 @@
 import { stripVTControlCharacters } from "node:util";
 import { formatViolation, pluralize } from "#lib/trace";
 import { isMinorRule } from "../course/rules.ts";
+import {
+  findBlockingPart,
+  formatLayerAdvice,
+  formatLayerNotices,
+  formatSubstitutions,
+} from "../runner/layer-findings.ts";
 import { type ChapterVerdict, formatCap, formatPoints, type PartVerdict, sum } from "../runner/score.ts";
 import { formatLeadFailure, formatOtherFailures, hasLoadError, listFailures } from "./failures.ts";
 import { formatStages, isStageUnwritten } from "./stages.ts";
 import { bold, cyan, dim, green, red, yellow } from "./style.ts";
 import { formatTradeoff } from "./tradeoff-text.ts";
-import { terminalWidth, wrap, wrapOutput } from "./wrap.ts";
+import { terminalWidth, wrap, wrapHanging, wrapOutput } from "./wrap.ts";
 
 /** The information besides the verdict that the terminal report needs. */
 export interface TerminalContext {
@@ -39,6 +45,7 @@ export function formatChapter(
 ): string[] {
   const { chapter, title } = verdict.rubric;
   const lines = ["", ...justify("", `${chapter.slice(0, 2)} ${title}`, formatTotals(verdict)).map(bold), ""];
+  for (const notice of formatLayerNotices(verdict.parts[0])) lines.push(...wrapHanging("  ! ", notice), "");
   lines.push(...formatTypeErrors(listTypeErrors(verdict)));
   for (const [i, part] of verdict.parts.entries()) {
     const isPending = part.rubric.part === pendingPart;
@@ -87,11 +94,12 @@ function formatPart(part: PartVerdict, earlier: readonly PartVerdict[], context:
   }
   if (isStageUnwritten(part)) return [...formatFailedHeading(part), ...extras, ""];
   const left = context.hintsLeft(part);
-  const hasHint = left > 0 && context.isOwnSubmission && !hasLoadError(part);
+  const hasHint = left > 0 && context.isOwnSubmission && !hasLoadError(part) && !findBlockingPart(part);
   return [
     ...formatFailedHeading(part),
     ...formatLeadFailure(part, earlier),
     ...(hasHint ? [`    hint     npm run hint ${part.rubric.part}  (${left} left)`] : []),
+    ...formatSubstitutions(part).flatMap((text) => wrapHanging("    layers   ", text)),
     ...formatOtherFailures(part),
     ...extras,
     "",
@@ -105,6 +113,7 @@ function formatFailedHeading(part: PartVerdict): string[] {
   return [
     "",
     ...justify(`  ${isStageUnwritten(part) ? "→" : red("✗")} `, formatPartName(part), score).map(bold),
+    ...formatLayerAdvice(part).flatMap((text) => ["", ...wrap(text, 4).map(yellow), ""]),
     ...(cap ? wrap(cap, 4) : []),
     ...(hasLoadError(part) ? [] : formatStages(part)),
     ...(headline ? ["", ...wrap(headline, 4)] : []),

@@ -12,7 +12,14 @@ import { ChapterRun, type ChapterRunOptions } from "./chapter-run.ts";
 import { getDefaultLimits, type ResourceLimits } from "./limits.ts";
 import { type Pool, removeFolder, removeStaleRunFolders } from "./pool.ts";
 import { compileConfined } from "./sandbox/compile-confined.ts";
-import { type ChapterVerdict, findNotStartedParts, mergeVerdicts, scoreChapter, scorePart } from "./score.ts";
+import {
+  type ChapterVerdict,
+  findNotStartedParts,
+  mergeVerdicts,
+  type PartVerdict,
+  scoreChapter,
+  scorePart,
+} from "./score.ts";
 import type { SeedKey } from "./seed-key.ts";
 import { SuiteRun } from "./suite-run.ts";
 import type { TaskResult, WorkerTask } from "./task.ts";
@@ -112,11 +119,11 @@ export class Grader {
     this.#currentRun?.killWorkers();
   }
 
-  /** Compiles a submission, in a sandbox if it is untrusted. */
-  async compile(chapter: string, overlay: Overlay): Promise<CompiledSubmission> {
+  /** Compiles a submission, in a sandbox if it is untrusted. `replacedLayer` gets its substitute. */
+  async compile(chapter: string, overlay: Overlay, replacedLayer?: string): Promise<CompiledSubmission> {
     return this.#pool.isSandboxed
-      ? await compileConfined(chapter, overlay, { onIncident: this.#onIncident })
-      : compile(chapter, overlay);
+      ? await compileConfined(chapter, overlay, { onIncident: this.#onIncident, replacedLayer })
+      : compile(chapter, overlay, undefined, replacedLayer);
   }
 
   /**
@@ -133,10 +140,15 @@ export class Grader {
     );
   }
 
-  async #gradeOnce(options: GradeOptions): Promise<ChapterVerdict> {
+  /** Grades one part as an experiment of a diagnosis. It runs where tasks do, so that `--ui` keeps showing the verdict. */
+  async probePart(part: string, options: GradeOptions): Promise<PartVerdict> {
+    const verdict = await this.#gradeOnce({ ...options, parts: [part] }, await this.#openTaskPool());
+    return verdict.parts[0] as PartVerdict;
+  }
+
+  async #gradeOnce(options: GradeOptions, pool = this.#pool): Promise<ChapterVerdict> {
     const { chapter, overlay = [exercisePath(this.root, chapter)] } = options;
     const { seed = defaultSeed, runs = defaultRuns, stopAtFirstFailure = false } = options;
-    const pool = this.#pool;
     const { limits = getDefaultLimits(runs, pool.isSandboxed) } = options;
     const rubric = await loadRubric(this.root, chapter);
     const parts = options.parts?.map((name) => findPart(rubric, name)) ?? rubric.parts;
@@ -164,7 +176,7 @@ export class Grader {
         Object.values(readPristineStubs(this.root, chapter)),
         submission.files.map(({ code }) => code),
       );
-      return scoreRun(rubric, parts, suites, diagnostics, notStarted);
+      return scoreRun(rubric, parts, suites, diagnostics, notStarted, submission.layers);
     });
   }
 
@@ -201,10 +213,7 @@ export class Grader {
   ): Promise<TaskResult<Output>[]> {
     const suite = new SuiteRun(basename(task.file, ".ts"));
     const lineTracking = tracksLines ? { stubs: readPristineStubs(this.root, chapter) } : undefined;
-    // A task must never run a sandboxed grader's submission outside the sandbox.
-    if (this.isSandboxed && !this.#taskPool) throw new Error("This sandboxed pool can't run tasks.");
-    this.#taskPool ??= await WorkerPool.open(this.root);
-    const pool = this.#taskPool;
+    const pool = await this.#openTaskPool();
     const submission = pool.isSandboxed
       ? await compileConfined(chapter, overlay, { lineTracking })
       : compile(chapter, overlay, lineTracking);
@@ -232,6 +241,13 @@ export class Grader {
   /** Type-checks a submission without running it. */
   async typeCheck(overlay: Overlay): Promise<TypeDiagnostic[]> {
     return await this.#withRunFolder((folder) => typeCheck(this.root, overlay, folder));
+  }
+
+  async #openTaskPool(): Promise<WorkerPool> {
+    // A task must never run a sandboxed grader's submission outside the sandbox.
+    if (this.isSandboxed && !this.#taskPool) throw new Error("This sandboxed pool can't run tasks.");
+    this.#taskPool ??= await WorkerPool.open(this.root);
+    return this.#taskPool;
   }
 
   async #run(options: ChapterRunOptions): Promise<void> {
@@ -262,6 +278,7 @@ function scoreRun(
   suites: readonly SuiteRun[],
   diagnostics: readonly TypeDiagnostic[],
   notStarted: ReadonlySet<string>,
+  layers: PartVerdict["layers"],
 ): ChapterVerdict {
   const listTypeErrors = (includes: (file: string) => boolean) =>
     diagnostics.filter(({ file }) => includes(file)).map(({ message }) => message);
@@ -270,6 +287,7 @@ function scoreRun(
       ...(suites[i] as SuiteRun).getResults(),
       typeErrors: listTypeErrors((file) => listPartFiles(part).includes(file)),
       isNotStarted: notStarted.has(part.part),
+      layers,
     }),
   );
   const partFiles = new Set(rubric.parts.flatMap(listPartFiles));

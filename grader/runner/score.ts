@@ -2,6 +2,7 @@ import { formatViolation } from "#lib/trace";
 import type { ChecklistSection, PartRubric, Rubric } from "../course/rubric.ts";
 import { listPartFiles, listStages, splitPoints } from "../course/rubric.ts";
 import { isMinorRule } from "../course/rules.ts";
+import type { LayerFinding } from "./layer-findings.ts";
 import { formatTestName, formatTestReplay, parseTestReplay } from "./test-replay.ts";
 import type { TestOutcome } from "./worker/journal.ts";
 
@@ -37,6 +38,8 @@ export interface PartVerdict {
   /** The first lines that the submission logged. `omittedLines` counts the rest. */
   readonly output: readonly string[];
   readonly omittedLines: number;
+  /** The earlier chapters that the part ran on, if its chapter imports any. */
+  readonly layers?: readonly LayerFinding[];
 }
 
 /** The scored result of a chapter, covering the parts that were graded. Points are in hundredths. */
@@ -62,6 +65,7 @@ export interface PartResults {
   readonly typeErrors: readonly string[];
   /** Whether every `todo` of the part is still in place. */
   readonly isNotStarted: boolean;
+  readonly layers?: readonly LayerFinding[] | undefined;
 }
 
 /** Scores a part. The rubric decides which tests count, so a test without an outcome earns nothing. */
@@ -89,7 +93,7 @@ export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict
   const violation = violations.find(({ isDeferred }) => !isDeferred) ?? violations[0];
   const rule = violation?.outcome.anomaly?.rule;
   const cappedBy = rule?.invariant?.number ?? rule?.statement;
-  const { output, omittedLines, typeErrors } = results;
+  const { output, omittedLines, typeErrors, layers } = results;
   return {
     rubric,
     status: getPartStatus(tests),
@@ -101,6 +105,7 @@ export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict
     typeErrors,
     output,
     omittedLines,
+    ...(layers && { layers }),
   };
 }
 

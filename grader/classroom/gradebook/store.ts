@@ -20,7 +20,7 @@
  */
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { join, sep } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { displayPath } from "../../compiler/overlay.ts";
 import { UsageError } from "../../course/chapters.ts";
@@ -36,7 +36,7 @@ export const storeFolder = "gradebook";
 /** A point after which feedback holds something that can't be taken back: graded runs, or the reference solution. */
 export type ChapterMilestone = "closed" | "released";
 
-/** The submitted files of one chapter, keyed by a name such as "ring.ts". */
+/** The submitted files of one chapter, keyed by a name such as "ring.ts", or "12-raft/log.ts" in a layer. */
 export type SubmittedFiles = Candidate["files"];
 
 /** A submission of one chapter in the store. Its files never change. */
@@ -192,7 +192,8 @@ export class GradebookStore {
 
   readFiles({ path }: StoredSubmission): SubmittedFiles {
     const folder = join(path, "files");
-    const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(".ts")) : [];
+    const paths = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: "utf8" }) : [];
+    const names = paths.filter((name) => name.endsWith(".ts")).map((name) => name.replaceAll(sep, "/"));
     return Object.fromEntries(names.sort().map((name) => [name, readFileSync(join(folder, name), "utf8")]));
   }
 

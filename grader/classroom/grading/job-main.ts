@@ -2,19 +2,19 @@
  * The process that grades one submission, so that whatever goes wrong can't reach the rest of the class. Its working
  * directory is an empty folder, which makes the paths in messages look as they do in the student's own repository.
  */
-import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { serializeDependencies } from "../../compiler/dependencies.ts";
-import { readPristineStubs } from "../../course/chapters.ts";
-import { exercisePath } from "../../course/paths.ts";
+import { readPristineStubs, writeSubmission } from "../../course/chapters.ts";
+import { selectLayerFiles } from "../../course/layers.ts";
+import { blameLayers } from "../../replay/diagnosis/blame-layers.ts";
+import { createLayerExperiments } from "../../replay/layer-experiments.ts";
 import { buildPartReport } from "../../report/json.ts";
 import { Grader } from "../../runner/grader.ts";
 import { findNotStartedParts, type PartVerdict } from "../../runner/score.ts";
 import type { SeedKey } from "../../runner/seed-key.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import { WorkerPool } from "../../runner/worker-pool.ts";
-import { hashJson, type StoredExplanation } from "../gradebook/store.ts";
+import { hashFiles, hashJson, type StoredExplanation } from "../gradebook/store.ts";
 import type { GradingJob, JobOutcome, PartOutcome } from "./job.ts";
 import { explainWithPractice } from "./practice-runs.ts";
 
@@ -34,15 +34,12 @@ const incidents: string[] = [];
 
 async function gradeJob(grader: Grader, { chapter, files, seedKey, runs, parts }: GradingJob): Promise<void> {
   const stubs = readPristineStubs(grader.root, chapter);
-  const overlay = [exercisePath(process.cwd(), chapter)] as const;
-  mkdirSync(overlay[0], { recursive: true });
-  for (const [name, text] of Object.entries({ ...stubs, ...files }))
-    writeFileSync(join(overlay[0], name), text);
+  const overlay = [writeSubmission(grader.root, chapter, files, process.cwd())];
   const compiled = await grader.compile(chapter, overlay);
   const outcomes: PartOutcome[] = [];
   const verdicts: PartVerdict[] = [];
   for (const { part, reusable } of parts) {
-    const hashCode = createCodeHasher(compiled, Object.values(stubs), part);
+    const hashCode = createCodeHasher(compiled, files, Object.values(stubs), part);
     const stored = reusable.find(({ usedExports, codeHash }) => hashCode(usedExports) === codeHash);
     if (stored) {
       outcomes.push(stored);
@@ -66,7 +63,10 @@ async function gradeJob(grader: Grader, { chapter, files, seedKey, runs, parts }
   });
   try {
     const explanations: { [part: string]: readonly StoredExplanation[] } = {};
-    for (const verdict of verdicts) {
+    const onExperiment = (part: string) => void send({ startedPart: part });
+    const experiments = createLayerExperiments(grader, { chapter, overlay, seedKey, runs, onExperiment });
+    for (const scored of verdicts) {
+      const verdict = await blameLayers(chapter, scored, experiments);
       const { part } = verdict.rubric;
       await send({ startedPart: part });
       const regrade = async (key: SeedKey) =>
@@ -74,8 +74,11 @@ async function gradeJob(grader: Grader, { chapter, files, seedKey, runs, parts }
           .parts[0] as PartVerdict;
       const feedback = await explainWithPractice(grader, { chapter, overlay, seedKey }, verdict, regrade);
       const index = parts.findIndex((entry) => entry.part === part);
-      if (feedback.practice)
-        outcomes[index] = { ...(outcomes[index] as PartOutcome), practice: feedback.practice };
+      outcomes[index] = {
+        ...(outcomes[index] as PartOutcome),
+        report: buildPartReport(verdict),
+        ...(feedback.practice && { practice: feedback.practice }),
+      };
       explanations[part] = feedback.explanations;
     }
     await send({ outcome: { ...graded, explanations } });
@@ -85,14 +88,26 @@ async function gradeJob(grader: Grader, { chapter, files, seedKey, runs, parts }
 }
 
 /** Returns a function that hashes all of the submission that a part's report depends on, given the exports that it used. */
-function createCodeHasher(compiled: CompiledSubmission, stubs: readonly string[], part: string) {
+function createCodeHasher(
+  compiled: CompiledSubmission,
+  files: GradingJob["files"],
+  stubs: readonly string[],
+  part: string,
+) {
   // Whether a part counts as started depends on the `todo` calls in every file.
   const isNotStarted = findNotStartedParts(
     stubs,
     compiled.files.map(({ code }) => code),
   ).has(part);
+  // The findings about a layer come from all of its tests, including those of files that the chapter doesn't import.
+  const layers =
+    compiled.layers?.map((layer) => [layer, hashFiles(selectLayerFiles(files, layer.chapter))]) ?? [];
   return (used: readonly string[] | null) =>
-    hashJson([serializeDependencies(compiled, used ?? Object.keys(compiled.exports)), isNotStarted]);
+    hashJson([
+      serializeDependencies(compiled, used ?? Object.keys(compiled.exports)),
+      isNotStarted,
+      ...layers,
+    ]);
 }
 
 process.once("message", async ({ root, job, sandbox }: JobRequest) => {

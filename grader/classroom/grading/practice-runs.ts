@@ -35,7 +35,7 @@ export async function explainWithPractice(
   // A sandbox lasts as long as its worker, and a submission could keep the graded inputs there, as in a stateful part
   // of lib/, and put them into a message. The grader starts new workers when it is next used.
   await grader.close();
-  const rerun = await regrade(practiceKey);
+  const rerun = { ...(await regrade(practiceKey)), ...(graded.layers && { layers: graded.layers }) };
   const isRepeated = graded.tests.map((test, index) => {
     const other = rerun.tests[index];
     // A lesser failure wouldn't explain why the part is capped.

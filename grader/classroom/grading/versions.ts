@@ -5,6 +5,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 import { findTestFile, getSuitesScript, listChapters, loadRubric } from "../../course/chapters.ts";
+import { listLayerSlugs } from "../../course/layers.ts";
 import { exercisePath, folders, projectRoot, suitePath } from "../../course/paths.ts";
 import { readTextFile } from "../../course/text-file.ts";
 import { hashJson } from "../gradebook/store.ts";
@@ -32,14 +33,17 @@ export function hashGrader(): string {
 
 /**
  * Returns a hash for each part of a chapter, in rubric order. It covers the part's test file with everything that it
- * imports, the chapter's protocol, and the fields of the rubric that reach the report. Hints aren't among them.
+ * imports, the protocols, and the fields of the rubric that reach the report. Hints aren't among them.
  */
 export async function hashSuites(root: string, chapter: string): Promise<Map<string, string>> {
+  const protocols = [chapter, ...listLayerSlugs(chapter)].map((slug) =>
+    exercisePath(root, slug, "protocol.ts"),
+  );
   const hashes = new Map<string, string>();
   for (const { part, title, points, stretch } of (await loadRubric(root, chapter)).parts) {
     // Sealed suites are a single file.
     const entry = findTestFile(root, chapter, part) ?? (await getSuitesScript(root, chapter));
-    const paths = followImports([entry, exercisePath(root, chapter, "protocol.ts")]);
+    const paths = followImports([entry, ...protocols]);
     hashes.set(part, hashJson([hashSources(root, paths), title, points, stretch]));
   }
   return hashes;

@@ -1,6 +1,7 @@
 /* Starts the confined reader, and validates its response. A compromised reader can misreport only its own input. */
 import { Ajv, type ValidateFunction } from "ajv";
 import { bundleSandboxProgram } from "../../build/bundle-cache.mjs";
+import { listLayerSlugs } from "../../course/layers.ts";
 import { runConfined } from "../../runner/sandbox/confined.ts";
 import type { ExportListing, ReaderRequest, ReaderResult } from "./reader-protocol.ts";
 import {
@@ -123,8 +124,15 @@ export function isPlausible(
         works.filter((other) => other.chapter === chapter).length <= (isCheckout ? 2 : 1) &&
         entries.every(isEntry) &&
         isTimeAllowed(timeMs) &&
-        Object.keys(files).every((name) => sourceFileName.test(name) && !ungradedFileName.test(name)) &&
+        Object.keys(files).every((name) => isSubmittedName(chapter, name)) &&
         Object.values(files).join("").length <= maxSourceBytes,
     )
   );
+}
+
+/** A name becomes a path in the store, so the only folder that it may have is one of the chapter's layers. */
+function isSubmittedName(chapter: string, path: string): boolean {
+  const layer = listLayerSlugs(chapter).find((slug) => path.startsWith(`${slug}/`));
+  const name = layer === undefined ? path : path.slice(layer.length + 1);
+  return sourceFileName.test(name) && !ungradedFileName.test(name);
 }

@@ -4,6 +4,7 @@
  */
 import { posix } from "node:path";
 import { listChapters, readPristineStubs } from "../../course/chapters.ts";
+import { listLayerSlugs, toLayerFiles } from "../../course/layers.ts";
 import { folders } from "../../course/paths.ts";
 import { decodeText } from "../../course/text-file.ts";
 
@@ -86,14 +87,40 @@ export async function selectFiles(
 ): Promise<{ works: SelectedWork[]; notes: EntryNote[] }> {
   const selector = new FileSelector(catalog);
   const sourceTrees = trees.map((tree) => tree.filter(({ path }) => isSourcePath(path)));
+  const selectLayer = async (layer: string) => {
+    // A repository may still have our solutions/, which must never stand in for a chapter that the student skipped.
+    const isOwn = ({ path }: UploadedFile) => rankLocation(path, layer, catalog) < solutionsRank;
+    return await selector.selectChapter(
+      sourceTrees.map((tree) => tree.filter(isOwn)),
+      layer,
+    );
+  };
   const works: SelectedWork[] = [];
   for (const chapter of catalog.chapters) {
     const work = await selector.selectChapter(sourceTrees, chapter);
-    if (work.sources.length > 0) works.push(work);
+    if (work.sources.length > 0) works.push(await addLayerWork(work, selectLayer));
   }
-  return { works, notes: selector.notes };
+  // A chapter that is also a layer has been selected twice.
+  return { works, notes: [...new Map(selector.notes.map((note) => [JSON.stringify(note), note])).values()] };
 }
 
+/** Adds the chapters that some work imports. They count toward its date, but on their own they aren't work on it. */
+async function addLayerWork(
+  work: SelectedWork,
+  select: (layer: string) => Promise<SelectedWork>,
+): Promise<SelectedWork> {
+  let result = work;
+  for (const layer of work.edited.length > 0 ? listLayerSlugs(work.chapter) : []) {
+    const found = await select(layer);
+    const sources = [...result.sources, ...found.sources];
+    if (found.problem) return { ...found, chapter: work.chapter, sources };
+    const files = { ...result.files, ...toLayerFiles(layer, found.files) };
+    result = { ...work, files, sources, edited: [...result.edited, ...found.edited] };
+  }
+  return result;
+}
+
+const solutionsRank = 2;
 /** The rank of a file that isn't in a folder with a chapter's name. */
 const looseRank = 3;
 
@@ -103,7 +130,7 @@ export function rankLocation(path: string, chapter: string, { stubs }: ChapterCa
   const [folder = "", above] = parents.toReversed();
   if (folder === chapter && above === folders.exercises) return 0;
   if (parents.some((name) => courseFolders.has(name))) return Infinity;
-  if (folder === chapter) return above === folders.solutions ? 2 : 1;
+  if (folder === chapter) return above === folders.solutions ? solutionsRank : 1;
   return Object.hasOwn(stubs, folder) ? Infinity : looseRank;
 }
 

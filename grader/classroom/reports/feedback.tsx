@@ -7,6 +7,7 @@ import { pluralize } from "#lib/trace";
 import { formatSuspects } from "../../course/hints.ts";
 import type { FailureExplanation } from "../../replay/explain-submission.ts";
 import type { PartReport } from "../../report/json.ts";
+import { formatLayerAdvice, formatLayerNotices, formatSubstitutions } from "../../runner/layer-findings.ts";
 import { formatCap } from "../../runner/score.ts";
 import { TradeoffChart } from "../../stage/tradeoff-chart.tsx";
 import { toVisibleText } from "../../stage/visible-text.ts";
@@ -191,6 +192,9 @@ function FailedPart({ part, failures, viewers }: FailedPartProps): VNode | null 
       <h2 id={part.part}>
         <span class="number">{part.part}</span> {part.title}
       </h2>
+      {[...formatLayerAdvice(part), ...formatSubstitutions(part)].map((text) => (
+        <p class="message">{text}</p>
+      ))}
       {part.cappedBy !== undefined && <p>{formatCap(part)}</p>}
       {failures.map((failure) => (
         <section class="card">

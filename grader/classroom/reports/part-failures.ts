@@ -3,6 +3,7 @@ import { formatSuspects } from "../../course/hints.ts";
 import type { FailureExplanation } from "../../replay/explain-submission.ts";
 import type { PartReport, TestReport } from "../../report/json.ts";
 import { wrapOutput } from "../../report/wrap.ts";
+import { formatLayerAdvice, formatLayerNotices, formatSubstitutions } from "../../runner/layer-findings.ts";
 import { formatCap } from "../../runner/score.ts";
 import { toVisibleText } from "../../stage/visible-text.ts";
 
@@ -42,7 +43,7 @@ export function formatMessage({ message, explanation }: ShownFailure): string {
 
 /** Formats a part's failures as plain text. It is empty if the part passed. */
 export function formatPartText(part: PartReport, explanations: readonly FailureExplanation[]): string {
-  if (part.status === "not-started") return "Not started.";
+  if (part.status === "not-started") return ["Not started.", ...formatLayerNotices(part)].join("\n\n");
   const blocks = listFailures(part, explanations).map((failure, i) => {
     const { trace = [], cause, suspects = [], replayCommand } = failure.explanation ?? {};
     return [
@@ -56,7 +57,16 @@ export function formatPartText(part: PartReport, explanations: readonly FailureE
       ...(replayCommand ? [`Replay it on your code: ${replayCommand}`] : []),
     ].join("\n");
   });
-  return toVisibleText([formatCap(part) ?? [], blocks].flat().join("\n\n"));
+  return toVisibleText(
+    [
+      blocks.length > 0 ? [...formatLayerNotices(part), ...formatLayerAdvice(part)] : [],
+      formatCap(part) ?? [],
+      blocks,
+      formatSubstitutions(part),
+    ]
+      .flat()
+      .join("\n\n"),
+  );
 }
 
 /** Wraps a trace as a terminal does, but to the width of the feedback page instead of the instructor's terminal. */

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { findFile, listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
 import { readPristineStubs } from "../../course/chapters.ts";
+import { selectLayerFiles } from "../../course/layers.ts";
 import { solutionPath } from "../../course/paths.ts";
 import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
 import type { Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
@@ -28,9 +29,10 @@ export async function compareChapter(
   { slug, title }: GradebookChapter,
 ): Promise<ChapterSimilarity> {
   const { root } = gradebook.folder;
+  // A layer is compared in its own chapter, against that chapter's stubs and solutions.
   const sources = keepOnePerSubmitter(listChapterMarks(gradebook, slug)).flatMap(
     ({ mark: { submitter, submission } }) =>
-      submission ? [{ submitter, files: Object.entries(submission.readFiles()) }] : [],
+      submission ? [{ submitter, files: Object.entries(selectLayerFiles(submission.readFiles())) }] : [],
   );
   const tokens = await tokenizeConfined(sources.flatMap(({ files }) => files.map(([, text]) => text)));
   const skipped: ChapterSimilarity["skipped"][number][] = [];

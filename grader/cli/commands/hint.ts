@@ -42,9 +42,12 @@ export function revealNextHint(
   const remaining = store.list(rubric).length - hints.length;
   const footer =
     remaining === 0 ? "That was the last hint." : `${remaining} left: npm run hint ${rubric.part}`;
+  const blocking = store.findBlockingPart(rubric.part);
+  const warning = `This part runs on your ${blocking}, which didn't pass at the last grading, so these hints may not apply. Start with: npm run grade ${blocking}`;
   return [
     ...wrap(`${rubric.part} ${rubric.title}`, 0).map(bold),
     "",
+    ...(blocking ? [...wrap(warning, 2), ""] : []),
     ...hints.flatMap(({ label, text }) => [`  ${bold(label)}`, ...wrap(text, 4).map(styleCode), ""]),
     next ? footer : "There are no more hints for this part.",
   ];

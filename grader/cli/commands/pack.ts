@@ -8,16 +8,20 @@ import {
   type SelectedWork,
   selectFiles,
   type UploadedFile,
+  ungradedFileName,
 } from "../../classroom/intake/select-files.ts";
-import { compileFiles } from "../../compiler/compile-files.ts";
+import { addLayers } from "../../compiler/choose-layers.ts";
+import { compileFiles, type SubmissionSource } from "../../compiler/compile-files.ts";
 import { readSubmissionSource } from "../../compiler/compile-folder.ts";
 import { displayPath } from "../../compiler/overlay.ts";
 import { rejectUnparsable } from "../../compiler/parser-trial.ts";
-import { UsageError } from "../../course/chapters.ts";
-import { chaptersRoot, exercisePath, folders } from "../../course/paths.ts";
+import { readSubmissionStubs, UsageError } from "../../course/chapters.ts";
+import { listLayerSlugs, selectLayerFiles, toExercisePath } from "../../course/layers.ts";
+import { chaptersRoot, exercisePath } from "../../course/paths.ts";
 import { findTarget } from "../../course/targets.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { wrapOutput } from "../../report/wrap.ts";
+import { formatLayerNotices } from "../../runner/layer-findings.ts";
 import { parseArguments } from "../args.ts";
 
 /** Packs the work on some chapters into an archive to hand in. */
@@ -44,25 +48,30 @@ export async function packChapters(
 ): Promise<{ lines: string[]; hasErrors: boolean }> {
   const catalog = readChapterCatalog(root, slugs);
   const { works, notes } = await selectFiles(
-    [slugs.flatMap((slug) => listExerciseFiles(root, slug))],
+    [
+      [...new Set([...slugs, ...slugs.flatMap(listLayerSlugs)])].flatMap((slug) =>
+        listExerciseFiles(root, slug),
+      ),
+    ],
     catalog,
   );
   const zip = new ZipFile();
-  const contents: string[] = [];
+  const packed = new Map<string, string>();
   const errors: string[] = [];
+  const notices: string[] = [];
   for (const slug of slugs) {
     const work = works.find(({ chapter }) => chapter === slug);
     if (work?.problem) throw new UsageError(`No archive was written. ${work.problem}`);
     if (!work || Object.keys(work.files).length === 0)
       throw new UsageError(
-        `No archive was written, because you haven't changed any file in ${formatPath(slug, "")}. Save your work there first.`,
+        `No archive was written, because you haven't changed any file in ${toExercisePath(slug, "")}. Save your work there first.`,
       );
-    for (const [name, text] of Object.entries(work.files)) {
-      zip.addBuffer(Buffer.from(text), formatPath(slug, name));
-      contents.push(`  ${formatPath(slug, name)} (${pluralize(text.trimEnd().split("\n").length, "line")})`);
-    }
-    errors.push(...listCompileErrors(work, catalog.stubs[slug] ?? {}));
+    for (const [name, text] of Object.entries(work.files)) packed.set(toExercisePath(slug, name), text);
+    const source = toPackedSource(root, work);
+    errors.push(...compileFiles(rejectUnparsable(source)).files.flatMap(({ error }) => error ?? []));
+    notices.push(...formatLayerNotices(source));
   }
+  for (const [name, text] of packed) zip.addBuffer(Buffer.from(text), name);
   zip.end();
   const path = join(root, `submission-${slugs.map((slug) => slug.slice(0, 2)).join("-")}.zip`);
   writeFileAtomic(path, await buffer(zip.outputStream));
@@ -72,14 +81,17 @@ export async function packChapters(
     ),
   );
   const lines = [
-    `Packed ${pluralize(contents.length, "file")} into ${displayPath(path)}:`,
-    ...contents,
+    `Packed ${pluralize(packed.size, "file")} into ${displayPath(path)}:`,
+    ...[...packed].map(
+      ([name, text]) => `  ${name} (${pluralize(text.trimEnd().split("\n").length, "line")})`,
+    ),
     ...(stubs.length > 0 ? [`Not started, and so not included: ${stubs.join(", ")}.`] : []),
     ...notes.map(({ text }) => text),
+    ...notices,
     "",
     ...(errors.length > 0
       ? [
-          ...errors,
+          ...new Set(errors),
           "Tests that use these files will fail. Fix them and pack again, or hand in the archive as it is.",
         ]
       : ["Every file compiles. Upload the archive without unpacking it."]),
@@ -87,24 +99,27 @@ export async function packChapters(
   return { lines, hasErrors: errors.length > 0 };
 }
 
-const formatPath = (slug: string, name: string) => `${folders.exercises}/${slug}/${name}`;
-
 function listExerciseFiles(root: string, slug: string): UploadedFile[] {
   const folder = exercisePath(root, slug);
   return (existsSync(folder) ? readdirSync(folder).sort() : []).map((name) => {
     // The archive gets the contents of a linked file, which is also what `npm run grade` reads.
     const stats = statSync(join(folder, name), { throwIfNoEntry: false });
-    const path = formatPath(slug, name);
+    const path = toExercisePath(slug, name);
     const read = () => readFileSync(join(folder, name));
     return { entry: 0, path, label: path, isRegular: stats?.isFile() ?? false, size: stats?.size ?? 0, read };
   });
 }
 
-/** Compiles the packed files on top of the stubs, as class grading does. */
-function listCompileErrors({ chapter, files }: SelectedWork, stubs: SelectedWork["files"]): string[] {
-  const sources = Object.entries({ ...stubs, ...files })
-    .filter(([file]) => file !== "index.ts")
-    .map(([file, text]) => ({ file, path: formatPath(chapter, file), text }));
-  const compiled = compileFiles(rejectUnparsable({ ...readSubmissionSource(chapter, []), files: sources }));
-  return compiled.files.flatMap(({ error }) => error ?? []);
+/** Returns the packed files on top of the stubs, as class grading compiles them. */
+function toPackedSource(root: string, { chapter, files }: SelectedWork): SubmissionSource {
+  const texts = { ...readSubmissionStubs(root, chapter), ...files };
+  const read = (layer?: string) =>
+    Object.entries(selectLayerFiles(texts, layer))
+      .filter(([file]) => !ungradedFileName.test(file))
+      .map(([file, text]) => ({ file, path: toExercisePath(layer ?? chapter, file), text }));
+  const source = {
+    ...readSubmissionSource(chapter, []),
+    files: read().filter(({ file }) => file !== "index.ts"),
+  };
+  return addLayers(source, (layer, isSubstitute) => (isSubstitute ? [] : read(layer)));
 }

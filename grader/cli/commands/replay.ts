@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import { parseExplorationReplay } from "#lib/explore";
 import { parseReplay } from "#lib/nemesis";
 import { displayPath } from "../../compiler/overlay.ts";
@@ -92,8 +93,9 @@ async function replayStudent(argument: string | undefined, flags: ReplayFlags): 
       runs: defaultRuns,
     };
     const output = await replayUntrusted(request);
+    const stored = `${displayPath(code.path)}/files`;
     const lines = output.lines.map((line) =>
-      line.replaceAll(displayPath(folder), `${displayPath(code.path)}/files`),
+      line.replaceAll(displayPath(folder), stored).replaceAll(displayPath(dirname(folder)), stored),
     );
     return printOutput(name, { ...output, lines }, "✓ This run passes.");
   });

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import colors from "picocolors";
 import { bundleText } from "../../build/bundle-cache.mjs";
+import { readSubmissionSource } from "../../compiler/compile-folder.ts";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { UsageError } from "../../course/chapters.ts";
@@ -11,6 +12,7 @@ import { saveFailedExample } from "../../replay/failure-store.ts";
 import { formatExampleName } from "../../replay/replay-example.ts";
 import { wrap } from "../../report/wrap.ts";
 import type { Grader } from "../../runner/grader.ts";
+import { formatLayerNotices } from "../../runner/layer-findings.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { exampleTask } from "../../testkit/example-task.ts";
@@ -37,13 +39,11 @@ export async function runExamplesOnly({
         );
       const path = `${folders.chapters}/${slug}.md`;
       const text = readFileSync(join(root, path), "utf8");
-      const checks = await runBasicChecks(
-        grader,
-        slug,
-        resolveOverlay(root, slug, against),
-        findDocExamples(path, text),
-      );
+      const overlay = resolveOverlay(root, slug, against);
+      const checks = await runBasicChecks(grader, slug, overlay, findDocExamples(path, text));
       console.log(`\n${/^# (.*)$/m.exec(text)?.[1] ?? slug}\n`);
+      const notices = formatLayerNotices(readSubmissionSource(slug, overlay));
+      for (const line of notices.flatMap((notice) => wrap(notice, 2))) console.log(line);
       for (const line of formatChecks(checks)) console.log(line);
       firstFailure ??= [...checks.outcomes.values()].find(({ replay }) => replay !== undefined)?.replay;
     }

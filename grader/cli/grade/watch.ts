@@ -1,5 +1,7 @@
 import { emitKeypressEvents } from "node:readline";
+import { getLayerOverlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
+import { listLayerSlugs } from "../../course/layers.ts";
 import type { ChapterTarget } from "../../course/targets.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
 import { formatChapter } from "../../report/terminal.ts";
@@ -10,6 +12,7 @@ import { choosePart, revealNextHint } from "../commands/hint.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 import { openGrader } from "../trust.ts";
 import {
+  announceLayerChecks,
   buildGradeOptions,
   createContextLookup,
   escapeIfUntrusted,
@@ -53,8 +56,9 @@ class WatchSession {
     const ended = new Promise<number>((done) => {
       this.#finish = done;
     });
+    const overlay = resolveOverlay(root, this.#target.slug, against);
     const stopWatching = watchFolders(
-      resolveOverlay(root, this.#target.slug, against),
+      [...overlay, ...listLayerSlugs(this.#target.slug).flatMap((layer) => getLayerOverlay(overlay, layer))],
       (change) => void this.#grade(change),
     );
     const stopListening = this.#listenToKeys();
@@ -112,6 +116,8 @@ class WatchSession {
     if (status !== 1 || this.#pendingChange) return status;
     const explained = await explainFailures(this.#grader, verdict, options.overlay, {
       seed: this.#request.seed,
+      runs: this.#request.runs,
+      onExperiment: announceLayerChecks(this.#target.slug),
     });
     const detailed = formatChapter(prepare(explained), context);
     if (isTerminal() && detailed.join("\n") === initial.join("\n")) return status;

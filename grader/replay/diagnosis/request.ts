@@ -2,6 +2,7 @@
 
 import { listPartFiles } from "../../course/rubric.ts";
 import { commonAnomalies } from "../../course/rules.ts";
+import { isLayerBlamed } from "../../runner/layer-findings.ts";
 import { findLeadFailure, isClusterFailure, type PartVerdict, type TestVerdict } from "../../runner/score.ts";
 import { formatWholeTestReplay } from "../../runner/test-replay.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
@@ -77,8 +78,8 @@ export function planDiagnosis(slug: string, part: PartVerdict, seed: number): Di
     candidates: [lead, other].flatMap((test) =>
       test ? [{ index: part.tests.indexOf(test), replay: getReplay(test, seed) }] : [],
     ),
-    // The message already names the loop.
-    ...(isRunaway(lead) && { effort: 0 }),
+    // The message already names the loop, and a bug in a layer has no suspects in this chapter.
+    ...((isRunaway(lead) || isLayerBlamed(part)) && { effort: 0 }),
   };
 }
 

@@ -22,6 +22,8 @@ const maxCrashes = 2;
 export interface ConfinedCompileOptions extends Pick<SubmissionSource, "lineTracking"> {
   /** Receives a sentence whenever the compiler is run again because it was killed from outside. */
   readonly onIncident?: (message: string) => void;
+  /** The slug of a layer to replace with its substitute. */
+  readonly replacedLayer?: string | undefined;
 }
 
 /**
@@ -34,9 +36,9 @@ export interface ConfinedCompileOptions extends Pick<SubmissionSource, "lineTrac
 export async function compileConfined(
   slug: string,
   overlay: Overlay,
-  { lineTracking, onIncident }: ConfinedCompileOptions = {},
+  { lineTracking, onIncident, replacedLayer }: ConfinedCompileOptions = {},
 ): Promise<CompiledSubmission> {
-  let source: SubmissionSource = { ...readSubmissionSource(slug, overlay), lineTracking };
+  let source: SubmissionSource = { ...readSubmissionSource(slug, overlay, replacedLayer), lineTracking };
   const onKilled = (isLast: boolean) => {
     const message = "The compiler was killed from outside, as happens when the machine is short of memory.";
     if (isLast) throw new UsageError(`${message} Free some memory, and try again.`);

@@ -106,7 +106,7 @@ interface Cause {
 function explainKnownCause(cause: Cause): { anomaly: Anomaly; message?: string } | undefined {
   if (cause.name === "ModuleLoadError") {
     const { file, message } = cause;
-    const files = typeof file === "string" && /^[\w.-]{1,100}$/.test(file) ? [file] : [];
+    const files = typeof file === "string" && /^[\w./-]{1,100}$/.test(file) ? [file] : [];
     return { anomaly: commonAnomalies.loadError.of(...files), message };
   }
   const anomaly = selfExplanatoryErrors.get(cause.name);

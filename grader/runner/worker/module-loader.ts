@@ -1,5 +1,6 @@
 import { resetStepBudget, takeRunawayLocation, todo } from "#lib/exercise";
 import { removedSimExports } from "../../compiler/built-ins.ts";
+import { isLearnerPath } from "../../compiler/choose-layers.ts";
 import type { CompiledFile, CompiledSubmission } from "../../compiler/compile-files.ts";
 import { getFileLayer, resolveImportedFile } from "../../course/layers.ts";
 import { submissionConsole } from "./console.ts";
@@ -150,7 +151,7 @@ export class InProcessSubmission implements LoadedSubmission {
   }
 
   hasPath(path: string): boolean {
-    return this.#submission.files.some((file) => file.path === path);
+    return isLearnerPath(this.#submission, path);
   }
 
   /** Creates a new instance of every module, and returns the exports that index.ts lists. */

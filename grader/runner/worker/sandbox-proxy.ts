@@ -7,6 +7,7 @@
  */
 
 import { readFileSync } from "node:fs";
+import { isLearnerPath } from "../../compiler/choose-layers.ts";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { setBatchCall } from "./batch-calls.ts";
 import { registerProbes } from "./probe-counters.ts";
@@ -53,7 +54,7 @@ export function createSandboxProxy(
   for (const name of Object.keys(submission.exports)) exports[name] = createExportProxy(name, currentPool);
   return {
     loadErrors: new Set(Array.isArray(value) ? value.map(sanitize) : []),
-    hasPath: (path) => submission.files.some((file) => file.path === path),
+    hasPath: (path) => isLearnerPath(submission, path),
     instantiate: () => {
       // Without a sandbox, each instance repeats whatever the modules log while loading. Do the same here.
       applyResponse({ ...(output && { output }), ...(omittedLines !== undefined && { omittedLines }) });

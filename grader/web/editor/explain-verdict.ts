@@ -1,3 +1,4 @@
+import { blameLayers, type LayerExperiments } from "../../replay/diagnosis/blame-layers.ts";
 import {
   applyDiagnosis,
   canRerun,
@@ -25,6 +26,7 @@ export async function* explainVerdict(
   verdict: ChapterVerdict,
   seed: number,
   getWorker: () => WorkerClient,
+  experiments: LayerExperiments,
 ): AsyncGenerator<GradingResult> {
   const slug = verdict.rubric.chapter;
   let result: GradingResult = { verdict, reports: {}, printed: {} };
@@ -32,7 +34,12 @@ export async function* explainVerdict(
     ...result.reports,
     ...(report && { [id]: report }),
   });
-  for (const [i, part] of verdict.parts.entries()) {
+  for (const [i, graded] of verdict.parts.entries()) {
+    const part = await blameLayers(slug, graded, experiments);
+    if (graded.layers) {
+      result = { ...result, verdict: { ...verdict, parts: result.verdict.parts.with(i, part) } };
+      yield result;
+    }
     const request = planDiagnosis(slug, part, seed);
     const diagnosis = request && (await getWorker().diagnose(request));
     if (!diagnosis) continue;

@@ -1,4 +1,5 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { getFileLayer, toExercisePath } from "../../course/layers.ts";
 import type { PartRubric, Rubric } from "../../course/rubric.ts";
 import type { PassingRun } from "../../replay/passing-run.ts";
 import { writeStored } from "../client/storage.ts";
@@ -62,6 +63,7 @@ export function useGrading(
     const result = await grade({
       notStarted: workspace.notStarted,
       source: workspace.toSource(),
+      layerSources: workspace.layerSources,
       lineTracking: workspace.lineTracking,
       rubric,
       parts,
@@ -95,9 +97,14 @@ export function useGrading(
 export function useLanguageClient(workspace: WorkspaceFiles): LanguageClient {
   const [, setStatus] = useState<LanguageStatus>();
   const readFiles = () =>
-    Object.fromEntries(
-      [...workspace.files, protocolFile, "index.ts"].map((file) => [file, workspace.text(file)]),
-    );
+    Object.fromEntries([
+      ...[...workspace.files, protocolFile, "index.ts"].map((file) => [file, workspace.text(file)]),
+      // A substitute goes where the layer would be, so that `#work/…` resolves to the code that is graded.
+      ...workspace
+        .toSource()
+        .files.filter(({ file }) => getFileLayer(file))
+        .map(({ file, text }) => [toExercisePath(workspace.slug, file), text]),
+    ]);
   return useState(() => new LanguageClient(workspace.slug, readFiles, setStatus))[0];
 }
 

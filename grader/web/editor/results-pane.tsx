@@ -4,6 +4,12 @@ import { formatViolation, pluralize } from "#lib/trace";
 import type { PartRubric } from "../../course/rubric.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
 import type { PassingRun } from "../../replay/passing-run.ts";
+import {
+  formatLayerFaults,
+  formatLayerNotices,
+  formatSubstitutions,
+  isLayerBlamed,
+} from "../../runner/layer-findings.ts";
 import { findCurrentStage, isLoadError, type PartVerdict, type TestVerdict } from "../../runner/score.ts";
 import { Drawing, Server } from "../../stage/cast.tsx";
 import { TradeoffChart } from "../../stage/tradeoff-chart.tsx";
@@ -58,6 +64,14 @@ export function ResultsPane({ state, selection, link, onMoveOn, onPassingRun }: 
   return (
     <>
       {hasChanged && <p class="stale">Your code has changed since these results.</p>}
+      {formatLayerNotices(verdict).map((notice) => (
+        <p class="layer-notice">{notice}</p>
+      ))}
+      {formatLayerFaults(verdict).map(({ chapter, text }) => (
+        <p class="layer-fault" role="status">
+          {text} <a href={`${chapter}.html`}>Open chapter {chapter.slice(0, 2)}</a>
+        </p>
+      ))}
       {test ? (
         <FailureView key={test.id} {...{ state, test, link }} part={verdict} />
       ) : (
@@ -121,7 +135,7 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
   const isCall = !run && lastCall?.result !== undefined && lastCall.input === mismatch?.label;
   const text = mismatch ? `${isCall ? anomaly?.name : mismatch.subject}. ${mismatch.note}` : message;
   const sharedRun = {
-    texts: workspace.changed,
+    texts: workspace.changedWithLayers,
     part: `${part.rubric.part} ${part.rubric.title}`,
     test: test.name,
   };
@@ -149,8 +163,12 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
       <div class="failure-details">
         {plot && <TradeoffChart tradeoff={plot} measured={plot.measured} />}
         {!report && !state.isFinal && test.status === "failed" && (
-          <p>Looking for the simplest run that fails, and for its cause…</p>
+          <p>
+            Looking for {part.layers && "the layer at fault, for "}the simplest run that fails, and for its
+            cause…
+          </p>
         )}
+        {test.isLead && formatSubstitutions(part).map((text) => <p>{text}</p>)}
         {report && !run && <CallView calls={report.calls} mismatch={mismatch} />}
         <PrintedLines lines={printed} scope={test.outcome.replay ? "in this run" : "in this test"} />
         {printed.length === 0 && <PartOutput part={part} isOpen={!run} />}
@@ -170,8 +188,12 @@ export function listTestDiagnostics(
 ): LineDiagnostic[] {
   if (state.kind !== "done" || isStale(state, workspace)) return [];
   const messages = new Map<number, string>();
-  for (const { outcome, isDeferred } of state.result.verdict.parts.flatMap((part) => part.tests)) {
-    const match = new RegExp(`/${file}:(\\d+)`).exec(outcome.where ?? outcome.message);
+  // Until the diagnosis is final, a layer may still turn out to be at fault.
+  const parts = state.result.verdict.parts.filter(
+    (part) => !part.layers || (state.isFinal && !isLayerBlamed(part)),
+  );
+  for (const { outcome, isDeferred } of parts.flatMap((part) => part.tests)) {
+    const match = new RegExp(`${workspace.slug}/${file}:(\\d+)`).exec(outcome.where ?? outcome.message);
     if (match && outcome.status === "failed" && !isDeferred) messages.set(Number(match[1]), outcome.message);
   }
   return [...messages].map(([line, message]) => ({ line, message }));

@@ -13,6 +13,7 @@ import type { TestOutcome } from "../../runner/worker/journal.ts";
 import { defaultRuns } from "../../runner/worker/settings.ts";
 import { recordRunningTests } from "./crash-marker.ts";
 import { explainVerdict, type GradingResult } from "./explain-verdict.ts";
+import { createLayerExperiments, type LayerSources } from "./layer-experiments.ts";
 import { testTimeoutsMs, WorkerClient, WorkerFailure } from "./worker-client.ts";
 
 /** A part's results so far, while grading is in progress. */
@@ -29,12 +30,15 @@ export interface GradingRequest {
   /** The parts whose stubs are still unchanged. */
   readonly notStarted: ReadonlySet<string>;
   readonly source: SubmissionSource;
+  readonly layerSources?: LayerSources;
   /** Applies to the reruns of failures. */
   readonly lineTracking: SubmissionSource["lineTracking"];
   readonly rubric: Rubric;
   readonly parts: readonly PartRubric[];
   readonly seed?: number;
   readonly runs?: number;
+  /** The title of the only test to run. */
+  readonly onlyTest?: string;
   onProgress?(parts: readonly PartProgress[]): void;
   /** Called with the verdict as soon as it is known, and again after each failure has been explained. */
   onResult?(result: GradingResult): void;
@@ -106,6 +110,7 @@ class GradingSession {
   readonly #workers = new Set<WorkerClient>();
   readonly #parts: PartState[];
   readonly #unloadableFiles: { [file: string]: string } = {};
+  #experiment: GradingSession | undefined;
   #isTerminated = false;
   #result: GradingResult | undefined;
 
@@ -118,6 +123,7 @@ class GradingSession {
 
   terminate(): void {
     this.#isTerminated = true;
+    this.#experiment?.terminate();
     recordRunningTests([]);
     for (const worker of this.#workers) worker.terminate();
   }
@@ -144,7 +150,12 @@ class GradingSession {
 
   readonly #score = (part: PartState): PartVerdict => {
     const isNotStarted = this.#request.notStarted.has(part.rubric.part);
-    return scorePart(part.rubric, { ...part, typeErrors: [], isNotStarted });
+    return scorePart(part.rubric, {
+      ...part,
+      typeErrors: [],
+      isNotStarted,
+      layers: this.#request.source.layers,
+    });
   };
 
   #startWorker(name = "", lineTracking?: SubmissionSource["lineTracking"]): WorkerClient {
@@ -206,7 +217,8 @@ class GradingSession {
         if (event.event === "done") resolve(true);
       };
       worker.timeoutMs = timeoutMs;
-      worker.send({ type: "grade", part: part.rubric.part, finished: [...part.outcomes.keys()] });
+      const skipped = part.rubric.tests.filter((name) => name !== (this.#request.onlyTest ?? name));
+      worker.send({ type: "grade", part: part.rubric.part, finished: [...part.outcomes.keys(), ...skipped] });
     });
   }
 
@@ -256,7 +268,14 @@ class GradingSession {
       if (!worker || worker.hasFailed) worker = this.#startWorker("", this.#request.lineTracking);
       return worker;
     };
-    for await (const result of explainVerdict(verdict, this.#request.seed ?? 0, getWorker)) {
+    const experiments = createLayerExperiments(this.#request, async (part, changes) => {
+      if (this.#isTerminated) return undefined;
+      const session = new GradingSession({ ...this.#request, ...changes, parts: [part], onProgress() {} });
+      this.#experiment = session;
+      await session.#drainQueue([...session.#parts]).finally(() => session.terminate());
+      return this.#isTerminated ? undefined : session.#parts[0]?.verdict;
+    });
+    for await (const result of explainVerdict(verdict, this.#request.seed ?? 0, getWorker, experiments)) {
       if (this.#isTerminated) return;
       this.#publish(result);
     }

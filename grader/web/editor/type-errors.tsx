@@ -1,5 +1,6 @@
 import { useRef, useState } from "preact/hooks";
 import { pluralize } from "#lib/trace";
+import { getFileLayer } from "../../course/layers.ts";
 import { listPartFiles, type PartRubric, type Rubric } from "../../course/rubric.ts";
 import type { LanguageClient } from "./language/client.ts";
 import type { EditorTypeError } from "./language/service.ts";
@@ -24,7 +25,7 @@ export function useTypeErrors(
     const files = [...workspace.toSource().files.map(({ file }) => file), "index.ts"];
     const result = await language.request(
       "listErrors",
-      files.filter((file) => graded.includes(file) || !all.includes(file)),
+      files.filter((file) => graded.includes(file) || !(all.includes(file) || getFileLayer(file))),
     );
     if (id === lastCheck.current) setErrors(result ?? []);
   };

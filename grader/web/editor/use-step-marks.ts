@@ -1,5 +1,6 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { RecordedEvent, Recording } from "#lib/trace";
+import { selectLayerFiles } from "../../course/layers.ts";
 import type { FailureCause } from "../../runner/worker/journal.ts";
 import type { CodeEditor } from "./code-mirror.ts";
 import type { FileContents } from "./file-storage.ts";
@@ -52,7 +53,9 @@ export function useStepMarks(
   useLayoutEffect(() => {
     if (!step || !main) return;
     // A reader who has gone back to editing must not be taken elsewhere.
-    const hasEdited = Object.entries(step.texts).some(([file, text]) => text !== workspace.text(file));
+    const hasEdited = Object.entries(selectLayerFiles(step.texts)).some(
+      ([file, text]) => text !== workspace.text(file),
+    );
     if (!step.isInitial || !hasEdited) navigation.follow(main);
   }, [step]);
   useEffect(() => {

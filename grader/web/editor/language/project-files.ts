@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { listChapters } from "../../../course/chapters.ts";
+import { listLayerSlugs } from "../../../course/layers.ts";
 import { folders } from "../../../course/paths.ts";
 import type { FileContents } from "../file-storage.ts";
 
@@ -16,7 +17,9 @@ export function readProjectFiles(root: string): FileContents {
   const library = readdirSync(join(root, folders.lib), { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".ts") && !name.endsWith(".test.ts"))
     .map((name) => `${folders.lib}/${name.replaceAll("\\", "/")}`);
-  const protocols = listChapters(root).map((slug) => `${folders.exercises}/${slug}/protocol.ts`);
+  const protocols = listChapters(root)
+    .flatMap((slug) => [slug, ...listLayerSlugs(slug)])
+    .map((slug) => `${folders.exercises}/${slug}/protocol.ts`);
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   const files = Object.fromEntries([...library.sort(), ...protocols].map((path) => [path, read(path)]));
 

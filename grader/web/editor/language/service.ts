@@ -54,8 +54,8 @@ const libraryPaths = ["/lib/exercise/index.ts", "/lib/sim/index.ts"];
 
 const completionPreferences: ts.UserPreferences = {
   includeCompletionsForModuleExports: true,
-  // The grader accepts only #lib/…, #protocol/… and the chapter's own files, whose index.ts would form a cycle.
-  autoImportSpecifierExcludeRegexes: ["^(?!#lib/[a-z]+$|#protocol/|\\./(?!index\\.|protocol\\.))"],
+  // The grader accepts only #lib/…, #protocol/…, layers and the chapter's own files, whose index.ts would form a cycle.
+  autoImportSpecifierExcludeRegexes: ["^(?!#lib/[a-z]+$|#protocol/|#work/|\\./(?!index\\.|protocol\\.))"],
 };
 
 /** Answers the editor's questions about one chapter's code, using TypeScript's language service on files in memory. */

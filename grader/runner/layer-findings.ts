@@ -1,0 +1,95 @@
+/* What a verdict says about the layers below a part. The terminal, the book and class feedback all use this wording. */
+import type { LayerChoice } from "../compiler/choose-layers.ts";
+import { getLayerName } from "../course/layers.ts";
+
+/** The result of repeating a part's leading test with a layer's substitute. It stops when the substitute fails too. */
+export interface LayerSubstitution {
+  /** The number of base seeds that were tried, starting with the one that was graded. */
+  readonly seeds: number;
+  /** The number of them under which the test was seen to fail with the learner's layer. */
+  readonly ownFailures: number;
+  readonly failsWithSubstitute: boolean;
+}
+
+/** One layer of a graded part. The optional fields come from diagnosing a failure, and never affect points. */
+export interface LayerFinding extends LayerChoice {
+  /** The first of the layer's parts that fails in its own chapter. */
+  readonly failedPart?: string;
+  readonly substitution?: LayerSubstitution;
+  /** A layer is at fault only if it fails its own chapter. The substitute alone can make it a suspect, at most. */
+  readonly blame?: "at-fault" | "suspected";
+}
+
+interface LayeredPart {
+  readonly layers?: readonly LayerFinding[] | undefined;
+}
+
+/** Returns whether the evidence points to a layer, so that no line of the part's own chapter may be accused. */
+export function isLayerBlamed({ layers = [] }: LayeredPart): boolean {
+  return layers.some(({ blame }) => blame !== undefined);
+}
+
+/** Returns the part of an earlier chapter that the learner has to fix or finish before this one, if there is one. */
+export function findBlockingPart({ layers = [] }: LayeredPart): string | undefined {
+  return (
+    layers.find(({ blame }) => blame === "at-fault")?.failedPart ??
+    layers.find(({ isSubstitute, unfinishedParts }) => !isSubstitute && unfinishedParts.length > 0)
+      ?.unfinishedParts[0]
+  );
+}
+
+/** Returns a notice for each layer that the learner hasn't finished. They are the same for all parts of a chapter. */
+export function formatLayerNotices({ layers = [] }: LayeredPart = {}): string[] {
+  return layers.flatMap(({ chapter, isSubstitute, unfinishedParts: [part] }) => {
+    if (part === undefined) return [];
+    const [number, name] = [chapter.slice(0, 2), getLayerName(chapter)];
+    return isSubstitute
+      ? `The built-in ${name} stands in for chapter ${number}, because you haven't finished ${part}. That costs no points.`
+      : `Finish chapter ${number} first, starting with ${part}. This chapter runs on your ${name}, which has no substitute.`;
+  });
+}
+
+/** Describes each layer that fails its own chapter or is suspected. A verdict says this before anything else. */
+export function formatLayerFaults({
+  layers = [],
+}: LayeredPart): { chapter: string; text: string; command: string }[] {
+  return layers.flatMap(({ chapter, failedPart, substitution, blame }) => {
+    const [number, name] = [chapter.slice(0, 2), getLayerName(chapter)];
+    if (blame === "suspected") {
+      const text = `Your ${name} passes chapter ${number}, but this test fails with it under all ${substitution?.seeds} base seeds that were tried, and under none with the built-in one. Either it has a bug that its own tests missed, or this chapter's code relies on something that only the built-in one does.`;
+      return { chapter, text, command: `npm run grade ${number} -- --runs=2000` };
+    }
+    if (failedPart === undefined) return [];
+    const evidence = !substitution
+      ? "Fix that first, because this failure may be only a consequence."
+      : substitution.failsWithSubstitute
+        ? "This test also fails with the built-in one, though, so that isn't the only bug."
+        : "This test passes with the built-in one, so fix yours first.";
+    const text = `Your ${name} from chapter ${number} fails its own tests, in part ${failedPart}. ${evidence}`;
+    return { chapter, text, command: `npm run grade ${failedPart}` };
+  });
+}
+
+/** Says what the substitutes changed if that points to no layer. The result is one paragraph, or empty. */
+export function formatSubstitutions(part: LayeredPart): string[] {
+  const tried = part.layers?.filter(({ substitution }) => substitution) ?? [];
+  if (tried.length === 0 || formatLayerFaults(part).length > 0) return [];
+  const describe = ({ chapter }: LayerFinding) => `with the built-in ${getLayerName(chapter)}`;
+  const failing = tried.filter(({ substitution }) => substitution?.failsWithSubstitute);
+  const repeats = failing.map(
+    (layer) => describe(layer) + (layer.substitution?.seeds === 1 ? "" : " (under another seed)"),
+  );
+  const sentences = tried
+    .filter((layer) => !failing.includes(layer))
+    .map(
+      (layer) =>
+        `This test passes ${describe(layer)}, but that proves little: a substitute changes every run, and yours fails under only ${layer.substitution?.ownFailures} of ${layer.substitution?.seeds} base seeds.`,
+    );
+  if (repeats.length > 0) sentences.unshift(`This test also fails ${repeats.join(", and ")}.`);
+  return [["Your earlier chapters pass their own tests, so look in this one first.", ...sentences].join(" ")];
+}
+
+/** Returns the paragraphs of {@link formatLayerFaults}, each followed by its command. */
+export function formatLayerAdvice(part: LayeredPart): string[] {
+  return formatLayerFaults(part).map(({ text, command }) => `${text}\nRun: ${command}`);
+}
