@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { Plugin } from "vite";
 import { listChapters } from "../course/chapters.ts";
+import { listLayerSlugs } from "../course/layers.ts";
 import { toProjectPath } from "./module-paths.ts";
 
 /** The content of offline.json, which tells client/offline.ts what to save. Paths are relative to the book. */
@@ -83,7 +84,15 @@ function buildManifest(
     return [...needed].filter((file) => file in sizes);
   };
   const shared = listNeeded("shared");
-  const listOwn = (slug: string) => listNeeded(slug.slice(0, 2)).filter((file) => !shared.includes(file));
+  const listOwn = (slug: string) => {
+    // A chapter also needs the stubs, substitutes and suites of its layers, but not their pages.
+    const ofLayers = listLayerSlugs(slug)
+      .flatMap((layer) => listNeeded(layer.slice(0, 2)))
+      .filter((file) => chunks.has(file));
+    return [...new Set([...listNeeded(slug.slice(0, 2)), ...ofLayers])].filter(
+      (file) => !shared.includes(file),
+    );
+  };
   const chapters = Object.fromEntries(slugs.map((slug) => [slug, listOwn(slug)]));
   return { version: hash.digest("hex").slice(0, 12), sizes, shared, chapters };
 }

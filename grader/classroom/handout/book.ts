@@ -16,6 +16,7 @@ import { folders, projectRoot, statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import type { HandoutOptions } from "./build.ts";
 import { isSolutionNote, listFiles } from "./leak-scan.ts";
+import { listOmittedLayers, readOmittedProtocols } from "./omitted-layers.ts";
 import { removeDeadLinks } from "./strip-text.ts";
 
 /**
@@ -66,13 +67,18 @@ function collectSources(root: string, chapters: readonly string[]): Map<string, 
   const paths = [folders.chapters, folders.lib, folders.grader, folders.solutions].flatMap((folder) =>
     listFiles(root, folder),
   );
-  const sources = new Map<string, string | Buffer>();
+  // One chapter's scene may build on another's, and figures are computed with the solutions of a chapter's layers.
+  const keptFolders = [
+    "grader/stage/scenes",
+    folders.substitutes,
+    ...listOmittedLayers(chapters).map((slug) => `${folders.solutions}/${slug}`),
+  ];
+  const sources = new Map<string, string | Buffer>(readOmittedProtocols(root, chapters));
   for (const path of ["package.json", "tsconfig.json", "README.md", ...paths]) {
     if (path.endsWith(".test.ts") && !path.startsWith(`${folders.suites}/`)) continue;
     // The leak scan can't see inside the packed book, so its build never gets the notes.
     if (isSolutionNote(path)) continue;
-    // One chapter's scene may build on another's.
-    const isNeeded = path.startsWith("grader/stage/scenes/") || !isOmitted(path);
+    const isNeeded = keptFolders.some((folder) => path.startsWith(`${folder}/`)) || !isOmitted(path);
     if (isNeeded) sources.set(path, readFileSync(join(root, path)));
   }
   // The book bundles every scene that this table lists, one per line.

@@ -1,3 +1,5 @@
+import { folders } from "../../course/paths.ts";
+
 /** The fields of package.json that a handout changes. */
 interface PackageJson {
   readonly name: string;
@@ -37,12 +39,22 @@ export function prunePackageJson(
   text: string,
   commands: readonly string[],
   packages: ReadonlySet<string>,
+  omittedLayers: readonly string[] = [],
 ): PackageJson {
   const { devDependencies, ...packageJson } = JSON.parse(text) as PackageJson;
   const isKept = (name: string) => packages.has(name) || alwaysNeeded.includes(name);
+  // This is how the learner's editor finds the types of a layer that isn't in exercises/.
+  const substitutes = omittedLayers.map((slug) => [
+    `#work/${slug}`,
+    `./${folders.substitutes}/${slug}/index.ts`,
+  ]);
   return {
     ...packageJson,
-    imports: { ...packageJson.imports, "#work/*": "./exercises/*/index.ts" },
+    imports: {
+      ...packageJson.imports,
+      "#work/*": "./exercises/*/index.ts",
+      ...Object.fromEntries(substitutes),
+    },
     scripts: filterEntries(packageJson.scripts, (_, line) => {
       const [, command = ""] = /^node grader\/cli\.mjs (\S+)$/.exec(line) ?? [];
       return commands.includes(command);

@@ -66,6 +66,9 @@ export function renderFeedback({
         Feedback for {recipient}
       </Heading>
       <Summary mark={mark} />
+      {formatLayerNotices(parts[0]).map((notice) => (
+        <p>{notice}</p>
+      ))}
       <h2>How the mark was computed</h2>
       <ul>
         {[...explainMark(mark), ...describeChanges(mark)].map((sentence) => (

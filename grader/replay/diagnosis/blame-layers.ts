@@ -23,7 +23,7 @@ export interface LayerExperiments {
 
 /**
  * A substitute changes the timing of every run, so it may hide a bug of the importing chapter by chance. If both
- * versions fail equally often, the chance that one fails in all of four rounds and the other in none is at most 2%,
+ * versions fail equally often, the chance that one fails in all of four rounds and the other in none is below 1%,
  * given the first failure.
  */
 const rounds = 4;

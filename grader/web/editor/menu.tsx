@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
+import { getFileLayer, toExercisePath } from "../../course/layers.ts";
 import { isLocalServer } from "../client/local-api.ts";
 import { type FileBackup, listBackups } from "./backups.ts";
 import { packTar, unpackTar } from "./tar.ts";
@@ -6,9 +7,10 @@ import type { WorkspaceFiles } from "./workspace-files.ts";
 
 const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
 
-/** Downloads a chapter's files, including unsaved edits, as a tar archive. */
+/** Downloads a chapter's files, including unsaved edits and the work on its layers, as a tar archive. */
 export function exportFiles(workspace: WorkspaceFiles): void {
-  const texts = workspace.files.map((name) => [`exercises/${workspace.slug}/${name}`, workspace.text(name)]);
+  const names = [...workspace.files, ...Object.keys(workspace.changedWithLayers).filter(getFileLayer)];
+  const texts = names.map((name) => [toExercisePath(workspace.slug, name), workspace.text(name)]);
   const tar = new Blob([packTar(Object.fromEntries(texts)) as BlobPart], { type: "application/x-tar" });
   const link = document.createElement("a");
   link.href = URL.createObjectURL(tar);
