@@ -1,8 +1,8 @@
 import type { AnyNode, DiskImage, NodeId } from "#lib/sim";
 import type { Exercise, RaftMessage, Report } from "#protocol/12-raft";
+import { type ViewMessage, ViewstampedLog } from "../../../compiler/substitutes/12-raft/viewstamped-log.ts";
 import { type CompositeContext, NodeComponent, type NodeStatus } from "../composite-node.ts";
 import type { StoreNodeConfig } from "./store.ts";
-import { type ViewMessage, ViewstampedLog } from "./viewstamped-log.ts";
 
 /** The configuration of a `LogComponent`. */
 export interface LogComponentOptions {
@@ -23,8 +23,7 @@ function createLogNode(
   { modules, electionMs, isImplemented }: StoreNodeConfig,
 ): AnyNode {
   const submission = modules["12-raft"] as Exercise | undefined;
-  if (!submission) return new ViewstampedLog(members, electionMs);
-  return new submission.Raft({
+  return new (submission?.Raft ?? ViewstampedLog)({
     members,
     electionMinMs: electionMs,
     electionMaxMs: 2 * electionMs,

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { faultKinds, run, scenario } from "#lib/nemesis";
 import { type AnyApplication, type Json, violationOf } from "#lib/sim";
 import type { Report } from "#protocol/12-raft";
-import { ViewstampedLog } from "./viewstamped-log.ts";
+import { ViewstampedLog } from "./12-raft/viewstamped-log.ts";
 
 const faultsMs = 1_500;
 
@@ -36,7 +36,20 @@ function createScenario(count: number) {
         },
       };
       return {
-        nodes: Object.fromEntries(members.map((id) => [id, () => new ViewstampedLog(members, 40)])),
+        nodes: Object.fromEntries(
+          members.map((id) => [
+            id,
+            () =>
+              new ViewstampedLog({
+                members,
+                electionMinMs: 40,
+                electionMaxMs: 80,
+                heartbeatMs: 8,
+                maxEntries: 8,
+                preVote: false,
+              }),
+          ]),
+        ),
         applications: Object.fromEntries(members.map((id) => [id, application])),
         invariants: [
           { anomaly: violationOf("all members apply the same commands"), onEvent: () => difference },

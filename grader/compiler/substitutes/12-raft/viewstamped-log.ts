@@ -1,0 +1,215 @@
+import { app, type Context, type Node, type NodeId } from "#lib/sim";
+import type { RaftConfig, Report, Request } from "#protocol/12-raft";
+import { type LogOperation, type LogSuffix, OperationLog } from "./operation-log.ts";
+
+/** A message between the members of a `ViewstampedLog` group. */
+export type ViewMessage = { readonly view: number } & (
+  | { readonly type: "StartViewChange"; readonly offset: number } // Would-be primary → backup: requests the log.
+  | { readonly type: "DoViewChange"; readonly suffix: LogSuffix } // Backup → would-be primary: supplies it.
+  | { readonly type: "Prepare"; readonly suffix: LogSuffix; readonly commitCount: number } // Primary → backup.
+  | { readonly type: "PrepareOk"; readonly count: number } // Backup → primary: `count` operations are durable.
+  | { readonly type: "GetState"; readonly offset: number } // Backup → primary: requests missed operations.
+  | { readonly type: "NewerView" } // To a server that is trying to lead an earlier view.
+);
+
+type Message = ViewMessage | Request | Report;
+type Timer = "view change" | "heartbeat" | "state request";
+type LogContext = Context<Message, Timer>;
+
+/** One server of the built-in replicated log. */
+export class ViewstampedLog implements Node<Message, Timer> {
+  readonly #config: RaftConfig;
+  readonly #log = new OperationLog();
+  #role: "backup" | "view change" | "primary" = "backup";
+  /** The latest view that this server has joined. */
+  #view = 0;
+  /** The server whose StartViewChange made this incarnation join the view. No other gets a DoViewChange in it. */
+  #initiator: NodeId | null = null;
+  #reportedCount = 0;
+  /** The servers that have responded since this one took its role and, for a primary, the length of their logs. */
+  readonly #responses = new Map<NodeId, number>();
+  /** The updates of this view that overtook an earlier one, by offset. */
+  readonly #earlySuffixes = new Map<number, LogSuffix>();
+  #mayRequestState = true;
+
+  constructor(config: RaftConfig) {
+    this.#config = config;
+  }
+
+  get #members(): readonly NodeId[] {
+    return this.#log.lastReconfiguration?.members ?? this.#config.members;
+  }
+
+  get #isReconfiguring(): boolean {
+    return (this.#log.lastReconfiguration?.count ?? 0) > this.#log.commitCount;
+  }
+
+  onStart(ctx: LogContext): void {
+    this.#view = ctx.disk.get<number>("view") ?? 0;
+    this.#log.recover(ctx.disk);
+    this.#reportCommitted(ctx);
+    this.#resetViewChangeTimer(ctx);
+  }
+
+  onTimer(ctx: LogContext, timer: Timer): void {
+    if (timer === "state request") this.#mayRequestState = true;
+    else if (timer === "heartbeat") this.#heartbeat(ctx);
+    else this.#startViewChange(ctx);
+  }
+
+  onMessage(ctx: LogContext, sender: NodeId, message: Message): void {
+    if (sender === app) this.#onRequest(ctx, message as Request);
+    else this.#onPeerMessage(ctx, sender, message as ViewMessage);
+  }
+
+  #onRequest(ctx: LogContext, request: Request): void {
+    if (request.type === "Compact")
+      return this.#log.compact(ctx.disk, request.lastIncludedIndex, request.data);
+    if (this.#role !== "primary") return ctx.send(app, { type: "Refused", request, why: "not leader" });
+    if (request.type === "Propose")
+      return this.#replicate(ctx, this.#log.length, [{ command: request.command }]);
+    const members = new Set(this.#members);
+    if (request.type === "AddServer") members.add(request.server);
+    else members.delete(request.server);
+    // Until a majority has this view's log, a change that an earlier primary began could still resurface.
+    const isSettled = this.#majorityHas(this.#log.commitCount) && !this.#isReconfiguring;
+    if (isSettled && members.size > 0 && members.size !== this.#members.length)
+      this.#replicate(ctx, this.#log.length, [{ members: [...members] }]);
+    else ctx.send(app, { type: "Refused", request, why: "not now" });
+  }
+
+  #onPeerMessage(ctx: LogContext, sender: NodeId, message: ViewMessage): void {
+    const { type, view } = message;
+    if (view < this.#view) {
+      if (type === "Prepare" || type === "StartViewChange")
+        ctx.send(sender, { type: "NewerView", view: this.#view });
+      return;
+    }
+    if (view > this.#view) this.#join(ctx, view, type === "StartViewChange" ? sender : null);
+    switch (type) {
+      case "StartViewChange":
+        if (sender !== this.#initiator) return;
+        return ctx.send(sender, { type: "DoViewChange", view, suffix: this.#log.read(message.offset) });
+      case "DoViewChange":
+        return this.#onDoViewChange(ctx, sender, message.suffix);
+      case "Prepare":
+        return this.#onPrepare(ctx, sender, message.suffix, message.commitCount);
+      case "PrepareOk":
+        return this.#onPrepareOk(ctx, sender, message.count);
+      case "GetState":
+        if (this.#role === "primary") ctx.send(sender, this.#createPrepare(message.offset));
+    }
+  }
+
+  #resetViewChangeTimer(ctx: LogContext): void {
+    const { electionMinMs, electionMaxMs } = this.#config;
+    ctx.setTimer(
+      "view change",
+      electionMinMs + ctx.random.int(Math.floor(electionMaxMs - electionMinMs) + 1),
+    );
+  }
+
+  #join(ctx: LogContext, view: number, initiator: NodeId | null): void {
+    [this.#view, this.#initiator, this.#role] = [view, initiator, "backup"];
+    this.#responses.clear();
+    this.#earlySuffixes.clear();
+    ctx.disk.set("view", view);
+    ctx.disk.sync();
+    this.#resetViewChangeTimer(ctx);
+  }
+
+  #startViewChange(ctx: LogContext): void {
+    // Even if this server has the most recent log, a member can fetch it.
+    if (!this.#members.includes(ctx.self)) return;
+    this.#join(ctx, this.#view + 1, ctx.self);
+    this.#role = "view change";
+    this.#heartbeat(ctx);
+    this.#onDoViewChange(ctx, ctx.self, this.#log.read(this.#log.length));
+  }
+
+  #heartbeat(ctx: LogContext): void {
+    if (this.#role === "backup") return;
+    if (this.#role === "primary") this.#broadcast(ctx, this.#createPrepare(this.#log.length));
+    else this.#broadcast(ctx, { type: "StartViewChange", view: this.#view, offset: this.#log.commitCount });
+    ctx.setTimer("heartbeat", this.#config.heartbeatMs);
+  }
+
+  #onDoViewChange(ctx: LogContext, sender: NodeId, suffix: LogSuffix): void {
+    if (this.#role !== "view change") return;
+    this.#log.merge(ctx.disk, suffix);
+    this.#responses.set(sender, 0);
+    // The adopted log may name other members, and it is a majority of those that must respond.
+    if (!this.#members.includes(ctx.self)) this.#role = "backup";
+    else if (this.#majorityHas(0)) this.#startView(ctx);
+  }
+
+  #startView(ctx: LogContext): void {
+    this.#role = "primary";
+    this.#responses.clear();
+    ctx.cancelTimer("view change");
+    this.#reportCommitted(ctx);
+    ctx.send(app, { type: "BecameLeader", term: this.#view });
+    const { offset, operations } = this.#log.read(this.#log.commitCount);
+    this.#replicate(ctx, offset, operations);
+  }
+
+  #replicate(ctx: LogContext, offset: number, operations: readonly LogOperation[]): void {
+    this.#log.merge(ctx.disk, { logView: this.#view, offset, operations });
+    this.#broadcast(ctx, this.#createPrepare(offset));
+    this.#onPrepareOk(ctx, ctx.self, this.#log.length);
+  }
+
+  #onPrepare(ctx: LogContext, primary: NodeId, suffix: LogSuffix, commitCount: number): void {
+    const [log, view] = [this.#log, this.#view];
+    [this.#role, this.#initiator] = ["backup", null];
+    this.#resetViewChangeTimer(ctx);
+    if (!log.merge(ctx.disk, suffix)) return this.#onGap(ctx, primary, suffix);
+    for (const [offset, early] of [...this.#earlySuffixes].sort(([a], [b]) => a - b))
+      if (log.merge(ctx.disk, early)) this.#earlySuffixes.delete(offset);
+    ctx.send(primary, { type: "PrepareOk", view, count: log.length });
+    log.commitCount = Math.max(log.commitCount, commitCount);
+    this.#reportCommitted(ctx);
+  }
+
+  #onGap(ctx: LogContext, primary: NodeId, suffix: LogSuffix): void {
+    if (suffix.operations.length > 0) this.#earlySuffixes.set(suffix.offset, suffix);
+    // State transfers can be large, so rate-limit the requests instead of sending one for every Prepare.
+    if (!this.#mayRequestState) return;
+    this.#mayRequestState = false;
+    ctx.setTimer("state request", this.#config.heartbeatMs);
+    ctx.send(primary, { type: "GetState", view: this.#view, offset: this.#log.getCommonLength(this.#view) });
+  }
+
+  #onPrepareOk(ctx: LogContext, sender: NodeId, count: number): void {
+    if (this.#role !== "primary") return;
+    this.#responses.set(sender, Math.max(count, this.#responses.get(sender) ?? 0));
+    while (this.#majorityHas(this.#log.commitCount + 1)) this.#log.commitCount++;
+    this.#reportCommitted(ctx);
+    if (!this.#isReconfiguring && !this.#members.includes(ctx.self)) this.#role = "backup";
+  }
+
+  #majorityHas(count: number): boolean {
+    const members = this.#members;
+    return members.filter((id) => (this.#responses.get(id) ?? -1) >= count).length > members.length / 2;
+  }
+
+  #reportCommitted(ctx: LogContext): void {
+    const { checkpoint, offset, operations } = this.#log.read(this.#reportedCount, this.#log.commitCount);
+    if (checkpoint) ctx.send(app, { type: "Restore", lastIncludedIndex: offset, data: checkpoint.data });
+    this.#reportedCount = offset;
+    for (const operation of operations) {
+      const index = ++this.#reportedCount;
+      if ("members" in operation) ctx.send(app, { type: "ApplyConfiguration", index, ...operation });
+      else ctx.send(app, { type: "Apply", index, ...operation });
+    }
+  }
+
+  #createPrepare(offset: number): ViewMessage {
+    const { commitCount } = this.#log;
+    return { type: "Prepare", view: this.#view, suffix: this.#log.read(offset), commitCount };
+  }
+
+  #broadcast(ctx: LogContext, message: ViewMessage): void {
+    for (const member of this.#members) if (member !== ctx.self) ctx.send(member, message);
+  }
+}
