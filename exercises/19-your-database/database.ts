@@ -12,15 +12,18 @@
  * Only protocol.ts and the exports of index.ts are fixed. The other files state
  * each part's guarantees and suggest a structure. Delete any stub that your
  * design doesn't use.
- *
+ */
+
+/*
  * Faults: messages are lost, delayed, duplicated and reordered, and links fail
  * in one or both directions. Any number of nodes pause, or crash and lose their
  * unsynced writes. `ctx.now` jumps, and timers and `ctx.monotonicNow` run up to
  * 5% fast or slow. Rules marked "Safety" hold through all of that.
  *
- * Availability: while a majority of each group is up, connected and timely, a
- * node that can reach those majorities answers within 3 seconds, or within 10
- * for a transaction or a move. A message normally takes 10 ms.
+ * Availability: suppose that a majority of each group works normally, and its
+ * other members are down or cut off from them. Then any node that can reach
+ * those majorities answers within 3 seconds, or within 10 for a transaction or
+ * a move. A message normally takes 10 ms.
  */
 import type { HostContext } from "#lib/component";
 import { todo } from "#lib/exercise";

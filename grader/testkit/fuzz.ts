@@ -47,6 +47,7 @@ export interface FuzzResult {
  * It also checks determinism. Every 50th run is repeated, and one run is repeated with a separate copy of the
  * submission's modules for each incarnation of each node. The repeated runs must have the same hashes.
  *
+ * @param options `runs` replaces the default of 200 for a scenario whose runs are long. `--runs` scales it in proportion.
  * @throws AssertionFailure if a run fails, runs are nondeterministic, or too few operations complete.
  * @throws AssertionFailure if a checker can't reach a verdict even with a quarter of the operations.
  * @throws Error if the scenario lists a kind of fault that 50 or more runs never inject, which is a bug in the suite.
@@ -58,9 +59,10 @@ export interface FuzzResult {
 export async function fuzz<Exercise extends object>(
   scenario: Scenario<Exercise>,
   submission: Exercise,
-  options: FuzzOptions = {},
+  options: FuzzOptions & { readonly runs?: number } = {},
 ): Promise<FuzzResult> {
-  const { runs } = getSettings();
+  const { minCompleted = 1, runs: usualRuns = defaultRuns } = options;
+  const runs = scaleRuns(usualRuns);
   const runsByFault = new Map<FaultKind, number>();
   const hashes: string[] = [];
   const runSeed = (seed: number) => {
@@ -69,9 +71,8 @@ export async function fuzz<Exercise extends object>(
   };
   if (interceptCheck({ kind: "fuzz", scenario: scenario.name, run: runSeed }))
     return { runCount: 0, completed: 0, runsByFault, hashes };
-  const { minCompleted = 1 } = options;
   let completed = 0;
-  const maxRuns = Math.max(runs, defaultRuns);
+  const maxRuns = Math.max(runs, usualRuns);
   let failureCount = 0;
   const worst = new WorstFailure<RunResult>();
   for (let i = 0; i < maxRuns; i++) {
@@ -98,6 +99,11 @@ export async function fuzz<Exercise extends object>(
   assertNotVacuous(scenario, runCount, completed, runsByFault, runCount * minCompleted);
   addTestNote(formatSummary(scenario, runCount, completed, runsByFault));
   return { runCount, completed, runsByFault, hashes };
+}
+
+/** Scales a number of runs by the grader's `--runs` option, rounding up. */
+export function scaleRuns(usualRuns: number): number {
+  return Math.ceil((usualRuns * getSettings().runs) / defaultRuns);
 }
 
 /** Formats the test's note: "05/move: 200 runs, 24,800 operations completed; % of runs with each fault: loss 48". */

@@ -8,6 +8,7 @@ import { createEvent, EventQueue, type MutableSimEvent, type QueueEntry } from "
 import type { Annotation, Effect, Failure, Invariant, RowDetail, Violation } from "./events.ts";
 import { resolveViolation } from "./events.ts";
 import { runHandler } from "./handler.ts";
+import { MisuseError } from "./json.ts";
 import { Network } from "./network.ts";
 import type { NodeId } from "./node.ts";
 import { installTraps } from "./nondeterminism-traps.ts";
@@ -238,6 +239,22 @@ export class Simulation {
   /** Schedules `action` to run at virtual time `ms`, or at the current time if `ms` is in the past. */
   at(ms: number, action: () => void): void {
     this.#queue.pushAction(ms, action);
+  }
+
+  /**
+   * Fires `timer` at the current time in a node's local application, which lets one script act on several machines.
+   *
+   * @throws {@link MisuseError} if the node has no local application.
+   */
+  wakeApplication(id: NodeId, timer: string): void {
+    const application = this.#actors.get(id).colocated;
+    if (!application) throw new MisuseError(`${id} has no local application to wake`);
+    this.#perform(application, [{ effect: "setTimer", timer, key: timer, delayMs: 0, fingerprint: 0 }]);
+  }
+
+  /** Puts a message that was delivered earlier on the network again, as a duplicate that was delayed until now. */
+  redeliver(from: NodeId, to: NodeId, message: unknown): void {
+    this.#perform(this.#actors.get(from), [{ effect: "send", to, message, fingerprint: 0 }]);
   }
 
   /**

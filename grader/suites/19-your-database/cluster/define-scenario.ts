@@ -1,0 +1,60 @@
+import { faultKinds, type Scenario } from "#lib/nemesis";
+import { copyAndFreeze } from "#lib/sim";
+import type { DatabaseConfig, Exercise } from "#protocol/19-your-database";
+import { Driver } from "./driver.ts";
+import type { Plan } from "./faults.ts";
+import { Load, type Workload } from "./load.ts";
+import type { Task } from "./tasks.ts";
+
+/** The longest that the nemesis delays a message. */
+const maxDelayMs = 1_500;
+
+interface ScenarioOptions {
+  /** The duration of random faults of every kind. By default, there are only the faults in the plans. */
+  readonly faultsMs?: number;
+  /** Runs `FastDatabase` instead of `Database`. */
+  readonly isFast?: boolean;
+  /** Lets `placeGroups` choose the replicas. */
+  readonly usesRing?: boolean;
+}
+
+/** Defines a scenario that sets up its workloads, follows its plans in order, and ends with an audit. */
+export function defineScenario(
+  name: string,
+  config: DatabaseConfig,
+  workloads: readonly ((driver: Driver) => Workload)[],
+  plans: readonly Plan[],
+  { faultsMs = 0, isFast, usesRing }: ScenarioOptions = {},
+): Scenario<Exercise> {
+  const createNode = (exercise: Exercise) => {
+    const groups = usesRing
+      ? exercise.placeGroups(Object.keys(config.groups), config.nodes, 3)
+      : config.groups;
+    return new exercise[isFast ? "FastDatabase" : "Database"](
+      copyAndFreeze({ ...config, groups }, "placeGroups returned", () => "in its result"),
+    );
+  };
+  return {
+    name: `19/${name}`,
+    faults: faultsMs > 0 ? faultKinds : [],
+    faultsMs,
+    // Each request has its own deadline, so this is only a backstop.
+    healMs: 600_000,
+    build(context) {
+      const driver = new Driver(context, config);
+      if (faultsMs > 0) driver.stableFromMs = faultsMs + maxDelayMs;
+      const load = new Load(
+        driver,
+        workloads.map((create) => create(driver)),
+      );
+      function* main(): Task {
+        yield* load.setUp();
+        // Treating each plan as an operation lets the shrinker drop the faults that don't matter.
+        for (const [i, plan] of plans.entries()) if (context.shouldIssue("plan", i)) yield* plan(load);
+        yield* driver.sleep(Math.max(0, faultsMs - driver.sim.now) + 1);
+        yield* load.finish();
+      }
+      return driver.toCluster(createNode, main());
+    },
+  };
+}

@@ -1,0 +1,213 @@
+import { History } from "#lib/history";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
+import type { Random } from "#lib/random";
+import type { Anomaly, AnyApplication, Invariant, NodeId, SimEvent, Simulation } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type {
+  DatabaseConfig,
+  DatabaseReply,
+  DatabaseRequest,
+  Elected,
+  Exercise,
+  GroupId,
+} from "#protocol/19-your-database";
+import { anomalies } from "../rules.ts";
+import { type Task, TaskScheduler } from "./tasks.ts";
+
+/** For each kind of request, the types of its replies and the time that database.ts allows for one. */
+const contracts = {
+  Call: { replies: ["CallResult"], deadlineMs: 3_000 },
+  GetTimestamp: { replies: ["TimestampReply"], deadlineMs: 3_000 },
+  Execute: { replies: ["Executed", "SerializationFailure"], deadlineMs: 10_000 },
+  Transact: { replies: ["Transacted"], deadlineMs: 10_000 },
+  MoveReplica: { replies: ["ReplicaMoved"], deadlineMs: 10_000 },
+};
+
+/** A reply, and the node and event at which a client received it. */
+export interface Received<Reply = DatabaseReply> {
+  readonly reply: Reply;
+  readonly node: NodeId;
+  readonly eventIndex: number;
+}
+
+interface PendingRequest {
+  readonly askedNodes: Set<NodeId>;
+  received?: Received;
+  resume?: () => void;
+}
+
+/**
+ * Plays the clients of every node, like Jepsen's control node. It knows which faults it has caused, and so when the
+ * database owes it an answer, but it never looks inside a message between nodes.
+ */
+export class Driver extends TaskScheduler {
+  readonly config: DatabaseConfig;
+  readonly context: ScenarioContext;
+  readonly random: Random;
+  readonly history = new History<unknown, unknown>();
+  /** The checks of the history, which run at the end. */
+  readonly invariants: Invariant[] = [];
+  readonly observers = new Set<(event: SimEvent) => void>();
+  /** The winner of each group's latest election. */
+  readonly leaders = new Map<GroupId, { readonly node: NodeId; readonly term: number }>();
+  /** The nodes that needn't answer, each with its condition, such as "down". */
+  readonly faultyNodes = new Map<NodeId, string>();
+  /** The time from which deadlines count. It is in the future while the faults allow no guarantee. */
+  stableFromMs = 0;
+  sim!: Simulation;
+  readonly #pending = new Map<string, PendingRequest>();
+  readonly #outboxes = new Map<NodeId, DatabaseRequest[]>();
+  readonly #crashCounts = new Map<NodeId, number>();
+  #requestCount = 0;
+  #completedCount = 0;
+
+  constructor(context: ScenarioContext, config: DatabaseConfig) {
+    super();
+    this.config = config;
+    this.context = context;
+    this.random = context.random("faults");
+  }
+
+  /** Returns a cluster that runs until `main` has finished. */
+  toCluster(createNode: Cluster<Exercise>["nodes"][NodeId], main: Task): Cluster<Exercise> {
+    let isDone = false;
+    function* runMain(): Task {
+      yield* main;
+      isDone = true;
+    }
+    const application: AnyApplication = {
+      onMessage() {},
+      onTimer: (ctx) => {
+        for (const request of this.#outboxes.get(ctx.self)!.splice(0)) ctx.send(ctx.self, request);
+      },
+    };
+    const { nodes } = this.config;
+    return {
+      nodes: Object.fromEntries(nodes.map((id) => [id, createNode])),
+      applications: Object.fromEntries(nodes.map((id) => [id, application])),
+      history: this.history,
+      invariants: this.invariants,
+      eventually: [
+        { anomaly: anomalies.unanswered, check: () => isDone || "the clients never finished their work." },
+      ],
+      completed: () => this.#completedCount,
+      script: (sim, event) => {
+        if (!this.sim) sim.at(1, () => this.spawn(runMain()));
+        this.sim = sim;
+        this.#onEvent(event);
+      },
+    };
+  }
+
+  *sleep(ms: number): Task {
+    yield (resume) => this.sim.at(this.sim.now + ms, resume);
+  }
+
+  /** Waits for an event that satisfies `isWanted`, but for no longer than `maxMs`. */
+  *waitFor(isWanted: (event: SimEvent) => boolean, maxMs: number): Task {
+    yield (resume) => {
+      const finish = () => this.observers.delete(observer) && resume();
+      const observer = (event: SimEvent) => isWanted(event) && finish();
+      this.observers.add(observer);
+      this.sim.at(this.sim.now + maxMs, finish);
+    };
+  }
+
+  /** Fails the run, and never resumes. `earlier` lists the replies that the trace should show. */
+  *fail(anomaly: Anomaly, text: string, ...earlier: readonly (Received<unknown> | undefined)[]): Task<never> {
+    // A wrong answer that is already in the history matters more than a stall.
+    if (anomaly.rule.class !== "safety") this.sim.finish();
+    const indexes = earlier.flatMap((received) => received?.eventIndex ?? []);
+    this.sim.reportViolation(anomaly, { text, about: anomaly.subjects, earlier: indexes });
+    for (;;) yield () => {};
+  }
+
+  createRequestId(): string {
+    return `r${++this.#requestCount}`;
+  }
+
+  /** Sends a request once, without waiting for a reply. */
+  send(node: NodeId, request: DatabaseRequest): void {
+    this.#outboxes.set(node, [...(this.#outboxes.get(node) ?? []), request]);
+    this.sim.wakeApplication(node, "request");
+  }
+
+  /**
+   * Sends a request to the nodes that `chooseNodes` returns, every `retryMs`, and returns the first reply. An Execute is
+   * sent only once, and gets `undefined` if its node crashes.
+   */
+  *request(request: DatabaseRequest, chooseNodes: () => readonly NodeId[]): Task<Received | undefined> {
+    const id = identify(request);
+    const { replies, deadlineMs } = contracts[request.type];
+    const pending: PendingRequest = { askedNodes: new Set() };
+    const sentMs = this.sim.now;
+    let nodes = chooseNodes();
+    const crashCount = this.#crashCounts.get(nodes[0]!);
+    this.#pending.set(id, pending);
+    while (!pending.received) {
+      const isOnce = request.type === "Execute";
+      if (isOnce && (!this.sim.isUp(nodes[0]!) || this.#crashCounts.get(nodes[0]!) !== crashCount))
+        return undefined;
+      const owing = nodes.filter((node) => !this.faultyNodes.has(node));
+      if (owing.length > 0 && this.sim.now - Math.max(sentMs, this.stableFromMs) > deadlineMs)
+        yield* this.#failUnanswered(request, owing, sentMs);
+      if (!isOnce && pending.askedNodes.size > 0) nodes = chooseNodes();
+      for (const node of isOnce && pending.askedNodes.size > 0 ? [] : nodes) {
+        pending.askedNodes.add(node);
+        this.send(node, request);
+      }
+      yield (resume) => {
+        pending.resume = resume;
+        this.sim.at(this.sim.now + this.config.retryMs, resume);
+      };
+    }
+    this.#pending.delete(id);
+    const { reply, node } = pending.received;
+    if (!replies.includes(reply.type))
+      yield* this.fail(
+        anomalies.malformedReply.of(id),
+        `${node} answered ${request.type} ${id}. Expected ${replies.join(" or ")}, got ${formatValue(reply)}.`,
+      );
+    this.#completedCount++;
+    return pending.received;
+  }
+
+  *#failUnanswered(request: DatabaseRequest, nodes: readonly NodeId[], sentMs: number): Task {
+    const faults = [...this.faultyNodes].map(([node, condition]) => `${node} is ${condition}`);
+    const anomaly = request.type === "MoveReplica" ? anomalies.stalledMove : anomalies.unanswered;
+    const since = Math.max(sentMs, this.stableFromMs);
+    const state = faults.length > 0 ? faults.join(", ") : "every node is up";
+    yield* this.fail(
+      anomaly.of("requestId" in request ? request.requestId : request.client),
+      `${describeRequest(request)} got no reply from ${nodes.join(", ")} between ${since} and ${this.sim.now} ms, although a majority was reachable all that time (${state}).`,
+    );
+  }
+
+  #onEvent(event: SimEvent): void {
+    const { kind, node, inApp, index } = event;
+    if (kind === "crash") this.#crashCounts.set(node, (this.#crashCounts.get(node) ?? 0) + 1);
+    const message = inApp ? (event.message as DatabaseReply | Elected | undefined) : undefined;
+    if (message?.type === "Elected" && message.term > (this.leaders.get(message.group)?.term ?? -1))
+      this.leaders.set(message.group, { node, term: message.term });
+    if (this.observers.size > 0) for (const observer of [...this.observers]) observer(event);
+    if (!message || message.type === "Elected") return;
+    const pending = this.#pending.get(identify(message));
+    if (!pending?.askedNodes.has(node)) return;
+    pending.received ??= { reply: message, node, eventIndex: index };
+    pending.resume?.();
+  }
+}
+
+/** Returns the ID that pairs a reply with its request. */
+function identify(message: DatabaseRequest | DatabaseReply): string {
+  if (message.type !== "Transact" && message.type !== "Transacted") return message.requestId;
+  return `${formatValue(message.seq)} of ${formatValue(message.client)}`;
+}
+
+function describeRequest(request: DatabaseRequest): string {
+  const name = `${request.type} ${identify(request)}`;
+  if (request.type === "Call") return `${name} (${request.command.type} ${request.command.key})`;
+  return request.type === "MoveReplica"
+    ? `${name} (${request.group}, from ${request.from} to ${request.to})`
+    : name;
+}

@@ -1,0 +1,61 @@
+import type { DatabaseConfig } from "#protocol/19-your-database";
+
+const settings = {
+  raft: { electionMinMs: 150, electionMaxMs: 300, heartbeatMs: 50, maxEntries: 20, preVote: false },
+  retryMs: 100,
+  lockTtlMs: 600,
+  snapshotEntries: 12,
+};
+
+const listNodes = (count: number) => Array.from({ length: count }, (_, i) => `n${i + 1}`);
+
+/** One group, which has a replica on every node. */
+export const threeNodes: DatabaseConfig = {
+  ...settings,
+  nodes: listNodes(3),
+  groups: { s1: listNodes(3) },
+  shards: [["", "s1"]],
+  oracle: "s1",
+};
+
+/** One group and two other nodes. In this layout and those below, the last node never has a replica. */
+export const oneGroup: DatabaseConfig = {
+  ...settings,
+  nodes: listNodes(5),
+  groups: { tso: listNodes(3) },
+  shards: [["", "tso"]],
+  oracle: "tso",
+};
+
+/** Three groups that overlap. Account A is in s1, B and C are in s2, D is with the oracle, and the rest are in s1. */
+export const threeGroups: DatabaseConfig = {
+  ...settings,
+  nodes: listNodes(6),
+  groups: { s1: ["n1", "n2", "n3"], s2: ["n2", "n3", "n4"], tso: ["n3", "n4", "n5"] },
+  shards: [
+    ["", "s1"],
+    ["accounts/B", "s2"],
+    ["accounts/D", "tso"],
+    ["accounts/E", "s1"],
+  ],
+  oracle: "tso",
+};
+
+/** Two groups on the same three nodes, and enough spare nodes to replace them all. */
+export const withSpares: DatabaseConfig = {
+  ...settings,
+  nodes: listNodes(7),
+  groups: { s1: listNodes(3), tso: listNodes(3) },
+  shards: [
+    ["", "s1"],
+    ["accounts/C", "tso"],
+  ],
+  oracle: "tso",
+};
+
+/** The cluster of 19.7's benchmark. */
+export const benchmarkLayout: DatabaseConfig = {
+  ...threeGroups,
+  groups: { ...threeGroups.groups, tso: ["n1", "n3", "n4"] },
+  snapshotEntries: 100,
+};

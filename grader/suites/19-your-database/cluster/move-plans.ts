@@ -1,0 +1,119 @@
+/* The scripts of 19.6, for the layout `withSpares`. Both of its groups always move together. */
+import type { NodeId } from "#lib/sim";
+import type { MoveReplica } from "#protocol/19-your-database";
+import { anomalies } from "../rules.ts";
+import { crash, destroy, findLeader, isolate, restartAll } from "./faults.ts";
+import type { Load } from "./load.ts";
+import type { Task } from "./tasks.ts";
+
+const founders = ["n1", "n2", "n3"];
+
+function createMoves({ driver }: Load, from: NodeId, to: NodeId): MoveReplica[] {
+  return ["s1", "tso"].map((group) => ({
+    type: "MoveReplica",
+    requestId: driver.createRequestId(),
+    group,
+    from,
+    to,
+  }));
+}
+
+function requestMoves(load: Load, moves: readonly MoveReplica[], node?: NodeId): Task {
+  return load.driver.spawn(...moves.map((move) => load.connect("admin", node).request(move)));
+}
+
+/** Replaces a dead follower, and cuts off the leader at the instant that it acknowledges the move. */
+export function* replaceDeadNode(load: Load): Task {
+  const { driver } = load;
+  const leader = yield* findLeader(driver, "s1");
+  const dead = driver.random.pick(founders.filter((id) => id !== leader));
+  destroy(driver, dead);
+  const [last, first] = createMoves(load, dead, "n4");
+  const running = load.run(3);
+  yield* requestMoves(load, [first!]);
+  yield* requestMoves(load, [last!], leader);
+  const heal = isolate(driver, leader);
+  yield* running;
+  yield* load.run(1);
+  yield* load.audit();
+  heal();
+}
+
+/** Replaces all three founders while n7 is down, crashing some node in the middle of each move. */
+export function* replaceAllNodes(load: Load): Task {
+  const { driver } = load;
+  const { random } = driver;
+  const wake = crash(driver, "n7");
+  for (const [i, from] of random.shuffle(founders).entries()) {
+    const to = `n${i + 4}`;
+    const running = load.run(2, { thinkMs: 100 });
+    const moving = requestMoves(load, createMoves(load, from, to));
+    yield* driver.sleep(20 + random.int(160));
+    const leader = yield* findLeader(driver, "s1");
+    const restart = crash(driver, random.pick([leader, leader, to]));
+    yield* driver.sleep(300);
+    restart();
+    yield* moving;
+    destroy(driver, from);
+    yield* running;
+  }
+  wake();
+  yield* load.run(1, { node: "n7" });
+  yield* restartAll(load);
+}
+
+/** Removes a follower that can't hear of it and then the leader, and leaves both running. */
+export function* leaveOldReplicasRunning(load: Load): Task {
+  const { driver } = load;
+  const leader = yield* findLeader(driver, "s1");
+  const follower = driver.random.pick(founders.filter((id) => id !== leader));
+  const heal = isolate(driver, follower);
+  yield* requestMoves(load, createMoves(load, follower, "n4"));
+  heal();
+  yield* checkStableLeaders(load, follower);
+  yield* requestMoves(load, createMoves(load, leader, "n5"));
+  // These operations push both removals out of the log, and into snapshots.
+  yield* load.run(7);
+  yield* restartAll(load);
+  yield* checkStableLeaders(load, `${follower} and ${leader}`);
+}
+
+function* checkStableLeaders(load: Load, removed: string): Task {
+  const { driver } = load;
+  yield* load.run(1);
+  yield* driver.sleep(500);
+  const terms = new Set<number>();
+  yield* driver.waitFor(() => terms.add(driver.leaders.get("s1")!.term).size > 3, 2_000);
+  if (terms.size <= 3) return;
+  yield* driver.fail(
+    anomalies.disruptedGroup.of("Elected"),
+    `after the removal of ${removed}, s1 elected leaders in terms ${[...terms].slice(1).join(", ")} within 2 seconds, although nothing failed in that time.`,
+  );
+}
+
+/** Repeats a move after its destination has left again. If that adds a dead member, one more crash stops the group. */
+export function* repeatOldMove(load: Load): Task {
+  const { driver } = load;
+  const old = createMoves(load, "n1", "n4");
+  yield* requestMoves(load, old);
+  destroy(driver, "n1");
+  const second = createMoves(load, "n4", "n5");
+  yield* requestMoves(load, second);
+  destroy(driver, "n4");
+  yield* load.run(6);
+  yield* restartAll(load);
+  yield* requestMoves(load, [...old, ...second]);
+  const restart = crash(driver, driver.random.pick(["n2", "n3"]));
+  yield* load.run(1);
+  yield* load.audit();
+  restart();
+}
+
+/** Makes two moves, for the random faults to interrupt. */
+export function* moveTwice(load: Load): Task {
+  const running = load.run(3, { thinkMs: 400 });
+  yield* requestMoves(load, createMoves(load, "n1", "n4"));
+  yield* requestMoves(load, createMoves(load, "n2", "n5"));
+  for (const node of ["n1", "n2"]) destroy(load.driver, node);
+  yield* running;
+}

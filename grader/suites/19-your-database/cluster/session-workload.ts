@@ -1,0 +1,85 @@
+import { parse } from "#lib/sql";
+import { pluralize } from "#lib/trace";
+import type { Transact, Transacted } from "#protocol/19-your-database";
+import { anomalies } from "../rules.ts";
+import type { Driver } from "./driver.ts";
+import type { Connection, Workload } from "./load.ts";
+import { checkResults, createAccounts, executeUntilDone, getRow, openingBalance, select } from "./sql.ts";
+import type { Task } from "./tasks.ts";
+
+const amount = 10;
+const payees = { ann: "B", bob: "D" };
+type Client = keyof typeof payees;
+
+interface SessionOptions {
+  readonly clients?: readonly Client[];
+  /** Makes clients send a request to two nodes at once, and send old requests again. */
+  readonly sendsDuplicates?: boolean;
+  /** Set if there are neither faults nor duplicates, so that every reply must have results. */
+  readonly needsResults?: boolean;
+}
+
+/** Creates clients that each pay from A into an account of their own, whose balance counts their transactions. */
+export function createSessionWorkload(driver: Driver, options: SessionOptions = {}): Workload {
+  const { clients = ["ann", "bob"], sendsDuplicates, needsResults } = options;
+  const sent: { [client in Client]: Transact[] } = { ann: [], bob: [] };
+
+  function* checkBalance(client: Client, balance: number): Task {
+    const count = sent[client].length;
+    const expected = openingBalance + amount * count;
+    if (balance === expected) return;
+    yield* driver.fail(
+      (balance > expected ? anomalies.duplicateExecution : anomalies.lostTransaction).of(client),
+      `${client} made ${pluralize(count, "transfer")} of ${amount} to ${payees[client]}, which started with ${openingBalance}. Expected a balance of ${expected}, got ${balance}.`,
+    );
+  }
+
+  function* readBalances(connection: Connection, owners: readonly Client[]): Task {
+    const { results } = yield* executeUntilDone(
+      driver,
+      connection,
+      owners.map((client) => select(payees[client])),
+    );
+    for (const [i, client] of owners.entries())
+      yield* checkBalance(client, getRow(results, i).balance as number);
+  }
+
+  function* pay(client: Client, connection: Connection): Task {
+    const add = (sign: string, id: string) =>
+      `UPDATE accounts SET balance = balance ${sign} ${amount} WHERE id = '${id}'`;
+    const sql = `${add("-", "A")}; ${add("+", payees[client])}; SELECT * FROM accounts WHERE id = '${payees[client]}';`;
+    const request: Transact = { type: "Transact", client, seq: sent[client].length + 1, sql };
+    const { random } = connection;
+    if (sendsDuplicates && request.seq > 1 && random.next() < 0.5)
+      driver.send(random.pick([connection.node, connection.pickNode()]), random.pick(sent[client]));
+    sent[client].push(request);
+    const others =
+      sendsDuplicates && (request.seq === 1 || random.next() < 0.6) ? [connection.pickNode()] : [];
+    const { node, reply } = yield* connection.request<Transacted>(request, others);
+    const name = `${client}'s transaction ${request.seq}`;
+    if (reply.results !== null) {
+      yield* checkResults(driver, name, parse(sql), reply.results);
+      yield* checkBalance(client, getRow(reply.results, 2).balance as number);
+    } else if (needsResults) {
+      yield* readBalances(connection, [client]);
+      yield* driver.fail(
+        anomalies.missingResults.of(client),
+        `${name} was sent only to ${node}, and nothing failed. Expected its results, got null.`,
+      );
+    }
+  }
+
+  return {
+    clients: Object.fromEntries(clients.map((client) => [client, (connection) => pay(client, connection)])),
+    setUp: (connection) =>
+      createAccounts(driver, connection, ["A", ...clients.map((client) => payees[client])]),
+    *audit(connection) {
+      yield* readBalances(connection, clients);
+      if (!sendsDuplicates) return;
+      for (const client of clients) if (sent[client][0]) driver.send(connection.pickNode(), sent[client][0]);
+      // Give any duplicate that is still running the time to commit.
+      yield* driver.sleep(800);
+      yield* readBalances(connection, clients);
+    },
+  };
+}

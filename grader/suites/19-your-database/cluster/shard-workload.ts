@@ -1,0 +1,234 @@
+import { jsonEquals } from "#lib/check";
+import type { SqlRow } from "#lib/sql";
+import { formatValue } from "#lib/trace";
+import type { Command, Prewrite, Reply } from "#protocol/14-distributed-sql";
+import type { CallResult } from "#protocol/19-your-database";
+import { anomalies } from "../rules.ts";
+import type { Driver, Received } from "./driver.ts";
+import type { Connection, Workload } from "./load.ts";
+import type { Task } from "./tasks.ts";
+
+/** An acknowledged command, which determines the replies to later ones. */
+interface Acknowledged {
+  readonly command: Command;
+  readonly received: Received<CallResult>;
+}
+
+type Summary =
+  | Exclude<Reply, { type: "Locked" | "WriteConflict" }>
+  | { readonly type: "Locked"; readonly by: number }
+  | { readonly type: "WriteConflict" };
+
+/**
+ * The only client of one key. It changes the key with one command at a time, and never leaves behind a command whose
+ * duplicate could succeed later. Each call therefore has just one linearizable reply, and no search is needed.
+ */
+export class KeyClient {
+  readonly #driver: Driver;
+  readonly #key: string;
+  readonly #versions: { readonly commitTs: number; readonly row: SqlRow; readonly cause: Acknowledged }[] =
+    [];
+  readonly #finished: Acknowledged[] = [];
+  #lock: (Acknowledged & { readonly command: Prewrite }) | undefined;
+  /** All keys count from the same number, as a transaction has the same timestamp at all of its keys. */
+  #lastTs = 4;
+
+  constructor(driver: Driver, key: string) {
+    this.#driver = driver;
+    this.#key = key;
+  }
+
+  /** Makes one change, and reads it back. */
+  *change(connection: Connection): Task {
+    const roll = connection.random.next();
+    const holderTs = this.#lock?.command.startTs;
+    if (holderTs === undefined)
+      yield* this.#acquire(connection, this.#createPrewrite(++this.#lastTs, roll < 0.2));
+    else if (roll < 0.65) yield* this.#commit(connection);
+    else if (roll < 0.8) yield* this.#rollBack(connection, holderTs);
+    else {
+      const rival = yield* this.#contend(connection);
+      yield* this.#rollBack(connection, holderTs);
+      yield* this.#acquire(connection, rival);
+    }
+    yield* this.read(connection);
+  }
+
+  *read(connection: Connection): Task {
+    const get = { type: "Get", startTs: ++this.#lastTs, key: this.#key } as const;
+    const latest = this.#versions.at(-1);
+    const value = { type: "Value", row: latest?.row ?? null } as const;
+    const lock = this.#lock;
+    if (!lock) yield* this.#call(connection, get, [value], this.#finished.at(-1));
+    else {
+      const locked = { type: "Locked", by: lock.command.startTs } as const;
+      // Chapter 14 allows a read lock to block a Get.
+      yield* lock.command.row
+        ? this.#call(connection, get, [locked], lock)
+        : this.#call(connection, get, [value, locked], latest?.cause);
+    }
+  }
+
+  /** Checks the lock, and the oldest, the newest and one other of the versions and of the outcomes. */
+  *audit(connection: Connection): Task {
+    const sample = <Item>(items: readonly Item[]) =>
+      items.length === 0 ? [] : [...new Set([items[0]!, items.at(-1)!, connection.random.pick(items)])];
+    const key = this.#key;
+    yield* this.#driver.spawn(
+      this.read(connection),
+      ...sample(this.#versions).map(({ commitTs, row, cause }) =>
+        this.#call(connection, { type: "Get", startTs: commitTs, key }, [{ type: "Value", row }], cause),
+      ),
+      ...sample(this.#finished).map((cause) =>
+        this.#repeat(connection, this.#createPrewrite(cause.command.startTs), cause),
+      ),
+    );
+    // Either way, this leaves a rollback record for a transaction that never had the lock.
+    yield* this.#rollBack(
+      connection,
+      this.#lock ? (yield* this.#contend(connection)).startTs : ++this.#lastTs,
+    );
+  }
+
+  /** Sends a read, a duplicate and a Prewrite that fails, none of which needs any space. */
+  *changeNothing(connection: Connection): Task {
+    if (this.#versions.length === 0) {
+      yield* this.#acquire(connection, this.#createPrewrite(++this.#lastTs));
+      yield* this.#commit(connection);
+    }
+    const { cause } = this.#versions[0]!;
+    const tooOld = this.#createPrewrite(1 + ++this.#lastTs / 1024);
+    yield* this.#driver.spawn(
+      this.read(connection),
+      this.#repeat(connection, cause.command, cause),
+      this.#call(connection, tooOld, [{ type: "WriteConflict" }], cause),
+    );
+  }
+
+  #createPrewrite(startTs: number, isReadLock = false): Prewrite {
+    const key = this.#key;
+    const row = isReadLock ? null : { value: `${key.at(-1)}${startTs}` };
+    return { type: "Prewrite", key, startTs, row, primary: "accounts/P", priorityTs: startTs - 1 };
+  }
+
+  *#acquire(connection: Connection, command: Prewrite): Task {
+    const { received } = yield* this.#call(
+      connection,
+      command,
+      [{ type: "Prewritten" }],
+      this.#finished.at(-1),
+    );
+    this.#lock = { command, received };
+  }
+
+  /** Runs into the current lock. The caller must then abort the Prewrite that this returns, or let it succeed. */
+  *#contend(connection: Connection): Task<Prewrite> {
+    const rival = this.#createPrewrite(++this.#lastTs);
+    const { type, key, ...expected } = this.#lock!.command;
+    const { received } = yield* this.#call(
+      connection,
+      rival,
+      [{ type: "Locked", by: expected.startTs }],
+      this.#lock,
+    );
+    const { startTs, row, primary, priorityTs } = (received.reply.reply as Reply & { type: "Locked" }).intent;
+    const actual = { startTs, row, primary, priorityTs };
+    if (jsonEquals(actual, expected)) return rival;
+    const text = `${received.node} reported an intent on ${key} that differs from its ${type}. Expected ${formatValue(expected)}, got ${formatValue(actual)}.`;
+    return yield* this.#driver.fail(anomalies.wrongReply.of(key), text, this.#lock!.received);
+  }
+
+  *#commit(connection: Connection): Task {
+    const { startTs, row, key } = this.#lock!.command;
+    const commitTs = ++this.#lastTs;
+    const cause = yield* this.#call(
+      connection,
+      { type: "Commit", key, startTs, commitTs },
+      [{ type: "Committed", commitTs }],
+      this.#lock,
+    );
+    if (row) this.#versions.push({ commitTs, row, cause });
+    this.#finished.push(cause);
+    this.#lock = undefined;
+  }
+
+  *#rollBack(connection: Connection, startTs: number): Task {
+    this.#finished.push(
+      yield* this.#call(connection, { type: "Rollback", key: this.#key, startTs }, [{ type: "Aborted" }]),
+    );
+    if (this.#lock?.command.startTs === startTs) this.#lock = undefined;
+  }
+
+  #repeat(connection: Connection, command: Command, cause: Acknowledged): Task<unknown> {
+    return this.#call(connection, command, [summarize(cause.received.reply.reply)], cause);
+  }
+
+  *#call(
+    connection: Connection,
+    command: Command,
+    allowed: readonly Summary[],
+    cause?: Acknowledged,
+  ): Task<Acknowledged> {
+    const driver = this.#driver;
+    const requestId = driver.createRequestId();
+    const received = yield* connection.request<CallResult>({ type: "Call", requestId, command });
+    const {
+      node,
+      reply: { reply },
+    } = received;
+    if (typeof reply?.type !== "string")
+      yield* driver.fail(
+        anomalies.malformedReply.of(requestId),
+        `${node} answered Call ${requestId} without the shard's reply: ${formatValue(received.reply)}.`,
+      );
+    const actual = summarize(reply);
+    if (allowed.some((summary) => jsonEquals(summary, actual))) return { command, received };
+    const condition = driver.faultyNodes.has(node) ? `, which is ${driver.faultyNodes.get(node)},` : "";
+    const after = cause
+      ? ` after ${cause.received.node} had acknowledged ${describeCommand(cause.command)}`
+      : "";
+    return yield* driver.fail(
+      classify(command, actual, cause?.command).of(requestId, cause?.received.reply.requestId),
+      `${node}${condition} answered ${describeCommand(command)}${after}. Expected ${describeReply(allowed[0]!)}, got ${describeReply(actual)}.`,
+      cause?.received,
+    );
+  }
+}
+
+/** Keeps the fields of a reply on which all correct shards agree. */
+function summarize(reply: Reply): Summary {
+  if (reply.type === "Locked") return { type: "Locked", by: reply.intent?.startTs };
+  if (reply.type === "Value") return { type: "Value", row: reply.row };
+  return reply.type === "Committed" ? { type: "Committed", commitTs: reply.commitTs } : { type: reply.type };
+}
+
+function classify(command: Command, actual: Summary, cause: Command | undefined) {
+  const isForOtherCommand =
+    actual.type !== "Locked" && (command.type === "Get") !== (actual.type === "Value");
+  if (isForOtherCommand || (command.type === "Commit" && actual.type !== "Aborted"))
+    return anomalies.wrongReply;
+  if (cause?.type === "Prewrite") return anomalies.missingLock;
+  if (command.type === "Get") return anomalies.staleRead;
+  return cause?.startTs === command.startTs ? anomalies.forgottenOutcome : anomalies.wrongReply;
+}
+
+function describeCommand({ type, key, startTs }: Command): string {
+  return `transaction ${startTs}'s ${type} of ${key}`;
+}
+
+function describeReply(reply: Summary): string {
+  if (reply.type === "Locked") return `Locked by ${formatValue(reply.by)}`;
+  if (reply.type === "Value") return `Value ${formatValue(reply.row)}`;
+  return reply.type === "Committed" ? `Committed at ${formatValue(reply.commitTs)}` : reply.type;
+}
+
+/** Creates clients that lock, commit and read one key each, using `Call`. */
+export function createShardWorkload(driver: Driver, ids: readonly string[] = ["A", "B", "D"]): Workload {
+  const clients = ids.map((id) => new KeyClient(driver, `accounts/${id}`));
+  return {
+    clients: Object.fromEntries(
+      clients.map((client, i) => [`k${ids[i]}`, (connection) => client.change(connection)]),
+    ),
+    audit: (connection) => driver.spawn(...clients.map((client) => client.audit(connection))),
+  };
+}

@@ -1,0 +1,89 @@
+/* Short scripts that each make one point, for the text, the figures and the first tests of a part. */
+import type { Transacted } from "#protocol/19-your-database";
+import { crash, findLeader, isolate } from "./faults.ts";
+import { Load } from "./load.ts";
+import { createShardWorkload } from "./shard-workload.ts";
+import type { Task } from "./tasks.ts";
+
+/** Cuts off the oracle's leader, gets timestamps from its successor, and asks both. */
+export function* deposeOracle(load: Load): Task {
+  const { driver } = load;
+  const leader = yield* findLeader(driver, "tso");
+  yield* load.audit(leader);
+  isolate(driver, leader);
+  yield* driver.waitFor(() => driver.leaders.get("tso")!.node !== leader, 3_000);
+  yield* load.audit(yield* findLeader(driver, "tso"));
+}
+
+/** Crashes the client's node just as it acknowledges a transfer, so that the client tries again elsewhere. */
+export function* loseAcknowledgment(load: Load): Task {
+  const { driver } = load;
+  const node = driver.config.nodes.at(-1)!;
+  yield* driver.sleep(100);
+  const running = load.run(1, { node, thinkMs: 0 });
+  yield* driver.waitFor(
+    (event) =>
+      event.node === node &&
+      event.effects.some(
+        (effect) => effect.effect === "send" && (effect.message as Transacted | null)?.type === "Transacted",
+      ),
+    3_000,
+  );
+  crash(driver, node);
+  yield* running;
+}
+
+/** Takes the majority away from some of `threeGroups`, and uses the keys at both ends of the ranges of the others. */
+export function* loseOneGroup({ driver }: Load): Task {
+  const cases = [
+    { down: ["n1", "n2"], stuck: "A", served: ["B", "Czz", "D"] },
+    { down: ["n3", "n4"], stuck: "C", served: ["Azz", "E", "b"] },
+    { down: ["n2", "n3"], stuck: "C", served: ["Dzz"] },
+  ];
+  for (const { down, stuck, served } of cases) {
+    const restart = crash(driver, ...down);
+    const command = { type: "Get", startTs: 1, key: `accounts/${stuck}` } as const;
+    driver.send("n6", { type: "Call", requestId: driver.createRequestId(), command });
+    yield* new Load(driver, [createShardWorkload(driver, served)]).run(2, { node: "n6" });
+    restart();
+  }
+}
+
+/** Takes the majority away from both shards of `threeGroups`, but not from the oracle. */
+export function* loseShards(load: Load): Task {
+  crash(load.driver, "n1", "n2", "n3");
+  yield* load.run(1);
+}
+
+/** Sends one node a request in every millisecond, which must not postpone its answer to another. */
+export function* streamRequests(load: Load): Task {
+  const { driver } = load;
+  const node = driver.config.nodes.at(-1)!;
+  let isAnswered = false;
+  function* stream(): Task {
+    for (; !isAnswered; yield* driver.sleep(1))
+      driver.send(node, { type: "GetTimestamp", requestId: driver.createRequestId() });
+  }
+  yield* load.audit(node);
+  driver.spawn(stream());
+  yield* load.audit(node);
+  isAnswered = true;
+}
+
+/** Writes to s1's new leader from one node, and then reads from a node that still knows only the old one. */
+export function* readFromDeposedLeader(load: Load): Task {
+  const { driver } = load;
+  yield* driver.sleep(100);
+  // Only n1 belongs to no other group, so it can be cut off from s1 without disturbing them.
+  while ((yield* findLeader(driver, "s1")) !== "n1" && driver.sim.now < 5_000) {
+    const restart = crash(driver, yield* findLeader(driver, "s1"));
+    yield* driver.sleep(350);
+    restart();
+  }
+  yield* load.audit("n6");
+  if ((yield* findLeader(driver, "s1")) !== "n1") return;
+  const heal = isolate(driver, "n1", ["n2", "n3"]);
+  yield* load.run(3, { node: "n2" });
+  yield* load.audit("n6");
+  heal();
+}

@@ -1,0 +1,152 @@
+/* The bank and list-append workloads, after Jepsen's tests of the same names. A run can have only one of them. */
+import {
+  historyInvariant,
+  type ListStep,
+  listTransactions,
+  type RegisterStep,
+  registerTransactions,
+} from "#lib/check";
+import type { History } from "#lib/history";
+import type { Json } from "#lib/sim";
+import type { Statement } from "#lib/sql";
+import { formatValue } from "#lib/trace";
+import type { InteractiveOptions } from "#protocol/14-distributed-sql";
+import type { Transacted } from "#protocol/19-your-database";
+import { anomalies } from "../rules.ts";
+import type { Driver } from "./driver.ts";
+import type { Connection, Workload } from "./load.ts";
+import {
+  checkResults,
+  createAccounts,
+  deposit,
+  execute,
+  getRow,
+  openingBalance,
+  select,
+  update,
+} from "./sql.ts";
+import type { Task } from "./tasks.ts";
+
+const accounts = ["A", "B", "C", "D"];
+const clientNames = ["c1", "c2", "c3"];
+
+/** Creates clients that transfer money, count it, and invite write skew. Each write tags its row for the checker. */
+export function createBankWorkload(driver: Driver, api: "Execute" | "Transact" = "Execute"): Workload {
+  const history = driver.history as History<readonly RegisterStep[], readonly RegisterStep[]>;
+  const seqs = new Map<string, number>();
+  driver.invariants.push(
+    historyInvariant(anomalies.isolationViolation, () =>
+      registerTransactions(history.operations, "strict-serializable"),
+    ),
+  );
+
+  function* submit(client: string, connection: Connection, sql: Statement[]): Task<readonly Json[] | null> {
+    if (api === "Execute") {
+      const reply = yield* execute(driver, connection, sql);
+      return typeof reply === "object" ? reply.results : null;
+    }
+    const seq = (seqs.get(client) ?? 0) + 1;
+    seqs.set(client, seq);
+    const { results } = (yield* connection.request<Transacted>({ type: "Transact", client, seq, sql })).reply;
+    if (results !== null) yield* checkResults(driver, connection.name, sql, results);
+    return results;
+  }
+
+  /** Reads the accounts in `ids`, and adds each of `amounts` to the account in the same position. */
+  function* transact(client: string, connection: Connection, ids: string[], amounts: number[]): Task {
+    const ref = connection.name;
+    const writes = amounts.map((_, i): RegisterStep => ({ type: "write", key: ids[i]!, value: ref }));
+    const reads = ids.map((key) => ({ type: "read", key }) as const);
+    const operation = history.invoke(ref, [...reads, ...writes], driver.sim.now);
+    const updates = amounts.map((amount, i) => update(ids[i]!, deposit(amount), { column: "ref", to: ref }));
+    const results = yield* submit(client, connection, [...ids.map(select), ...updates]);
+    if (!results) return history.complete(operation, "info", driver.sim.now);
+    const rows = ids.map((_, i) => getRow(results, i));
+    const seen = reads.map((read, i) => ({ ...read, value: rows[i]!.ref ?? null }));
+    history.complete(operation, "ok", driver.sim.now, [...seen, ...writes]);
+    const total = rows.reduce((sum, { balance }) => sum + (balance as number), 0);
+    if (ids.length < accounts.length || total === openingBalance * ids.length) return;
+    const balances = rows.map(({ id, balance }) => `${id} = ${balance}`).join(", ");
+    yield* driver.fail(
+      anomalies.wrongTotal,
+      `${ref} read ${balances} at ${connection.node}. Expected a total of ${openingBalance * ids.length}, got ${total}.`,
+    );
+  }
+
+  const createClient = (client: string) => (connection: Connection) => {
+    const { random } = connection;
+    const [roll, amount] = [random.next(), 1 + random.int(30)];
+    if (roll < 0.3) return transact(client, connection, accounts, []);
+    if (roll < 0.55) return transact(client, connection, random.shuffle(accounts).slice(0, 3), [0]);
+    return transact(client, connection, random.shuffle(accounts).slice(0, 2), [-amount, amount]);
+  };
+  return {
+    clients: Object.fromEntries(clientNames.map((name) => [name, createClient(name)])),
+    isTiedToNode: api === "Execute",
+    setUp: (connection) => createAccounts(driver, connection, accounts),
+    *audit(connection) {
+      // Each of these two writes what the other only reads, so they can't both miss the other's write.
+      if (api === "Transact")
+        yield* driver.spawn(
+          transact("w1", connection.fork("a"), ["A", "B"], [0]),
+          transact("w2", connection.fork("b"), ["B", "A"], [0]),
+        );
+      yield* transact("auditor", connection, accounts, []);
+    },
+  };
+}
+
+/** Creates clients that read lists in one step of a transaction, and append to them in the next, on any node. */
+export function createListWorkload(
+  driver: Driver,
+  isolation: InteractiveOptions["isolation"] = "serializable",
+): Workload {
+  const history = driver.history as History<readonly ListStep[], readonly ListStep[]>;
+  const level = isolation === "snapshot" ? "strong-snapshot-isolation" : "strict-serializable";
+  driver.invariants.push(
+    historyInvariant(anomalies.isolationViolation, () => listTransactions(history.operations, level)),
+  );
+
+  function* transact(connection: Connection, ids: readonly string[], appendCount: number): Task {
+    const value = connection.name;
+    const appends = ids.slice(0, appendCount).map((key) => ({ type: "append", key, value }) as const);
+    const reads = ids.map((key) => ({ type: "read", key }) as const);
+    const operation = history.invoke(value, [...reads, ...appends], driver.sim.now);
+    const first = yield* execute(driver, connection, ids.map(select), { isolation });
+    if (typeof first === "string") return history.complete(operation, "fail", driver.sim.now);
+    const lists = ids.map((_, i) => (getRow(first.results, i).list ?? []) as readonly string[]);
+    if (!lists.every((list) => Array.isArray(list) && list.every((item) => typeof item === "string")))
+      yield* driver.fail(
+        anomalies.wrongResults.of(first.requestId),
+        `${first.requestId} read ${formatValue(lists)}, which no client wrote.`,
+      );
+    if (appendCount > 0) {
+      if (connection.random.next() < 0.5) connection.node = connection.pickNode();
+      const updates = appends.map(({ key }, i) => update(key, { column: "list", to: [...lists[i]!, value] }));
+      const startTs = first.startTs!;
+      const second = yield* execute(driver, connection, [...ids.map(select), ...updates], {
+        isolation,
+        startTs,
+        priorityTs: startTs,
+      });
+      if (typeof second === "string") return history.complete(operation, second, driver.sim.now);
+    }
+    history.complete(operation, "ok", driver.sim.now, [
+      ...reads.map((read, i) => ({ ...read, value: lists[i]! })),
+      ...appends,
+    ]);
+  }
+
+  const client = (connection: Connection) =>
+    transact(
+      connection,
+      connection.random.shuffle(accounts).slice(0, 2),
+      connection.random.pick([0, 1, 1, 2]),
+    );
+  return {
+    clients: Object.fromEntries(clientNames.map((name) => [name, client])),
+    isTiedToNode: true,
+    setUp: (connection) => createAccounts(driver, connection, accounts),
+    audit: (connection) => transact(connection, accounts, 0),
+  };
+}

@@ -1,0 +1,165 @@
+import {
+  checkBatching,
+  checkOracleStorage,
+  checkRoutingCost,
+  checkShardStorage,
+  requestBurst,
+  runBenchmark,
+} from "./cluster/cost-plans.ts";
+import { defineScenario as define } from "./cluster/define-scenario.ts";
+import type { Driver } from "./cluster/driver.ts";
+import {
+  crashGateway,
+  crashLeader,
+  delayAcknowledgments,
+  deposeLeader,
+  jumpClockDuringFailover,
+  loseMajorities,
+  type Plan,
+  promoteLaggard,
+  redeliverAfterRestart,
+  restartAll,
+  restartInTurn,
+  slowDownGateway,
+  splitLeader,
+  visitEveryNode,
+} from "./cluster/faults.ts";
+import { benchmarkLayout, oneGroup, threeGroups, threeNodes, withSpares } from "./cluster/layouts.ts";
+import {
+  leaveOldReplicasRunning,
+  moveTwice,
+  repeatOldMove,
+  replaceAllNodes,
+  replaceDeadNode,
+} from "./cluster/move-plans.ts";
+import { createOracleWorkload as oracle } from "./cluster/oracle-workload.ts";
+import { createSessionWorkload as payments } from "./cluster/session-workload.ts";
+import { createShardWorkload as calls } from "./cluster/shard-workload.ts";
+import {
+  deposeOracle,
+  loseAcknowledgment,
+  loseOneGroup,
+  loseShards,
+  readFromDeposedLeader,
+  streamRequests,
+} from "./cluster/stories.ts";
+import { createBankWorkload as bank, createListWorkload as lists } from "./cluster/transaction-workloads.ts";
+
+const run =
+  (count: number, thinkMs = 20): Plan =>
+  (load) =>
+    load.run(count, { thinkMs });
+const burst: Plan = (load) => requestBurst(load, 300);
+
+const snapshotLists = (driver: Driver) => lists(driver, "snapshot");
+const retriedBank = (driver: Driver) => bank(driver, "Transact");
+const onePayer = (driver: Driver) => payments(driver, { clients: ["ann"] });
+const patientPayers = (driver: Driver) => payments(driver, { needsResults: true });
+const duplicates = (driver: Driver) => payments(driver, { sendsDuplicates: true });
+const callsAndTimestamps = [
+  (driver: Driver) => calls(driver, ["A", "D"]),
+  (driver: Driver) => oracle(driver, 1),
+];
+
+const random = { faultsMs: 2_000 };
+const fast = { isFast: true };
+
+export const scenarios = {
+  // 19.1
+  shard: define("shard", threeNodes, [calls], [run(4)]),
+  shardFailover: define("shard-failover", threeNodes, [calls], [run(1), crashLeader, deposeLeader]),
+  shardRestart: define("shard-restart", threeNodes, [calls], [run(3), restartAll, run(1), restartAll]),
+  shardLaggard: define("shard-laggard", threeNodes, [calls], [run(3), promoteLaggard]),
+  shardStorage: define("shard-storage", threeNodes, [], [checkShardStorage]),
+  shardFaults: define("shard-faults", threeNodes, [calls], [run(5, 400)], random),
+  // 19.2
+  routing: define("routing", threeGroups, [calls], [visitEveryNode], { usesRing: true }),
+  routingFailover: define(
+    "routing-failover",
+    threeGroups,
+    [calls],
+    [run(2), crashLeader, restartInTurn, restartAll],
+  ),
+  staleRoute: define(
+    "stale-route",
+    oneGroup,
+    [calls],
+    [run(1), splitLeader, jumpClockDuringFailover, delayAcknowledgments],
+  ),
+  lostGroup: define("lost-group", threeGroups, [], [loseOneGroup]),
+  lateReplies: define("late-replies", threeGroups, [calls], [run(1), redeliverAfterRestart]),
+  routingFaults: define("routing-faults", threeGroups, [calls], [run(5, 400)], random),
+  routingCost: define("routing-cost", threeGroups, [], [checkRoutingCost]),
+  // 19.3
+  oracle: define("oracle", threeGroups, [oracle], [visitEveryNode, streamRequests, loseShards]),
+  deposedOracle: define("deposed-oracle", oneGroup, [oracle], [deposeOracle]),
+  oracleFailover: define(
+    "oracle-failover",
+    oneGroup,
+    [oracle],
+    [run(1), deposeLeader, splitLeader, promoteLaggard],
+  ),
+  oracleRestart: define(
+    "oracle-restart",
+    oneGroup,
+    [oracle],
+    [run(4), burst, restartAll, run(2), restartAll],
+  ),
+  oracleDelays: define(
+    "oracle-delays",
+    oneGroup,
+    [oracle],
+    [run(1), slowDownGateway, redeliverAfterRestart, delayAcknowledgments],
+  ),
+  oracleFaults: define("oracle-faults", oneGroup, [oracle], [run(6, 300)], random),
+  oracleBatching: define("oracle-batching", oneGroup, [oracle], [checkBatching]),
+  oracleStorage: define("oracle-storage", oneGroup, [oracle], [checkOracleStorage]),
+  // 19.4
+  bank: define("bank", threeGroups, [bank, oracle], [run(3)], { usesRing: true }),
+  bankFailover: define("bank-failover", threeGroups, [bank], [crashLeader, splitLeader, restartAll]),
+  staleShard: define("stale-shard", threeGroups, [bank], [readFromDeposedLeader]),
+  deadGateway: define("dead-gateway", threeGroups, [bank], [redeliverAfterRestart, crashGateway]),
+  outage: define("outage", threeGroups, [bank], [loseMajorities]),
+  lists: define("lists", threeGroups, [lists], [run(2), deposeLeader]),
+  snapshotLists: define("snapshot-lists", threeGroups, [snapshotLists], [run(3), crashLeader]),
+  bankFaults: define("bank-faults", threeGroups, [bank], [run(3, 200)], { ...random, usesRing: true }),
+  listFaults: define("list-faults", threeGroups, [lists], [run(3, 200)], random),
+  // 19.5
+  sessions: define("sessions", threeGroups, [patientPayers], [run(11)]),
+  sessionIsolation: define("session-isolation", threeGroups, [retriedBank], [run(3)]),
+  retriedTransfer: define("retried-transfer", threeGroups, [onePayer], [loseAcknowledgment]),
+  sessionCrashes: define("session-crashes", threeGroups, [onePayer], [crashGateway, restartAll]),
+  duplicates: define("duplicates", threeGroups, [duplicates], [run(4)]),
+  sessionRestart: define("session-restart", threeGroups, [onePayer], [run(1), redeliverAfterRestart]),
+  sessionFaults: define("session-faults", threeGroups, [duplicates], [run(2, 200)], random),
+  // 19.6
+  deadNode: define("dead-node", withSpares, callsAndTimestamps, [run(6), replaceDeadNode]),
+  allNodes: define("all-nodes", withSpares, callsAndTimestamps, [run(2), replaceAllNodes]),
+  bankMoves: define("bank-moves", withSpares, [bank], [replaceAllNodes]),
+  oldReplicas: define("old-replicas", withSpares, callsAndTimestamps, [run(1), leaveOldReplicasRunning]),
+  oldMove: define("old-move", withSpares, callsAndTimestamps, [run(1), repeatOldMove]),
+  moveFaults: define("move-faults", withSpares, callsAndTimestamps, [moveTwice], random),
+  // 19.7
+  fastFailover: define(
+    "fast-failover",
+    oneGroup,
+    callsAndTimestamps,
+    [run(1), deposeLeader, splitLeader, promoteLaggard],
+    fast,
+  ),
+  fastDelays: define(
+    "fast-delays",
+    oneGroup,
+    callsAndTimestamps,
+    [run(1), delayAcknowledgments, restartAll, redeliverAfterRestart],
+    fast,
+  ),
+  fastBank: define("fast-bank", threeGroups, [bank], [readFromDeposedLeader, crashLeader, restartAll], fast),
+  fastSessions: define("fast-sessions", threeGroups, [duplicates], [loseAcknowledgment, crashLeader], fast),
+  fastMoves: define("fast-moves", withSpares, callsAndTimestamps, [run(1), leaveOldReplicasRunning], fast),
+  fastFaults: define("fast-faults", threeGroups, [lists, oracle], [run(3, 300)], {
+    faultsMs: 2_500,
+    ...fast,
+  }),
+  benchmark: define("benchmark", benchmarkLayout, [], [runBenchmark], fast),
+};
