@@ -13,6 +13,7 @@
  *   messages between nodes, per transaction          at most 30
  *
  * Heartbeats count as messages, and a message may be of any size.
+ * Time spent batching counts toward the latency.
  */
 import { todo } from "#lib/exercise";
 import type { DatabaseConfig } from "#protocol/19-your-database";

@@ -14,7 +14,7 @@ const leaseDurationMs = 400;
 /** The old leader's clock may run 5% slow while the new one's runs 5% fast. */
 const takeoverWaitMs = leaseDurationMs * 1.12;
 const timestampsPerTerm = 2 ** 32;
-const coalesceWindowMs = 1;
+const coalesceWindowMs = 2;
 
 type Read = Addressed<Exclude<GroupRequest, MoveReplica>>;
 type FastTimer =

@@ -7,29 +7,29 @@ import { runSeeds } from "./unit/run-seeds.ts";
 // # Replication
 
 test("three replicas answer calls as one shard would", () => {
-runSeeds(scenarios.shard, work, 1);
+  runSeeds(scenarios.shard, work, 1);
 });
 
 test("calls are linearizable when the leader crashes or is cut off", () => {
-runSeeds(scenarios.shardFailover, work, 3);
+  runSeeds(scenarios.shardFailover, work, 3);
 });
 
 // # Snapshots
 
 test("a shard's whole state survives a restart of every node", () => {
-runSeeds(scenarios.shardRestart, work, 3);
+  runSeeds(scenarios.shardRestart, work, 3);
 });
 
 test("a replica that fell far behind can lead", () => {
-runSeeds(scenarios.shardLaggard, work, 3);
+  runSeeds(scenarios.shardLaggard, work, 3);
 });
 
 test("requests that change nothing don't fill the disk", () => {
-runSeeds(scenarios.shardStorage, work, 1);
+  runSeeds(scenarios.shardStorage, work, 1);
 });
 
 // # Random faults
 
 test("calls are linearizable under random faults", async () => {
-await fuzz(scenarios.shardFaults, work, { runs: 16 });
+  await fuzz(scenarios.shardFaults, work, { runs: 16 });
 });

@@ -2,40 +2,40 @@ import { test } from "vitest";
 import * as work from "#work/19-your-database";
 import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
-import { runSeeds } from "./unit/run-seeds.ts";
 import { checkPlacement } from "./unit/placement.ts";
+import { runSeeds } from "./unit/run-seeds.ts";
 
 // # Placement
 
 test("replicas are spread evenly, and move only to a node that joins", () => {
-checkPlacement(work);
+  checkPlacement(work);
 });
 
 // # Routing
 
 test("every node answers calls for every group", () => {
-runSeeds(scenarios.routing, work, 1);
+  runSeeds(scenarios.routing, work, 1);
 });
 
 test("a group without a majority doesn't hold up the others", () => {
-runSeeds(scenarios.lostGroup, work, 1);
+  runSeeds(scenarios.lostGroup, work, 1);
 });
 
 test("requests find a group's new leader", () => {
-runSeeds(scenarios.routingFailover, work, 2);
-runSeeds(scenarios.staleRoute, work, 3);
+  runSeeds(scenarios.routingFailover, work, 2);
+  runSeeds(scenarios.staleRoute, work, 3);
 });
 
 test("a reply from before a restart answers no later request", () => {
-runSeeds(scenarios.lateReplies, work, 3);
+  runSeeds(scenarios.lateReplies, work, 3);
 });
 
 test("several groups stay linearizable under random faults", async () => {
-await fuzz(scenarios.routingFaults, work, { runs: 16 });
+  await fuzz(scenarios.routingFaults, work, { runs: 16 });
 });
 
 // # Costs and conventions
 
 test("a request usually goes to just one node", () => {
-runSeeds(scenarios.routingCost, work, 1);
+  runSeeds(scenarios.routingCost, work, 1);
 });

@@ -7,34 +7,34 @@ import { runSeeds } from "./unit/run-seeds.ts";
 // # Timestamps
 
 test("every node serves timestamps while the oracle's group has a majority", () => {
-runSeeds(scenarios.oracle, work, 1);
+  runSeeds(scenarios.oracle, work, 1);
 });
 
 // # Failover
 
 test("timestamps keep increasing when the leader changes", () => {
-runSeeds(scenarios.deposedOracle, work, 2);
-runSeeds(scenarios.oracleFailover, work, 3);
+  runSeeds(scenarios.deposedOracle, work, 2);
+  runSeeds(scenarios.oracleFailover, work, 3);
 });
 
 test("timestamps keep increasing when every node restarts", () => {
-runSeeds(scenarios.oracleRestart, work, 3);
+  runSeeds(scenarios.oracleRestart, work, 3);
 });
 
 test("delayed messages cause no stale timestamps", () => {
-runSeeds(scenarios.oracleDelays, work, 2);
+  runSeeds(scenarios.oracleDelays, work, 2);
 });
 
 test("timestamps are unique and increasing under random faults", async () => {
-await fuzz(scenarios.oracleFaults, work, { runs: 20 });
+  await fuzz(scenarios.oracleFaults, work, { runs: 20 });
 });
 
 // # Costs and conventions
 
 test("a burst of requests needs few syncs", () => {
-runSeeds(scenarios.oracleBatching, work, 1);
+  runSeeds(scenarios.oracleBatching, work, 1);
 });
 
 test("timestamps don't fill the disk", () => {
-runSeeds(scenarios.oracleStorage, work, 1);
+  runSeeds(scenarios.oracleStorage, work, 1);
 });

@@ -7,33 +7,33 @@ import { runSeeds } from "./unit/run-seeds.ts";
 // # The bank
 
 test("transfers between groups conserve money", () => {
-runSeeds(scenarios.bank, work, 1);
+  runSeeds(scenarios.bank, work, 1);
 });
 
 test("the bank is strictly serializable when leaders fail", () => {
-runSeeds(scenarios.bankFailover, work, 2);
-runSeeds(scenarios.staleShard, work, 3);
+  runSeeds(scenarios.bankFailover, work, 2);
+  runSeeds(scenarios.staleShard, work, 3);
 });
 
 test("a node may crash at any point of a commit", () => {
-runSeeds(scenarios.deadGateway, work, 1);
+  runSeeds(scenarios.deadGateway, work, 1);
 });
 
 test("a transaction outlasts a long outage", () => {
-runSeeds(scenarios.outage, work, 2);
+  runSeeds(scenarios.outage, work, 2);
 });
 
 test("the bank is strictly serializable under random faults", async () => {
-await fuzz(scenarios.bankFaults, work, { runs: 12 });
+  await fuzz(scenarios.bankFaults, work, { runs: 12 });
 });
 
 // # List-append
 
 test("interactive transactions get the isolation level that they ask for", () => {
-runSeeds(scenarios.lists, work, 2);
-runSeeds(scenarios.snapshotLists, work, 1);
+  runSeeds(scenarios.lists, work, 2);
+  runSeeds(scenarios.snapshotLists, work, 1);
 });
 
 test("interactive transactions are strictly serializable under random faults", async () => {
-await fuzz(scenarios.listFaults, work, { runs: 12 });
+  await fuzz(scenarios.listFaults, work, { runs: 12 });
 });

@@ -7,28 +7,28 @@ import { runSeeds } from "./unit/run-seeds.ts";
 // # Without faults
 
 test("conflicting transactions all commit, and return their results", () => {
-runSeeds(scenarios.sessions, work, 1);
+  runSeeds(scenarios.sessions, work, 1);
 });
 
 test("transactions are strictly serializable", () => {
-runSeeds(scenarios.sessionIsolation, work, 1);
+  runSeeds(scenarios.sessionIsolation, work, 1);
 });
 
 // # Retries
 
 test("a transaction runs once if its node crashes", () => {
-runSeeds(scenarios.retriedTransfer, work, 1);
-runSeeds(scenarios.sessionCrashes, work, 1);
+  runSeeds(scenarios.retriedTransfer, work, 1);
+  runSeeds(scenarios.sessionCrashes, work, 1);
 });
 
 test("concurrent and late duplicates have no effect", () => {
-runSeeds(scenarios.duplicates, work, 3);
+  runSeeds(scenarios.duplicates, work, 3);
 });
 
 test("replies from before a restart don't affect a new transaction", () => {
-runSeeds(scenarios.sessionRestart, work, 2);
+  runSeeds(scenarios.sessionRestart, work, 2);
 });
 
 test("every transaction runs exactly once under random faults", async () => {
-await fuzz(scenarios.sessionFaults, work, { runs: 10 });
+  await fuzz(scenarios.sessionFaults, work, { runs: 10 });
 });

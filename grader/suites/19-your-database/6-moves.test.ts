@@ -7,24 +7,24 @@ import { runSeeds } from "./unit/run-seeds.ts";
 // # Moving
 
 test("replacing a dead node restores a group's fault tolerance", () => {
-runSeeds(scenarios.deadNode, work, 3);
+  runSeeds(scenarios.deadNode, work, 3);
 });
 
 test("every replica can move under load, despite crashes", () => {
-runSeeds(scenarios.allNodes, work, 3);
-runSeeds(scenarios.bankMoves, work, 1);
+  runSeeds(scenarios.allNodes, work, 3);
+  runSeeds(scenarios.bankMoves, work, 1);
 });
 
 test("moves finish under random faults", async () => {
-await fuzz(scenarios.moveFaults, work, { runs: 12 });
+  await fuzz(scenarios.moveFaults, work, { runs: 12 });
 });
 
 // # After the move
 
 test("a removed replica causes no elections", () => {
-runSeeds(scenarios.oldReplicas, work, 2);
+  runSeeds(scenarios.oldReplicas, work, 2);
 });
 
 test("a duplicate of an old move changes nothing", () => {
-runSeeds(scenarios.oldMove, work, 2);
+  runSeeds(scenarios.oldMove, work, 2);
 });

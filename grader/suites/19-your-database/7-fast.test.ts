@@ -1,38 +1,42 @@
 import { test } from "vitest";
 import * as work from "#work/19-your-database";
 import { checkTradeoff, fuzz, runScenario } from "../../testkit/index.ts";
-import { scenarios } from "./scenarios.ts";
-import { runSeeds } from "./unit/run-seeds.ts";
 import type { BenchmarkResult } from "./cluster/cost-plans.ts";
 import { transactionTradeoff } from "./cluster/tradeoff.ts";
+import { scenarios } from "./scenarios.ts";
+import { runSeeds } from "./unit/run-seeds.ts";
 
 // # Guarantees
 
 test("calls and timestamps stay fresh when the leader changes", () => {
-runSeeds(scenarios.fastFailover, work, 4);
+  runSeeds(scenarios.fastFailover, work, 4);
 });
 
 test("calls and timestamps stay fresh despite delays and restarts", () => {
-runSeeds(scenarios.fastDelays, work, 3);
+  runSeeds(scenarios.fastDelays, work, 3);
 });
 
 test("transactions are strictly serializable, and run once", () => {
-runSeeds(scenarios.fastBank, work, 1);
-runSeeds(scenarios.fastSessions, work, 1);
+  runSeeds(scenarios.fastBank, work, 1);
+  runSeeds(scenarios.fastSessions, work, 1);
 });
 
 test("replicas can still move", () => {
-runSeeds(scenarios.fastMoves, work, 1);
+  runSeeds(scenarios.fastMoves, work, 1);
 });
 
 test("the guarantees hold under random faults", async () => {
-await fuzz(scenarios.fastFaults, work, { runs: 10 });
+  await fuzz(scenarios.fastFaults, work, { runs: 10 });
 });
 
 // # Budgets
 
 test("latency and messages are within budget", () => {
-const results = [1, 2].map((seed) => runScenario(scenarios.benchmark, work, { seed }).history!.operations[0]!.output as BenchmarkResult);
-const average = (cost: keyof BenchmarkResult) => results.reduce((sum, result) => sum + result[cost], 0) / results.length;
-checkTradeoff(transactionTradeoff, { x: average("latencyMs"), y: average("messages") });
+  const results = [1, 2].map(
+    (seed) =>
+      runScenario(scenarios.benchmark, work, { seed }).history!.operations[0]!.output as BenchmarkResult,
+  );
+  const average = (cost: keyof BenchmarkResult) =>
+    results.reduce((sum, result) => sum + result[cost], 0) / results.length;
+  checkTradeoff(transactionTradeoff, { x: average("latencyMs"), y: average("messages") });
 });

@@ -3,6 +3,7 @@ export const exactTimingNodes: { readonly [node: string]: string } = {
   "02 LoadGenerator": "These times are exact, so the usual allowance for batching doesn't apply",
   "02 BudgetedClient": "These times are exact, so the usual allowance for batching doesn't apply",
   "02 SheddingServer": "These times are exact, so the usual allowance for batching doesn't apply",
+  "19 FastDatabase": "Time spent batching counts toward the latency",
 };
 
 /** The parts whose correct answer is itself a fixed table, each with the reason. */
