@@ -9,11 +9,12 @@
  * Each transfers money between its own two accounts, which are in different
  * groups. Measurement starts once the accounts exist.
  *
- *   mean latency                                     at most 185 ms
- *   messages between nodes, per transaction          at most 30
+ *   mean latency                                     at most 195 ms
+ *   messages between nodes, per transaction          at most 40
  *
  * Heartbeats count as messages, and a message may be of any size.
- * Time spent batching counts toward the latency.
+ * Time spent batching counts toward the latency. So does your Raft: if it holds
+ * new entries until the last ones are acknowledged, you may have to improve it.
  */
 import { todo } from "#lib/exercise";
 import type { DatabaseConfig } from "#protocol/19-your-database";
