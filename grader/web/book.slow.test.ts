@@ -234,6 +234,27 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
     await closePage(page);
   });
 
+  test("fills in the map of the database with the parts that have passed, and links to them", async () => {
+    const page = await open("preface.html");
+    const findLink = (name: RegExp) => page.locator(".database-map").getByRole("link", { name });
+    const passed = page.locator(".database-map .for-page .passed");
+    await findLink(/Raft: your code.* 0 of 6$/).waitFor();
+    expect(await passed.count()).toBe(0);
+    const points = JSON.stringify({ "01.1": 100, "05.2": 100, "12.1": 100, "12.2": 1 });
+    await page.evaluate(`localStorage.setItem("points/page", '${points}')`);
+    await page.goto(`${server.base}index.html`);
+    await findLink(/Raft: your code.* 1 of 6$/).waitFor();
+    await findLink(/^01 .* 1 of 5$/).waitFor();
+    expect(
+      await passed.evaluateAll((all) =>
+        all.map(({ dataset }) => dataset.mapPart ?? `block ${dataset.target}`),
+      ),
+    ).toEqual(["block 05.2", "05.2", "12.1"]);
+    await findLink(/Hash ring/).press("Enter");
+    await page.getByRole("heading", { name: /Consistent hashing/, level: 2 }).waitFor();
+    await closePage(page);
+  });
+
   test("offers a hint about the failure, and keeps it and the verdict across a reload", async () => {
     const page = await open("01-first-node.html#012-timeouts-retries-and-backoff");
     await page.route(languageWorkerUrl, () => {});

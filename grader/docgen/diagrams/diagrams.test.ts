@@ -2,8 +2,11 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { getPageName } from "../../course/chapter-text.ts";
+import { listChapters, loadRubric } from "../../course/chapters.ts";
+import { listLayers } from "../../course/layers.ts";
 import { chapterPath, folders, projectRoot } from "../../course/paths.ts";
 import { listDocuments } from "../snippets.ts";
+import { mapLayers, otherTopics } from "./database-map.tsx";
 import { diagrams } from "./index.tsx";
 import { packageGroups } from "./repository.ts";
 import { wrapLabel } from "./shapes.tsx";
@@ -34,6 +37,18 @@ test("the architecture diagram has every package of the grader, in the order of 
     .get("ARCHITECTURE.md")
     ?.matchAll(new RegExp(`^\\| \\[\`(\\w+)\`\\]\\(${folders.grader}/`, "gm"));
   expect(Object.values(packageGroups).flat()).toEqual([...(rows ?? [])].map(([, name]) => name));
+});
+
+test("the map shows exactly the parts that chapter 19 imports and requires, and every other chapter once", async () => {
+  const slug = "19-your-database";
+  const imported = mapLayers.flatMap((layer) => layer.imported[1]).sort();
+  const glue = mapLayers.flatMap((layer) => layer.glue[1]).sort();
+  expect(imported).toEqual(listLayers(slug).flatMap(({ parts }) => parts));
+  const { parts } = await loadRubric(projectRoot, slug);
+  expect(glue).toEqual(parts.filter(({ stretch }) => !stretch).map(({ part }) => part));
+  const withCode = new Set([...imported, ...glue].map((part) => part.slice(0, 2)));
+  const topics = [...mapLayers.flatMap(({ ideas }) => ideas), ...otherTopics].map(([chapter]) => chapter);
+  expect([...withCode, ...topics].sort()).toEqual(listChapters(projectRoot).map((name) => name.slice(0, 2)));
 });
 
 test("a label wraps between words, and at its line breaks", () => {

@@ -5,6 +5,7 @@
 
 import { renderSvgFile } from "../svg-file.ts";
 import { consensusDiagrams } from "./consensus.tsx";
+import { mapDiagrams } from "./database-map.tsx";
 import { historyDiagrams } from "./histories.ts";
 import { replicationDiagrams } from "./replication.tsx";
 import { repositoryDiagrams } from "./repository.ts";
@@ -21,6 +22,7 @@ export const diagrams: DiagramSet = {
   ...consensusDiagrams,
   ...transactionDiagrams,
   ...storageDiagrams,
+  ...mapDiagrams,
   ...repositoryDiagrams,
 };
 
@@ -48,7 +50,7 @@ async function drawLayout(name: string, isWide: boolean, measure: DiagramContext
  */
 export async function renderDiagram(name: string, measure: DiagramContext["measure"]): Promise<string> {
   const wide = await drawLayout(name, true, measure);
-  const narrow = /^\d/.test(name) ? await drawLayout(name, false, measure) : undefined;
+  const narrow = name in repositoryDiagrams ? undefined : await drawLayout(name, false, measure);
   const stylesheets = ["grader/docgen/diagrams/diagram.css"];
   return renderSvgFile({ ...wide, content: [wide.content, narrow?.content], stylesheets });
 }

@@ -66,7 +66,29 @@ export function showProgress(): void {
     element.role = points > 0 ? "img" : "none";
   }
   for (const part of allParts) showPart(part, getPoints(part));
+  fillDatabaseMap(new Set(allParts.filter((part) => getPoints(part) >= part.points).map(({ part }) => part)));
   if (allParts.some((part) => getPoints(part) > 0)) showCourseProgress(getPoints);
+}
+
+/** Fills in the map of the database. A block stands for the parts that it lists, and a circle for a whole chapter. */
+function fillDatabaseMap(passed: ReadonlySet<string>): void {
+  for (const link of document.querySelectorAll<SVGElement>(".database-map a[href]")) {
+    const parts = allParts
+      .filter(({ part, isStretch }) => !isStretch && part.startsWith(`${link.dataset.target}.`))
+      .map(({ part }) => part);
+    for (const segment of link.querySelectorAll<SVGElement>(".map-part")) {
+      const part = segment.dataset.mapPart ?? "";
+      segment.classList.toggle("passed", passed.has(part));
+      parts.push(part);
+    }
+    const count = parts.filter((part) => passed.has(part)).length;
+    link.classList.toggle("passed", count > 0 && count === parts.length);
+    link.style.setProperty("--passed", String(count && count / parts.length));
+    link.setAttribute(
+      "aria-label",
+      `${link.querySelector("title")?.textContent}. Parts passed: ${count} of ${parts.length}`,
+    );
+  }
 }
 
 function createBar(part: CoursePart, points: number): HTMLElement {

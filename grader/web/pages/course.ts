@@ -57,6 +57,7 @@ const sections = [
   { title: "Time and consistency", first: "07" },
   { title: "Commit and consensus", first: "10" },
   { title: "Database systems", first: "14" },
+  { title: "Putting it together", first: "19" },
 ];
 
 /** Groups the numbered chapters into the sections of the book. A handout may have no chapters in some. */

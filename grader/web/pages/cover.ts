@@ -4,8 +4,8 @@ import { bookTitle, renderDocument, renderLinkList, renderNumber, serverIcon } f
 const pitch =
   "Write replication, sharding, Raft and distributed SQL in TypeScript. A simulator crashes your servers, and shows you the run that breaks your code.";
 
-/** Renders the cover: what the reader will build, a cluster to break, and the map of the book with the reader's progress. `figure` is the HTML of a live figure. */
-export function renderCover(course: readonly CourseChapter[], figure: string): string {
+/** Renders the cover: a live `figure` to break, the `map` of the database, and the contents with the reader's progress. */
+export function renderCover(course: readonly CourseChapter[], figure: string, map: string): string {
   const chapters = course.filter(({ parts }) => parts.length > 0);
   const sections = groupIntoSections(course).map(
     (section, i) =>
@@ -28,6 +28,15 @@ export function renderCover(course: readonly CourseChapter[], figure: string): s
 </div>
 ${figure}
 </div>
+<section class="destination">
+<div>
+<p class="eyebrow">What you end up with</p>
+<h2>A sharded, replicated SQL database, on your own Raft</h2>
+<p>Chapter 19 imports your hash ring, your Raft and your transactions, and you write the glue. Then you can crash a leader in the middle of a commit, and check that no money was lost.</p>
+<p>The map fills in as your parts pass.</p>
+</div>
+${map}
+</section>
 <div class="book-map">${sections.join("\n")}</div>
 <footer>${renderLinkList(others)}</footer>
 </main>`;

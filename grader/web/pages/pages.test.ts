@@ -4,6 +4,8 @@ import { readChapterText } from "../../course/chapter-text.ts";
 import { listChapters, loadRubric } from "../../course/chapters.ts";
 import { chapterPath, projectRoot } from "../../course/paths.ts";
 import { parseMarkdown, slugifyHeading } from "../../docgen/parse-markdown.ts";
+import { loadCourse } from "./course.ts";
+import { linkDatabaseMap } from "./diagrams.ts";
 import { parseGlossary } from "./glossary.ts";
 import { createRenderer } from "./markdown.ts";
 import { BookPages } from "./pages.ts";
@@ -97,6 +99,18 @@ test("a diagram is inlined in both of its layouts, without the styles of its fil
   expect(html.match(/<svg role="img" aria-label="A &lt;ring&gt;" class="[^"]*"/g)).toHaveLength(2);
   expect(html).toContain(">user:7</text>");
   expect(html).not.toMatch(/<img|<style|display:none|<p>/);
+});
+
+test.each(["index", "preface"])("the map on the %s page links to every chapter", (name) => {
+  const links = (html.get(name) ?? "").matchAll(/<a data-target="[\d.]+"(?: href="\.\/([\w-]+))?/g);
+  expect(new Set([...links].map(([, slug]) => slug))).toEqual(new Set(listChapters(projectRoot)));
+});
+
+test("the map doesn't link to a chapter that a handout leaves out", async () => {
+  const course = await loadCourse(projectRoot, ["05-partitioning"]);
+  expect(linkDatabaseMap('<a data-target="05.2"><a data-target="12.1">', course)).toBe(
+    '<a data-target="05.2" href="./05-partitioning.html#052-consistent-hashing"><a data-target="12.1">',
+  );
 });
 
 test("the search index has the plain text of each section", async () => {

@@ -3,6 +3,7 @@ import { listChapterFiles, readChapterText } from "../../course/chapter-text.ts"
 import { chapterPath } from "../../course/paths.ts";
 import { type CourseChapter, loadCourse } from "./course.ts";
 import { renderCover } from "./cover.ts";
+import { linkDatabaseMap } from "./diagrams.ts";
 import { parseGlossary } from "./glossary.ts";
 import { createRenderer, type RenderedPage } from "./markdown.ts";
 import { renderChapterPage } from "./page.ts";
@@ -40,12 +41,16 @@ export class BookPages {
   async renderHtml(name: string): Promise<string> {
     const course = await this.#loadCourse();
     const chapter = course.find((candidate) => candidate.name === name);
-    if (chapter) return renderChapterPage(chapter, await this.#renderPage(name), course);
+    if (chapter)
+      return linkDatabaseMap(renderChapterPage(chapter, await this.#renderPage(name), course), course);
     const graded = course.filter(({ parts }) => parts.length > 0).map((candidate) => candidate.name);
     const { html } = await this.#renderPage(
       graded.includes(coverChapter) ? coverChapter : (graded[0] ?? "preface"),
     );
-    return renderCover(course, /<figure [^>]*data-live=.*?<\/figure>/s.exec(html)?.[0] ?? "");
+    const [figure = ""] = /<figure [^>]*data-live=.*?<\/figure>/s.exec(html) ?? [];
+    const preface = await this.#renderPage("preface");
+    const [map = ""] = /<figure [^>]*database-map.*?<\/figure>/s.exec(preface.html) ?? [];
+    return renderCover(course, figure, linkDatabaseMap(map, course));
   }
 
   /** Returns the search index as JSON, with one entry per section. */
