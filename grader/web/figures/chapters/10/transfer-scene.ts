@@ -125,7 +125,7 @@ export const transferScene: Scene = {
 
   pill(send) {
     if (send.message.type === "Submit") return { text: "Move $60", tone: "v2" };
-    return send.message.type === "Inquire" ? { text: "Outcome?" } : scene.pill?.(send);
+    return scene.pill?.(send);
   },
 
   intro: "Ann and Cat have {v1:$100} each, on different servers.",
