@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => grader.close());
 
-// Only two chapters with fast runs, because all 18 would take minutes.
+// Only two chapters with fast runs, because all of them would take minutes.
 test.each(["08", "10"])(
   "the built-in properties of %s hold for all correct solutions, and each catches a wrong answer",
   async (number) => {
