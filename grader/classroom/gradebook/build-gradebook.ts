@@ -111,11 +111,12 @@ export async function describeChapter(
   now: Date,
 ): Promise<GradebookChapter> {
   const { title, parts } = await loadRubric(root, slug);
-  const { due, points, extraCredit } = policy.chapters[slug.slice(0, 2)] ?? {};
-  const maxPoints = points ?? sum(parts.map((part) => (part.stretch ? 0 : part.points)));
+  const { due, points, extraCredit, requiredStretch } = policy.chapters[slug.slice(0, 2)] ?? {};
+  const maxPoints =
+    points ?? sum(parts.map((part) => (part.stretch && part.part !== requiredStretch ? 0 : part.points)));
   const intake = new GradebookStore(path).readIntake(slug);
   return {
-    ...{ slug, title, due, maxPoints, extraCredit, intake },
+    ...{ slug, title, due, maxPoints, extraCredit, requiredStretch, intake },
     isClosed: getClosingTimeMs(policy, slug) < now.getTime(),
     isSolutionReleased: isSolutionReleased(policy, slug, now),
   };
@@ -124,7 +125,7 @@ export async function describeChapter(
 /**
  * Checks the parts of class.json that depend on the rubrics.
  *
- * @throws UsageError for extra credit in a chapter without stretch parts, or an unconfirmed override above the maximum.
+ * @throws UsageError if it counts a stretch part that doesn't exist, or has an unconfirmed override above the maximum.
  */
 export async function assertPointsPossible(folder: ClassFolder): Promise<void> {
   const { path, root, policy } = folder;
@@ -132,9 +133,18 @@ export async function assertPointsPossible(folder: ClassFolder): Promise<void> {
     new UsageError(`${displayPath(join(path, classFiles.policy))}: ${problem}.`);
   for (const slug of folder.chapters) {
     const number = slug.slice(0, 2);
-    const { extraCredit = 0 } = policy.chapters[number] ?? {};
-    if (extraCredit > 0 && !(await loadRubric(root, slug)).parts.some(({ stretch }) => stretch))
-      throw invalid(`chapters.${number}.extraCredit is set, but the chapter has no stretch parts. Remove it`);
+    const { extraCredit = 0, requiredStretch } = policy.chapters[number] ?? {};
+    const stretchParts = (await loadRubric(root, slug)).parts
+      .filter(({ stretch }) => stretch)
+      .map(({ part }) => part);
+    if (requiredStretch !== undefined && !stretchParts.includes(requiredStretch))
+      throw invalid(
+        `chapters.${number}.requiredStretch: expected one of the chapter's stretch parts (${stretchParts.join(", ") || "it has none"}), got "${requiredStretch}"`,
+      );
+    if (extraCredit > 0 && stretchParts.every((part) => part === requiredStretch))
+      throw invalid(
+        `chapters.${number}.extraCredit is set, but the chapter has no stretch parts that are optional. Remove it`,
+      );
     for (const [index, { chapter, points, aboveMaximum }] of (policy.overrides ?? []).entries()) {
       if (chapter !== number || aboveMaximum) continue;
       const max = roundPoints((await describeChapter(folder, slug, new Date())).maxPoints + extraCredit);

@@ -31,6 +31,8 @@ export interface GradebookChapter {
   readonly maxPoints: number;
   /** The gradebook value of all stretch parts together, or undefined if they don't count. */
   readonly extraCredit: number | undefined;
+  /** The ID of a stretch part that this class treats as required. */
+  readonly requiredStretch?: string | undefined;
   /** Whether it is too late for anyone's submission to earn points. */
   readonly isClosed: boolean;
   readonly isSolutionReleased: boolean;

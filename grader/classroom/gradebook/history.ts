@@ -16,6 +16,7 @@ export interface MarkBasis {
   readonly isExtended: boolean;
   readonly maxPoints: number;
   readonly extraCredit: number | undefined;
+  readonly requiredStretch?: string | undefined;
   readonly hasIgnoredDraft?: boolean;
   readonly override: { readonly points: number; readonly reason: string } | undefined;
 }
@@ -63,6 +64,10 @@ function* listReasons(
   if (before.maxPoints !== after.maxPoints) yield `chapter is now worth ${after.maxPoints} points`;
   if (before.extraCredit !== after.extraCredit)
     yield `stretch parts are now worth ${after.extraCredit ?? 0} points`;
+  if (before.requiredStretch !== after.requiredStretch)
+    yield after.requiredStretch
+      ? `${after.requiredStretch} is now required`
+      : `${before.requiredStretch} is now optional`;
   if (!isSameName(before.submitter, after.submitter))
     return yield `work reassigned from ${before.submitter} to ${after.submitter}`;
   if (after.hasIgnoredDraft && before.counted !== undefined && !after.submissions[before.counted])
@@ -104,7 +109,7 @@ function* compareResults(before: SubmissionBasis, after: SubmissionBasis): Gener
   for (const part of Object.keys({ ...before.parts, ...after.parts })) {
     const [old, current] = [before.parts[part], after.parts[part]];
     if (old?.score === current?.score) continue;
-    // Turning extra credit on or off changes what is recorded about a stretch part, but not its result.
+    // Whether a stretch part counts changes what is recorded about it, but not its result.
     if (old && current && [old.score, current.score].includes("stretch")) continue;
     if (!old || !current) {
       yield `part ${part} was ${old ? "removed" : "added"}`;

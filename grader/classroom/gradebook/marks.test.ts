@@ -291,6 +291,25 @@ test("stretch parts count only as extra credit, to which the late penalty applie
   ]);
 });
 
+test("a required stretch part counts toward the chapter's points", async () => {
+  submit(10, 0, { stretchPoints: 5 });
+  expect((await update()).points).toEqual([20]);
+  setPolicy({ chapters: { "01": { due, points: 20, requiredStretch: "01.2" } } });
+  expect((await update()).changes).toEqual(["ada, chapter 01: 20 → 15 (01.2 is now required)"]);
+  setPolicy({});
+  expect((await update()).changes).toEqual(["ada, chapter 01: 15 → 20 (01.2 is now optional)"]);
+});
+
+test("a required stretch part must exist, and can't also earn extra credit", async () => {
+  const check = (chapter: GradingPolicy["chapters"][string]) =>
+    assertPointsPossible({ ...setPolicy({ chapters: { "03": chapter } }), chapters: ["03-leader-follower"] });
+  await check({ requiredStretch: "03.8" });
+  await expect(check({ requiredStretch: "03.7" })).rejects.toThrow('stretch parts (03.8), got "03.7"');
+  await expect(check({ requiredStretch: "03.8", extraCredit: 2 })).rejects.toThrow(
+    "no stretch parts that are optional",
+  );
+});
+
 test("a draft counts unless the policy ignores drafts, until it is submitted", async () => {
   submit(9, -1, { isDraft: true });
   expect((await update()).points).toEqual([18]);

@@ -35,7 +35,7 @@ export function computeMarks(
   submitter: Submitter,
   { now, getGraceDays }: { readonly now: Date; getGraceDays(student: Student): number },
 ): ComputedMark[] {
-  const { slug, maxPoints, extraCredit } = chapter;
+  const { slug, maxPoints, extraCredit, requiredStretch } = chapter;
   const due = getDeadline(policy, submitter, slug);
   const extension = findExtension(policy, submitter, slug);
   const all = store.listSubmissions(slug, submitter.name);
@@ -86,6 +86,7 @@ export function computeMarks(
         isExtended: extension !== undefined,
         maxPoints,
         extraCredit,
+        requiredStretch,
         hasIgnoredDraft,
         override: override && { points: override.points, reason: override.reason },
       },
@@ -108,9 +109,12 @@ function listGradingProblems({ stored, result }: SubmittedWork): string[] {
 function markSubmission(
   store: GradebookStore,
   { stored, result, daysLate, graceDays, penaltyPercent }: SubmittedWork,
-  { maxPoints, extraCredit = 0 }: GradebookChapter,
+  { maxPoints, extraCredit = 0, requiredStretch }: GradebookChapter,
 ): MarkedSubmission {
-  const report = joinParts(stored.chapter, result?.parts.map((part) => part.report) ?? []);
+  const parts = result?.parts.map(({ report }) =>
+    report.part === requiredStretch ? { ...report, stretch: false } : report,
+  );
+  const report = joinParts(stored.chapter, parts ?? []);
   const stretch = report.parts.filter((part) => part.stretch);
   const extraPoints =
     (extraCredit * sum(stretch.map((part) => part.points))) /
@@ -168,11 +172,14 @@ function getStatusWithoutSubmission(
 
 function getBasis(
   { result, graceDays, penaltyPercent }: SubmittedWork,
-  { extraCredit }: GradebookChapter,
+  { extraCredit, requiredStretch }: GradebookChapter,
 ): SubmissionBasis {
   const parts = (result?.parts ?? []).map(({ inputs, report: { part, points, maxPoints, stretch } }) => [
     part,
-    { ...inputs, score: stretch && !extraCredit ? "stretch" : `${points} of ${maxPoints}` },
+    {
+      ...inputs,
+      score: stretch && !extraCredit && part !== requiredStretch ? "stretch" : `${points} of ${maxPoints}`,
+    },
   ]);
   return { graceDays, penaltyPercent, filesHash: result?.filesHash ?? "", parts: Object.fromEntries(parts) };
 }

@@ -8,6 +8,7 @@ export interface GradingPolicy {
       readonly due?: string;
       readonly points?: number;
       readonly extraCredit?: number;
+      readonly requiredStretch?: string;
       readonly solutions?: string;
     };
   };

@@ -114,9 +114,9 @@ function compareDueDates({ assignment, users }: GradescopeMetadata, due: string 
 function readPrairieLearn(base: string): PlatformSubmission {
   const { variant_seed: seed = 0 } = readJson(join(base, "data", "data.json"));
   const { chapters, runs }: GradingPolicy = readJson(join(base, "tests", classFiles.policy));
-  const undated = Object.entries(chapters).map(([number, { points, extraCredit }]) => [
+  const undated = Object.entries(chapters).map(([number, { points, extraCredit, requiredStretch }]) => [
     number,
-    { points, extraCredit },
+    { points, extraCredit, requiredStretch },
   ]);
   return {
     folder: join(base, "student"),
