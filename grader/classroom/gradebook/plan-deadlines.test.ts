@@ -15,7 +15,7 @@ test("a new class gets the syllabus's deadlines in local time, across a change t
   });
   const deadlines = await planDeadlines(projectRoot, "10", "2027-01-11");
   expect(deadlines["01"]).toEqual({ due: "2027-01-17T23:59:00-03:30", points: 50 });
-  expect(deadlines["14"]?.due).toBe("2027-03-21T23:59:00-02:30");
+  expect(deadlines["19"]).toEqual({ due: "2027-03-21T23:59:00-02:30", points: 130, requiredStretch: "19.7" });
   writeFileSync(join(folder, "roster.csv"), "login,name\nada,Ada Lovelace\n");
   initClassFolder(folder, projectRoot, deadlines);
   expect(readClassFolder(folder, projectRoot).policy.chapters).toEqual(deadlines);

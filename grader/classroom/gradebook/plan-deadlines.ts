@@ -24,9 +24,13 @@ export async function planDeadlines(
     throw new UsageError(`--start: expected the first day of week 1, such as 2027-01-11, got "${start}".`);
   const due = listDueChapters(buildSchedule(plan, await readOutlines(root)));
   return Object.fromEntries(
-    due.map(({ chapter, week }) => [
-      chapter.number,
-      { due: formatEndOfDay(start, 7 * week - 1), points: getChapterPoints(chapter) },
+    due.map((assignment) => [
+      assignment.chapter.number,
+      {
+        due: formatEndOfDay(start, 7 * assignment.week - 1),
+        points: getChapterPoints(assignment),
+        ...(assignment.challenge && { requiredStretch: assignment.challenge.part }),
+      },
     ]),
   );
 }

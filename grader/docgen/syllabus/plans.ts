@@ -18,6 +18,8 @@ export interface PlannedWeek {
   readonly theme: string;
   readonly lectures: readonly [string, string];
   readonly work: readonly PlannedWork[];
+  /** The design challenge that the plan requires. Its chapter must be due this week. */
+  readonly challenge?: string;
   /** A section to read from a chapter whose exercises the plan leaves out: the chapter's number and the heading. */
   readonly excerpt?: readonly [chapter: string, heading: string];
   readonly papers: readonly PlannedPaper[];
@@ -32,7 +34,6 @@ const rifl: PlannedPaper = [
   "the introduction, and the sections on RIFL's architecture and design",
 ];
 const lamport: PlannedPaper = ["Time, Clocks", "all of it"];
-const ongaro: PlannedPaper = ["Consensus: Bridging Theory", "sections 6.3 and 6.4"];
 const dynamoPartitioning: PlannedPaper = ["Dynamo:", "sections 4.2 and 6.2"];
 const dynamoDb: PlannedPaper = ["Amazon DynamoDB", "sections 4.4 and 6.6"];
 const presumedAbort: PlannedPaper = [
@@ -41,8 +42,6 @@ const presumedAbort: PlannedPaper = [
 ];
 const clocksLecture = "Happens-before, and Lamport, vector and hybrid logical clocks";
 const partitioningLecture = "Hash partitioning, consistent hashing, range partitioning and hot spots";
-const commitLecture = "Serializability, two-phase locking, two-phase commit and why it blocks";
-const snapshotLecture = "SQL over a key-value store, MVCC and snapshot isolation";
 
 const leaderReplication: PlannedWeek = {
   theme: "Single-leader replication",
@@ -88,32 +87,64 @@ const raftInPractice: PlannedWeek = {
   problem: ["12", 2],
 };
 
-const distributedTransactions: PlannedWeek = {
-  theme: "Distributed transactions",
-  lectures: [
-    "Percolator's two-phase commit, and resolving abandoned locks",
-    "Deadlock prevention, isolation levels, and Spanner's commit wait",
-  ],
-  work: ["14"],
-  papers: [
-    ["Large-scale Incremental Processing", "section 2.2"],
-    ["A Critique of ANSI SQL", "the section on snapshot isolation"],
-  ],
-  problem: ["14", 3],
-};
+/** Both plans end with these weeks, which lead from Raft to the term project. */
+const closingWeeks: readonly PlannedWeek[] = [
+  raftInPractice,
+  {
+    theme: "A service on Raft, and locking",
+    lectures: [
+      "Replicated state machines, client sessions, ReadIndex and leases",
+      "Serializability, two-phase locking, and the participant in two-phase commit",
+    ],
+    work: ["13", ["10.2", 0.38]],
+    papers: [["Consensus: Bridging Theory", "sections 6.3 and 6.4"]],
+    problem: ["13", 2],
+  },
+  {
+    theme: "Atomic commit and MVCC",
+    lectures: [
+      "The coordinator, recovery, and why two-phase commit blocks",
+      "SQL over a key-value store, MVCC and snapshot isolation",
+    ],
+    work: ["10", ["14.3", 0.32]],
+    papers: [presumedAbort, ["A Critique of ANSI SQL", "the section on snapshot isolation"]],
+    problem: ["10", 3],
+  },
+  {
+    theme: "Distributed transactions",
+    lectures: [
+      "Percolator's two-phase commit, abandoned locks and deadlock prevention",
+      "Isolation levels, and the architecture of the term project",
+    ],
+    work: ["14", ["19.1", 0.25]],
+    papers: [["Large-scale Incremental Processing", "section 2.2"]],
+    problem: ["14", 3],
+  },
+  {
+    theme: "Term project: your database",
+    lectures: [
+      "Multi-Raft, timestamp oracles and exactly-once transactions",
+      "Moving replicas, and where a commit spends its time",
+    ],
+    work: ["19"],
+    challenge: "19.7",
+    papers: [],
+    problem: ["19", 2],
+  },
+];
 
 const tenWeeks: readonly PlannedWeek[] = [
   {
-    theme: "RPC and partial failure",
+    theme: "RPC and partitioning",
     lectures: [
-      "Why distribute, system models, and a tour of the simulator",
-      "Timeouts, retries, idempotence and linearizability",
+      "A tour of the simulator; timeouts, retries, idempotence and linearizability",
+      partitioningLecture,
     ],
-    work: ["01"],
+    work: ["01", ["05.3", 0.35]],
     papers: [rifl],
     problem: ["01", 2],
   },
-  leaderReplication,
+  { ...leaderReplication, excerpt: ["08", "Physical clocks"] },
   {
     ...quorums,
     theme: "Leaderless replication and CAP",
@@ -124,40 +155,15 @@ const tenWeeks: readonly PlannedWeek[] = [
     excerpt: ["07", "The CAP theorem"],
   },
   {
-    theme: "Causality and partitioning",
-    lectures: [clocksLecture, partitioningLecture],
-    work: ["08", ["05.3", 0.35]],
-    papers: [lamport, dynamoPartitioning],
-    problem: ["08", 1],
-  },
-  {
     theme: "Moving shards",
     lectures: ["Midterm exam", "Request routing and live shard migration"],
     work: ["05"],
-    papers: [dynamoDb],
+    papers: [dynamoPartitioning, dynamoDb],
     problem: ["05", 2],
     hasMidterm: true,
   },
   { ...raftCore, excerpt: ["11", "Consensus"] },
-  raftInPractice,
-  {
-    theme: "A service on Raft",
-    lectures: [
-      "Replicated state machines and client sessions",
-      "ReadIndex, leases, and coordination services",
-    ],
-    work: ["13"],
-    papers: [ongaro],
-    problem: ["13", 2],
-  },
-  {
-    theme: "Atomic commit and MVCC",
-    lectures: [commitLecture, snapshotLecture],
-    work: ["10", ["14.2", 0.2]],
-    papers: [presumedAbort],
-    problem: ["10", 3],
-  },
-  distributedTransactions,
+  ...closingWeeks,
 ];
 
 const fourteenWeeks: readonly PlannedWeek[] = [
@@ -203,36 +209,14 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     problem: ["06", 2],
   },
   {
-    theme: "Indexes, joins and atomic commit",
-    lectures: ["Global secondary indexes and distributed joins", commitLecture],
-    work: ["06", "10"],
-    papers: [presumedAbort],
-    problem: ["10", 3],
-  },
-  {
-    theme: "Paxos",
-    lectures: ["Consensus, single-decree Paxos and FLP", "Multi-Paxos and total order broadcast"],
-    work: ["11"],
+    theme: "Indexes, joins and Paxos",
+    lectures: ["Global secondary indexes and distributed joins", "Consensus, FLP, Paxos and Multi-Paxos"],
+    work: ["06", "11"],
     papers: [["Paxos Made Simple", "sections 2 and 3"]],
     problem: ["11", 3],
   },
   raftCore,
-  raftInPractice,
-  {
-    theme: "State machine replication and MVCC",
-    lectures: ["Replicated state machines, client sessions, ReadIndex and leases", snapshotLecture],
-    work: ["13", ["14.2", 0.2]],
-    papers: [ongaro],
-    problem: ["13", 2],
-  },
-  distributedTransactions,
-  {
-    theme: "Data models and storage engines",
-    lectures: ["Document and wide-column stores", "LSM trees, compaction and Bloom filters"],
-    work: ["16"],
-    papers: [["Bigtable", "sections 2, 5.3, 5.4 and 6"]],
-    problem: ["16", 2],
-  },
+  ...closingWeeks,
 ];
 
 /** The plans, by their number of weeks. */

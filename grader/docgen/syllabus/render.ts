@@ -54,7 +54,7 @@ function renderPath(weeks: readonly ScheduledWeek[], outlines: readonly ChapterO
   const omitted = listOmitted(weeks, outlines).map(({ number, slug }) => `[${number}](${slug}.md)`);
   return `${formatTable(["week", "chapters", "theme", "hours"], rows)}
 
-That is about ${total} hours without the stretch parts, and leaves chapters ${list.format(omitted)} for later.`;
+That is about ${total} hours, with one design challenge but no other stretch parts, and leaves chapters ${list.format(omitted)} for later.`;
 }
 
 function renderSyllabus(weeks: readonly ScheduledWeek[], outlines: readonly ChapterOutline[]): string {
@@ -63,7 +63,7 @@ function renderSyllabus(weeks: readonly ScheduledWeek[], outlines: readonly Chap
     `${week.theme}${week.hasMidterm ? ", and the **midterm**" : ""}`,
     week.assignments.map(formatRange).join(", "),
     listDueChapters([week])
-      .map(({ chapter }) => `${chapter.number} (${getChapterPoints(chapter)})`)
+      .map((due) => `${due.chapter.number} (${getChapterPoints(due)})`)
       .join(", ") || "none",
     Math.round(sumWeeklyHours(week)),
   ]);
@@ -107,8 +107,8 @@ function renderWeek(week: ScheduledWeek, weekCount: number): string {
     const note = isFirst || !isLast ? "" : ` Submit all of chapter ${chapter.number}.`;
     return `- **${isLast ? "Due" : "Checkpoint"}:** ${formatParts(parts)}.${note}`;
   });
-  const stretch = listDueChapters([week]).flatMap(({ chapter }) =>
-    chapter.parts.filter((part) => part.stretch),
+  const stretch = listDueChapters([week]).flatMap(({ chapter, challenge }) =>
+    chapter.parts.filter(({ part, stretch }) => stretch && part !== challenge?.part),
   );
   const problemLink = linkChapter(
     problem.chapter,
@@ -121,6 +121,9 @@ function renderWeek(week: ScheduledWeek, weekCount: number): string {
     `- **Reading:** ${[...reading, ...linkExcerpt(week, "../chapters/")].join("; ")}.`,
     ...week.papers.map(({ citation, sections }) => `- **Paper:** ${citation}. Read ${sections}.`),
     ...due,
+    ...assignments.flatMap(({ challenge }) =>
+      challenge ? [`- **Also required:** ${formatParts([challenge])}.`] : [],
+    ),
     ...(stretch.length > 0 ? [`- **Optional stretch:** ${formatParts(stretch)}.`] : []),
     `- **Written problem:** ${problemLink} (${problem.kind.toLowerCase()}).`,
     `- **Workload:** about ${Math.round(sumWeeklyHours(week))} hours, ${Math.round(sumChapterHours(week))} of them in the workbook.`,
@@ -131,8 +134,10 @@ function listOmitted(weeks: readonly ScheduledWeek[], outlines: readonly Chapter
   return outlines.filter((outline) => !listDueChapters(weeks).some(({ chapter }) => chapter === outline));
 }
 
-function formatRange({ chapter, parts, isFirst, isLast }: WeeklyAssignment): string {
-  return isFirst && isLast ? chapter.number : [...new Set([parts[0]?.part, parts.at(-1)?.part])].join("–");
+function formatRange({ chapter, parts, isFirst, isLast, challenge }: WeeklyAssignment): string {
+  const range =
+    isFirst && isLast ? chapter.number : [...new Set([parts[0]?.part, parts.at(-1)?.part])].join("–");
+  return challenge ? `${range} and challenge ${challenge.part}` : range;
 }
 
 function linkChapter({ slug }: ChapterOutline, text: string, anchor = ""): string {

@@ -12,7 +12,7 @@ export interface ChapterOutline {
   readonly slug: string;
   readonly number: string;
   readonly title: string;
-  readonly parts: readonly Pick<PartRubric, "part" | "title" | "stretch">[];
+  readonly parts: readonly Pick<PartRubric, "part" | "title" | "stretch" | "effort">[];
   /** The middle of the chapter's own estimate for its required parts. */
   readonly hours: number;
   /** The numbers of the chapters that it recommends having seen. */
@@ -32,6 +32,8 @@ export interface WeeklyAssignment {
   readonly isFirst: boolean;
   /** Whether the chapter ends in this week, and is therefore due. */
   readonly isLast: boolean;
+  /** The design challenge that is due with the chapter. It isn't included in `parts` or `hours`. */
+  readonly challenge?: { readonly part: string; readonly title: string; readonly hours: number };
 }
 
 /** A week of a plan, with its details filled in from the chapters. */
@@ -140,8 +142,28 @@ export function buildSchedule(
     const chapter = chapters.find((candidate) => candidate.number === problemChapter) ?? noProblem();
     const problem = { chapter, number, kind: chapter.problems[number - 1] ?? noProblem() };
     const excerpt = week.excerpt && findExcerpt(week.excerpt, outlines, fail);
-    return { ...week, number: i + 1, assignments, excerpt, papers, problem };
+    return {
+      ...week,
+      number: i + 1,
+      assignments: addChallenge(assignments, week.challenge, fail),
+      excerpt,
+      papers,
+      problem,
+    };
   });
+}
+
+function addChallenge(
+  assignments: readonly WeeklyAssignment[],
+  id: string | undefined,
+  fail: (problem: string) => never,
+): readonly WeeklyAssignment[] {
+  if (id === undefined) return assignments;
+  const owner = assignments.find(({ chapter, isLast }) => isLast && id.startsWith(chapter.number));
+  const found = owner?.chapter.parts.find(({ part, title }) => part === id && title.startsWith("Challenge:"));
+  if (!found?.effort) return fail(`requires ${id}, which isn't a challenge of a chapter that is due then`);
+  const challenge = { part: id, title: found.title, hours: found.effort.minutes / 60 };
+  return assignments.map((assignment) => (assignment === owner ? { ...assignment, challenge } : assignment));
 }
 
 function findExcerpt(
@@ -157,21 +179,20 @@ function findExcerpt(
 }
 
 /** Returns the chapters that are due in these weeks, each with the number of its week. */
-export function listDueChapters(
-  weeks: readonly ScheduledWeek[],
-): { chapter: ChapterOutline; week: number }[] {
+export function listDueChapters(weeks: readonly ScheduledWeek[]): (WeeklyAssignment & { week: number })[] {
   return weeks.flatMap(({ assignments, number }) =>
-    assignments.filter(({ isLast }) => isLast).map(({ chapter }) => ({ chapter, week: number })),
+    assignments.filter(({ isLast }) => isLast).map((assignment) => ({ ...assignment, week: number })),
   );
 }
 
 /** Returns a chapter's value in the gradebook, which is proportional to its hours. */
-export const getChapterPoints = ({ hours }: ChapterOutline) => 10 * hours;
+export const getChapterPoints = ({ chapter, challenge }: WeeklyAssignment) =>
+  10 * (chapter.hours + (challenge?.hours ?? 0));
 
 /** Returns the hours that a week's chapters take. */
 export const sumChapterHours = ({ assignments }: ScheduledWeek) =>
-  assignments.reduce((sum, { hours }) => sum + hours, 0);
+  assignments.reduce((sum, { hours, challenge }) => sum + hours + (challenge?.hours ?? 0), 0);
 
 /** Returns a week's hours outside class. docs/syllabus.md explains the allowances that are added to the chapters' hours. */
 export const sumWeeklyHours = (week: ScheduledWeek) =>
-  sumChapterHours(week) + 1.5 + 1 + (week.hasMidterm ? 2 : 0);
+  sumChapterHours(week) + (week.papers.length > 0 ? 1.5 : 0) + 1 + (week.hasMidterm ? 2 : 0);

@@ -23,7 +23,10 @@ test.each([...termPlans])(
       expect(sumWeeklyHours(week), `the hours of week ${week.number}`).toBeGreaterThanOrEqual(7);
       expect(sumWeeklyHours(week), `the hours of week ${week.number}`).toBeLessThanOrEqual(13);
     }
-    for (const { chapter } of listDueChapters(weeks)) {
+    const due = listDueChapters(weeks);
+    expect(due.at(-1)?.chapter.slug, "the term project").toBe("19-your-database");
+    expect(due.filter(({ challenge }) => challenge)).toHaveLength(1);
+    for (const { chapter } of due) {
       const own = weeks.flatMap(({ assignments }) => assignments).filter((item) => item.chapter === chapter);
       expect(own.flatMap(({ parts }) => parts)).toEqual(chapter.parts.filter(({ stretch }) => !stretch));
       expect(own.reduce((sum, { hours }) => sum + hours, 0)).toBeCloseTo(chapter.hours);
@@ -38,6 +41,8 @@ test.each<[Partial<PlannedWeek>, string]>([
   [{ work: [["01.2", 0.5]] }, "chapter 01 is unfinished"],
   [{ papers: [["Paxos Made Simple", "all of it"]] }, "which its chapters don't cite"],
   [{ excerpt: ["11", "Gossip"] }, `has the section "Gossip", which isn't in chapter 11`],
+  [{ challenge: "03.8" }, "requires 03.8, which isn't a challenge of a chapter that is due"],
+  [{ challenge: "01.2" }, "requires 01.2, which isn't a challenge"],
   [{ problem: ["01", 4] }, "has problem 4 of chapter 01"],
 ])("a week with %j is rejected", (change, message) => {
   const week: PlannedWeek = { theme: "", lectures: ["", ""], work: ["01"], papers: [], problem: ["01", 1] };
