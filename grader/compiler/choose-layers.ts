@@ -33,7 +33,10 @@ export function addLayers(source: SubmissionSource, read: LayerReader, replaced?
 }
 
 /** A `todo` doesn't count in a comment, or in a stub that a learner with a design of their own no longer imports. */
-function listUnfinishedParts({ parts }: ChapterLayer, files: readonly SourceFile[]): readonly string[] {
+export function listUnfinishedParts(
+  { parts }: Pick<ChapterLayer, "parts">,
+  files: readonly SourceFile[],
+): readonly string[] {
   const reached = new Set(["index.ts"]);
   const texts: string[] = [];
   for (const name of reached) {

@@ -33,7 +33,8 @@ export function compile(
   );
 }
 
-function readFiles(overlay: Overlay): SourceFile[] {
+/** Reads the source files in an overlay, without those of its layers. */
+export function readFiles(overlay: Overlay): SourceFile[] {
   return listOverlayFiles(overlay).map((file) => {
     const path = findFile(overlay, file) as string;
     return { file, path: displayPath(path), text: readTextFile(path) };

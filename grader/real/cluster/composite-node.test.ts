@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
@@ -10,7 +10,7 @@ import { createCompositeNode, NodeComponent, type NodeStatus } from "./composite
 const tempDir = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(tempDir, { recursive: true }));
 
-test("each component recovers its own disk, and a long change log is compacted", async () => {
+test("each component recovers its own disk, and overwritten values take no space", async () => {
   const seen: unknown[] = [];
   const node: AnyNode = {
     onStart: ({ disk }) => void seen.push([disk.get("a"), disk.log.first, disk.log.end]),
@@ -30,16 +30,9 @@ test("each component recovers its own disk, and a long change log is compacted",
     send: () => {},
     onFault: ({ message }) => seen.push(message),
     loadNode: async () => () =>
-      createCompositeNode((_, getImage) => {
+      createCompositeNode(() => {
         const [first, second] = ["one", "other"].map(
-          (name) =>
-            new NodeComponent(node, {
-              name,
-              self: "n1",
-              peers: [],
-              image: getImage(name),
-              onOutput: () => {},
-            }),
+          (name) => new NodeComponent(node, { name, peers: [], onOutput: () => {} }),
         ) as [NodeComponent, NodeComponent];
         return {
           components: [first, second],
@@ -60,7 +53,5 @@ test("each component recovers its own disk, and a long change log is compacted",
     [6_000, 3, 4],
   ];
   expect(seen).toEqual([empty, empty, full, empty, full, empty]);
-  const { entries } = disk.open();
-  disk.close();
-  expect(entries).toHaveLength(1);
+  expect(statSync(join(tempDir, "disk")).size).toBeLessThan(500);
 });

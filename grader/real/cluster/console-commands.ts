@@ -9,6 +9,7 @@ export type ConsoleCommand =
   | { readonly type: "load" | "wait"; readonly amount: number }
   /** A step of chapter 18's migration, such as "phase dualWrite". */
   | { readonly type: "step"; readonly step: string }
+  | { readonly type: "move"; readonly group: string; readonly from: string; readonly to: string }
   | { readonly type: "heal" | "status" | "help" | "quit" };
 
 const commandHelp = [
@@ -33,12 +34,16 @@ const stepHelp = [
   ["cutover newOnly", "resume writes, without the old store"],
 ] as const;
 
+const moveHelp = ["move s1 n2 n4", "move s1's replica from n2 to n4"] as const;
+
 const formatHelpLine = ([usage, description]: readonly [string, string]) =>
   `  ${usage.padEnd(24)}${description}`;
 /** The help text for the commands that every cluster supports. */
 export const helpLines: readonly string[] = commandHelp.map(formatHelpLine);
 /** The help text for the steps of chapter 18's migration. */
 export const stepHelpLines: readonly string[] = stepHelp.map(formatHelpLine);
+/** The help text for chapter 19's moves. */
+export const moveHelpLine = formatHelpLine(moveHelp);
 
 /**
  * Parses one line of console input. Returns undefined for a blank line or a comment.
@@ -78,6 +83,11 @@ export function parseConsoleCommand(
     case "wait": {
       if (rest.length > 1) throw syntaxError(type);
       return { type, amount: parseNumber(type, rest[0], /^(\d{1,3})$/) };
+    }
+    case "move": {
+      const [from, to, ...more] = nodes(rest.slice(1));
+      if (from === undefined || to === undefined || more.length > 0) throw syntaxError(type);
+      return { type, group: rest[0]!, from, to };
     }
     case "phase":
     case "backfill":
@@ -130,6 +140,6 @@ function parseNumber(type: string, word: string | undefined, pattern: RegExp): n
 }
 
 function syntaxError(type: string): UsageError {
-  const [usage] = commandHelp.find(([usage]) => usage.startsWith(type)) ?? [`${type} n3`];
+  const [usage] = [...commandHelp, moveHelp].find(([usage]) => usage.startsWith(type)) ?? [`${type} n3`];
   return new UsageError(`Invalid arguments for "${type}". Example: ${usage}`);
 }

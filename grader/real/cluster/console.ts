@@ -1,8 +1,15 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { pluralize } from "#lib/trace";
 import { UsageError } from "../../course/chapters.ts";
-import { type ConsoleCommand, helpLines, parseConsoleCommand, stepHelpLines } from "./console-commands.ts";
+import {
+  type ConsoleCommand,
+  helpLines,
+  moveHelpLine,
+  parseConsoleCommand,
+  stepHelpLines,
+} from "./console-commands.ts";
 import { MigrationOperator, resendIntervalMs } from "./operator.ts";
+import { moveRetryMs, ReplicaMover } from "./replica-mover.ts";
 import { migrationStore, placeStore } from "./stores/migration-store.ts";
 import { getStore } from "./stores/registry.ts";
 import type { StoreDefinition } from "./stores/store.ts";
@@ -34,7 +41,9 @@ export class ClusterConsole {
   readonly #store: StoreDefinition;
   /** Drives chapter 18's migration. It is undefined for other chapters. */
   readonly #operator: MigrationOperator | undefined;
-  readonly #canCutOver: boolean;
+  /** Moves chapter 19's replicas. It is undefined for other chapters. */
+  #mover: ReplicaMover | undefined;
+  readonly #implemented: readonly string[];
   #retryTimer: NodeJS.Timeout | undefined;
   readonly #print: (line: string) => void;
   /** The leader that was last killed or paused, and when. It is cleared once a new leader is elected. */
@@ -51,7 +60,7 @@ export class ClusterConsole {
     this.supervisor = new Supervisor({ ...options, onEvent: (event) => this.#onEvent(event) });
     if (this.#store === migrationStore)
       this.#operator = new MigrationOperator(placeStore("new", this.supervisor.ids));
-    this.#canCutOver = options.implemented.includes("18.6");
+    this.#implemented = options.implemented;
   }
 
   /**
@@ -101,7 +110,7 @@ export class ClusterConsole {
     if (this.#operator?.currentStep) this.#print(`The migration is unfinished: ${this.#operator.status}`);
   }
 
-  /** Returns the dashboard's lines: one per node, then the clients, the migration and any network faults. */
+  /** Returns the dashboard's lines: one per node, then the clients, the migration or the replicas, and any network faults. */
   formatStatus(): string[] {
     const nodes = [...this.supervisor.nodes].map(([id, { state, status, metrics, lastSeenMs }]) => {
       const label = this.#store.language === "none" ? id : `${id}  port ${this.supervisor.clientPorts[id]}`;
@@ -122,6 +131,7 @@ export class ClusterConsole {
             `${pluralize(clientCount, "client")}, ${pluralize(this.load!.countResponsesSince(performance.now() - 1_000), "response")} in the last second`,
           ]),
       ...(this.#operator ? [this.#operator.status] : []),
+      ...(this.#mover?.formatStatus() ?? []),
       ...(this.#activeFaults.size === 0
         ? []
         : [`Network faults (type heal to clear): ${[...this.#activeFaults].join(", ")}`]),
@@ -163,12 +173,15 @@ export class ClusterConsole {
         return await this.#setClientCount(command.amount);
       case "step":
         return this.#scheduleStep(command.step);
+      case "move":
+        return this.#startMove(command.group, command.from, command.to);
       case "wait":
         await pause(command.amount * 1_000);
         return;
       case "status":
         return this.formatStatus().forEach(this.#print);
       case "help":
+        if (this.#mover) this.#print(moveHelpLine);
         return [...(this.#operator ? stepHelpLines : []), ...helpLines].forEach(this.#print);
     }
   }
@@ -189,7 +202,7 @@ export class ClusterConsole {
     const operator = this.#operator;
     if (!operator)
       throw new UsageError(`"${step}" is a migration step, which only npm run cluster 18 supports.`);
-    if (step.startsWith("cutover") && !this.#canCutOver)
+    if (step.startsWith("cutover") && !this.#implemented.includes("18.6"))
       throw new UsageError("The cutover requires part 18.6. Implement it first: see `npm run grade 18`.");
     operator.schedule(step);
     this.#retryTimer ??= setInterval(() => {
@@ -198,6 +211,21 @@ export class ClusterConsole {
         if (instruction) this.supervisor.instruct(id, instruction);
       }
     }, resendIntervalMs);
+  }
+
+  #startMove(group: string, from: string, to: string): void {
+    const [mover, { ids }] = [this.#mover, this.supervisor];
+    if (!mover) throw new UsageError("Only npm run cluster 19 can move a replica.");
+    if (!this.#implemented.includes("19.6"))
+      throw new UsageError(
+        "Moving a replica requires part 19.6. Implement it first: see `npm run grade 19`.",
+      );
+    mover.start(group, from, to);
+    let attempt = 0;
+    this.#retryTimer ??= setInterval(() => {
+      const id = ids[attempt++ % ids.length]!;
+      for (const move of mover.pending) this.supervisor.instruct(id, move);
+    }, moveRetryMs);
   }
 
   async #setClientCount(count: number): Promise<void> {
@@ -224,7 +252,11 @@ export class ClusterConsole {
     const { id } = event;
     if (event.type === "up") return;
     if (event.type === "confirmed") {
-      const step = this.#operator?.confirm(id, event.confirmation);
+      const { confirmation } = event;
+      const step =
+        confirmation.type === "ReplicaMoved"
+          ? this.#mover?.confirm(confirmation)
+          : this.#operator?.confirm(id, confirmation);
       if (step) this.#print(`"${step}" is complete`);
       return;
     }
@@ -233,6 +265,8 @@ export class ClusterConsole {
       return this.#print(`${id} crashed: ${event.text}`);
     }
     if (event.type === "printed") return this.#print(`${id} printed: ${event.text}`);
+    const placement = this.supervisor.nodes.get(id)?.status?.placement;
+    if (placement) this.#mover ??= new ReplicaMover(placement);
     // A membership cluster exists to show failure detection, so print every status change with its delay.
     const { line, ms } = this.#lastAction ?? {};
     if (this.#store.language === "none" && ms !== undefined)

@@ -1,8 +1,8 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { projectRoot } from "../../course/paths.ts";
+import { projectRoot, solutionPath } from "../../course/paths.ts";
 import { loadStoreChapters } from "./load-chapters.ts";
 import { getStore } from "./stores/registry.ts";
 
@@ -35,7 +35,7 @@ test("accepts a chapter whose optional parts are unimplemented", async () => {
   expect(implemented).not.toContain("13.5");
 });
 
-test("replaces a skipped chapter with a built-in fallback, even if its solution is available", async () => {
+test("replaces a skipped chapter with a built-in substitute, even if its solution is available", async () => {
   const folder = createSubmission("0");
   mkdirSync(join(folder, "12-raft"));
   writeFileSync(join(folder, "12-raft", "election.ts"), 'export const elect = () => todo("12.1");');
@@ -47,11 +47,26 @@ test("replaces a skipped chapter with a built-in fallback, even if its solution 
   expect(submissions.map(({ slug }) => slug)).toEqual(["13-replicated-kv"]);
   expect(implemented.filter((part) => part.startsWith("12"))).toEqual([]);
   expect(fallbackNotices).toEqual([
-    "You haven't implemented 12.1 yet, so a built-in replicated log replaces your Raft.",
+    "The built-in replicated log stands in for chapter 12, because you haven't finished 12.1. That costs no points.",
   ]);
 });
 
-test("uses no fallback for an implemented chapter", async () => {
+test("chapter 19 gets substitutes for chapters 05 and 12, but requires chapter 14", async () => {
+  const folder = mkdtempSync(join(tempDir, "work-"));
+  const solveAndLoad = (slug: string) => {
+    cpSync(solutionPath(projectRoot, slug), join(folder, slug), { recursive: true });
+    return loadStoreChapters(projectRoot, getStore("19-your-database"), folder);
+  };
+  await expect(solveAndLoad("19-your-database")).rejects.toThrow(
+    "To run chapter 19 as a cluster, implement part 14.1 first: see `npm run grade 14`.",
+  );
+  expect((await solveAndLoad("14-distributed-sql")).fallbackNotices).toEqual([
+    expect.stringContaining("chapter 05"),
+    expect.stringContaining("chapter 12"),
+  ]);
+});
+
+test("uses no substitute for an implemented chapter", async () => {
   const { submissions, fallbackNotices } = await loadStoreChapters(
     projectRoot,
     getStore("13-replicated-kv"),

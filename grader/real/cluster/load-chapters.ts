@@ -1,11 +1,12 @@
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { bundleProtocol } from "../../build/bundle-cache.mjs";
-import { type CompiledSubmission, compile } from "../../compiler/compile-folder.ts";
-import { findFile, isFolder, listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
+import { listUnfinishedParts } from "../../compiler/choose-layers.ts";
+import { type CompiledSubmission, compile, readFiles } from "../../compiler/compile-folder.ts";
+import { getLayerOverlay, isFolder, type Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { UsageError } from "../../course/chapters.ts";
 import { listLayerSlugs } from "../../course/layers.ts";
+import { findBlockingPart, formatLayerNotices } from "../../runner/layer-findings.ts";
 import type { StoreDefinition } from "./stores/store.ts";
 
 /** The compiled chapters that a store's processes run. */
@@ -14,22 +15,17 @@ export interface StoreSubmissions {
   readonly protocols: { readonly [slug: string]: string };
   /** The parts that are implemented, such as "12.1". */
   readonly implemented: readonly string[];
-  /** One message for the learner about each skipped chapter that a built-in fallback replaces. */
+  /** One message for the learner about each skipped chapter that a built-in substitute replaces. */
   readonly fallbackNotices: readonly string[];
 }
 
 const maxParts = 9;
 
-const fallbackDescriptions: { readonly [slug: string]: string } = {
-  "05-partitioning": "a fixed replica placement replaces your hash ring",
-  "12-raft": "a built-in replicated log replaces your Raft",
-};
-
 /**
  * Compiles the chapters that a store requires, from the learner's files or from the target of `--against`. A
- * prerequisite chapter that the learner skipped is left out, and the store uses a built-in fallback for it.
+ * prerequisite chapter that the learner skipped is left out, and the store uses a built-in substitute for it.
  *
- * @throws UsageError if a required part of the store's own chapter is unimplemented.
+ * @throws UsageError if a required part of the store's own chapter, or of a layer without a substitute, is unimplemented.
  */
 export async function loadStoreChapters(
   root: string,
@@ -44,32 +40,37 @@ export async function loadStoreChapters(
     // An `--against` folder may hold just one chapter. The prerequisites then come from the learner's files.
     const hasOwn = needed === slug || against === "solutions" || isFolder(join(against ?? "", needed));
     const overlay = resolveOverlay(root, needed, hasOwn ? against : undefined);
-    const missing = parts.find((part) => !listImplementedParts(needed, overlay).includes(part));
-    if (missing !== undefined) {
-      if (needed === slug) throw notImplementedError(missing);
-      fallbackNotices.push(`You haven't implemented ${missing} yet, so ${fallbackDescriptions[needed]}.`);
+    const unfinishedParts = listUnfinishedParts({ parts }, readFiles(overlay));
+    if (unfinishedParts.length > 0) {
+      if (needed === slug) throw notImplementedError(slug, unfinishedParts[0]!);
+      fallbackNotices.push(
+        ...formatLayerNotices({ layers: [{ chapter: needed, isSubstitute: true, unfinishedParts }] }),
+      );
       continue;
     }
-    submissions.push(compile(needed, overlay));
+    const submission = compile(needed, overlay);
+    const blockingPart = findBlockingPart(submission);
+    if (blockingPart !== undefined) throw notImplementedError(slug, blockingPart);
+    submissions.push(submission);
+    fallbackNotices.push(...formatLayerNotices(submission));
     implemented.push(...listImplementedParts(needed, overlay));
+    for (const layer of listLayerSlugs(needed))
+      implemented.push(...listImplementedParts(layer, getLayerOverlay(overlay, layer)));
     protocols[needed] = await bundleProtocol(root, needed, listLayerSlugs(needed));
   }
   return { submissions, protocols, implemented, fallbackNotices };
 }
 
-function notImplementedError(part: string): UsageError {
-  const chapter = part.slice(0, 2);
+function notImplementedError(slug: string, part: string): UsageError {
   return new UsageError(
-    `To run chapter ${chapter} as a cluster, implement part ${part} first: see \`npm run grade ${chapter}\`.`,
+    `To run chapter ${slug.slice(0, 2)} as a cluster, implement part ${part} first: see \`npm run grade ${part.slice(0, 2)}\`.`,
   );
 }
 
 /** Returns the parts of a chapter that have no `todo()` call left. */
 function listImplementedParts(slug: string, overlay: Overlay): string[] {
-  const sources = listOverlayFiles(overlay).map((file) => readFileSync(findFile(overlay, file)!, "utf8"));
   const number = slug.slice(0, 2);
   const parts = Array.from({ length: maxParts }, (_, i) => `${number}.${i + 1}`);
-  // A handout may omit the chapter entirely.
-  if (sources.length === 0) return [];
-  return parts.filter((part) => !sources.some((source) => source.includes(`todo("${part}")`)));
+  const unfinished = listUnfinishedParts({ parts }, readFiles(overlay));
+  return parts.filter((part) => !unfinished.includes(part));
 }

@@ -9,8 +9,7 @@ import { FileDisk } from "../file-disk.ts";
 import { NodeRuntime } from "../node-runtime.ts";
 import type { ClientRequest } from "./api/store-client.ts";
 import type { NodeStatus } from "./composite-node.ts";
-import type { StoreProcessConfig } from "./node-protocol.ts";
-import type { GatewayConfirmation } from "./operator.ts";
+import type { NodeConfirmation, StoreProcessConfig } from "./node-protocol.ts";
 import { getStore } from "./stores/registry.ts";
 import type { ChapterModules, StoreResponse } from "./stores/store.ts";
 
@@ -31,8 +30,8 @@ export interface NodeHostOptions {
   /** Sends a message to another node. */
   readonly send: (to: NodeId, message: unknown) => void;
   readonly onStatus: (status: NodeStatus) => void;
-  /** Called when a chapter 18 gateway confirms a migration step. */
-  readonly onConfirmation?: (confirmation: GatewayConfirmation) => void;
+  /** Called when the node confirms an instruction from the console. */
+  readonly onConfirmation?: (confirmation: NodeConfirmation) => void;
   /** Called when the submission throws. `isNotStarted` is true if it reached a `todo()`. */
   readonly onFault: (reason: string, isNotStarted: boolean) => void;
 }
@@ -65,9 +64,9 @@ export class NodeHost {
       groupCommit: true,
       send: (to, message) => {
         if (to !== app) return send(to, message);
-        const output = message as StoreResponse | NodeStatus | GatewayConfirmation;
+        const output = message as StoreResponse | NodeStatus | NodeConfirmation;
         if (output.type === "NodeStatus") onStatus(output);
-        else if ("step" in output) onConfirmation?.(output);
+        else if ("step" in output || output.type === "ReplicaMoved") onConfirmation?.(output);
         else this.#waiting.get(output.client)?.(output);
       },
       onFault({ message, error }) {

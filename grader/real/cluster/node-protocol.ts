@@ -1,4 +1,5 @@
 import type { NodeId } from "#lib/sim";
+import type { MoveReplica, ReplicaMoved } from "#protocol/19-your-database";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import type { NodeStatus } from "./composite-node.ts";
 import type { GatewayConfirmation, OperatorInstruction } from "./operator.ts";
@@ -34,18 +35,23 @@ export interface MaelstromNodeConfig extends StoreProcessConfig {
   readonly maelstrom: true;
 }
 
+/** What the console can ask of a node: a step of chapter 18's migration, or the move of a replica in chapter 19. */
+export type ConsoleInstruction = OperatorInstruction | MoveReplica;
+/** A node's acknowledgment of a `ConsoleInstruction`. */
+export type NodeConfirmation = GatewayConfirmation | ReplicaMoved;
+
 /** The first IPC message that a node process receives. */
 export type NodeProcessConfig = ClusterNodeConfig | MaelstromNodeConfig;
 
 /**
  * A later IPC message to a node process: the faults on its outgoing links, a request to freeze until a byte arrives on
- * its standard input, a response from the SQL engine, or an instruction for its gateway.
+ * its standard input, a response from the SQL engine, or an instruction from the console.
  */
 export type SupervisorMessage =
   | { readonly linkFaults: { readonly [to: NodeId]: LinkFault } }
   | { readonly pause: true }
   | EngineReplyMessage
-  | OperatorInstruction;
+  | ConsoleInstruction;
 
 /** A node's resource usage since its process started. */
 export interface NodeMetrics {
@@ -59,7 +65,7 @@ export type NodeProcessMessage =
   | { readonly type: "ready" }
   | EngineCallMessage
   | { readonly type: "status"; readonly status: NodeStatus }
-  | { readonly type: "confirmed"; readonly confirmation: GatewayConfirmation }
+  | { readonly type: "confirmed"; readonly confirmation: NodeConfirmation }
   | { readonly type: "metrics"; readonly metrics: NodeMetrics }
   /** Carries one line of the submission's console output. */
   | { readonly type: "printed"; readonly line: string }

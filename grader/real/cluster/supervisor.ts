@@ -9,12 +9,13 @@ import { describeExit } from "./describe-exit.ts";
 import { killWithParent } from "./kill-with-parent.ts";
 import type {
   ClusterNodeConfig,
+  ConsoleInstruction,
+  NodeConfirmation,
   NodeMetrics,
   NodeProcessMessage,
   StoreProcessConfig,
   SupervisorMessage,
 } from "./node-protocol.ts";
-import type { GatewayConfirmation, OperatorInstruction } from "./operator.ts";
 import type { LinkFault, PortMap } from "./peer-links.ts";
 import { type PortRange, reservePorts } from "./port-range.ts";
 import { EngineProcess } from "./sql/engine-process.ts";
@@ -36,7 +37,7 @@ export type SupervisorEvent =
       readonly id: NodeId;
       readonly text: string;
     }
-  | { readonly type: "confirmed"; readonly id: NodeId; readonly confirmation: GatewayConfirmation }
+  | { readonly type: "confirmed"; readonly id: NodeId; readonly confirmation: NodeConfirmation }
   | { readonly type: "up"; readonly id: NodeId };
 
 /** The configuration of a `Supervisor`. `count` is the number of nodes. */
@@ -167,8 +168,8 @@ export class Supervisor {
     for (const id of this.ids) this.#sendLinkFaults(id);
   }
 
-  /** Sends an operator instruction to a gateway. It is dropped unless the node is up. */
-  instruct(id: NodeId, instruction: OperatorInstruction): void {
+  /** Sends an instruction to a node. It is dropped unless the node is up. */
+  instruct(id: NodeId, instruction: ConsoleInstruction): void {
     if (this.nodes.get(id)!.state === "up") this.#send(id, instruction);
   }
 

@@ -24,6 +24,15 @@ export const shardRanges: GatewayConfig["shards"] = [
   ["meta", metadataGroup],
 ];
 
+/** The replica groups, and the number of replicas in each. */
+export const replicaGroups = [...new Set(shardRanges.map(([, group]) => group))];
+export const replicationFactor = 3;
+
+/** Returns the group that stores a key. */
+export function getGroup(key: string): string {
+  return shardRanges.findLast(([from]) => from <= key)![1];
+}
+
 /** Returns the partition of a primary key. For a non-negative integer, that is 1 plus its remainder modulo 3. */
 export function getPartition(id: string): number {
   return 1 + (new TextEncoder().encode(id).reduce((sum, byte) => sum + byte, 0) % partitions.length);

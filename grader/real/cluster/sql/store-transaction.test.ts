@@ -17,7 +17,7 @@ function begin(size: number) {
     const { sql } = request as { sql: readonly Select[] };
     requestLengths.push(sql.length);
     const results = sql.map((statement) => (statement.type === "Select" ? select(statement) : 1));
-    return { output: { reply: { type: "Executed", startTs: 1, results }, shardsRead: [] } };
+    return { output: { type: "Executed", startTs: 1, results } };
   };
   return { transaction: new StoreTransaction(execute), requestLengths };
 }

@@ -2,7 +2,7 @@ import type { Select, Statement } from "#lib/sql";
 import type { InteractiveOptions, Table, Timestamp } from "#protocol/14-distributed-sql";
 import type { RequestExecutor } from "../api/store-client.ts";
 import type { SqlOutput } from "../stores/store.ts";
-import { catalogTable } from "./key-layout.ts";
+import { catalogTable, getGroup, metadataGroup } from "./key-layout.ts";
 import {
   createLimitError,
   maxPartitionRows,
@@ -45,7 +45,7 @@ export class StoreTransaction {
   startTs: undefined | Timestamp;
   /** The start timestamp of an earlier attempt, whose place in the wound-wait order this one keeps. */
   priorityTs: undefined | Timestamp;
-  /** The shards that the gateway has read from. The caller may clear this. */
+  /** The shards whose rows have been fetched. The caller may clear this. */
   readonly shardsRead = new Set<string>();
   readonly #execute: RequestExecutor;
   readonly #reads = new Map<string, Select>();
@@ -80,6 +80,8 @@ export class StoreTransaction {
   }
 
   #recordRead(select: Select, rows: readonly unknown[]): void {
+    const group = getGroup(toKey(select));
+    if (group !== metadataGroup) this.shardsRead.add(group);
     if (select.table === "") {
       this.#sizes.set(select.id!, (rows[0] as Table | undefined)?.ids.length ?? 0);
       return;
@@ -193,7 +195,7 @@ export class StoreTransaction {
         hint,
       );
     }
-    const { reply, shardsRead } = response.output as unknown as SqlOutput;
+    const reply = response.output as unknown as SqlOutput;
     if (reply.type === "SerializationFailure")
       throw createSerializationError("it conflicts with a concurrent transaction");
     if (reply.startTs === undefined)
@@ -203,7 +205,6 @@ export class StoreTransaction {
         "See `npm run grade 14`.",
       );
     this.startTs ??= reply.startTs;
-    for (const shard of shardsRead) this.shardsRead.add(shard);
     return reply.results;
   }
 }

@@ -1,7 +1,7 @@
-import type { AnyNode, DiskImage, NodeId } from "#lib/sim";
+import type { HostContext } from "#lib/component";
+import type { AnyNode, NodeId } from "#lib/sim";
 import type { Down, Exercise, MemberConfig, ProbeFailed, Up } from "#protocol/17-failures-and-rebalancing";
 import {
-  type CompositeContext,
   type CompositeProgram,
   createCompositeNode,
   NodeComponent,
@@ -15,7 +15,7 @@ class MemberComponent extends NodeComponent {
   readonly suspected = new Set<NodeId>();
   readonly down = new Set<NodeId>();
 
-  constructor({ modules, self, members, electionMs, isImplemented }: StoreNodeConfig, image: DiskImage) {
+  constructor({ modules, members, electionMs, isImplemented }: StoreNodeConfig) {
     const exercise = modules["17-failures-and-rebalancing"] as Exercise;
     const config: MemberConfig = {
       members,
@@ -28,14 +28,12 @@ class MemberComponent extends NodeComponent {
     };
     super(new exercise.Member(config) as AnyNode, {
       name: "member",
-      self,
       peers: members,
-      image,
       onOutput: (_, message) => this.#onMessage(message as ProbeFailed | Down | Up),
     });
   }
 
-  override receive(ctx: CompositeContext, from: NodeId, message: unknown): void {
+  override receive(ctx: HostContext, from: NodeId, message: unknown): void {
     this.suspected.delete(from);
     super.receive(ctx, from, message);
   }
@@ -52,8 +50,8 @@ class MembershipProgram implements CompositeProgram {
   readonly components: readonly NodeComponent[];
   readonly #member: MemberComponent;
 
-  constructor(config: StoreNodeConfig, image: DiskImage) {
-    this.#member = new MemberComponent(config, image);
+  constructor(config: StoreNodeConfig) {
+    this.#member = new MemberComponent(config);
     this.components = [this.#member];
   }
 
@@ -75,6 +73,5 @@ export const membershipStore: StoreDefinition = {
   slug: "17-failures-and-rebalancing",
   language: "none",
   requires: { "17-failures-and-rebalancing": ["17.3"] },
-  createNode: (config) =>
-    createCompositeNode((_, getImage) => new MembershipProgram(config, getImage("member"))),
+  createNode: (config) => createCompositeNode(() => new MembershipProgram(config)),
 };

@@ -1,8 +1,8 @@
 import type { KvInput } from "#lib/check";
-import { type AnyNode, app, type DiskImage, type NodeId } from "#lib/sim";
+import type { HostContext } from "#lib/component";
+import { type AnyNode, app, type NodeId } from "#lib/sim";
 import type { Done, Exercise, Get, Put, RpcRequest } from "#protocol/18-from-one-node-to-many";
 import {
-  type CompositeContext,
   type CompositeProgram,
   createCompositeNode,
   NodeComponent,
@@ -21,17 +21,10 @@ export function placeStore(store: "old" | "new", members: readonly NodeId[]): re
   return store === "old" ? members.slice(0, 1) : members.slice(1);
 }
 
-function createReplica(
-  name: "old" | "new",
-  config: StoreNodeConfig,
-  ctx: CompositeContext,
-  image: DiskImage,
-): LogComponent {
+function createReplica(name: "old" | "new", config: StoreNodeConfig, ctx: HostContext): LogComponent {
   const rows = new VersionedRowStore();
   const members = placeStore(name, config.members);
-  return new ShardReplica(ctx, { name, config, members, image }, (request: RpcRequest) =>
-    rows.handle(request),
-  );
+  return new ShardReplica(ctx, { name, config, members }, (request: RpcRequest) => rows.handle(request));
 }
 
 /** The node that hosts the old store. It runs no gateway, so it can be shut down after the migration. */
@@ -39,8 +32,8 @@ class OldStoreProgram implements CompositeProgram {
   readonly components: readonly [LogComponent];
   readonly #gateways: readonly NodeId[];
 
-  constructor(config: StoreNodeConfig, ctx: CompositeContext, getImage: (part: string) => DiskImage) {
-    this.components = [createReplica("old", config, ctx, getImage("old"))];
+  constructor(config: StoreNodeConfig, ctx: HostContext) {
+    this.components = [createReplica("old", config, ctx)];
     this.#gateways = placeStore("new", config.members);
   }
 
@@ -48,7 +41,7 @@ class OldStoreProgram implements CompositeProgram {
     return { type: "NodeStatus", text: "is the old store", rank: 0, isReady: this.components[0].isLeader };
   }
 
-  onRequest(ctx: CompositeContext, message: unknown): void {
+  onRequest(ctx: HostContext, message: unknown): void {
     const { client } = message as StoreRequest;
     ctx.send(app, {
       type: "Redirect",
@@ -70,16 +63,14 @@ class GatewayProgram implements CompositeProgram {
   readonly #clients = new Map<number, string>();
   #seq: number;
 
-  constructor(config: StoreNodeConfig, ctx: CompositeContext, getImage: (part: string) => DiskImage) {
+  constructor(config: StoreNodeConfig, ctx: HostContext) {
     const { modules, self, members, electionMs } = config;
     const { Gateway } = modules["18-from-one-node-to-many"] as Exercise;
     const gatewayConfig = { old: "old", new: "new", operator: "operator", retryMs: electionMs / 2 };
-    this.#replica = createReplica("new", config, ctx, getImage("new"));
+    this.#replica = createReplica("new", config, ctx);
     this.#gateway = new NodeComponent(new Gateway(gatewayConfig) as AnyNode, {
       name: "gateway",
-      self,
       peers: [self],
-      image: getImage("gateway"),
       onOutput: (gatewayCtx, message, to) => {
         if (to === "old" || to === "new") sendToReplicas(gatewayCtx, to, placeStore(to, members), [message]);
         else if (to === gatewayConfig.operator) gatewayCtx.send(app, message);
@@ -97,14 +88,14 @@ class GatewayProgram implements CompositeProgram {
     return this.#replica.status;
   }
 
-  onRequest(ctx: CompositeContext, message: unknown): void {
+  onRequest(ctx: HostContext, message: unknown): void {
     const request = message as StoreRequest | OperatorInstruction;
     if (request.type !== "StoreRequest") return this.#gateway.receive(ctx, "operator", request);
     this.#clients.set(++this.#seq, request.client);
     this.#gateway.receive(ctx, app, toRequest(this.#seq, request.input as KvInput));
   }
 
-  #reply(ctx: CompositeContext, { seq, value }: Done): void {
+  #reply(ctx: HostContext, { seq, value }: Done): void {
     const client = this.#clients.get(seq);
     this.#clients.delete(seq);
     if (client !== undefined) ctx.send(app, { type: "Done", client, output: value } satisfies StoreResponse);
@@ -126,6 +117,6 @@ export const migrationStore: StoreDefinition = {
     const ProgramClass = placeStore("old", config.members).includes(config.self)
       ? OldStoreProgram
       : GatewayProgram;
-    return createCompositeNode((ctx, getImage) => new ProgramClass(config, ctx, getImage));
+    return createCompositeNode((ctx) => new ProgramClass(config, ctx));
   },
 };

@@ -1,8 +1,8 @@
 import type { KvInput } from "#lib/check";
-import { type AnyNode, app, type DiskImage } from "#lib/sim";
+import type { HostContext } from "#lib/component";
+import { type AnyNode, app } from "#lib/sim";
 import type { Exercise, ReplicaConfig, Reply, Request } from "#protocol/04-quorum-store";
 import {
-  type CompositeContext,
   type CompositeProgram,
   createCompositeNode,
   NodeComponent,
@@ -21,7 +21,7 @@ class QuorumProgram implements CompositeProgram {
   readonly #clients = new Map<number, string>();
   #count = 0;
 
-  constructor({ modules, self, members, isImplemented }: StoreNodeConfig, image: DiskImage) {
+  constructor({ modules, members, isImplemented }: StoreNodeConfig) {
     const { Replica } = modules["04-quorum-store"] as Exercise;
     const majority = Math.floor(members.length / 2) + 1;
     const replicaConfig: ReplicaConfig = {
@@ -40,22 +40,20 @@ class QuorumProgram implements CompositeProgram {
     };
     this.#replica = new NodeComponent(new Replica(replicaConfig) as AnyNode, {
       name: "replica",
-      self,
       peers: members,
-      image,
       onOutput: (ctx, message) => this.#onMessage(ctx, message as Reply),
     });
     this.components = [this.#replica];
   }
 
-  onRequest(ctx: CompositeContext, message: unknown): void {
+  onRequest(ctx: HostContext, message: unknown): void {
     const { client, input } = message as StoreRequest;
     const id = ++this.#count;
     this.#clients.set(id, client);
     this.#replica.receive(ctx, app, toRequest(id, input as KvInput));
   }
 
-  #onMessage(ctx: CompositeContext, { type, id, outcome, ...rest }: Reply): void {
+  #onMessage(ctx: HostContext, { type, id, outcome, ...rest }: Reply): void {
     const client = this.#clients.get(id);
     if (client === undefined) return;
     this.#clients.delete(id);
@@ -82,6 +80,5 @@ export const quorumStore: StoreDefinition = {
   slug: "04-quorum-store",
   language: "keys",
   requires: { "04-quorum-store": ["04.1", "04.2", "04.4"] },
-  createNode: (config) =>
-    createCompositeNode((_, getImage) => new QuorumProgram(config, getImage("replica"))),
+  createNode: (config) => createCompositeNode(() => new QuorumProgram(config)),
 };

@@ -1,7 +1,9 @@
-import type { AnyNode, DiskImage, NodeId } from "#lib/sim";
-import type { Exercise, RaftMessage, Report } from "#protocol/12-raft";
-import { type ViewMessage, ViewstampedLog } from "../../../compiler/substitutes/12-raft/viewstamped-log.ts";
-import { type CompositeContext, NodeComponent, type NodeStatus } from "../composite-node.ts";
+import type { HostContext } from "#lib/component";
+import type { NodeId } from "#lib/sim";
+import type { Exercise, RaftConfig, RaftMessage, Report } from "#protocol/12-raft";
+import * as substitute from "../../../compiler/substitutes/12-raft/index.ts";
+import type { ViewMessage } from "../../../compiler/substitutes/12-raft/viewstamped-log.ts";
+import { NodeComponent, type NodeStatus } from "../composite-node.ts";
 import type { StoreNodeConfig } from "./store.ts";
 
 /** The configuration of a `LogComponent`. */
@@ -10,27 +12,21 @@ export interface LogComponentOptions {
   readonly config: StoreNodeConfig;
   /** The nodes that replicate this log. */
   readonly members: readonly NodeId[];
-  readonly image: DiskImage;
-  readonly onReport: (ctx: CompositeContext, report: Report) => void;
+  readonly onReport: (ctx: HostContext, report: Report) => void;
 }
 
 /** The parts of chapter 12 that must be implemented for the learner's Raft to serve as a log. */
 export const raftParts = ["12.1", "12.2", "12.3"];
 
-/** Creates the learner's Raft node, or the built-in fallback if chapter 12 was skipped. */
-function createLogNode(
-  members: readonly NodeId[],
-  { modules, electionMs, isImplemented }: StoreNodeConfig,
-): AnyNode {
-  const submission = modules["12-raft"] as Exercise | undefined;
-  return new (submission?.Raft ?? ViewstampedLog)({
-    members,
+/** Returns the settings of every Raft server in a cluster. */
+export function getRaftSettings({ electionMs, isImplemented }: StoreNodeConfig): Omit<RaftConfig, "members"> {
+  return {
     electionMinMs: electionMs,
     electionMaxMs: 2 * electionMs,
     heartbeatMs: electionMs / 5,
     maxEntries: isImplemented("12.6") ? 100 : 1e9,
     preVote: isImplemented("12.7"),
-  });
+  };
 }
 
 /**
@@ -43,13 +39,12 @@ export class LogComponent extends NodeComponent {
   term = 0;
   readonly #self: NodeId;
 
-  constructor({ name, config, members, image, onReport }: LogComponentOptions) {
+  constructor({ name, config, members, onReport }: LogComponentOptions) {
     const { self } = config;
-    super(createLogNode(members, config), {
+    const { Raft } = (config.modules["12-raft"] as Exercise | undefined) ?? substitute;
+    super(new Raft({ ...getRaftSettings(config), members }), {
       name,
-      self,
       peers: members,
-      image,
       onOutput: (ctx, message) => {
         const report = message as Report;
         if (report.type === "BecameLeader") this.#recordLeader(self, report.term);
@@ -70,7 +65,7 @@ export class LogComponent extends NodeComponent {
     return { type: "NodeStatus", text, rank: isLeader ? term : 0, isReady };
   }
 
-  override receive(ctx: CompositeContext, from: NodeId, message: unknown): void {
+  override receive(ctx: HostContext, from: NodeId, message: unknown): void {
     const received = message as RaftMessage | ViewMessage;
     if (received.type === "AppendEntries" || received.type === "InstallSnapshot")
       this.#recordLeader(from, received.term);

@@ -1,12 +1,8 @@
 import { type KvInput, kv } from "#lib/check";
-import { app, type DiskImage, type Json } from "#lib/sim";
+import type { HostContext } from "#lib/component";
+import { app, type Json } from "#lib/sim";
 import type { Request as RaftRequest, Report } from "#protocol/12-raft";
-import {
-  type CompositeContext,
-  type CompositeProgram,
-  createCompositeNode,
-  type NodeStatus,
-} from "../composite-node.ts";
+import { type CompositeProgram, createCompositeNode, type NodeStatus } from "../composite-node.ts";
 import { LogComponent, raftParts } from "./raft-log.ts";
 import type { StoreDefinition, StoreNodeConfig, StoreRequest, StoreResponse } from "./store.ts";
 
@@ -30,12 +26,12 @@ class RaftProgram implements CompositeProgram {
   /** The clients that are waiting for an entry that this node proposed. */
   readonly #waiting = new Set<string>();
 
-  constructor(config: StoreNodeConfig, ctx: CompositeContext, image: DiskImage) {
+  constructor(config: StoreNodeConfig, ctx: HostContext) {
     const { members, isImplemented } = config;
     this.#incarnation = `${ctx.self}/${ctx.random.int(2 ** 31)}`;
     this.#canCompact = isImplemented("12.4");
-    const onReport = (logCtx: CompositeContext, report: Report) => this.#onReport(logCtx, report);
-    this.#log = new LogComponent({ name: "log", config, members, image, onReport });
+    const onReport = (logCtx: HostContext, report: Report) => this.#onReport(logCtx, report);
+    this.#log = new LogComponent({ name: "log", config, members, onReport });
     this.components = [this.#log];
   }
 
@@ -43,7 +39,7 @@ class RaftProgram implements CompositeProgram {
     return this.#log.status;
   }
 
-  onRequest(ctx: CompositeContext, message: unknown): void {
+  onRequest(ctx: HostContext, message: unknown): void {
     const { client, input } = message as StoreRequest;
     this.#waiting.add(client);
     this.#sendToLog(ctx, {
@@ -52,11 +48,11 @@ class RaftProgram implements CompositeProgram {
     });
   }
 
-  #sendToLog(ctx: CompositeContext, request: RaftRequest): void {
+  #sendToLog(ctx: HostContext, request: RaftRequest): void {
     this.#log.receive(ctx, app, request);
   }
 
-  #onReport(ctx: CompositeContext, report: Report): void {
+  #onReport(ctx: HostContext, report: Report): void {
     switch (report.type) {
       case "Refused": {
         if (report.request.type !== "Propose") return;
@@ -72,7 +68,7 @@ class RaftProgram implements CompositeProgram {
     }
   }
 
-  #apply(ctx: CompositeContext, index: number, { proposer, client, input }: Command): void {
+  #apply(ctx: HostContext, index: number, { proposer, client, input }: Command): void {
     const { state, output = null } = kv.step(this.#values.get(input.key) ?? null, input);
     if (state === null) this.#values.delete(input.key);
     else this.#values.set(input.key, state);
@@ -82,7 +78,7 @@ class RaftProgram implements CompositeProgram {
     }
   }
 
-  #reply(ctx: CompositeContext, reply: StoreResponse): void {
+  #reply(ctx: HostContext, reply: StoreResponse): void {
     if (this.#waiting.delete(reply.client)) ctx.send(app, reply);
   }
 }
@@ -93,6 +89,5 @@ export const raftStore: StoreDefinition = {
   language: "keys",
   requires: { "12-raft": raftParts },
   getFeatures: () => ({ hasCas: true }),
-  createNode: (config) =>
-    createCompositeNode((ctx, getImage) => new RaftProgram(config, ctx, getImage("log"))),
+  createNode: (config) => createCompositeNode((ctx) => new RaftProgram(config, ctx)),
 };

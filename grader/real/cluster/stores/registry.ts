@@ -1,3 +1,4 @@
+import { databaseStore } from "./database-store.ts";
 import { membershipStore } from "./membership.ts";
 import { migrationStore } from "./migration-store.ts";
 import { quorumStore } from "./quorum-store.ts";
@@ -16,6 +17,7 @@ export const stores: readonly StoreDefinition[] = [
   sqlStore,
   membershipStore,
   migrationStore,
+  databaseStore,
 ];
 
 /** Returns the store for a chapter slug, and throws if the chapter has none. */

@@ -21,7 +21,7 @@ import { OrderGenerator } from "../workload/orders.ts";
 import { bankSetupInput, toBankInput } from "./bank-statements.ts";
 import { migrationStore, placeStore } from "./migration-store.ts";
 import { SetupThenRun } from "./setup-then-run.ts";
-import type { ChapterModules, SqlOutput, StoreDefinition, StoreRequest, StoreResponse } from "./store.ts";
+import type { ChapterModules, StoreDefinition, StoreRequest, StoreResponse } from "./store.ts";
 
 /*
  * Simulator scenarios for the stores that `npm run cluster` runs, with one client per node and every kind of fault.
@@ -159,7 +159,7 @@ export function createBankScenario(store: StoreDefinition): Scenario<ChapterModu
         next: (index, random) => (index < 8 ? nextTransaction(`${self}.${index + 1}`, random) : undefined),
         toRequest: toBankInput,
         toOutput(steps, output) {
-          const rows = ((output as unknown as SqlOutput).reply as Executed).results.flatMap((result) =>
+          const rows = (output as unknown as Executed).results.flatMap((result) =>
             Array.isArray(result) ? (result as SqlRow[]) : [],
           );
           missing ??= checkTotalBalance(steps, rows);

@@ -1,10 +1,10 @@
 import type { KvInput } from "#lib/check";
+import type { HostContext } from "#lib/component";
 import type { LogMessage } from "#lib/log";
-import { type AnyNode, app, type DiskImage, type Json } from "#lib/sim";
+import { type AnyNode, app, type Json } from "#lib/sim";
 import type { Report } from "#protocol/12-raft";
 import type { Entry, Exercise, NotLeader, Operation, Reply as ServerReply } from "#protocol/13-replicated-kv";
 import {
-  type CompositeContext,
   type CompositeProgram,
   createCompositeNode,
   NodeComponent,
@@ -25,17 +25,15 @@ class SessionProgram implements CompositeProgram {
   /** The latest term whose leader the server has been notified of. */
   #term = 0;
 
-  constructor(config: StoreNodeConfig, getImage: (part: string) => DiskImage) {
-    const { modules, self, members, isImplemented } = config;
+  constructor(config: StoreNodeConfig) {
+    const { modules, members, isImplemented } = config;
     const { Server } = modules["13-replicated-kv"] as Exercise;
     this.#canCompact = isImplemented("12.4");
-    const onReport = (ctx: CompositeContext, report: Report) => this.#onReport(ctx, report);
-    this.#log = new LogComponent({ name: "log", config, members, image: getImage("log"), onReport });
+    const onReport = (ctx: HostContext, report: Report) => this.#onReport(ctx, report);
+    this.#log = new LogComponent({ name: "log", config, members, onReport });
     this.#server = new NodeComponent(new Server({ reads: "log", leaseMs: 0, driftPerMille: 0 }) as AnyNode, {
       name: "server",
-      self,
       peers: [],
-      image: getImage("server"),
       onOutput: (ctx, message, to) => {
         if (to === app) this.#toLog(ctx, message as LogMessage<Entry>);
         else forwardReply(ctx, to, message as ServerReply | NotLeader);
@@ -49,7 +47,7 @@ class SessionProgram implements CompositeProgram {
     return this.#log.status;
   }
 
-  onRequest(ctx: CompositeContext, message: unknown): void {
+  onRequest(ctx: HostContext, message: unknown): void {
     const { client, seq, input } = message as StoreRequest;
     this.#notifyLeaderChange(ctx);
     this.#server.receive(ctx, client, {
@@ -61,18 +59,18 @@ class SessionProgram implements CompositeProgram {
   }
 
   /** Notifies the server of a new leader. Chapter 13 expects this on every node, but Raft reports it only on one. */
-  #notifyLeaderChange(ctx: CompositeContext): void {
+  #notifyLeaderChange(ctx: HostContext): void {
     const { leader, term } = this.#log;
     if (leader === null || term <= this.#term) return;
     this.#term = term;
     this.#toServer(ctx, { type: "LeaderChanged", term, leader });
   }
 
-  #toServer(ctx: CompositeContext, message: LogMessage<Entry>): void {
+  #toServer(ctx: HostContext, message: LogMessage<Entry>): void {
     this.#server.receive(ctx, app, message);
   }
 
-  #toLog(ctx: CompositeContext, message: LogMessage<Entry>): void {
+  #toLog(ctx: HostContext, message: LogMessage<Entry>): void {
     if (message.type === "Propose") {
       this.#log.receive(ctx, app, { type: "Propose", command: message.entry as unknown as Json });
     }
@@ -81,7 +79,7 @@ class SessionProgram implements CompositeProgram {
     }
   }
 
-  #onReport(ctx: CompositeContext, report: Report): void {
+  #onReport(ctx: HostContext, report: Report): void {
     this.#notifyLeaderChange(ctx);
     switch (report.type) {
       case "Apply":
@@ -109,7 +107,7 @@ function toOperation(input: KvInput): Operation {
   return { op, ...rest } as Operation;
 }
 
-function forwardReply(ctx: CompositeContext, client: string, message: ServerReply | NotLeader): void {
+function forwardReply(ctx: HostContext, client: string, message: ServerReply | NotLeader): void {
   const { type } = message;
   const storeReply: StoreResponse | undefined =
     type === "Reply"
@@ -126,5 +124,5 @@ export const sessionStore: StoreDefinition = {
   language: "keys",
   requires: { "12-raft": raftParts, "13-replicated-kv": ["13.1", "13.2", "13.3"] },
   getFeatures: (isImplemented) => ({ hasCas: true, hasTtl: isImplemented("13.5") }),
-  createNode: (config) => createCompositeNode((_, getImage) => new SessionProgram(config, getImage)),
+  createNode: (config) => createCompositeNode(() => new SessionProgram(config)),
 };

@@ -1,6 +1,7 @@
+import type { HostContext } from "#lib/component";
 import { app, type Json, type NodeId } from "#lib/sim";
 import type { Report } from "#protocol/12-raft";
-import type { ComponentMessage, CompositeContext } from "../composite-node.ts";
+import type { ComponentMessage } from "../composite-node.ts";
 import { LogComponent, type LogComponentOptions } from "./raft-log.ts";
 
 /** A batch of a gateway's requests, which is sent to every replica of a group. */
@@ -24,12 +25,12 @@ export class ShardReplica<Request> extends LogComponent {
   readonly #incarnation: string;
 
   constructor(
-    ctx: CompositeContext,
+    ctx: HostContext,
     options: Omit<LogComponentOptions, "onReport">,
     apply: ApplyRequest<Request>,
   ) {
     const incarnation = `${ctx.self}/${ctx.random.int(2 ** 31)}`;
-    const onReport = (logCtx: CompositeContext, report: Report) => {
+    const onReport = (logCtx: HostContext, report: Report) => {
       if (report.type !== "Apply") return;
       const { proposer, from, batch } = report.command as unknown as Entry<Request>;
       for (const request of batch) {
@@ -47,7 +48,7 @@ export class ShardReplica<Request> extends LogComponent {
     this.#incarnation = incarnation;
   }
 
-  override receive(ctx: CompositeContext, from: NodeId, message: unknown): void {
+  override receive(ctx: HostContext, from: NodeId, message: unknown): void {
     const { type, requests } = message as ShardRequest;
     if (type !== "ShardRequest") return super.receive(ctx, from, message);
     const entry: Entry<unknown> = { proposer: this.#incarnation, from, batch: requests };
@@ -57,7 +58,7 @@ export class ShardReplica<Request> extends LogComponent {
 
 /** Sends requests to every replica of a group, so the gateway needn't track the leader. Followers ignore it. */
 export function sendToReplicas(
-  ctx: CompositeContext,
+  ctx: HostContext,
   group: string,
   replicas: readonly NodeId[],
   requests: readonly unknown[],

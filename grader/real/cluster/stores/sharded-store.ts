@@ -1,8 +1,8 @@
 import type { KvInput } from "#lib/check";
-import { type AnyNode, app, type DiskImage, type NodeId } from "#lib/sim";
+import type { HostContext } from "#lib/component";
+import { type AnyNode, app, type NodeId } from "#lib/sim";
 import type { Done, Exercise, Request, ShardId, shardOf, WrongShard } from "#protocol/05-partitioning";
 import {
-  type CompositeContext,
   type CompositeProgram,
   createCompositeNode,
   NodeComponent,
@@ -23,7 +23,7 @@ class ShardedProgram implements CompositeProgram {
   readonly #members: readonly NodeId[];
   readonly #shardOf: typeof shardOf;
 
-  constructor({ modules, self, members, electionMs }: StoreNodeConfig, image: DiskImage) {
+  constructor({ modules, self, members, electionMs }: StoreNodeConfig) {
     const submission = modules["05-partitioning"] as Exercise & { readonly shardOf: typeof shardOf };
     this.#members = members;
     this.#shardOf = submission.shardOf;
@@ -36,9 +36,7 @@ class ShardedProgram implements CompositeProgram {
     };
     this.#server = new NodeComponent(new submission.Server(serverConfig) as AnyNode, {
       name: "server",
-      self,
       peers: members,
-      image,
       onOutput: (ctx, message, client) => ctx.send(app, toReply(client, message as Done | WrongShard)),
     });
     this.components = [this.#server];
@@ -50,7 +48,7 @@ class ShardedProgram implements CompositeProgram {
     };
   }
 
-  onRequest(ctx: CompositeContext, message: unknown): void {
+  onRequest(ctx: HostContext, message: unknown): void {
     const { client, seq, input } = message as StoreRequest & {
       readonly input: Exclude<KvInput, { type: "cas" }>;
     };
@@ -80,6 +78,5 @@ export const shardedStore: StoreDefinition = {
   language: "keys",
   nodeCount: shards.length,
   requires: { "05-partitioning": ["05.5"] },
-  createNode: (config) =>
-    createCompositeNode((_, getImage) => new ShardedProgram(config, getImage("server"))),
+  createNode: (config) => createCompositeNode(() => new ShardedProgram(config)),
 };

@@ -1,52 +1,38 @@
-import { type AnyNode, app, type DiskImage, type Json, type NodeId } from "#lib/sim";
+import type { HostContext } from "#lib/component";
+import { type AnyNode, app, type NodeId } from "#lib/sim";
 import type { Exercise as Partitioning } from "#protocol/05-partitioning";
 import type {
   Command,
-  Executed,
   Exercise,
-  GatewayMessage,
   GetTimestamp,
   ReplyMessage,
-  SerializationFailure,
   Shard,
   TimestampReply,
 } from "#protocol/14-distributed-sql";
+import * as substitute from "../../../compiler/substitutes/05-partitioning/index.ts";
 import {
-  type CompositeContext,
   type CompositeProgram,
   createCompositeNode,
   NodeComponent,
   type NodeStatus,
 } from "../composite-node.ts";
-import { metadataGroup, shardRanges } from "../sql/key-layout.ts";
+import { replicaGroups, replicationFactor } from "../sql/key-layout.ts";
 import { raftParts } from "./raft-log.ts";
 import { type ApplyRequest, ShardReplica, sendToReplicas } from "./shard-replica.ts";
-import type {
-  SqlInput,
-  SqlOutput,
-  StoreDefinition,
-  StoreNodeConfig,
-  StoreRequest,
-  StoreSuccess,
-} from "./store.ts";
+import { describeLeaders, getGatewayConfig, toExecute, toStoreResponse } from "./sql-adapter.ts";
+import type { SqlOutput, StoreDefinition, StoreNodeConfig, StoreRequest } from "./store.ts";
 
-const replicationFactor = 3;
 const virtualNodes = 64;
 
 type ShardCommand = Command | GetTimestamp;
 
-/**
- * Chooses the replicas of each shard and of the oracle, using chapter 05's hash ring. If that chapter was skipped,
- * placement is round-robin: n1 to n3 for the first shard, n2 to n4 for the second, and so on.
- */
+/** Chooses the replicas of each shard and of the oracle, using chapter 05's hash ring. */
 function placeReplicas({ modules, members }: StoreNodeConfig): ReadonlyMap<string, readonly NodeId[]> {
-  const ring = (modules["05-partitioning"] as Partitioning | undefined)?.createRing(virtualNodes);
-  for (const id of members) ring?.add(id);
-  const roundRobin = (i: number) => [...members.slice(i), ...members.slice(0, i)].slice(0, replicationFactor);
-  const names = ["s1", "s2", "s3", metadataGroup];
-  return new Map(
-    names.map((name, i) => [name, ring ? ring.preferenceList(name, replicationFactor) : roundRobin(i)]),
+  const ring = ((modules["05-partitioning"] as Partitioning | undefined) ?? substitute).createRing(
+    virtualNodes,
   );
+  for (const id of members) ring.add(id);
+  return new Map(replicaGroups.map((name) => [name, ring.preferenceList(name, replicationFactor)]));
 }
 
 /**
@@ -61,42 +47,22 @@ class SqlProgram implements CompositeProgram {
   readonly #gateway: NodeComponent;
   /** The gateway's unsent requests, by group. Each batch becomes one log entry, so a scan doesn't need one per row. */
   readonly #batches = new Map<string, unknown[]>();
-  /** The pending requests that name their snapshot, with the shards that have been read for them, by request ID. */
-  readonly #readsByRequest = new Map<string, { readonly startTs: number; readonly shards: Set<string> }>();
+  readonly #placement: ReadonlyMap<string, readonly NodeId[]>;
 
-  constructor(config: StoreNodeConfig, ctx: CompositeContext, getImage: (part: string) => DiskImage) {
-    const { modules, self, electionMs } = config;
-    const { Gateway, newShard } = modules["14-distributed-sql"] as Exercise;
-    const placement = placeReplicas(config);
-    const localGroups = [...placement].filter(([, members]) => members.includes(self));
-    this.#replicas = localGroups.map(([name, members]) => {
-      return new ShardReplica(
-        ctx,
-        { name, config, members, image: getImage(name) },
-        createStateMachine(newShard()),
+  constructor(config: StoreNodeConfig, ctx: HostContext) {
+    const { Gateway, newShard } = config.modules["14-distributed-sql"] as Exercise;
+    this.#placement = placeReplicas(config);
+    this.#replicas = [...this.#placement]
+      .filter(([, members]) => members.includes(config.self))
+      .map(
+        ([name, members]) => new ShardReplica(ctx, { name, config, members }, createStateMachine(newShard())),
       );
-    });
-    const gatewayConfig = {
-      shards: shardRanges,
-      oracle: metadataGroup,
-      retryMs: electionMs / 2,
-      lockTtlMs: 3 * electionMs,
-    };
-    this.#gateway = new NodeComponent(new Gateway(gatewayConfig) as AnyNode, {
+    this.#gateway = new NodeComponent(new Gateway(getGatewayConfig(config)) as AnyNode, {
       name: "gateway",
-      self,
       peers: [],
-      image: getImage("gateway"),
       onOutput: (gatewayCtx, message, to) => {
-        if (to === app)
-          return gatewayCtx.send(app, this.#toReply(message as Executed | SerializationFailure));
-        this.#recordRead(message as ShardCommand, to);
-        (this.#batches.get(to) ?? this.#batches.set(to, []).get(to)!).push(message);
-      },
-      onFlush: (gatewayCtx) => {
-        for (const [group, batch] of this.#batches)
-          sendToReplicas(gatewayCtx, group, placement.get(group) ?? [], batch);
-        this.#batches.clear();
+        if (to === app) gatewayCtx.send(app, toStoreResponse(message as SqlOutput));
+        else (this.#batches.get(to) ?? this.#batches.set(to, []).get(to)!).push(message);
       },
     });
     this.components = [...this.#replicas, this.#gateway];
@@ -105,37 +71,17 @@ class SqlProgram implements CompositeProgram {
   get status(): NodeStatus {
     const led = this.#replicas.filter(({ isLeader }) => isLeader).map(({ name }) => name);
     const isReady = this.#replicas.every(({ leader }) => leader !== null);
-    const text = led.length > 0 ? `leads ${led.join(", ")}` : isReady ? "serves" : "knows no leader";
-    return { type: "NodeStatus", text, rank: led.length, isReady };
+    return describeLeaders(led, isReady);
   }
 
-  onRequest(ctx: CompositeContext, message: unknown): void {
-    const { client, seq, input } = message as StoreRequest;
-    const execute: GatewayMessage = {
-      ...(input as SqlInput),
-      type: "Execute",
-      requestId: `${client}/${seq}`,
-    };
-    const startTs = execute.interactive?.startTs;
-    if (startTs !== undefined) this.#readsByRequest.set(execute.requestId, { startTs, shards: new Set() });
-    this.#gateway.receive(ctx, app, execute);
+  onRequest(ctx: HostContext, message: unknown): void {
+    this.#gateway.receive(ctx, app, toExecute(message as StoreRequest));
   }
 
-  #recordRead(command: ShardCommand, group: string): void {
-    if (command.type !== "Get" || group === metadataGroup) return;
-    for (const { startTs, shards } of this.#readsByRequest.values())
-      if (startTs === command.startTs) shards.add(group);
-  }
-
-  #toReply(reply: Executed | SerializationFailure): StoreSuccess {
-    const { requestId } = reply;
-    const output: SqlOutput = { reply, shardsRead: [...(this.#readsByRequest.get(requestId)?.shards ?? [])] };
-    this.#readsByRequest.delete(requestId);
-    return {
-      type: "Done",
-      client: requestId.slice(0, requestId.lastIndexOf("/")),
-      output: output as unknown as Json,
-    };
+  flush(ctx: HostContext): void {
+    for (const [group, batch] of this.#batches)
+      sendToReplicas(ctx, group, this.#placement.get(group) ?? [], batch);
+    this.#batches.clear();
   }
 }
 
@@ -157,5 +103,5 @@ export const sqlStore: StoreDefinition = {
     "12-raft": raftParts,
     "14-distributed-sql": ["14.1", "14.2", "14.3", "14.4", "14.5", "14.6", "14.7"],
   },
-  createNode: (config) => createCompositeNode((ctx, getImage) => new SqlProgram(config, ctx, getImage)),
+  createNode: (config) => createCompositeNode((ctx) => new SqlProgram(config, ctx)),
 };

@@ -15,11 +15,7 @@ export interface StoreRequest {
 export type SqlInput = Pick<Execute, "sql" | "interactive">;
 
 /** The output of a request to the SQL store. */
-export interface SqlOutput {
-  readonly reply: Executed | SerializationFailure;
-  /** The shards that the gateway read from, if the request named its snapshot. */
-  readonly shardsRead: readonly string[];
-}
+export type SqlOutput = Executed | SerializationFailure;
 
 /**
  * The reply to a successful request. `output` follows the `kv` model in #lib/check, or is a `SqlOutput`.
@@ -78,7 +74,7 @@ export interface StoreDefinition {
   readonly language: "keys" | "SQL" | "none";
   /** The default number of nodes, if it isn't five. */
   readonly nodeCount?: number;
-  /** The parts that must be implemented, by chapter. Every chapter but the store's own needs a built-in fallback. */
+  /** The parts that must be implemented, by chapter. Every chapter but the store's own needs a built-in substitute. */
   readonly requires: { readonly [slug: string]: readonly string[] };
   /** Returns the operations that the store has beyond get, put and delete. By default, it has none. */
   getFeatures?(isImplemented: (part: string) => boolean): StoreFeatures;

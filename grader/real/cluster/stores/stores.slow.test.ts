@@ -41,16 +41,18 @@ test.each(stores.filter((store) => store.language === "keys" && store !== migrat
   },
 );
 
-test("the SQL store preserves the bank's total under all faults", async () => {
-  const store = getStore("14-distributed-sql");
-  const modules = await loadModules(store);
-  const bankRuns = inject("tier") === "full" ? 200 : 4;
-  for (let seed = 1; seed <= bankRuns; seed++) {
-    const { failure, completed } = run(createBankScenario(store), modules, { seed });
-    expect(failure, `seed ${seed}`).toBeUndefined();
-    expect(completed).toBeGreaterThan(20);
-  }
-});
+test.each(stores.filter(({ language }) => language === "SQL"))(
+  "the $slug store preserves the bank's total under all faults",
+  async (store) => {
+    const modules = await loadModules(store);
+    const bankRuns = inject("tier") === "full" ? 200 : 4;
+    for (let seed = 1; seed <= bankRuns; seed++) {
+      const { failure, completed } = run(createBankScenario(store), modules, { seed });
+      expect(failure, `seed ${seed}`).toBeUndefined();
+      expect(completed).toBeGreaterThan(20);
+    }
+  },
+);
 
 test("the migration store is linearizable under all faults", async () => {
   const modules = await loadModules(migrationStore);
@@ -67,7 +69,7 @@ test("the migration store is linearizable under all faults", async () => {
 });
 
 test.each(stores.filter(({ requires }) => Object.keys(requires).length > 1))(
-  "the $slug store is correct with built-in fallbacks for its prerequisites",
+  "the $slug store is correct with built-in substitutes for its prerequisites",
   async (store) => {
     const modules = { [store.slug]: await loadInProcess(resolveWorkAttribute(store.slug)) };
     const results = [1, 2, 3].map((seed) => run(createScenario(store), modules, { seed }));

@@ -1,0 +1,78 @@
+import type { HostContext } from "#lib/component";
+import { app, type Node, type NodeId } from "#lib/sim";
+import type { DatabaseReply, Elected, Exercise, GroupId, MoveReplica } from "#protocol/19-your-database";
+import { type CompositeProgram, createCompositeNode, NodeComponent } from "../composite-node.ts";
+import { replicaGroups, replicationFactor } from "../sql/key-layout.ts";
+import { getRaftSettings } from "./raft-log.ts";
+import { describeLeaders, getGatewayConfig, toExecute, toStoreResponse } from "./sql-adapter.ts";
+import type { StoreDefinition, StoreNodeConfig, StoreRequest } from "./store.ts";
+
+const snapshotEntries = 1_000;
+
+/** The latest known election of each group. */
+type Elections = Map<GroupId, { readonly term: number; readonly isWon: boolean }>;
+
+/**
+ * Creates a node that keeps telling its peers of the elections that this one has won. The database's messages are
+ * opaque, so the status couldn't otherwise show that a leader has been replaced. The database sees none of this.
+ */
+function createAnnouncer(
+  elections: Elections,
+  peers: readonly NodeId[],
+  intervalMs: number,
+): Node<Elected, Elected> {
+  return {
+    onMessage(ctx, from, elected) {
+      if (elected.term <= (elections.get(elected.group)?.term ?? 0)) return;
+      elections.set(elected.group, { term: elected.term, isWon: from === app });
+      if (from === app) ctx.setTimer(elected, 0);
+    },
+    onTimer(ctx, elected) {
+      if (elected.term !== elections.get(elected.group)?.term) return;
+      for (const peer of peers) if (peer !== ctx.self) ctx.send(peer, elected);
+      ctx.setTimer(elected, intervalMs);
+    },
+  };
+}
+
+function createProgram(config: StoreNodeConfig): CompositeProgram {
+  const { Database, placeGroups } = config.modules["19-your-database"] as Exercise;
+  const nodes = config.members;
+  const groups = placeGroups(replicaGroups, nodes, Math.min(replicationFactor, nodes.length));
+  const elections: Elections = new Map();
+  const announcer = new NodeComponent(createAnnouncer(elections, nodes, config.electionMs), {
+    name: "announcer",
+    peers: nodes,
+    onOutput: () => {},
+  });
+  const onOutput = (ctx: HostContext, message: unknown, to: NodeId) => {
+    const reply = message as DatabaseReply | Elected;
+    // The runtime reports a message to an unknown node as the mistake that it is.
+    if (to !== app || reply.type === "ReplicaMoved") ctx.send(to, reply);
+    else if (reply.type === "Elected") announcer.receive(ctx, app, reply);
+    else if (reply.type === "Executed" || reply.type === "SerializationFailure")
+      ctx.send(app, toStoreResponse(reply));
+  };
+  const raft = getRaftSettings(config);
+  const node = new Database({ ...getGatewayConfig(config), nodes, groups, raft, snapshotEntries });
+  const database = new NodeComponent(node, { name: "database", peers: nodes, onOutput });
+  return {
+    components: [announcer, database],
+    get status() {
+      const led = replicaGroups.filter((group) => elections.get(group)?.isWon);
+      return { ...describeLeaders(led, elections.size === replicaGroups.length), placement: groups };
+    },
+    onRequest(ctx, message) {
+      const request = message as StoreRequest | MoveReplica;
+      database.receive(ctx, app, request.type === "StoreRequest" ? toExecute(request) : request);
+    },
+  };
+}
+
+/** Chapter 19's database. The learner's code imports the earlier chapters and connects them itself. */
+export const databaseStore: StoreDefinition = {
+  slug: "19-your-database",
+  language: "SQL",
+  requires: { "19-your-database": ["19.1", "19.2", "19.3", "19.4"] },
+  createNode: (config) => createCompositeNode(() => createProgram(config)),
+};
