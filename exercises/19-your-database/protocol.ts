@@ -24,7 +24,7 @@ import type {
   TimestampReply,
 } from "#protocol/14-distributed-sql";
 
-/** The name of a Raft group, such as "s1". It has only letters and digits. */
+/** The name of a Raft group: "tso", "time", or "s" followed by a number. */
 export type GroupId = string;
 
 /** The nodes that have a replica of each group. */
@@ -48,7 +48,10 @@ export interface DatabaseConfig extends GatewayConfig {
   readonly snapshotEntries: number;
 }
 
-/** Client → node: apply a command to the shard that owns its key (19.1). */
+/**
+ * Client → node: apply a command to the shard that owns its key (19.1). As in
+ * chapter 14, a client commits only keys that it has locked.
+ */
 export interface Call {
   readonly type: "Call";
   readonly requestId: string;

@@ -18,6 +18,7 @@ test("calls are linearizable when the leader crashes or is cut off", () => {
 
 test("a shard's whole state survives a restart of every node", () => {
   runSeeds(scenarios.shardRestart, work, 3);
+  runSeeds(scenarios.lookalikes, work, 1);
 });
 
 test("a replica that fell far behind can lead", () => {

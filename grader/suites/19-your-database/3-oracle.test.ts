@@ -15,10 +15,12 @@ test("every node serves timestamps while the oracle's group has a majority", () 
 test("timestamps keep increasing when the leader changes", () => {
   runSeeds(scenarios.deposedOracle, work, 2);
   runSeeds(scenarios.oracleFailover, work, 3);
+  runSeeds(scenarios.busyOracle, work, 1);
 });
 
 test("timestamps keep increasing when every node restarts", () => {
   runSeeds(scenarios.oracleRestart, work, 3);
+  runSeeds(scenarios.sharedOracle, work, 1);
 });
 
 test("delayed messages cause no stale timestamps", () => {

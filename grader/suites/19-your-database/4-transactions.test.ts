@@ -4,6 +4,12 @@ import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
+// # Statements
+
+test("every kind of statement works, alongside calls and timestamps", () => {
+  runSeeds(scenarios.statements, work, 1);
+});
+
 // # The bank
 
 test("transfers between groups conserve money", () => {

@@ -19,10 +19,12 @@ test("transactions are strictly serializable", () => {
 test("a transaction runs once if its node crashes", () => {
   runSeeds(scenarios.retriedTransfer, work, 1);
   runSeeds(scenarios.sessionCrashes, work, 1);
+  runSeeds(scenarios.sessionOutage, work, 1);
 });
 
 test("concurrent and late duplicates have no effect", () => {
   runSeeds(scenarios.duplicates, work, 3);
+  runSeeds(scenarios.sessionStatements, work, 1);
 });
 
 test("replies from before a restart don't affect a new transaction", () => {

@@ -13,6 +13,7 @@ test("replacing a dead node restores a group's fault tolerance", () => {
 test("every replica can move under load, despite crashes", () => {
   runSeeds(scenarios.allNodes, work, 3);
   runSeeds(scenarios.bankMoves, work, 1);
+  runSeeds(scenarios.swap, work, 1);
 });
 
 test("moves finish under random faults", async () => {
@@ -25,6 +26,16 @@ test("a removed replica causes no elections", () => {
   runSeeds(scenarios.oldReplicas, work, 2);
 });
 
+test("a member that slept through a move works with the new one", () => {
+  runSeeds(scenarios.sleeper, work, 3);
+});
+
 test("a duplicate of an old move changes nothing", () => {
   runSeeds(scenarios.oldMove, work, 2);
+});
+
+// # Costs and conventions
+
+test("routing stays cheap and disks stay bounded after a move", () => {
+  runSeeds(scenarios.movedCosts, work, 1);
 });

@@ -10,10 +10,12 @@ import { runSeeds } from "./unit/run-seeds.ts";
 
 test("calls and timestamps stay fresh when the leader changes", () => {
   runSeeds(scenarios.fastFailover, work, 4);
+  runSeeds(scenarios.fastOracle, work, 1);
 });
 
 test("calls and timestamps stay fresh despite delays and restarts", () => {
   runSeeds(scenarios.fastDelays, work, 3);
+  runSeeds(scenarios.fastGroups, work, 1);
 });
 
 test("transactions are strictly serializable, and run once", () => {
@@ -23,6 +25,7 @@ test("transactions are strictly serializable, and run once", () => {
 
 test("replicas can still move", () => {
   runSeeds(scenarios.fastMoves, work, 1);
+  runSeeds(scenarios.fastAllNodes, work, 1);
 });
 
 test("the guarantees hold under random faults", async () => {
@@ -39,4 +42,10 @@ test("latency and messages are within budget", () => {
   const average = (cost: keyof BenchmarkResult) =>
     results.reduce((sum, result) => sum + result[cost], 0) / results.length;
   checkTradeoff(transactionTradeoff, { x: average("latencyMs"), y: average("messages") });
+});
+
+// # Costs and conventions
+
+test("the earlier parts' limits on messages, syncs and space still hold", () => {
+  runSeeds(scenarios.fastCosts, work, 1);
 });

@@ -3,7 +3,7 @@ import {
   checkOracleStorage,
   checkRoutingCost,
   checkShardStorage,
-  requestBurst,
+  requestManyTimestamps,
   runBenchmark,
 } from "./cluster/cost-plans.ts";
 import { defineScenario as define } from "./cluster/define-scenario.ts";
@@ -24,13 +24,23 @@ import {
   splitLeader,
   visitEveryNode,
 } from "./cluster/faults.ts";
-import { benchmarkLayout, oneGroup, threeGroups, threeNodes, withSpares } from "./cluster/layouts.ts";
+import { executeEveryStatement, rollBackLookalikes, transactEveryStatement } from "./cluster/input-plans.ts";
+import {
+  benchmarkLayout,
+  oneGroup,
+  threeGroups,
+  threeNodes,
+  unevenGroups,
+  withSpares,
+} from "./cluster/layouts.ts";
 import {
   leaveOldReplicasRunning,
   moveTwice,
   repeatOldMove,
   replaceAllNodes,
   replaceDeadNode,
+  sleepThroughMove,
+  swapReplicas,
 } from "./cluster/move-plans.ts";
 import { createOracleWorkload as oracle } from "./cluster/oracle-workload.ts";
 import { createSessionWorkload as payments } from "./cluster/session-workload.ts";
@@ -40,6 +50,7 @@ import {
   loseAcknowledgment,
   loseOneGroup,
   loseShards,
+  loseTwoOfFive,
   readFromDeposedLeader,
   streamRequests,
 } from "./cluster/stories.ts";
@@ -49,8 +60,8 @@ const run =
   (count: number, thinkMs = 20): Plan =>
   (load) =>
     load.run(count, { thinkMs });
-const burst: Plan = (load) => requestBurst(load, 300);
 
+const oneKey = (driver: Driver) => calls(driver, ["A"]);
 const snapshotLists = (driver: Driver) => lists(driver, "snapshot");
 const retriedBank = (driver: Driver) => bank(driver, "Transact");
 const onePayer = (driver: Driver) => payments(driver, { clients: ["ann"] });
@@ -62,6 +73,7 @@ const callsAndTimestamps = [
 ];
 
 const random = { faultsMs: 2_000 };
+const variedIds = { variesIds: true };
 const fast = { isFast: true };
 
 export const scenarios = {
@@ -70,8 +82,9 @@ export const scenarios = {
   shardFailover: define("shard-failover", threeNodes, [calls], [run(1), crashLeader, deposeLeader]),
   shardRestart: define("shard-restart", threeNodes, [calls], [run(3), restartAll, run(1), restartAll]),
   shardLaggard: define("shard-laggard", threeNodes, [calls], [run(3), promoteLaggard]),
-  shardStorage: define("shard-storage", threeNodes, [], [checkShardStorage]),
+  shardStorage: define("shard-storage", threeNodes, [oneKey], [run(6), restartAll, checkShardStorage]),
   shardFaults: define("shard-faults", threeNodes, [calls], [run(5, 400)], random),
+  lookalikes: define("lookalikes", threeNodes, [oneKey], [rollBackLookalikes], variedIds),
   // 19.2
   routing: define("routing", threeGroups, [calls], [visitEveryNode], { usesRing: true }),
   routingFailover: define(
@@ -89,7 +102,19 @@ export const scenarios = {
   lostGroup: define("lost-group", threeGroups, [], [loseOneGroup]),
   lateReplies: define("late-replies", threeGroups, [calls], [run(1), redeliverAfterRestart]),
   routingFaults: define("routing-faults", threeGroups, [calls], [run(5, 400)], random),
-  routingCost: define("routing-cost", threeGroups, [], [checkRoutingCost]),
+  routingCost: define(
+    "routing-cost",
+    threeGroups,
+    [calls],
+    [checkRoutingCost, crashLeader, crashLeader, checkRoutingCost],
+  ),
+  unevenGroups: define(
+    "uneven-groups",
+    unevenGroups,
+    [calls],
+    [visitEveryNode, restartAll, loseTwoOfFive],
+    variedIds,
+  ),
   // 19.3
   oracle: define("oracle", threeGroups, [oracle], [visitEveryNode, streamRequests, loseShards]),
   deposedOracle: define("deposed-oracle", oneGroup, [oracle], [deposeOracle]),
@@ -99,12 +124,7 @@ export const scenarios = {
     [oracle],
     [run(1), deposeLeader, splitLeader, promoteLaggard],
   ),
-  oracleRestart: define(
-    "oracle-restart",
-    oneGroup,
-    [oracle],
-    [run(4), burst, restartAll, run(2), restartAll],
-  ),
+  oracleRestart: define("oracle-restart", oneGroup, [oracle], [run(4), restartAll, run(2), restartAll]),
   oracleDelays: define(
     "oracle-delays",
     oneGroup,
@@ -114,6 +134,8 @@ export const scenarios = {
   oracleFaults: define("oracle-faults", oneGroup, [oracle], [run(6, 300)], random),
   oracleBatching: define("oracle-batching", oneGroup, [oracle], [checkBatching]),
   oracleStorage: define("oracle-storage", oneGroup, [oracle], [checkOracleStorage]),
+  busyOracle: define("busy-oracle", oneGroup, [oracle], [requestManyTimestamps, crashLeader], variedIds),
+  sharedOracle: define("shared-oracle", unevenGroups, [calls, oracle], [run(3), restartAll]),
   // 19.4
   bank: define("bank", threeGroups, [bank, oracle], [run(3)], { usesRing: true }),
   bankFailover: define("bank-failover", threeGroups, [bank], [crashLeader, splitLeader, restartAll]),
@@ -124,6 +146,13 @@ export const scenarios = {
   snapshotLists: define("snapshot-lists", threeGroups, [snapshotLists], [run(3), crashLeader]),
   bankFaults: define("bank-faults", threeGroups, [bank], [run(3, 200)], { ...random, usesRing: true }),
   listFaults: define("list-faults", threeGroups, [lists], [run(3, 200)], random),
+  statements: define(
+    "statements",
+    unevenGroups,
+    [lists, oracle, (driver) => calls(driver, ["Z"])],
+    [run(2), executeEveryStatement],
+    variedIds,
+  ),
   // 19.5
   sessions: define("sessions", threeGroups, [patientPayers], [run(11)]),
   sessionIsolation: define("session-isolation", threeGroups, [retriedBank], [run(3)]),
@@ -132,6 +161,8 @@ export const scenarios = {
   duplicates: define("duplicates", threeGroups, [duplicates], [run(4)]),
   sessionRestart: define("session-restart", threeGroups, [onePayer], [run(1), redeliverAfterRestart]),
   sessionFaults: define("session-faults", threeGroups, [duplicates], [run(2, 200)], random),
+  sessionStatements: define("session-statements", threeGroups, [], [transactEveryStatement], variedIds),
+  sessionOutage: define("session-outage", threeGroups, [payments], [loseMajorities, deposeLeader]),
   // 19.6
   deadNode: define("dead-node", withSpares, callsAndTimestamps, [run(6), replaceDeadNode]),
   allNodes: define("all-nodes", withSpares, callsAndTimestamps, [run(2), replaceAllNodes]),
@@ -139,6 +170,14 @@ export const scenarios = {
   oldReplicas: define("old-replicas", withSpares, callsAndTimestamps, [run(1), leaveOldReplicasRunning]),
   oldMove: define("old-move", withSpares, callsAndTimestamps, [run(1), repeatOldMove]),
   moveFaults: define("move-faults", withSpares, callsAndTimestamps, [moveTwice], random),
+  sleeper: define("sleeper", withSpares, callsAndTimestamps, [run(1), sleepThroughMove]),
+  swap: define("swap", threeGroups, [calls], [run(1), swapReplicas]),
+  movedCosts: define(
+    "moved-costs",
+    withSpares,
+    [oneKey],
+    [replaceAllNodes, checkRoutingCost, checkShardStorage],
+  ),
   // 19.7
   fastFailover: define(
     "fast-failover",
@@ -161,5 +200,24 @@ export const scenarios = {
     faultsMs: 2_500,
     ...fast,
   }),
+  fastOracle: define(
+    "fast-oracle",
+    oneGroup,
+    [oracle],
+    [streamRequests, requestManyTimestamps, crashLeader, slowDownGateway],
+    fast,
+  ),
+  fastGroups: define("fast-groups", unevenGroups, [calls, oracle], [run(2), restartAll, loseTwoOfFive], {
+    ...variedIds,
+    ...fast,
+  }),
+  fastAllNodes: define("fast-all-nodes", withSpares, callsAndTimestamps, [run(1), replaceAllNodes], fast),
+  fastCosts: define(
+    "fast-costs",
+    oneGroup,
+    [oracle],
+    [checkBatching, checkRoutingCost, checkShardStorage],
+    fast,
+  ),
   benchmark: define("benchmark", benchmarkLayout, [], [runBenchmark], fast),
 };

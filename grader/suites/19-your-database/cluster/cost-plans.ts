@@ -78,9 +78,12 @@ export function checkOracleStorage(load: Load): Task {
 export function* checkRoutingCost(load: Load): Task {
   const { driver } = load;
   const node = driver.config.nodes.at(-1)!;
-  const clients = ["A", "B", "D"].map((id) => new KeyClient(driver, `accounts/${id}`));
+  const clients = ["A2", "B2", "D2"].map((id) => new KeyClient(driver, `accounts/${id}`));
   function* read(count: number): Task {
-    for (let i = 0; i < count; i++) yield* clients[i % clients.length]!.read(load.connect("reader", node));
+    for (let i = 0; i < count; i++) {
+      yield* clients[i % clients.length]!.read(load.connect("reader", node));
+      yield* driver.sleep(30);
+    }
   }
   yield* read(9);
   const count = yield* countEffects(
@@ -95,21 +98,27 @@ export function* checkRoutingCost(load: Load): Task {
     );
 }
 
-/** Sends `count` timestamp requests to one node at the same instant. */
-export function requestBurst(load: Load, count: number): Task {
-  return load.driver.spawn(
-    ...Array.from({ length: count }, () => load.audit(load.driver.config.nodes.at(-1))),
-  );
+/** Sends 100 timestamp requests to one node at the same instant. The load must be the oracle's alone. */
+function requestBurst(load: Load, node: NodeId): Task {
+  return load.driver.spawn(...Array.from({ length: 100 }, () => load.audit(node)));
+}
+
+/** Uses up more timestamps than a leader is likely to have reserved. */
+export function* requestManyTimestamps(load: Load): Task {
+  for (let i = 0; i < 11; i++) yield* requestBurst(load, load.driver.config.nodes.at(-1)!);
 }
 
 export function* checkBatching(load: Load): Task {
-  yield* requestBurst(load, 1);
-  const count = yield* countEffects(load.driver, requestBurst(load, 100), ({ effect }) => effect === "sync");
-  if (count > 60)
-    yield* load.driver.fail(
-      anomalies.excessSyncs,
-      `100 timestamp requests reached one node at once. Expected at most 60 syncs, got ${count}.`,
-    );
+  const { driver } = load;
+  for (const node of driver.config.nodes) {
+    yield* load.audit(node);
+    const count = yield* countEffects(driver, requestBurst(load, node), ({ effect }) => effect === "sync");
+    if (count > 60)
+      yield* driver.fail(
+        anomalies.excessSyncs.of(node),
+        `100 timestamp requests reached ${node} at once. Expected at most 60 syncs, got ${count}.`,
+      );
+  }
 }
 
 /** The result of 19.7's benchmark, which is the output of the only operation in its history. */

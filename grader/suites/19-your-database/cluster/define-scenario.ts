@@ -16,6 +16,8 @@ interface ScenarioOptions {
   readonly isFast?: boolean;
   /** Lets `placeGroups` choose the replicas. */
   readonly usesRing?: boolean;
+  /** Gives requests IDs in many formats, instead of r1, r2 and so on. */
+  readonly variesIds?: boolean;
 }
 
 /** Defines a scenario that sets up its workloads, follows its plans in order, and ends with an audit. */
@@ -24,7 +26,7 @@ export function defineScenario(
   config: DatabaseConfig,
   workloads: readonly ((driver: Driver) => Workload)[],
   plans: readonly Plan[],
-  { faultsMs = 0, isFast, usesRing }: ScenarioOptions = {},
+  { faultsMs = 0, isFast, usesRing, variesIds }: ScenarioOptions = {},
 ): Scenario<Exercise> {
   const createNode = (exercise: Exercise) => {
     const groups = usesRing
@@ -43,6 +45,7 @@ export function defineScenario(
     build(context) {
       const driver = new Driver(context, config);
       if (faultsMs > 0) driver.stableFromMs = faultsMs + maxDelayMs;
+      if (variesIds) driver.idPrefixes = ["", "ann/", "n1:", "a.b.", "x$", "r-", "a b|"];
       const load = new Load(
         driver,
         workloads.map((create) => create(driver)),

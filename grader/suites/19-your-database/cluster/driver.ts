@@ -54,6 +54,8 @@ export class Driver extends TaskScheduler {
   readonly faultyNodes = new Map<NodeId, string>();
   /** The time from which deadlines count. It is in the future while the faults allow no guarantee. */
   stableFromMs = 0;
+  /** Request IDs start with each of these in turn. */
+  idPrefixes: readonly string[] = ["r"];
   sim!: Simulation;
   readonly #pending = new Map<string, PendingRequest>();
   readonly #outboxes = new Map<NodeId, DatabaseRequest[]>();
@@ -123,7 +125,7 @@ export class Driver extends TaskScheduler {
   }
 
   createRequestId(): string {
-    return `r${++this.#requestCount}`;
+    return `${this.idPrefixes[this.#requestCount % this.idPrefixes.length]}${++this.#requestCount}`;
   }
 
   /** Sends a request once, without waiting for a reply. */

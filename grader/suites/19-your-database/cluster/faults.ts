@@ -55,15 +55,14 @@ export function isolate(driver: Driver, node: NodeId, peers = driver.config.node
   };
 }
 
+/** Returns the winner of a group's latest election, after waiting for another if that node is down. */
 export function* findLeader(driver: Driver, group: GroupId): Task<NodeId> {
-  if (!driver.leaders.has(group)) yield* driver.waitFor(() => driver.leaders.has(group), 3_000);
-  return (
-    driver.leaders.get(group)?.node ??
-    (yield* driver.fail(
-      anomalies.noLeader.of(group),
-      `no node has sent its application Elected for ${group} in ${driver.sim.now} ms.`,
-    ))
-  );
+  const getLeader = () => driver.leaders.get(group)?.node ?? "";
+  const isKnown = () => getLeader() !== "" && driver.sim.isUp(getLeader());
+  if (!isKnown()) yield* driver.waitFor(isKnown, 3_000);
+  if (isKnown()) return getLeader();
+  const text = `${group} has needed a leader for 3 seconds, but no node has sent its application Elected with a new term.`;
+  return yield* driver.fail(anomalies.noLeader.of(group), text);
 }
 
 function pickGroup({ random, config }: Driver): GroupId {
@@ -98,9 +97,11 @@ export function* crashLeader(load: Load): Task {
   const { driver } = load;
   const running = load.run(2);
   yield* waitForTraffic(driver);
-  const restart = crash(driver, yield* findLeader(driver, pickGroup(driver)));
+  const group = pickGroup(driver);
+  const restart = crash(driver, yield* findLeader(driver, group));
   yield* running;
   yield* load.audit();
+  yield* findLeader(driver, group);
   restart();
 }
 

@@ -59,3 +59,17 @@ export const benchmarkLayout: DatabaseConfig = {
   groups: { ...threeGroups.groups, tso: ["n1", "n3", "n4"] },
   snapshotEntries: 100,
 };
+
+/** Groups of five, three and one, with names that are prefixes of each other, and other settings than usual. */
+export const unevenGroups: DatabaseConfig = {
+  ...settings,
+  nodes: ["n1", "n10", "n11", "n2", "n3", "n4"],
+  groups: { s10: ["n3", "n2", "n11", "n10", "n1"], s1: ["n10", "n11", "n1"], s100: ["n1"] },
+  shards: [
+    ["", "s10"],
+    ["accounts/B", "s1"],
+    ["accounts/D", "s100"],
+  ],
+  oracle: "s1",
+  snapshotEntries: 3,
+};

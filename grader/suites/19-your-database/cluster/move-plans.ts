@@ -1,8 +1,8 @@
-/* The scripts of 19.6, for the layout `withSpares`. Both of its groups always move together. */
+/* The scripts of 19.6, most of which move both groups of the layout `withSpares` together. */
 import type { NodeId } from "#lib/sim";
 import type { MoveReplica } from "#protocol/19-your-database";
 import { anomalies } from "../rules.ts";
-import { crash, destroy, findLeader, isolate, restartAll } from "./faults.ts";
+import { crash, destroy, findLeader, isolate, restartAll, restartInTurn, visitEveryNode } from "./faults.ts";
 import type { Load } from "./load.ts";
 import type { Task } from "./tasks.ts";
 
@@ -80,10 +80,9 @@ export function* leaveOldReplicasRunning(load: Load): Task {
 
 function* checkStableLeaders(load: Load, removed: string): Task {
   const { driver } = load;
-  yield* load.run(1);
-  yield* driver.sleep(500);
+  yield* driver.sleep(1_000);
   const terms = new Set<number>();
-  yield* driver.waitFor(() => terms.add(driver.leaders.get("s1")!.term).size > 3, 2_000);
+  yield* driver.waitFor(() => terms.add(driver.leaders.get("s1")?.term ?? 0).size > 3, 2_000);
   if (terms.size <= 3) return;
   yield* driver.fail(
     anomalies.disruptedGroup.of("Elected"),
@@ -116,4 +115,28 @@ export function* moveTwice(load: Load): Task {
   yield* requestMoves(load, createMoves(load, "n2", "n5"));
   for (const node of ["n1", "n2"]) destroy(load.driver, node);
   yield* running;
+}
+
+/** Leaves a group with only its new member, and one that slept through the move and has never heard of it. */
+export function* sleepThroughMove(load: Load): Task {
+  const { driver } = load;
+  const wake = driver.random.pick([crash, isolate])(driver, "n3");
+  yield* requestMoves(load, createMoves(load, "n1", "n4"));
+  destroy(driver, "n1");
+  yield* load.run(driver.random.pick([1, 7]));
+  const restart = crash(driver, "n2");
+  wake();
+  yield* load.run(1, { node: "n3" });
+  restart();
+  yield* requestMoves(load, createMoves(load, "n4", "n5"), "n3");
+  // With no requests to commit, only the new leaders can bring the removal of n4 back to light.
+  crash(driver, ...driver.config.nodes)();
+  yield* checkStableLeaders(load, "n4");
+}
+
+/** Swaps replicas between two of `threeGroups`, whose nodes must go on serving their other groups and their clients. */
+export function* swapReplicas(load: Load): Task {
+  yield* requestMoves(load, [createMoves(load, "n3", "n5")[0]!, createMoves(load, "n5", "n1")[1]!], "n3");
+  yield* visitEveryNode(load);
+  yield* restartInTurn(load);
 }

@@ -37,7 +37,7 @@ export function* loseAcknowledgment(load: Load): Task {
 export function* loseOneGroup({ driver }: Load): Task {
   const cases = [
     { down: ["n1", "n2"], stuck: "A", served: ["B", "Czz", "D"] },
-    { down: ["n3", "n4"], stuck: "C", served: ["Azz", "E", "b"] },
+    { down: ["n3", "n4"], stuck: "C", served: ["Azz", "E", "b", "c"] },
     { down: ["n2", "n3"], stuck: "C", served: ["Dzz"] },
   ];
   for (const { down, stuck, served } of cases) {
@@ -86,4 +86,11 @@ export function* readFromDeposedLeader(load: Load): Task {
   yield* load.run(3, { node: "n2" });
   yield* load.audit("n6");
   heal();
+}
+
+/** Takes down two of the five replicas of s10 in `unevenGroups`. */
+export function* loseTwoOfFive(load: Load): Task {
+  const restart = crash(load.driver, "n3", "n11");
+  yield* load.run(1, { node: "n4" });
+  restart();
 }

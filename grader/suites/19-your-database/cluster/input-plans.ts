@@ -1,0 +1,113 @@
+/* Scripts with a wide range of keys, timestamps, names and statements, which the workloads keep few and plain. */
+import { jsonEquals } from "#lib/check";
+import type { Json } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Command, Executed } from "#protocol/14-distributed-sql";
+import type { CallResult, Transact, Transacted } from "#protocol/19-your-database";
+import { anomalies } from "../rules.ts";
+import { restartAll } from "./faults.ts";
+import type { Load } from "./load.ts";
+import type { Task } from "./tasks.ts";
+
+/** Rolls back many transactions whose keys and timestamps are easy to confuse, and checks each one after a restart. */
+export function* rollBackLookalikes(load: Load): Task {
+  const { driver } = load;
+  const keys = ["", "k", "K", "k1", "k11", "1k", "k 1", "k/1", "k:1", "7"];
+  const timestamps = [0, 1, 1.25, 1.5, 2, 11, 12, 21, 2 ** 32 + 1];
+  function* expectAborted(command: Command): Task {
+    const requestId = driver.createRequestId();
+    const { node, reply } = yield* load
+      .connect("c1")
+      .request<CallResult>({ type: "Call", requestId, command });
+    if (reply.reply?.type === "Aborted") return;
+    const isLate = command.type === "Prewrite";
+    yield* driver.fail(
+      (isLate ? anomalies.forgottenOutcome : anomalies.wrongReply).of(requestId),
+      `${node} answered transaction ${command.startTs}'s ${command.type} of "${command.key}"${isLate ? " after its Rollback had been acknowledged" : ""}. Expected Aborted, got ${formatValue(reply.reply)}.`,
+    );
+  }
+  for (const startTs of timestamps)
+    yield* driver.spawn(...keys.map((key) => expectAborted({ type: "Rollback", key, startTs })));
+  yield* load.run(30, { thinkMs: 0 });
+  yield* restartAll(load);
+  for (const startTs of timestamps) {
+    const intent = { startTs, priorityTs: startTs, primary: "k", row: {} };
+    yield* driver.spawn(...keys.map((key) => expectAborted({ type: "Prewrite", key, ...intent })));
+  }
+}
+
+type Step = readonly [sql: string, results: readonly Json[]];
+
+/** Returns transactions with every kind of statement on a new table. The first has no effect, unless it runs again. */
+function listSteps(table: string, rowCount: number): Step[] {
+  const rows = Array.from({ length: rowCount }, (_, i) => ({ id: `${i}`, n: 1 }));
+  const increment = `UPDATE ${table} SET n = n + 1 WHERE id = '0'`;
+  return [
+    [increment, [0]],
+    [`BEGIN; CREATE TABLE ${table} (id TEXT PRIMARY KEY, n INT); SELECT * FROM ${table}; COMMIT;`, [1, []]],
+    [
+      `INSERT INTO ${table} (id, n) VALUES ${rows.map(({ id }) => `('${id}', 1)`).join(", ")}`,
+      rows.map(() => 1),
+    ],
+    [`SELECT * FROM ${table}; ${increment}`, [rows, 1]],
+    [increment, [1]],
+    [`SELECT SUM(n) FROM ${table}`, [rowCount + 2]],
+  ];
+}
+
+function* checkStep(
+  { driver }: Load,
+  [sql, expected]: Step,
+  actual: Json,
+  anomaly = anomalies.wrongResults,
+): Task {
+  if (jsonEquals(actual, expected)) return;
+  const text = `the only client of a table ran "${sql.length > 90 ? `${sql.slice(0, 90)}…` : sql}". Expected ${formatValue(expected)}, got ${formatValue(actual)}.`;
+  yield* driver.fail(actual === null ? anomalies.missingResults : anomaly, text);
+}
+
+function* executeStep(load: Load, step: Step, anomaly?: typeof anomalies.wrongResults): Task {
+  const { driver } = load;
+  const { node } = load.connect("c1");
+  const received = yield* driver.request(
+    { type: "Execute", requestId: driver.createRequestId(), sql: step[0] },
+    () => [node],
+  );
+  // A replay may have a crash that the scenario itself doesn't.
+  if (received) yield* checkStep(load, step, (received.reply as Executed).results, anomaly);
+}
+
+export function* executeEveryStatement(load: Load): Task {
+  for (const step of listSteps("items", 70)) yield* executeStep(load, step);
+}
+
+/** Runs clients with similar names on one node, each on its own table, and then sends all of their requests again. */
+export function* transactEveryStatement(load: Load): Task {
+  const { driver } = load;
+  const node = driver.config.nodes.at(-1)!;
+  function* runClient(client: string, table: string): Task {
+    const steps = listSteps(table, 2);
+    const requests = steps.map(([sql], i): Transact => ({ type: "Transact", client, seq: i + 1, sql }));
+    const connection = load.connect(client, node);
+    for (const [i, request] of requests.entries())
+      yield* checkStep(load, steps[i]!, (yield* connection.request<Transacted>(request)).reply.results);
+    for (const request of requests) driver.send(connection.pickNode(), request);
+    yield* driver.sleep(800);
+    yield* executeStep(load, steps.at(-1)!, anomalies.duplicateExecution);
+  }
+  /** A transaction that changed nothing has still run, so its duplicate must not find the rows that came later. */
+  function* repeatEmptyUpdate(): Task {
+    const [update, ...others] = listSteps("orders", 1);
+    const request: Transact = { type: "Transact", client: "7", seq: 1, sql: update![0] };
+    yield* load.connect("c7").request(request);
+    for (const step of others) yield* executeStep(load, step);
+    yield* load.connect("c7").request(request);
+    yield* executeStep(load, others.at(-1)!, anomalies.duplicateExecution);
+  }
+  yield* driver.spawn(
+    runClient("ann", "ann"),
+    runClient("Ann", "sessions"),
+    runClient("ann1", "session"),
+    repeatEmptyUpdate(),
+  );
+}
