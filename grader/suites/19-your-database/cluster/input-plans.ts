@@ -73,8 +73,7 @@ function* executeStep(load: Load, step: Step, anomaly?: typeof anomalies.wrongRe
     { type: "Execute", requestId: driver.createRequestId(), sql: step[0] },
     () => [node],
   );
-  // A replay may have a crash that the scenario itself doesn't.
-  if (received) yield* checkStep(load, step, (received.reply as Executed).results, anomaly);
+  yield* checkStep(load, step, (received!.reply as Executed).results, anomaly);
 }
 
 export function* executeEveryStatement(load: Load): Task {
