@@ -4,11 +4,12 @@ import { readdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import pg from "pg";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, inject, test } from "vitest";
 import { projectRoot } from "../../course/paths.ts";
 import { isAlive } from "../../runner/is-alive.ts";
 import { detectEtcdVersion } from "./compare/etcd.ts";
 import { fullMigration } from "./operator.ts";
+import { connect, runSql } from "./test-cluster.ts";
 
 const started: ChildProcessWithoutNullStreams[] = [];
 afterAll(() => {
@@ -116,32 +117,59 @@ test("members detect that a node has failed, and that it has rejoined", async ()
   expect(terminal.output).toContain("These nodes have no clients");
 });
 
-test("a transfer commits atomically when a node is killed between BEGIN and COMMIT", async () => {
-  const terminal = new ClusterProcess("14");
-  await terminal.waitForOutput(/Type help/);
-  const port = Number(/psql .* -p (\d+)/.exec(terminal.output)?.[1]);
-  const client = new pg.Client({ host: "127.0.0.1", port, user: "ann" });
-  await client.connect();
-  await client.query("CREATE TABLE accounts (id TEXT PRIMARY KEY, balance DECIMAL)");
-  await client.query("INSERT INTO accounts (id, balance) VALUES ('A', 500), ('B', 500)");
-  await client.query("BEGIN");
-  const debit = "UPDATE accounts SET balance = balance - $1 WHERE id = $2";
-  expect((await client.query(debit, [100, "A"])).rowCount).toBe(1);
-  expect((await client.query("SELECT SUM(balance) FROM accounts")).rows).toEqual([{ sum: "900" }]);
-  const other = port % 10 === 3 ? "n1" : "n3";
-  terminal.type(`kill ${other}`, "status");
+test.each(inject("tier") === "full" ? ["14", "19"] : ["14"])(
+  "in chapter %s, a transfer commits atomically when a node is killed between BEGIN and COMMIT",
+  async (chapter) => {
+    const terminal = new ClusterProcess(chapter);
+    await terminal.waitForOutput(/Type help/);
+    const port = Number(/psql .* -p (\d+)/.exec(terminal.output)?.[1]);
+    const client = new pg.Client({ host: "127.0.0.1", port, user: "ann" });
+    await client.connect();
+    await client.query("CREATE TABLE accounts (id TEXT PRIMARY KEY, balance DECIMAL)");
+    await client.query("INSERT INTO accounts (id, balance) VALUES ('A', 500), ('B', 500)");
+    await client.query("BEGIN");
+    const debit = "UPDATE accounts SET balance = balance - $1 WHERE id = $2";
+    expect((await client.query(debit, [100, "A"])).rowCount).toBe(1);
+    expect((await client.query("SELECT SUM(balance) FROM accounts")).rows).toEqual([{ sum: "900" }]);
+    const other = port % 10 === 3 ? "n1" : "n3";
+    terminal.type(`kill ${other}`, "status");
+    await terminal.waitForOutput(new RegExp(`${other} .* down`));
+    await client.query("UPDATE accounts SET balance = balance + 100 WHERE id = 'B'");
+    await client.query("COMMIT");
+    const { rows } = await client.query("SELECT * FROM accounts");
+    expect(rows).toEqual([
+      { id: "A", balance: "400" },
+      { id: "B", balance: "600" },
+    ]);
+    await client.end();
+    terminal.type("load 2", "wait 1", "start all", "wait 1", "quit");
+    expect(await terminal.exitCode(), terminal.output).toBe(0);
+    expect(terminal.output).toContain("Every audit found the correct total balance.");
+  },
+);
+
+test("chapter 19's database keeps a row when its replica moves and two of its three original nodes are killed", async () => {
+  const terminal = new ClusterProcess("19", "--nodes", "4");
+  terminal.type("status");
+  const placement = /s1 on (n\d) (n\d) (n\d)/;
+  await terminal.waitForOutput(placement);
+  const members = placement.exec(terminal.output)!.slice(1);
+  const ids = ["n1", "n2", "n3", "n4"];
+  const [from, other] = members as [string, string];
+  const client = await connect(Number(new RegExp(`${members[2]} +port (\\d+)`).exec(terminal.output)?.[1]));
+  // This key is on s1.
+  await client.query("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (3)");
+  for (const [, group, nodes = ""] of [...terminal.output.matchAll(/(\w+) on ((?:n\d ?){3})/g)]) {
+    if (!nodes.includes(from)) continue;
+    terminal.type(`move ${group} ${from} ${ids.find((id) => !nodes.includes(id))}`);
+    await terminal.waitForOutput(new RegExp(`"move ${group} .*" is complete`));
+  }
+  terminal.type(`kill ${from} ${other}`, "status");
   await terminal.waitForOutput(new RegExp(`${other} .* down`));
-  await client.query("UPDATE accounts SET balance = balance + 100 WHERE id = 'B'");
-  await client.query("COMMIT");
-  const { rows } = await client.query("SELECT * FROM accounts");
-  expect(rows).toEqual([
-    { id: "A", balance: "400" },
-    { id: "B", balance: "600" },
-  ]);
+  expect(await runSql(client, "SELECT id FROM t")).toBe("3");
   await client.end();
-  terminal.type("load 2", "wait 1", "start all", "wait 1", "quit");
+  terminal.type("quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
-  expect(terminal.output).toContain("Every audit found the correct total balance.");
 });
 
 test("a migration survives a gateway crash, after which the old store can be shut down", async () => {

@@ -12,4 +12,10 @@
  *
  * `maxEntries` and `preVote` tune messages that only Raft has, and are ignored.
  */
-export { ViewstampedLog as Raft } from "./viewstamped-log.ts";
+import type { Node } from "#lib/sim";
+import type { RaftConfig, RaftMessage, RaftTimer } from "#protocol/12-raft";
+import { ViewstampedLog } from "./viewstamped-log.ts";
+
+/** A host only passes a server's messages and timers along, so it gets Raft's types, and compiles with either. */
+export type Raft = Required<Node<RaftMessage, RaftTimer>>;
+export const Raft = ViewstampedLog as unknown as new (config: RaftConfig) => Raft;

@@ -1,0 +1,30 @@
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { resolveOverlay } from "../../compiler/resolve-target.ts";
+import { projectRoot, solutionPath } from "../../course/paths.ts";
+import { Grader } from "../../runner/grader.ts";
+import { withTempFolder } from "../../runner/load-in-process.ts";
+
+const chapter = "19-your-database";
+
+test.each([1, 2, 3])(
+  "chapter 19's solution gets full marks on the substitutes under seed %i",
+  async (seed) => {
+    const grader = await Grader.open();
+    onTestFinished(() => grader.close());
+    const { parts, typeErrors } = await withTempFolder((folder) => {
+      for (const slug of ["14-distributed-sql", chapter])
+        cpSync(solutionPath(projectRoot, slug), join(folder, slug), { recursive: true });
+      return grader.grade({
+        chapter,
+        overlay: resolveOverlay(projectRoot, chapter, folder),
+        seed,
+        types: true,
+      });
+    });
+    expect(parts[0]?.layers?.map(({ isSubstitute }) => isSubstitute)).toEqual([true, true, false]);
+    expect(parts.flatMap(({ tests }) => tests).filter(({ status }) => status !== "passed")).toEqual([]);
+    expect([...typeErrors, ...parts.flatMap((part) => part.typeErrors)]).toEqual([]);
+  },
+);

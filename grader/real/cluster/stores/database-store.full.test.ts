@@ -1,0 +1,33 @@
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { maxWrittenBytes, maxWrittenRows } from "../sql/limits.ts";
+import type { Supervisor } from "../supervisor.ts";
+import { connect, runSql, startCluster } from "../test-cluster.ts";
+import { databaseStore } from "./database-store.ts";
+
+const patience = { timeout: 60_000 };
+let cluster: Supervisor;
+beforeAll(async () => {
+  cluster = await startCluster(databaseStore);
+});
+afterAll(() => cluster.close());
+
+test("a leader that was replaced while it was paused stops being shown as one", async () => {
+  const countLed = (ids: string[]) => ids.reduce((sum, id) => sum + cluster.nodes.get(id)!.status!.rank, 0);
+  const paused = cluster.leader!;
+  cluster.pause(paused);
+  await vi.waitUntil(() => countLed(cluster.ids.filter((id) => id !== paused)) === 4, patience);
+  expect(countLed(cluster.ids)).toBeGreaterThan(4);
+  cluster.resume(paused);
+  await vi.waitUntil(() => countLed(cluster.ids) === 4, patience);
+});
+
+test("a transaction of the maximum size survives the loss of a leader", async () => {
+  const length = Math.floor(maxWrittenBytes / maxWrittenRows) - 20;
+  const writer = await connect(cluster.clientPorts.n1);
+  await writer.query("CREATE TABLE big (id INT PRIMARY KEY, v TEXT)");
+  await writer.query(`INSERT INTO big SELECT generate_series(1, ${maxWrittenRows}), repeat('x', ${length})`);
+  const killed = cluster.leader!;
+  await cluster.kill(killed);
+  const reader = await connect(cluster.clientPorts[killed === "n2" ? "n3" : "n2"]);
+  expect(await runSql(reader, "SELECT sum(length(v)) FROM big")).toBe(String(maxWrittenRows * length));
+});
