@@ -35,6 +35,7 @@ class ActorReplay {
   readonly #operations: readonly RecordedOperation[];
   readonly #sent: SceneData[] = [];
   readonly #received: SceneData[] = [];
+  #sentBeforeCrash = 0;
   #isUp = true;
   #isPaused = false;
   #memory: SceneData = {};
@@ -59,7 +60,10 @@ class ActorReplay {
     if (kind === "write") this.#write(payload as DiskWrite);
     if (kind === "pause" || kind === "resume" || kind === "crash") this.#isPaused = kind === "pause";
     if (kind === "crash" || kind === "restart" || kind === "start") this.#isUp = kind !== "crash";
-    if (kind === "crash") this.#memory = {};
+    if (kind === "crash") {
+      this.#memory = {};
+      this.#sentBeforeCrash = this.#sent.length;
+    }
     if (kind === "sync" || kind === "crash") {
       this.#durable = kind === "sync" ? this.#written : (disk ?? this.#durable);
       this.#written = this.#durable;
@@ -106,6 +110,7 @@ class ActorReplay {
       recentKeys: this.#recentKeys,
       log: log as readonly SceneData[],
       logStart,
+      sentBeforeCrash: this.#sentBeforeCrash,
       operation: findOperation(this.#operations, ms),
       // These are computed on demand, since doing it for every event would take quadratic time.
       get durableLogLength() {

@@ -169,8 +169,9 @@ function toShadedSide(rx: number, ry: number, top: number, height: number): stri
 interface ServerProps extends Positioned {
   readonly name: string;
   readonly face?: ServerFace;
-  /** Servers wider than 140 pixels also label their halves "memory" and "disk", which takes 14 pixels of each. */
   readonly size?: ServerSize;
+  /** Whether to label the halves "memory" and "disk", which takes 14 pixels of each. @default if wider than 140 pixels */
+  readonly hasLabels?: boolean;
   /** Set if the server is down. Its memory drains as this goes from 0 to 1. */
   readonly wiped?: number | undefined;
   /** The fraction of its timer that remains, if the server should display one. */
@@ -185,13 +186,13 @@ export function getLidRadius({ width }: ServerSize): number {
 }
 
 /** Draws a server as a cylinder, with its memory above and its disk below. Either half may have a height of 0. */
-export function Server({ name, face = {}, size = defaultSize, wiped, timer, x = 0, y = 0 }: ServerProps) {
+export function Server({ name, face = {}, size = defaultSize, x = 0, y = 0, ...props }: ServerProps) {
+  const { wiped, timer, hasLabels = size.width > 140 } = props;
   const [rx, ry] = [size.width / 2, getLidRadius(size)];
   const top = -(size.memory + size.disk) / 2;
   const seam = top + size.memory;
   const isDown = wiped !== undefined;
   const drained = clamp(wiped ?? 0);
-  const hasLabels = size.width > 140;
   const rowsOffset = ry + (hasLabels ? 7 : 0) - 2;
   return (
     <g class={isDown ? "server down" : "server"} transform={translate(x, y)}>

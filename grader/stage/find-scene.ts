@@ -20,6 +20,7 @@ const loaders: { readonly [slug: string]: () => Promise<{ readonly scene: Scene 
   "16-nosql-models": () => import("./scenes/16-nosql-models.ts"),
   "17-failures-and-rebalancing": () => import("./scenes/17-failures-and-rebalancing.ts"),
   "18-from-one-node-to-many": () => import("./scenes/18-from-one-node-to-many.ts"),
+  "19-your-database": () => import("./scenes/19-your-database.ts"),
 };
 
 /**

@@ -29,6 +29,8 @@ export interface ActorState extends RecordedActor {
   readonly durableLogLength: number;
   /** The messages that it has sent so far, oldest first. */
   readonly sent: readonly SceneData[];
+  /** The number of those that it sent before its latest crash. */
+  readonly sentBeforeCrash: number;
   /** The messages that it has received so far, oldest first. */
   readonly received: readonly SceneData[];
   /** A client's latest operation, if the scenario keeps a history. Its outcome is "open" until it returns. */

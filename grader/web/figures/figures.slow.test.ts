@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { promisify } from "node:util";
 import type { Browser, Locator, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from "vitest";
 import type { Recording } from "#lib/trace";
 import { compile } from "../../compiler/compile-folder.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
@@ -194,6 +194,100 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     await container.getByText(/first hit, version\s3/).waitFor();
     await closePage();
   });
+
+  /** Opens the SQL console. Under reduced motion, it shows the outcome of each action at once. */
+  async function openConsole(site?: string) {
+    await open("19-your-database", { serviceWorkers: "block" }, site);
+    const container = await figure("19/console");
+    const replies = container.locator("[data-status]");
+    return {
+      container,
+      replies,
+      click: (name: string) => container.getByRole("button", { name, exact: true }).click(),
+      waitForReply: (index: number, text: string | RegExp) =>
+        replies.nth(index).filter({ hasText: text }).waitFor(),
+      async type(sql: string) {
+        await container.getByRole("textbox", { name: "SQL" }).fill(sql);
+        await page.keyboard.press("Enter");
+      },
+    };
+  }
+
+  test("in the console, crashing the leader during a transfer's commit leaves the total unchanged", async () => {
+    const { container, replies, click, type, waitForReply } = await openConsole();
+    await container.getByText("Running our solution").waitFor();
+    await type(`UPDATE accounts SET balance = balance - 37 WHERE id = 'A';
+      UPDATE accounts SET balance = balance + 37 WHERE id = 'B';`);
+    await waitForReply(1, "COMMIT");
+    const slider = container.getByRole("slider");
+    const uncommitted = container.locator('[data-node="n2"] .chip.open', { hasText: "commit A" });
+    while (!(await uncommitted.isVisible()) && (await slider.inputValue()) !== "0")
+      await slider.press("ArrowLeft");
+    await container.getByRole("img", { name: "n2 leads s1" }).waitFor();
+    await click("Crash n2");
+    await container.getByRole("img", { name: /n[13] leads s1/ }).waitFor();
+
+    // At the moment of the crash, both rows are locked, only the leader has the commit, and the client is waiting.
+    await slider.press("Home");
+    await waitForCaption(container, "n2, the leader of s1, crashes");
+    expect(await container.locator("[data-node]").allTextContents()).toEqual([
+      expect.stringMatching(/committing.*lock A.*lock B/),
+      expect.stringMatching(/commit A.*lock B/),
+      expect.stringMatching(/lock A.*lock B/),
+    ]);
+    expect(await replies.nth(1).getAttribute("data-status")).toBe("running");
+
+    await type("SELECT SUM(balance) FROM accounts; SELECT * FROM accounts");
+    // The console opens with a transfer of $100.
+    await waitForReply(2, /sum = 1000\s.*A +\| 363\sB +\| 637/s);
+    await closePage();
+  });
+
+  test.runIf(inject("tier") === "full")(
+    "the console runs the reader's code, and shows its errors",
+    async () => {
+      const { container, click, type, waitForReply } = await openConsole();
+      await type("DELETE FROM accounts");
+      await container.getByRole("alert").getByText("got DELETE").waitFor();
+      // Chapters 05 and 12 are left to their substitutes.
+      for (const slug of ["14-distributed-sql", "19-your-database"]) {
+        const folder = join(copy, "exercises", slug);
+        cpSync(join(root, "solutions", slug), folder, { recursive: true });
+        onTestFinished(() => cpSync(join(root, "exercises", slug), folder, { recursive: true }));
+      }
+      await container.getByText("Running your code").waitFor();
+      await click("Crash n1");
+      await waitForReply(0, "Outcome unknown");
+      await click("Total");
+      await waitForReply(1, "sum = 1000");
+      writeFileSync(
+        join(copy, "exercises/19-your-database/index.ts"),
+        'export class Database { onMessage() { throw new Error("no route"); } }',
+      );
+      await container.getByRole("alert").getByText("on n1 threw Error: no route").waitFor();
+      await closePage();
+    },
+  );
+
+  test.runIf(inject("tier") === "full")(
+    "the static book's console plays recordings, and says what it lacks",
+    async () => {
+      const book = await buildAndServeBook();
+      onTestFinished(() => book.close());
+      const { container, click, type, waitForReply } = await openConsole(book.base);
+      await click("Crash n2");
+      await waitForReply(0, "COMMIT");
+      await click("Crash n3");
+      await waitForCaption(container, "No group has a majority");
+      await type("select sum(balance) from accounts");
+      await waitForReply(1, "No reply");
+      await click("Restart n2");
+      await waitForReply(1, "sum = 1000");
+      await type("SELECT * FROM accounts WHERE id = 'Z'");
+      await container.getByRole("alert").getByText("That wasn’t recorded").waitFor();
+      await closePage();
+    },
+  );
 
   test("a figure reruns when its exercise is saved", async () => {
     await open("01-first-node");

@@ -1,0 +1,80 @@
+import type { Chip } from "../chip.ts";
+import type { ActorFace, ActorState, Scene, SceneData, SceneEvent } from "../scene.ts";
+import {
+  describeMessage,
+  getGroupTone,
+  labelTail,
+  type MessageReading,
+  nameGroup,
+  readLogTails,
+  readMessage,
+} from "./layers.ts";
+
+const readings = new WeakMap<SceneData, MessageReading>();
+
+function read(message: SceneData): MessageReading {
+  if (!readings.has(message)) readings.set(message, readMessage(message));
+  return readings.get(message)!;
+}
+
+/** Lists the groups that a node believes it leads: it has reported an election, and used no later term since. */
+function listLedGroups({ sent, sentBeforeCrash }: ActorState): string[] {
+  const terms = new Map<string, number>();
+  for (const message of sent.slice(sentBeforeCrash)) {
+    const { group = "", term = 0 } = read(message);
+    if (message.type === "Elected") terms.set(group, Number(message.term));
+    else if (term > (terms.get(group) ?? term)) terms.delete(group);
+  }
+  return [...terms.keys()].sort();
+}
+
+function showNode(state: ActorState): ActorFace {
+  const led = listLedGroups(state).map((group): Chip => ({ text: group, tone: getGroupTone(group) }));
+  const tails = [...readLogTails(Object.entries(state.disk))].sort(([a], [b]) => (a < b ? -1 : 1));
+  return {
+    crown: led.length > 0,
+    memory: [[{ text: led.length > 0 ? "leads" : "not leading", look: "plain" }, ...led]],
+    disk: tails.map(([name, tail]) => [
+      { text: `${name} #${tail.index} ${labelTail(tail)}`, tone: getGroupTone(name), look: "plain" },
+    ]),
+  };
+}
+
+function describeClientMessage({ actor, peer, message, now }: SceneEvent): string | false {
+  const { type, group, term, client, seq } = message;
+  const { kind, chip } = read(message);
+  if (type === "Elected") return `${actor} wins term ${term}, and now leads ${nameGroup(String(group))}.`;
+  if (type === "Execute") return `A client asks ${peer} to run a transaction.`;
+  if (type === "Transact") return `Client ${client} asks ${peer} to run its transaction ${seq}.`;
+  if (type === "Transacted") return `${actor} tells client ${client} that transaction ${seq} has committed.`;
+  if (type === "Executed") return `${actor} returns the transaction’s results to its client.`;
+  if (type === "SerializationFailure") return `${actor} tells its client that the transaction has aborted.`;
+  if (type === "GetTimestamp") return `A client asks ${peer} for a timestamp.`;
+  if (type === "MoveReplica")
+    return `A client asks to move ${nameGroup(String(group))} from ${message.from} to ${message.to}.`;
+  if (now.kind === "client") return kind === "request" && `A client asks ${peer} to ${chip.text}.`;
+  return kind === "reply" && `${actor} answers its client: \`${chip.text}\`.`;
+}
+
+/** Returns whether a message only keeps Raft going. A leader resends unacknowledged entries with its heartbeats. */
+function isRoutine({ message, trigger }: SceneEvent): boolean {
+  const { kind } = read(message);
+  return kind === "heartbeat" || kind === "ack" || (kind === "entries" && trigger === "timer");
+}
+
+/** Shows the groups that each node leads, and the last entry of each of its logs. Each group has a hue. */
+export const scene: Scene = {
+  show: (state) => (state.kind === "server" ? showNode(state) : undefined),
+  pill(send) {
+    if (send.message.type === "Elected") return null;
+    const { chip } = read(send.message);
+    return isRoutine(send) ? { ...chip, text: "" } : chip;
+  },
+  say(event) {
+    const { kind, actor, peer = "", message, now, getState } = event;
+    if (kind !== "send") return false;
+    if (now.kind === "client" || getState(peer).kind === "client") return describeClientMessage(event);
+    return !isRoutine(event) && describeMessage(actor, peer, read(message));
+  },
+  legend: [[{ text: "#7", look: "plain" }, "last entry of a group’s log"]],
+};

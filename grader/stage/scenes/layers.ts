@@ -1,0 +1,185 @@
+/*
+ * Reads the messages and disks of chapter 19. Their envelopes are the learner's design, so this looks inside them for
+ * the messages of chapters 12 and 14, at any depth, and falls back on the envelope's `type`.
+ */
+
+import { type Chip, getTone, type Tone } from "../chip.ts";
+import type { SceneData } from "../scene.ts";
+import { shorten } from "../summarize.ts";
+
+const rpcTypes = /^(RequestVote|PreVote|AppendEntries|InstallSnapshot)(Reply)?$/;
+const requestTypes = /^(Get|Prewrite|Commit|Rollback|GetTimestamp|MoveReplica)$/;
+const replyTypes = /^(Value|Prewritten|Locked|WriteConflict|Committed|Aborted|TimestampReply|ReplicaMoved)$/;
+
+function findTyped(data: unknown, types: RegExp): SceneData[] {
+  if (typeof data !== "object" || data === null) return [];
+  const { type } = data as SceneData;
+  if (typeof type === "string" && types.test(type)) return [data as SceneData];
+  return Object.values(data).flatMap((field) => findTyped(field, types));
+}
+
+/** Returns the requests to a shard or to the oracle that a message or a log entry contains. */
+export const findRequests = (data: unknown) => findTyped(data, requestTypes);
+
+/** What a message between nodes is for. */
+export interface MessageReading {
+  readonly kind:
+    | "request"
+    | "reply"
+    | "entries"
+    | "snapshot"
+    | "ack"
+    | "campaign"
+    | "vote"
+    | "heartbeat"
+    | "other";
+  readonly group: string | undefined;
+  /** The requests or replies that it carries. */
+  readonly items: readonly SceneData[];
+  /** The sender's term, if this is one of Raft's messages. */
+  readonly term?: number;
+  readonly chip: Chip;
+}
+
+/** Returns the hue of a group: s1, s2 and so on in order, and the last one for the oracle. */
+export function getGroupTone(group: string | undefined): Tone {
+  return group === undefined ? "ink" : getTone(Number(/\d+$/.exec(group)?.[0] ?? 4));
+}
+
+/** Returns a group's name in its hue, in the markup of `Prose`. */
+export const nameGroup = (group: string | undefined) =>
+  group === undefined ? "its group" : `{${getGroupTone(group)}:${group}}`;
+
+/** Shortens "accounts/A" to "A". */
+export function nameKey(key: unknown): string {
+  if (typeof key !== "string") return "row";
+  return key.startsWith("/") ? "catalog" : shorten(key.slice(key.indexOf("/") + 1), 8);
+}
+
+/** Returns a word or two for a request or a reply. */
+export function labelItem({ type, key, row, ts }: SceneData): string {
+  const name = nameKey(key);
+  const { balance } = (row ?? {}) as SceneData;
+  const labels: { readonly [type: string]: string } = {
+    GetTimestamp: "next ts",
+    TimestampReply: `ts ${ts}`,
+    Get: `read ${name}`,
+    Value: typeof balance === "number" ? `${name} $${balance}` : row ? name : "no row",
+    Prewrite: `lock ${name}`,
+    Prewritten: "OK",
+    Locked: "blocked",
+    WriteConflict: "conflict",
+    Commit: `commit ${name}`,
+    Rollback: `abort ${name}`,
+    MoveReplica: "move",
+    ReplicaMoved: "moved",
+  };
+  return labels[String(type)] ?? String(type).toLowerCase();
+}
+
+function labelItems([first, ...others]: readonly SceneData[]): string {
+  return first ? labelItem(first) + (others.length > 0 ? ` +${others.length}` : "") : "entry";
+}
+
+/** Classifies and labels a message. A bundle counts as the most informative message in it. */
+export function readMessage(message: unknown): MessageReading {
+  const envelope = (message ?? {}) as SceneData;
+  const rpcs = findTyped(message, rpcTypes);
+  const append = rpcs.find(({ entries }) => Array.isArray(entries) && entries.length > 0);
+  const rpc = append ?? rpcs[0];
+  const group = [envelope.group, rpc?.group].find((name) => typeof name === "string");
+  const read = (
+    kind: MessageReading["kind"],
+    text: string,
+    items: readonly SceneData[] = [],
+  ): MessageReading => {
+    const look = /^(reply|ack|vote)$/.test(kind) ? "open" : undefined;
+    const chip = { text, tone: getGroupTone(group), look } as const;
+    return { kind, group, items, chip, ...(rpc && { term: Number(rpc.term) }) };
+  };
+  if (rpc?.type === "InstallSnapshot") return read("snapshot", "snapshot");
+  const requests = findRequests(append ?? message);
+  if (append) return read("entries", labelItems(requests), requests);
+  const replies = findTyped(message, replyTypes);
+  if (replies.length > 0) return read("reply", labelItems(replies), replies);
+  if (requests.length > 0) return read("request", labelItems(requests), requests);
+  if (!rpc) return read("other", shorten(String(envelope.type ?? "message"), 16));
+  if (rpc.type === "AppendEntries") return read("heartbeat", "");
+  if ("voteGranted" in rpc) return read("vote", rpc.voteGranted ? "Yes" : "No");
+  return "matchIndex" in rpc ? read("ack", "stored") : read("campaign", "Vote?");
+}
+
+/** The end of a component's log. It has no entry if a snapshot has replaced them all. */
+export interface LogTail {
+  readonly index: number;
+  readonly entry: SceneData | undefined;
+}
+
+/** Returns the end of each log that `#lib/component` keeps among a disk's records, by the component's name. */
+export function readLogTails(records: Iterable<readonly [string, unknown]>): Map<string, LogTail> {
+  const tails = new Map<string, LogTail>();
+  for (const [key, value] of records) {
+    const [, name, position] = /^([^/]+)\/(?:log\/(\d+)|first)$/.exec(key) ?? [];
+    if (name === undefined) continue;
+    const index = position ? Number(position) : Number(value) - 1;
+    if (index > (tails.get(name)?.index ?? -1))
+      tails.set(name, { index, entry: position ? (value as SceneData) : undefined });
+  }
+  return tails;
+}
+
+/** Returns a word or two for the end of a log. */
+export function labelTail({ index, entry }: LogTail): string {
+  if (!entry) return index > 0 ? "snapshot" : "empty";
+  return entry.type === "Configuration" ? "members" : labelItems(findRequests(entry));
+}
+
+function describeRequest(from: string, group: string, { type, key }: SceneData): string {
+  const name = nameKey(key).replace(/^catalog$/, "the table’s catalog row");
+  const wishes: SceneData = {
+    GetTimestamp: "for a timestamp",
+    Get: `to read ${name}`,
+    Prewrite: `to lock ${name}`,
+    Commit: `to commit ${name}`,
+    Rollback: `to abort the transaction at ${name}, unless it has committed`,
+    MoveReplica: "to move a replica",
+  };
+  return `${from} asks ${group} ${wishes[String(type)]}.`;
+}
+
+function describeReply(from: string, to: string, { type, key, ts }: SceneData, text: string): string {
+  const name = nameKey(key).replace(/^(catalog|row)$/, "the $1");
+  const news: SceneData = {
+    TimestampReply: `issues timestamp ${ts}`,
+    Prewritten: `has locked ${name}`,
+    Locked: `finds ${name} locked by another transaction`,
+    WriteConflict: `reports a write conflict at ${name}`,
+    Committed: `reports that ${name} is committed`,
+    Aborted: `reports that the transaction is aborted at ${name}`,
+  };
+  return `${from} ${news[String(type)] ?? `returns \`${text}\`${from === to ? "" : ` to ${to}`}`}.`;
+}
+
+/** Returns a caption for a message that is being sent. */
+export function describeMessage(from: string, to: string, reading: MessageReading): string {
+  const { kind, items, chip } = reading;
+  const group = nameGroup(reading.group);
+  switch (kind) {
+    case "request":
+      return describeRequest(from, reading.group ? group : to, items[0]!);
+    case "reply":
+      return describeReply(from, to, items[0]!, chip.text);
+    case "entries":
+      return `${from} replicates ${items.length > 0 ? `\`${chip.text}\`` : "an entry"} in the log of ${group}.`;
+    case "snapshot":
+      return `${from} sends ${to} a snapshot of ${group}.`;
+    case "ack":
+      return `${from} has the entry of ${group} on its disk, and tells ${to}.`;
+    case "campaign":
+      return `${from} hears from no leader of ${group}, and calls an election.`;
+    case "vote":
+      return `${from} answers ${to}’s request for a vote in ${group}: ${chip.text.toLowerCase()}.`;
+    default:
+      return `${from} sends \`${chip.text || "a heartbeat"}\` to ${to}.`;
+  }
+}
