@@ -5,8 +5,10 @@ import { compile } from "../../compiler/compile-folder.ts";
 import { readChapterText } from "../../course/chapter-text.ts";
 import { listChapters } from "../../course/chapters.ts";
 import { findOverlay } from "../server/local-api.ts";
+import type { ClientViewState } from "./chapters/19/client-view-run.ts";
 import { computeResult, instantiate } from "./compute.ts";
 import type { Figure } from "./frame.tsx";
+import { getStateAt, type TimedRun } from "./timed-run.ts";
 import type { FigureRequest } from "./worker-protocol.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -86,3 +88,15 @@ test.each([
   if (invariant === undefined) expect(failure).toBeUndefined();
   else expect(failure?.rule?.statement ?? "").toContain(invariant);
 });
+
+test.each(["deposed-oracle", "retried-transfer"])(
+  "in 19/%s, only the wrong answer ends in a violation",
+  async (figure) => {
+    const slug = "19-your-database";
+    const { figures } = await chapters[`./chapters/${slug}.tsx`]!();
+    for (const query of figures[figure]!.queries) {
+      const run = (await compute({ ...query, slug, figure })) as TimedRun<ClientViewState>;
+      expect(getStateAt(run).isViolated).toBe(query.wrong !== undefined);
+    }
+  },
+);

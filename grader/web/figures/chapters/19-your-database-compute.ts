@@ -1,3 +1,26 @@
+import { run } from "#lib/nemesis";
+import type { Exercise } from "#protocol/19-your-database";
+import type { TradeoffPoint } from "../../../runner/worker/tradeoff-plot.ts";
+import type { BenchmarkResult } from "../../../suites/19-your-database/cluster/cost-plans.ts";
+import { scenarios } from "../../../suites/19-your-database/scenarios.ts";
+import { watchOracle, watchTransfer } from "./19/client-view-run.ts";
 import { runConsole } from "./19/console-run.ts";
 
-export const computations = { console: runConsole };
+/** Runs the benchmark of 19.7 with the same seeds as its test. */
+function measureCosts(work: Exercise): TradeoffPoint {
+  const results = [1, 2].map((seed) => {
+    const { failure, history } = run(scenarios.benchmark, work, { seed });
+    if (failure) throw new Error(failure.message);
+    return history!.operations[0]!.output as BenchmarkResult;
+  });
+  const average = (cost: keyof BenchmarkResult) =>
+    results.reduce((sum, result) => sum + result[cost], 0) / results.length;
+  return { x: average("latencyMs"), y: average("messages") };
+}
+
+export const computations = {
+  console: runConsole,
+  oracle: watchOracle,
+  transfer: watchTransfer,
+  tradeoff: measureCosts,
+};

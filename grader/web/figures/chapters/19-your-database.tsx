@@ -1,4 +1,41 @@
 import type { Figure } from "../frame.tsx";
+import { createPairedRunFigure } from "../paired-figure.tsx";
+import { ClientView } from "./19/client-view.tsx";
+import type { ClientViewState } from "./19/client-view-run.ts";
 import { sqlConsole } from "./19/console.tsx";
+import { tradeoff } from "./19/tradeoff.tsx";
 
-export const figures: { readonly [name: string]: Figure } = { console: sqlConsole };
+const deposedOracle = createPairedRunFigure<ClientViewState>({
+  title: "What does a deposed oracle answer?",
+  compute: "oracle",
+  replays: { "The leader is cut off": "19/deposed-oracle:1:no-faults" },
+  halves: [
+    { title: "From memory", subtitle: "The leader answers on its own", wrong: "oracle-in-memory" },
+    { title: "With a majority", subtitle: "The leader must prove that it still leads" },
+  ],
+  draw: (run, width, ms) => (
+    <ClientView {...{ run, width, ms }} client="client" label="the client’s timestamps, in order" />
+  ),
+  describe: ({ caption }) => caption,
+});
+
+const retriedTransfer = createPairedRunFigure<ClientViewState>({
+  title: "How often does a retried transfer run?",
+  compute: "transfer",
+  replays: { "The reply is lost": "19/retried-transfer:1:no-faults" },
+  halves: [
+    { title: "Without a session", subtitle: "A retry is a new transaction", wrong: "no-session" },
+    { title: "With a session", subtitle: "The database remembers Ann’s last transaction" },
+  ],
+  draw: (run, width, ms) => (
+    <ClientView {...{ run, width, ms }} client="Ann" label="the balance of B over time" />
+  ),
+  describe: ({ caption }) => caption,
+});
+
+export const figures: { readonly [name: string]: Figure } = {
+  console: sqlConsole,
+  "deposed-oracle": deposedOracle,
+  "retried-transfer": retriedTransfer,
+  tradeoff,
+};

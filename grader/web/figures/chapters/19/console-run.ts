@@ -3,6 +3,7 @@ import { parse, type Statement } from "#lib/sql";
 import type { DatabaseConfig, Exercise } from "#protocol/19-your-database";
 import type { SceneData } from "../../../../stage/scene.ts";
 import { labelTail, nameGroup, readLogTails } from "../../../../stage/scenes/layers.ts";
+import { threeNodes } from "../../../../suites/19-your-database/cluster/layouts.ts";
 import {
   type ConsoleAction,
   type ConsoleLog,
@@ -18,6 +19,7 @@ import {
 import { ConsoleNarrator } from "./console-narrator.ts";
 
 const config: DatabaseConfig = {
+  ...threeNodes,
   nodes: nodeIds,
   groups: Object.fromEntries(groupIds.map((group) => [group, nodeIds])),
   shards: [
@@ -25,9 +27,6 @@ const config: DatabaseConfig = {
     ["accounts/B", "s2"],
   ],
   oracle: "tso",
-  raft: { electionMinMs: 150, electionMaxMs: 300, heartbeatMs: 50, maxEntries: 16, preVote: false },
-  retryMs: 100,
-  lockTtlMs: 600,
   snapshotEntries: 50,
 };
 
@@ -44,7 +43,6 @@ class ConsoleCluster {
   /** The first is that of `setupSql`. */
   readonly outcomes: ConsoleOutcome[] = [];
   readonly #broken = new Set<string>();
-  readonly #outbox = new Map<string, unknown>();
 
   constructor(work: Exercise, seed: number) {
     this.sim = new Simulation({
@@ -83,12 +81,9 @@ class ConsoleCluster {
 
   #createClient(id: string): AnyApplication {
     return {
-      // An application can act only in a handler, so it polls for the reader's next statement.
-      onStart: (ctx) => ctx.setTimer("poll", 1),
-      onTimer: (ctx) => {
-        if (this.#outbox.has(id)) ctx.send(id, this.#outbox.get(id));
-        this.#outbox.delete(id);
-        ctx.setTimer("poll", stepMs);
+      onTimer: (ctx, requestId) => {
+        const outcome = this.outcomes.at(-1)!;
+        if (isOpen(outcome)) ctx.send(id, { type: "Execute", requestId, sql: outcome.statements });
       },
       onMessage: (_ctx, _from, message) => {
         const { type, requestId, results } = (message ?? {}) as SceneData;
@@ -131,14 +126,14 @@ class ConsoleCluster {
     this.outcomes.push({ node, statements, status: isDown ? "refused" : "running" });
     if (isDown) return `${node} is {fault:down}, so it refuses the connection.`;
     this.narrator.beginTransaction();
-    this.#outbox.set(node, { type: "Execute", requestId, sql: statements });
+    // The current instant belongs to the step that has just ended.
+    this.sim.at(this.sim.now + 1, () => this.sim.wakeApplication(node, requestId));
     return `You send the transaction to the gateway on ${node}.`;
   }
 
   #crash(node: string): string {
     const groups = this.narrator.listLedGroups(node).map(nameGroup).join(" and ");
     this.sim.crash(node);
-    this.#outbox.delete(node);
     for (const [i, outcome] of this.outcomes.entries())
       if (outcome.node === node && isOpen(outcome)) this.outcomes[i] = { ...outcome, status: "disconnected" };
     return `${node}${groups && `, the leader of ${groups},`} {fault:crashes}. Only its disk survives.`;

@@ -1,0 +1,61 @@
+import { ChipRows, Cross, Drawing, Person, Server, Tear } from "../../../../stage/cast.tsx";
+import type { Point } from "../../../../stage/geometry.ts";
+import { fitRows, getRowWidth } from "../../../../stage/safe-scene.ts";
+import { MessageOnLink } from "../../message-on-link.tsx";
+import { getStateAt, type TimedRun } from "../../timed-run.ts";
+import type { ClientViewState } from "./client-view-run.ts";
+
+interface ClientViewProps {
+  readonly run: TimedRun<ClientViewState>;
+  readonly ms: number;
+  readonly width: number;
+  readonly client: string;
+  /** What the row of values holds. */
+  readonly label: string;
+}
+
+/** Draws a client, the nodes that it talks to in the order in which it first does, and the values that they return. */
+export function ClientView({ run, ms, width, client, label }: ClientViewProps) {
+  const { nodes, values, isViolated } = getStateAt(run, ms);
+  const ids = [
+    ...new Set(
+      run.frames.flatMap(({ state }) => Object.keys(state.nodes).filter((id) => state.nodes[id]?.message)),
+    ),
+  ];
+  const pitch = Math.min(200, width / ids.length);
+  const size = { width: Math.min(112, pitch - 28), memory: 52, disk: 18 };
+  const [row = []] = fitRows([values], width - 72, 28);
+  return (
+    <Drawing width={width} height={376} label={`${label}: ${values.map(({ text }) => text).join(", ")}`}>
+      {ids.map((id, i) => {
+        const { status = "", isLeader, isDown = false, isCutOff, message } = nodes[id] ?? {};
+        const offset = (i - (ids.length - 1) / 2) * pitch;
+        const x = width / 2 + offset;
+        const ends: [Point, Point] = [
+          [width / 2 + offset / 4, 76],
+          [x, isLeader ? 166 : 188],
+        ];
+        const [from, to] = message?.isReply ? [ends[1], ends[0]] : ends;
+        return (
+          <g key={id}>
+            {isCutOff && <Tear from={[x + pitch / 2, 180]} to={[x + pitch / 2, 300]} />}
+            <Server
+              {...{ x, size }}
+              name={id}
+              y={244}
+              wiped={isDown ? 1 : undefined}
+              face={{ crown: isLeader, memory: [[{ text: status, look: "plain" }]] }}
+            />
+            <MessageOnLink {...{ from, to }} chip={message?.chip} isLost={isDown} />
+          </g>
+        );
+      })}
+      <Person name={client} x={width / 2} y={26} />
+      <text class="note" x={width / 2} y={326}>
+        {label}
+      </text>
+      <ChipRows rows={[row]} x={width / 2} y={354} />
+      {isViolated && <Cross x={(width + getRowWidth(row)) / 2 + 16} y={354} />}
+    </Drawing>
+  );
+}
