@@ -62,4 +62,8 @@ export const requiredTerms: { readonly [slug: string]: readonly string[] } = {
   "18-from-one-node-to-many": list(`
     dual write, backfill, migration, cutover, managed service, serverless, vendor lock-in,
     total cost of ownership`),
+  "19-your-database": list(`
+    state machine replication, Multi-Raft, replica placement, leader cache, head-of-line blocking,
+    deposed leader, Jepsen, list-append, ambiguous commit, end-to-end argument, exactly-once,
+    reconciliation loop, disruptive server`),
 };

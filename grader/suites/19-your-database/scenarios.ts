@@ -46,6 +46,7 @@ import { createOracleWorkload as oracle } from "./cluster/oracle-workload.ts";
 import { createSessionWorkload as payments } from "./cluster/session-workload.ts";
 import { createShardWorkload as calls } from "./cluster/shard-workload.ts";
 import {
+  compactLock,
   deposeOracle,
   loseAcknowledgment,
   loseOneGroup,
@@ -78,6 +79,7 @@ const fast = { isFast: true };
 
 export const scenarios = {
   // 19.1
+  compactedLock: define("compacted-lock", threeNodes, [], [compactLock]),
   shard: define("shard", threeNodes, [calls], [run(4)]),
   shardFailover: define("shard-failover", threeNodes, [calls], [run(1), crashLeader, deposeLeader]),
   shardRestart: define("shard-restart", threeNodes, [calls], [run(3), restartAll, run(1), restartAll]),

@@ -1,9 +1,33 @@
 /* Short scripts that each make one point, for the text, the figures and the first tests of a part. */
-import type { Transacted } from "#protocol/19-your-database";
+import type { Command, Reply } from "#protocol/14-distributed-sql";
+import type { CallResult, Transacted } from "#protocol/19-your-database";
+import { anomalies } from "../rules.ts";
 import { crash, findLeader, isolate } from "./faults.ts";
 import { Load } from "./load.ts";
 import { createShardWorkload } from "./shard-workload.ts";
 import type { Task } from "./tasks.ts";
+
+/** Locks a key, reads another until the lock has left the log, restarts every node, and commits. */
+export function* compactLock({ driver }: Load): Task {
+  function* call(command: Command, requestId = driver.createRequestId()): Task<Reply> {
+    yield* findLeader(driver, "s1");
+    const chooseLeader = () => [driver.leaders.get("s1")!.node];
+    const received = yield* driver.request({ type: "Call", requestId, command }, chooseLeader);
+    return (received!.reply as CallResult).reply;
+  }
+  const lock = { key: "A", startTs: 5 };
+  yield* call({ type: "Prewrite", ...lock, priorityTs: 5, primary: "B", row: { balance: 110 } }, "lock");
+  for (let i = 0; i < 2 * driver.config.snapshotEntries; i++)
+    yield* call({ type: "Get", key: "C", startTs: 6 });
+  crash(driver, ...driver.config.nodes)();
+  yield* driver.sleep(500);
+  const reply = yield* call({ type: "Commit", ...lock, commitTs: 7 }, "commit");
+  if (reply?.type === "Committed") return;
+  yield* driver.fail(
+    anomalies.missingLock.of("A"),
+    `transaction 5 locked A before the restart, and nobody rolled it back. Expected Committed, got ${reply?.type}.`,
+  );
+}
 
 /** Cuts off the oracle's leader, gets timestamps from its successor, and asks both. */
 export function* deposeOracle(load: Load): Task {
