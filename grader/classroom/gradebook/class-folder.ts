@@ -141,8 +141,7 @@ export function initClassFolder(
     ...Object.keys(policy),
     ...Object.keys(policy.late),
     ...Object.keys(policy.chapters).sort(),
-    "due",
-    "points",
+    ...Object.values(policy.chapters).flatMap(Object.keys),
   ];
   const files = {
     [classFiles.policy]: `${JSON.stringify(policy, keys, 2)}\n`,
