@@ -13,7 +13,7 @@ import { loopback } from "./peer-links.ts";
 import { getStore } from "./stores/registry.ts";
 
 const slug = "12-raft";
-const patience = { timeout: 60_000 };
+const pollOptions = { timeout: 60_000 };
 const printed: string[] = [];
 let session: ClusterConsole;
 
@@ -77,7 +77,7 @@ test("a node with a flipped bit on its disk stops, and the console names the fil
   const line = text.split("\n").findIndex((record) => record.includes('"1000"')) + 1;
   writeFileSync(path, text.replace('"1000"', '"9000"'));
   await session.execute("start n1");
-  await vi.waitUntil(() => session.fatalError, patience);
+  await vi.waitUntil(() => session.fatalError, pollOptions);
   expect(printed.at(-1)).toContain(`n1 crashed: ${path} is damaged: line ${line},`);
   expect(printed.at(-1)).not.toContain("\n");
 });

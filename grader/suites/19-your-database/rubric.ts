@@ -56,7 +56,7 @@ export default rubric({
       also: ["database.ts", "replica.ts", "router.ts"],
       spreads: true,
       hints: [
-        "A leader has reserved the timestamps up to 1,000, and is then cut off. Its successor issues 1,001. What may the old leader still hand out?",
+        "A leader has reserved the timestamps up to 1,000, and is then isolated. Its successor hands out 1,001. What may the old leader still hand out?",
         "Make the counter part of the replicated state, and pay for that by putting many requests into one log entry.",
         steps(
           "Route `GetTimestamp` to the oracle's group, and propose it like a command.",

@@ -4,7 +4,7 @@ import type { Supervisor } from "../supervisor.ts";
 import { connect, runSql, startCluster } from "../test-cluster.ts";
 import { databaseStore } from "./database-store.ts";
 
-const patience = { timeout: 60_000 };
+const pollOptions = { timeout: 60_000 };
 let cluster: Supervisor;
 beforeAll(async () => {
   cluster = await startCluster(databaseStore);
@@ -15,10 +15,10 @@ test("a leader that was replaced while it was paused stops being shown as one", 
   const countLed = (ids: string[]) => ids.reduce((sum, id) => sum + cluster.nodes.get(id)!.status!.rank, 0);
   const paused = cluster.leader!;
   cluster.pause(paused);
-  await vi.waitUntil(() => countLed(cluster.ids.filter((id) => id !== paused)) === 4, patience);
+  await vi.waitUntil(() => countLed(cluster.ids.filter((id) => id !== paused)) === 4, pollOptions);
   expect(countLed(cluster.ids)).toBeGreaterThan(4);
   cluster.resume(paused);
-  await vi.waitUntil(() => countLed(cluster.ids) === 4, patience);
+  await vi.waitUntil(() => countLed(cluster.ids) === 4, pollOptions);
 });
 
 test("a transaction of the maximum size survives the loss of a leader", async () => {

@@ -1,6 +1,6 @@
 /*
  * A crash between an acknowledgment and its sync (13.8). Random crashes almost never expose one, because the writer's
- * replica repairs the loss unless the writer is cut off at the same moment.
+ * replica repairs the loss unless the writer is isolated at the same moment.
  */
 
 import type { Cluster, InjectedFault, ScenarioContext } from "#lib/nemesis";

@@ -8,7 +8,7 @@ import type { Task } from "./tasks.ts";
 export interface Workload {
   /** Each client's operation, by the client's name. */
   readonly clients: { readonly [name: string]: (connection: Connection) => Task };
-  /** Set if operations are tied to one node, so that a client leaves one running when that node is cut off. */
+  /** Set if operations are tied to one node, so that a client leaves one running when that node is isolated. */
   readonly isTiedToNode?: boolean;
   setUp?(connection: Connection): Task;
   /** Checks that everything acknowledged so far is still there. No operation starts in the meantime. */

@@ -98,7 +98,7 @@ export function* streamRequests(load: Load): Task {
 export function* readFromDeposedLeader(load: Load): Task {
   const { driver } = load;
   yield* driver.sleep(100);
-  // Only n1 belongs to no other group, so it can be cut off from s1 without disturbing them.
+  // Only n1 belongs to no other group, so it can be isolated from s1 without disturbing them.
   while ((yield* findLeader(driver, "s1")) !== "n1" && driver.sim.now < 5_000) {
     const restart = crash(driver, yield* findLeader(driver, "s1"));
     yield* driver.sleep(350);

@@ -60,7 +60,7 @@ const isFromClient = ({ kind, peer = "", getState }: SceneEvent) =>
 const isToClient = ({ kind, peer = "", getState }: SceneEvent) =>
   kind === "send" && getState(peer).kind === "client";
 
-/** Follows the timestamps that a client gets from a leader that is cut off, and from its successor. */
+/** Follows the timestamps that a client gets from a leader that is isolated, and from its successor. */
 export function watchOracle(work: Exercise, replay: string): TimedRun<ClientViewState> {
   /** For each request, the nodes that were asked, and the greatest timestamp that had been returned before. */
   const requests = new Map<unknown, { readonly asked: Set<string>; readonly floor: number }>();
