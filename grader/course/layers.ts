@@ -33,13 +33,16 @@ export function listLayers(slug: string): readonly ChapterLayer[] {
   return layersByChapter[slug] ?? [];
 }
 
+/** Returns a chapter's definition as a layer, or undefined if no other chapter imports it. */
+export function findLayer(chapter: string): ChapterLayer | undefined {
+  return Object.values(layersByChapter)
+    .flat()
+    .find(({ slug }) => slug === chapter);
+}
+
 /** Returns what messages call a layer, such as "hash ring". */
 export function getLayerName(layer: string): string {
-  return (
-    Object.values(layersByChapter)
-      .flat()
-      .find(({ slug }) => slug === layer)?.name ?? layer
-  );
+  return findLayer(layer)?.name ?? layer;
 }
 
 /** Returns the slugs of a chapter's layers. */

@@ -31,7 +31,7 @@ export async function runDiagnosis(
     overlay,
     inputs: [request],
     limits: getLimits(isSandboxed),
-    tracksLines: true,
+    tracksLines: !request.omitsLines,
   };
   const [result] = await grader.runTask(explainTask, options);
   return isSandboxed ? sanitizeStrings(result?.output) : result?.output;

@@ -6,11 +6,13 @@ import type { CompiledSubmission } from "../compiler/compile-files.ts";
 import { readSubmissionSource } from "../compiler/compile-folder.ts";
 import { getLayerOverlay, type Overlay } from "../compiler/overlay.ts";
 import { getSuiteMode, getSuitesScript } from "../course/chapters.ts";
+import { findLayer } from "../course/layers.ts";
 import { statePath } from "../course/paths.ts";
 import { writeFileAtomic } from "../report/json.ts";
 import type { GradeOptions, Grader } from "../runner/grader.ts";
+import type { ChapterVerdict, PartVerdict } from "../runner/score.ts";
 import { defaultRuns, defaultSeed } from "../runner/worker/settings.ts";
-import type { LayerExperiments } from "./diagnosis/blame-layers.ts";
+import { type LayerExperiments, summarizeLayerPart } from "./diagnosis/blame-layers.ts";
 
 /** The options with which the importing chapter was graded. */
 export interface LayerExperimentOptions extends Pick<GradeOptions, "chapter" | "seed" | "seedKey" | "runs"> {
@@ -23,6 +25,7 @@ export interface LayerExperimentOptions extends Pick<GradeOptions, "chapter" | "
 export function createLayerExperiments(grader: Grader, options: LayerExperimentOptions): LayerExperiments {
   const { chapter, overlay, seed = defaultSeed, seedKey, runs = defaultRuns, onExperiment } = options;
   const submissions = new Map<string, CompiledSubmission>();
+  const caches = new Map<string, Awaited<ReturnType<typeof openLayerCache>>>();
   const grade = async (
     part: string,
     request: GradeOptions & { overlay: Overlay },
@@ -44,19 +47,44 @@ export function createLayerExperiments(grader: Grader, options: LayerExperimentO
     gradeLayerPart: async (layer, part) => {
       if (getSuiteMode(grader.root, layer) === "none") return undefined;
       const layerOverlay = getLayerOverlay(overlay, layer);
-      const path = statePath(
-        grader.root,
-        "layers",
-        `${part}-${await hashLayer(grader, layer, layerOverlay)}`,
+      // Like its compiled code, a layer's hash must not follow an edit that is made during the diagnosis.
+      const cache = caches.get(layer) ?? (await openLayerCache(grader, layer, layerOverlay));
+      caches.set(layer, cache);
+      return (
+        cache.read(part) ??
+        cache.write(await grade(part, { chapter: layer, overlay: layerOverlay, stopAtFirstFailure: true }))
       );
-      const cached = existsSync(path) ? readFileSync(path, "utf8") : undefined;
-      if (cached === "passed" || cached === "failed") return cached;
-      const verdict = await grade(part, { chapter: layer, overlay: layerOverlay, stopAtFirstFailure: true });
-      // The tests that were skipped count as errors, so the first one that didn't pass decides.
-      const first = verdict.tests.find(({ status }) => status !== "passed");
-      const status = first?.status ?? "passed";
-      // A worker's death may be the machine's fault.
-      if (first?.outcome.kind !== "Died") writeFileAtomic(path, status);
+    },
+  };
+}
+
+/** Calls `grade` and, if the chapter is a layer of another, caches its verdict, so that no diagnosis has to repeat it. */
+export async function withLayerCache(
+  grader: Grader,
+  { chapter, overlay, seed, runs }: LayerExperimentOptions,
+  grade: () => Promise<ChapterVerdict>,
+): Promise<ChapterVerdict> {
+  if (!findLayer(chapter) || seed !== defaultSeed || runs !== defaultRuns) return await grade();
+  const cache = await openLayerCache(grader, chapter, overlay);
+  const verdict = await grade();
+  // The learner may have saved a file in the meantime.
+  if (cache.hash === (await hashLayer(grader, chapter, overlay)))
+    for (const part of verdict.parts) cache.write(part);
+  return verdict;
+}
+
+async function openLayerCache(grader: Grader, layer: string, overlay: Overlay) {
+  const hash = await hashLayer(grader, layer, overlay);
+  const getPath = (part: string) => statePath(grader.root, "layers", `${part}-${hash}`);
+  return {
+    hash,
+    read(part: string) {
+      const status = existsSync(getPath(part)) && readFileSync(getPath(part), "utf8");
+      return status === "passed" || status === "failed" ? status : undefined;
+    },
+    write(verdict: PartVerdict) {
+      const { status, isCacheable } = summarizeLayerPart(verdict);
+      if (isCacheable) writeFileAtomic(getPath(verdict.rubric.part), status);
       return status;
     },
   };

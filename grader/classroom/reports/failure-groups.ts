@@ -1,5 +1,6 @@
 import { commonAnomalies } from "../../course/rules.ts";
 import type { PartReport, TestReport } from "../../report/json.ts";
+import { isLayerBlamed } from "../../runner/layer-findings.ts";
 import type { Variant } from "../../variants/variants.ts";
 import { keepOnePerSubmitter, type StudentMark } from "./marks.ts";
 import { describeKnownMistake } from "./match-known-mistake.ts";
@@ -44,7 +45,8 @@ export function groupKnownMistakes(
   marks: readonly StudentMark[],
   variants: readonly Variant[],
 ): FailureGroup[] {
-  return collect(marks, ({ part, tests }) => {
+  return collect(marks, ({ part, tests, layers }) => {
+    if (isLayerBlamed({ layers })) return [];
     const failed = tests.filter((test) => isFailed(test) && !isLoadError(test));
     const title = describeKnownMistake(
       failed,

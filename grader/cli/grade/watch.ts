@@ -4,6 +4,7 @@ import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { listLayerSlugs } from "../../course/layers.ts";
 import type { ChapterTarget } from "../../course/targets.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
+import { withLayerCache } from "../../replay/layer-experiments.ts";
 import { formatChapter } from "../../report/terminal.ts";
 import { wrap } from "../../report/wrap.ts";
 import type { Grader } from "../../runner/grader.ts";
@@ -103,9 +104,11 @@ class WatchSession {
     const context = createContextLookup(this.#request)(this.#target.slug);
     const options = buildGradeOptions(this.#request, this.#target);
     const prepare = (result: ChapterVerdict) => escapeIfUntrusted(this.#request, result);
-    const verdict = await this.#grader.gradeFileFirst(options, file, (first) => {
-      redraw([...formatChapter(prepare(first), context), "", "… grading the other parts"]);
-    });
+    const verdict = await withLayerCache(this.#grader, options, () =>
+      this.#grader.gradeFileFirst(options, file, (first) => {
+        redraw([...formatChapter(prepare(first), context), "", "… grading the other parts"]);
+      }),
+    );
     const initial = formatChapter(prepare(verdict), context);
     let status = getExitStatus([verdict]);
     if (isTerminal() || status !== 1 || this.#pendingChange) {

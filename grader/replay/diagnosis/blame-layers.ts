@@ -21,6 +21,17 @@ export interface LayerExperiments {
   rerun(request: LayerRerun): Promise<PartVerdict | undefined>;
 }
 
+/** Summarizes a part of a layer by its first test that didn't pass, since the later ones may have been skipped. */
+export function summarizeLayerPart({ tests }: PartVerdict): {
+  status: PartVerdict["status"];
+  isCacheable: boolean;
+} {
+  const first = tests.find(({ status }) => status !== "passed");
+  // The machine may be to blame for a test that hung or never ran.
+  const isCacheable = !first || (first.status === "failed" && (first.outcome.kind ?? "Died") !== "Died");
+  return { status: first?.status ?? "passed", isCacheable };
+}
+
 /**
  * A substitute changes the timing of every run, so it may hide a bug of the importing chapter by chance. If both
  * versions fail equally often, the chance that one fails in all of four rounds and the other in none is below 1%,

@@ -27,6 +27,8 @@ export interface DiagnosisRequest {
   readonly candidates: readonly { readonly index: number; readonly replay: string }[];
   /** Scales the budgets for ranking suspects. With 0, the failure is only shrunk. It defaults to 1. */
   readonly effort?: number;
+  /** Asks for a worker without line tracking, because the bug is in a layer and the trace must not accuse a line. */
+  readonly omitsLines?: boolean;
   /** Makes the result include the clues, for fitting their weights. */
   readonly includesEvidence?: boolean;
 }
@@ -78,8 +80,9 @@ export function planDiagnosis(slug: string, part: PartVerdict, seed: number): Di
     candidates: [lead, other].flatMap((test) =>
       test ? [{ index: part.tests.indexOf(test), replay: getReplay(test, seed) }] : [],
     ),
-    // The message already names the loop, and a bug in a layer has no suspects in this chapter.
-    ...((isRunaway(lead) || isLayerBlamed(part)) && { effort: 0 }),
+    // The message already names the loop.
+    ...(isRunaway(lead) && { effort: 0 }),
+    ...(isLayerBlamed(part) && { effort: 0, omitsLines: true }),
   };
 }
 

@@ -7,6 +7,7 @@ import {
   planShrinking,
 } from "../../replay/diagnosis/request.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
+import { isLayerBlamed } from "../../runner/layer-findings.ts";
 import type { ChapterVerdict } from "../../runner/score.ts";
 import type { WorkerClient } from "./worker-client.ts";
 
@@ -25,7 +26,7 @@ export interface GradingResult {
 export async function* explainVerdict(
   verdict: ChapterVerdict,
   seed: number,
-  getWorker: () => WorkerClient,
+  getWorker: (tracksLines: boolean) => WorkerClient,
   experiments: LayerExperiments,
 ): AsyncGenerator<GradingResult> {
   const slug = verdict.rubric.chapter;
@@ -41,7 +42,7 @@ export async function* explainVerdict(
       yield result;
     }
     const request = planDiagnosis(slug, part, seed);
-    const diagnosis = request && (await getWorker().diagnose(request));
+    const diagnosis = request && (await getWorker(!request.omitsLines).diagnose(request));
     if (!diagnosis) continue;
     const parts = result.verdict.parts.with(i, applyDiagnosis(part, diagnosis));
     result = {
@@ -51,10 +52,11 @@ export async function* explainVerdict(
     };
     yield result;
   }
-  for (const { rubric, tests, output } of result.verdict.parts) {
+  for (const { rubric, tests, output, layers } of result.verdict.parts) {
+    const tracksLines = !isLayerBlamed({ layers });
     for (const test of tests.filter(canRerun)) {
       if (!test.isLead) {
-        const diagnosis = await getWorker().diagnose(planShrinking(slug, getReplay(test, seed)));
+        const diagnosis = await getWorker(tracksLines).diagnose(planShrinking(slug, getReplay(test, seed)));
         result = { ...result, reports: addReport(test.id, diagnosis?.report) };
       }
       const report = result.reports[test.id];
@@ -63,7 +65,11 @@ export async function* explainVerdict(
           replay: report.replay,
           ...(report.recording && { recording: report.recording }),
         };
-        const lines = await getWorker().captureOutput({ part: rubric.part, test: test.name, ...run });
+        const lines = await getWorker(tracksLines).captureOutput({
+          part: rubric.part,
+          test: test.name,
+          ...run,
+        });
         result = { ...result, printed: { ...result.printed, [test.id]: lines } };
       }
       yield result;

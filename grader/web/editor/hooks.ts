@@ -8,6 +8,7 @@ import type { GradingResult } from "./explain-verdict.ts";
 import type { FileContents } from "./file-storage.ts";
 import { LanguageClient, type LanguageStatus } from "./language/client.ts";
 import type { EditorTypeError } from "./language/service.ts";
+import { rememberLayerPart } from "./layer-experiments.ts";
 import type { EditorNavigation } from "./navigation.ts";
 import { grade, type PartProgress, warmUp } from "./runner.ts";
 import { loadVerdict, rememberFailures, saveVerdict, snapshotCode } from "./saved-verdict.ts";
@@ -56,13 +57,14 @@ export function useGrading(
   const gradeParts = async (parts: readonly PartRubric[]) => {
     const start = performance.now();
     const texts = snapshotCode(workspace);
+    const source = workspace.toSource();
     let ms: number | undefined;
     setState({ kind: "running", parts: [] });
     setFailure(undefined);
     onStart(parts);
     const result = await grade({
       notStarted: workspace.notStarted,
-      source: workspace.toSource(),
+      source,
       layerSources: workspace.layerSources,
       lineTracking: workspace.lineTracking,
       rubric,
@@ -80,6 +82,7 @@ export function useGrading(
       },
     });
     if (!result) return;
+    if (!isShared) for (const part of result.verdict.parts) rememberLayerPart(source, part);
     // The page listens for this event to save the scores and rerun its figures.
     dispatchEvent(new CustomEvent("graded", { detail: result.verdict }));
     setState((current) => (current.kind === "done" ? { ...current, isFinal: true } : current));

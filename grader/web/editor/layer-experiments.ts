@@ -1,9 +1,13 @@
 /* Runs the experiments of replay/diagnosis/blame-layers.ts in Web Workers. */
+
+import { hashString } from "#lib/random";
 import type { SubmissionSource } from "../../compiler/compile-files.ts";
+import { findLayer } from "../../course/layers.ts";
 import type { PartRubric, Rubric } from "../../course/rubric.ts";
-import type { LayerExperiments } from "../../replay/diagnosis/blame-layers.ts";
+import { type LayerExperiments, summarizeLayerPart } from "../../replay/diagnosis/blame-layers.ts";
 import type { PartVerdict } from "../../runner/score.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
+import { readStoredJson, writeStored } from "../client/storage.ts";
 import type { GradingRequest } from "./runner.ts";
 
 const rubrics = import.meta.glob<Rubric>("../../suites/[0-9][0-9]-*/rubric.ts", { import: "default" });
@@ -24,8 +28,17 @@ type PartProbe = (
   changes: Pick<GradingRequest, "source" | "seed" | "runs" | "onlyTest">,
 ) => Promise<PartVerdict | undefined>;
 
-/** The latest status of each part of a layer, with the code that it is for. It lasts as long as the page. */
-const statuses = new Map<string, { readonly code: string; readonly status: PartVerdict["status"] }>();
+/** Identifies some code in this edition of the book, whose scripts are named after their contents. */
+function hashSource({ files, indexes }: SubmissionSource): number {
+  return hashString(JSON.stringify([files, indexes, import.meta.url]));
+}
+
+/** Saves the status of a part of a layer, so that no diagnosis has to repeat it. Other chapters are ignored. */
+export function rememberLayerPart(source: SubmissionSource, verdict: PartVerdict): void {
+  const { status, isCacheable } = summarizeLayerPart(verdict);
+  if (isCacheable && findLayer(source.slug))
+    writeStored(`layer/${verdict.rubric.part}`, { hash: hashSource(source), status });
+}
 
 /** Creates the experiments for one grading. `probe` grades a part without showing the result. */
 export function createLayerExperiments(request: GradingRequest, probe: PartProbe): LayerExperiments {
@@ -42,14 +55,11 @@ export function createLayerExperiments(request: GradingRequest, probe: PartProbe
       const source = request.layerSources?.get(layer)?.own;
       const rubric = findPart(await fetchRubric(layer).catch(() => undefined), part);
       if (!source || !rubric) return undefined;
-      const [code, cached] = [JSON.stringify(source), statuses.get(part)];
-      if (cached?.code === code) return cached.status;
+      const cached = readStoredJson<{ hash: number; status: PartVerdict["status"] }>(`layer/${part}`);
+      if (cached?.hash === hashSource(source)) return cached.status;
       const verdict = await probe(rubric, { source, seed: defaultSeed, runs: defaultRuns });
-      if (!verdict) return undefined;
-      const first = verdict.tests.find(({ status }) => status !== "passed");
-      const status = first?.status ?? "passed";
-      if (first?.outcome.kind !== "Died") statuses.set(part, { code, status });
-      return status;
+      if (verdict) rememberLayerPart(source, verdict);
+      return verdict && summarizeLayerPart(verdict).status;
     },
   };
 }

@@ -263,9 +263,12 @@ class GradingSession {
 
   /** Explains the failures in a worker of their own, since tracking lines would slow down the tests. */
   async #explainFailures(verdict: ChapterVerdict): Promise<void> {
-    let worker: WorkerClient | undefined;
-    const getWorker = () => {
-      if (!worker || worker.hasFailed) worker = this.#startWorker("", this.#request.lineTracking);
+    const workers = new Map<boolean, WorkerClient>();
+    const getWorker = (tracksLines: boolean) => {
+      let worker = workers.get(tracksLines);
+      if (!worker || worker.hasFailed)
+        worker = this.#startWorker("", tracksLines ? this.#request.lineTracking : undefined);
+      workers.set(tracksLines, worker);
       return worker;
     };
     const experiments = createLayerExperiments(this.#request, async (part, changes) => {

@@ -1,10 +1,11 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from "vitest";
 import { findFile, listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
-import { listChapters } from "../../course/chapters.ts";
+import { listChapters, writeSubmission } from "../../course/chapters.ts";
+import { listLayerSlugs, listLayers, selectLayerFiles, toLayerFiles } from "../../course/layers.ts";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
@@ -115,6 +116,15 @@ function readFiles(overlay: Overlay): FileContents {
   );
 }
 
+/** Returns the solutions of the layers that have no substitute. */
+function readPrerequisites(slug: string): FileContents {
+  const layers = listLayers(slug).filter(({ substituteExports }) => !substituteExports);
+  return Object.assign(
+    {},
+    ...layers.map((layer) => toLayerFiles(layer.slug, readFiles([solutionPath(projectRoot, layer.slug)]))),
+  );
+}
+
 /** Returns everything in a verdict except the path of the trace viewer, which only the CLI writes. */
 function summarizeVerdict({ points, parts }: ChapterVerdict): unknown[] {
   const tests = parts.flatMap((part) =>
@@ -122,7 +132,7 @@ function summarizeVerdict({ points, parts }: ChapterVerdict): unknown[] {
   );
   return [
     points,
-    ...parts.map((part) => [part.rubric.part, part.status, part.points, part.output]),
+    ...parts.map((part) => [part.rubric.part, part.status, part.points, part.output, part.layers ?? []]),
     ...tests,
   ];
 }
@@ -156,7 +166,12 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
     const page = await browser.newPage({ serviceWorkers: "block", viewport, reducedMotion: "reduce" });
     onTestFinished(() => page.close());
     await page.route(languageWorkerUrl, () => {});
-    const storage = { [`work/${slug}`]: JSON.stringify(texts) };
+    const storage = Object.fromEntries(
+      [undefined, ...listLayerSlugs(slug)].map((layer) => [
+        `work/${layer ?? slug}`,
+        JSON.stringify(selectLayerFiles(texts, layer)),
+      ]),
+    );
     await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(storage)});
       addEventListener("graded", ({ detail }) => { window.verdict = detail; });`);
     await page.goto(`${book.base}${slug}.html`);
@@ -166,11 +181,8 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
   }
 
   async function gradeInTerminal(slug: string, part: string, texts: FileContents): Promise<unknown[]> {
-    const folder = join(tempFolder, "exercises", slug);
-    rmSync(folder, { recursive: true, force: true });
-    mkdirSync(folder, { recursive: true });
-    for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text);
-    const overlay = [folder, join(projectRoot, "exercises", slug)];
+    rmSync(join(tempFolder, "exercises"), { recursive: true, force: true });
+    const overlay = [writeSubmission(projectRoot, slug, texts, tempFolder)];
     const verdict = await explainFailures(
       grader,
       await grader.grade({ chapter: slug, overlay, parts: [part] }),
@@ -189,6 +201,22 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
     return { page, text: JSON.stringify(summary) };
   };
 
+  test.runIf(inject("tier") === "full")("a database on a broken Raft, which marks no line", async () => {
+    const slug = "19-your-database";
+    const { page } = await expectSameVerdict(slug, "19.1", {
+      ...readFiles([solutionPath(projectRoot, slug)]),
+      ...readPrerequisites(slug),
+      ...toLayerFiles(
+        "12-raft",
+        readFiles(buildVariantOverlay(projectRoot, "12-raft", "applies-only-the-last")),
+      ),
+    });
+    expect(await page.locator(".layer-notice").innerText()).toContain("chapter 05");
+    expect(await page.locator(".layer-fault").innerText()).toContain("12.2");
+    await page.locator("#results .stage").waitFor();
+    expect(await page.locator(".cause-line, .current-line, .cm-lintRange-error").count()).toBe(0);
+  });
+
   const sample = ["01-first-node", "05-partitioning", "12-raft"];
   test.each(inject("tier") === "full" ? listChapters(projectRoot) : sample)(
     "%s: a wrong answer, whose run marks a line of its code",
@@ -196,7 +224,10 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
       const name = wrongAnswers[slug.slice(0, 2)] ?? expect.fail(`Choose a wrong answer of ${slug}.`);
       const part =
         listVariants(projectRoot, slug).find((variant) => variant.name === name)?.expect?.part ?? "";
-      const texts = readFiles(buildVariantOverlay(projectRoot, slug, name));
+      const texts = {
+        ...readFiles(buildVariantOverlay(projectRoot, slug, name)),
+        ...readPrerequisites(slug),
+      };
       const { page, text } = await expectSameVerdict(slug, part, texts);
       expect(text).toContain('"failed"');
       const checkExactly = exactChecks[slug.slice(0, 2)];
