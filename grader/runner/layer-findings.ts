@@ -16,8 +16,8 @@ export interface LayerFinding extends LayerChoice {
   /** The first of the layer's parts that fails in its own chapter. */
   readonly failedPart?: string;
   readonly substitution?: LayerSubstitution;
-  /** A layer is at fault only if it fails its own chapter. The substitute alone can make it a suspect, at most. */
-  readonly blame?: "at-fault" | "suspected";
+  /** A layer is at fault only if it fails its own chapter. A substitute can clear it, but never convict it. */
+  readonly isAtFault?: true;
 }
 
 interface LayeredPart {
@@ -26,13 +26,13 @@ interface LayeredPart {
 
 /** Returns whether the evidence points to a layer, so that no line of the part's own chapter may be accused. */
 export function isLayerBlamed({ layers = [] }: LayeredPart): boolean {
-  return layers.some(({ blame }) => blame !== undefined);
+  return layers.some(({ isAtFault }) => isAtFault);
 }
 
 /** Returns the part of an earlier chapter that the learner has to fix or finish before this one, if there is one. */
 export function findBlockingPart({ layers = [] }: LayeredPart): string | undefined {
   return (
-    layers.find(({ blame }) => blame === "at-fault")?.failedPart ??
+    layers.find(({ isAtFault }) => isAtFault)?.failedPart ??
     layers.find(({ isSubstitute, unfinishedParts }) => !isSubstitute && unfinishedParts.length > 0)
       ?.unfinishedParts[0]
   );
@@ -49,16 +49,12 @@ export function formatLayerNotices({ layers = [] }: LayeredPart = {}): string[] 
   });
 }
 
-/** Describes each layer that fails its own chapter or is suspected. A verdict says this before anything else. */
+/** Describes each layer that fails its own chapter. A verdict says this before anything else. */
 export function formatLayerFaults({
   layers = [],
 }: LayeredPart): { chapter: string; text: string; command: string }[] {
-  return layers.flatMap(({ chapter, failedPart, substitution, blame }) => {
+  return layers.flatMap(({ chapter, failedPart, substitution }) => {
     const [number, name] = [chapter.slice(0, 2), getLayerName(chapter)];
-    if (blame === "suspected") {
-      const text = `Your ${name} passes chapter ${number}, but this test fails with it under all ${substitution?.seeds} base seeds that were tried, and under none with the built-in one. Either it has a bug that its own tests missed, or this chapter's code relies on something that only the built-in one does.`;
-      return { chapter, text, command: `npm run grade ${number} -- --runs=2000` };
-    }
     if (failedPart === undefined) return [];
     const evidence = !substitution
       ? "Fix that first, because this failure may be only a consequence."
@@ -79,14 +75,17 @@ export function formatSubstitutions(part: LayeredPart): string[] {
   const repeats = failing.map(
     (layer) => describe(layer) + (layer.substitution?.seeds === 1 ? "" : " (under another seed)"),
   );
-  const sentences = tried
-    .filter((layer) => !failing.includes(layer))
-    .map(
-      (layer) =>
-        `This test passes ${describe(layer)}, but that proves little: a substitute changes every run, and yours fails under only ${layer.substitution?.ownFailures} of ${layer.substitution?.seeds} base seeds.`,
-    );
+  const sentences = tried.filter((layer) => !failing.includes(layer)).map(describePassingSubstitute);
   if (repeats.length > 0) sentences.unshift(`This test also fails ${repeats.join(", and ")}.`);
   return [["Your earlier chapters pass their own tests, so look in this one first.", ...sentences].join(" ")];
+}
+
+function describePassingSubstitute({ chapter, substitution }: LayerFinding): string {
+  const { seeds, ownFailures } = substitution as LayerSubstitution;
+  const facts = `With the built-in ${getLayerName(chapter)}, the test passes under ${seeds} base seeds, and with yours it fails under ${ownFailures} of them.`;
+  return ownFailures === seeds
+    ? `${facts} Either this chapter's code mishandles something that only yours does, or yours has a bug that chapter ${chapter.slice(0, 2)} misses.`
+    : `${facts} That proves little, because a substitute changes every run.`;
 }
 
 /** Returns the paragraphs of {@link formatLayerFaults}, each followed by its command. */

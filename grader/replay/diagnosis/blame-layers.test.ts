@@ -20,29 +20,27 @@ async function diagnose(failedParts: string[], fails: FailureModel, verdict = cr
     gradeLayerPart: async (_, name) => (failedParts.includes(name) ? "failed" : "passed"),
     rerun: async (request) => createVerdict(fails(request)),
   });
-  const blamed = part.layers?.flatMap(({ chapter, blame }) =>
-    blame ? `${chapter.slice(0, 2)} ${blame}` : [],
-  );
+  const blamed = part.layers?.flatMap(({ chapter, isAtFault }) => (isAtFault ? chapter.slice(0, 2) : []));
   return { blamed, text: [...formatLayerAdvice(part), ...formatSubstitutions(part)].join() };
 }
 
 const onOwnRaft: FailureModel = ({ replacedLayer }) => replacedLayer !== "12-raft";
 
 test.each<[string, string[], FailureModel, string[], string]>([
-  ["a broken Raft", ["12.3", "12.4"], onOwnRaft, ["12 at-fault"], "npm run grade 12.3"],
+  ["a broken Raft", ["12.3", "12.4"], onOwnRaft, ["12"], "npm run grade 12.3"],
   ["a broken Raft under broken glue", ["12.3"], () => true, [], "isn't the only bug"],
-  ["two broken layers", ["12.3", "14.2"], () => true, ["12 at-fault", "14 at-fault"], "grade 14.2"],
+  ["two broken layers", ["12.3", "14.2"], () => true, ["12", "14"], "grade 14.2"],
   ["broken glue and a failing stretch part", ["12.7"], () => true, [], "also fails"],
-  ["a bug that chapter 12 misses", [], onOwnRaft, ["12 suspected"], "Either"],
+  ["a failure that only the own Raft has", [], onOwnRaft, [], "Either"],
   ["a bug that the substitute hides once", [], (run) => onOwnRaft(run) || run.round > 0, [], "another seed"],
-  ["a rare bug", [], () => false, [], "only 1 of 4"],
+  ["a rare bug", [], () => false, [], "proves little"],
 ])("%s", async (_, failedParts, fails, blamed, phrase) => {
   expect(await diagnose(failedParts, fails)).toEqual({ blamed, text: expect.stringContaining(phrase) });
 });
 
 test.each([
   ["database.ts", []],
-  ["12-raft/log.ts", ["12 at-fault"]],
+  ["12-raft/log.ts", ["12"]],
 ])("a load error in %s blames %j", async (file, blamed) => {
   const verdict = createVerdict(true, {
     kind: "ModuleLoadError",

@@ -60,7 +60,7 @@ export async function blameLayers(
       if (status === undefined || status === "error") return part;
       if (status === "failed") failedPart = name;
     }
-    layers.push(failedPart === undefined ? layer : { ...layer, failedPart, blame: "at-fault" });
+    layers.push(failedPart === undefined ? layer : { ...layer, failedPart, isAtFault: true });
   }
   const broken = layers.filter(({ failedPart }) => failedPart !== undefined);
   for (const [i, layer] of layers.entries()) {
@@ -68,14 +68,10 @@ export async function blameLayers(
     // Replacing one layer shows nothing while another is broken.
     if (!isReplaceable || isLoadError(lead) || broken.some((other) => other !== layer)) continue;
     const substitution = await trySubstitute(layer, part.rubric.part, lead, experiments);
-    if (substitution) layers[i] = weighSubstitution(layer, substitution);
+    const { isAtFault: _, ...cleared } = layer;
+    if (substitution) layers[i] = { ...(substitution.failsWithSubstitute ? cleared : layer), substitution };
   }
   return { ...part, layers };
-}
-
-function weighSubstitution({ blame, ...layer }: LayerFinding, substitution: LayerSubstitution): LayerFinding {
-  const isBlamed = !substitution.failsWithSubstitute && substitution.ownFailures === substitution.seeds;
-  return { ...layer, substitution, ...(isBlamed && { blame: blame ?? "suspected" }) };
 }
 
 async function trySubstitute(

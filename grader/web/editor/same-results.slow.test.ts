@@ -36,6 +36,7 @@ const wrongAnswers: { readonly [chapter: string]: string } = {
   "16": "stored-before-the-sync",
   "17": "fails-probe-at-ack-timeout",
   "18": "done-before-the-store",
+  "19": "snapshot-omits-locks",
 };
 
 /** Further checks that the marks are on the right lines, for each kind of test. */
