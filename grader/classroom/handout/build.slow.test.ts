@@ -168,7 +168,10 @@ test("a handout of selected chapters doesn't mention the others", async () => {
     chapters: selectChapters(projectRoot, "5"),
     suites: "none",
   });
-  const slugs = [...tree.keys()].flatMap((path) => /\d\d-[a-z-]+/.exec(path) ?? []);
+  // The substitutes are part of the grader, and exist to stand in for the chapters that are missing.
+  const slugs = [...tree.keys()]
+    .filter((path) => !path.startsWith("grader/compiler/substitutes/"))
+    .flatMap((path) => /\d\d-[a-z-]+/.exec(path) ?? []);
   expect(new Set(slugs)).toEqual(new Set(["", "-handover", "-ring"].map((end) => `05-partitioning${end}`)));
   expect(String(tree.get("README.md"))).toContain("npm run grade 05");
   expect(String(tree.get("README.md"))).not.toContain("01-first-node");

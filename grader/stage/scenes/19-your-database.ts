@@ -30,7 +30,7 @@ function listLedGroups({ sent, sentBeforeCrash }: ActorState): string[] {
 
 function showNode(state: ActorState): ActorFace {
   const led = listLedGroups(state).map((group): Chip => ({ text: group, tone: getGroupTone(group) }));
-  const tails = [...readLogTails(Object.entries(state.disk))].sort(([a], [b]) => (a < b ? -1 : 1));
+  const tails = [...readLogTails(Object.entries(state.disk))].sort((a, b) => (a[0] < b[0] ? -1 : 1));
   return {
     crown: led.length > 0,
     memory: [[{ text: led.length > 0 ? "leads" : "not leading", look: "plain" }, ...led]],

@@ -36,7 +36,7 @@ export class ViewstampedLog implements Node<Message, Timer> {
     this.#config = config;
   }
 
-  get #members(): readonly NodeId[] {
+  get #members() {
     return this.#log.lastReconfiguration?.members ?? this.#config.members;
   }
 
@@ -65,7 +65,7 @@ export class ViewstampedLog implements Node<Message, Timer> {
   #onRequest(ctx: LogContext, request: Request): void {
     if (request.type === "Compact")
       return this.#log.compact(ctx.disk, request.lastIncludedIndex, request.data);
-    if (this.#role !== "primary") return ctx.send(app, { type: "Refused", request, why: "not leader" });
+    if (this.#role !== "primary") return ctx.send(app, { type: "Refused", why: "not leader", request });
     if (request.type === "Propose")
       return this.#replicate(ctx, this.#log.length, [{ command: request.command }]);
     const members = new Set(this.#members);
@@ -102,7 +102,7 @@ export class ViewstampedLog implements Node<Message, Timer> {
   }
 
   #resetViewChangeTimer(ctx: LogContext): void {
-    const { electionMinMs, electionMaxMs } = this.#config;
+    const { electionMaxMs, electionMinMs } = this.#config;
     ctx.setTimer(
       "view change",
       electionMinMs + ctx.random.int(Math.floor(electionMaxMs - electionMinMs) + 1),

@@ -78,7 +78,7 @@ class SqlProgram implements CompositeProgram {
     this.#gateway.receive(ctx, app, toExecute(message as StoreRequest));
   }
 
-  flush(ctx: HostContext): void {
+  flush(ctx: HostContext) {
     for (const [group, batch] of this.#batches)
       sendToReplicas(ctx, group, this.#placement.get(group) ?? [], batch);
     this.#batches.clear();
