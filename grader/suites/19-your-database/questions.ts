@@ -1,0 +1,13 @@
+import type { Exercise } from "#protocol/19-your-database";
+import type { QuestionTemplate } from "../../course/question.ts";
+import { movedGroup, partitionedOracle, reachableGroups, restoredShard } from "./questions/groups.ts";
+import { abandonedTransfer, repeatedDeposits } from "./questions/transactions.ts";
+
+export const templates: readonly QuestionTemplate<Exercise>[] = [
+  restoredShard,
+  reachableGroups,
+  partitionedOracle,
+  abandonedTransfer,
+  repeatedDeposits,
+  movedGroup,
+];
