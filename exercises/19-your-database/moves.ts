@@ -10,7 +10,8 @@
  *
  * Every earlier guarantee still holds once all of a group's initial members
  * are gone for good, even if the other nodes slept through the moves, and even
- * if every node then restarts.
+ * if every node then restarts. (If a member missed a move, Raft itself may need
+ * more than 3 seconds for an election, and the grader allows for that.)
  */
 import { todo } from "#lib/exercise";
 import type { NodeId } from "#lib/sim";

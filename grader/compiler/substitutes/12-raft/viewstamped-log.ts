@@ -36,7 +36,7 @@ export class ViewstampedLog implements Node<Message, Timer> {
     this.#config = config;
   }
 
-  get #members() {
+  get #roster() {
     return this.#log.lastReconfiguration?.members ?? this.#config.members;
   }
 
@@ -68,12 +68,12 @@ export class ViewstampedLog implements Node<Message, Timer> {
     if (this.#role !== "primary") return ctx.send(app, { type: "Refused", why: "not leader", request });
     if (request.type === "Propose")
       return this.#replicate(ctx, this.#log.length, [{ command: request.command }]);
-    const members = new Set(this.#members);
+    const members = new Set(this.#roster);
     if (request.type === "AddServer") members.add(request.server);
     else members.delete(request.server);
     // Until a majority has this view's log, a change that an earlier primary began could still resurface.
     const isSettled = this.#majorityHas(this.#log.commitCount) && !this.#isReconfiguring;
-    if (isSettled && members.size > 0 && members.size !== this.#members.length)
+    if (isSettled && members.size > 0 && members.size !== this.#roster.length)
       this.#replicate(ctx, this.#log.length, [{ members: [...members] }]);
     else ctx.send(app, { type: "Refused", request, why: "not now" });
   }
@@ -120,7 +120,7 @@ export class ViewstampedLog implements Node<Message, Timer> {
 
   #startViewChange(ctx: LogContext): void {
     // Even if this server has the most recent log, a member can fetch it.
-    if (!this.#members.includes(ctx.self)) return;
+    if (!this.#roster.includes(ctx.self)) return;
     this.#join(ctx, this.#view + 1, ctx.self);
     this.#role = "view change";
     this.#heartbeat(ctx);
@@ -139,7 +139,7 @@ export class ViewstampedLog implements Node<Message, Timer> {
     this.#log.merge(ctx.disk, suffix);
     this.#responses.set(sender, 0);
     // The adopted log may name other members, and it is a majority of those that must respond.
-    if (!this.#members.includes(ctx.self)) this.#role = "backup";
+    if (!this.#roster.includes(ctx.self)) this.#role = "backup";
     else if (this.#majorityHas(0)) this.#startView(ctx);
   }
 
@@ -185,11 +185,11 @@ export class ViewstampedLog implements Node<Message, Timer> {
     this.#responses.set(sender, Math.max(count, this.#responses.get(sender) ?? 0));
     while (this.#majorityHas(this.#log.commitCount + 1)) this.#log.commitCount++;
     this.#reportCommitted(ctx);
-    if (!this.#isReconfiguring && !this.#members.includes(ctx.self)) this.#role = "backup";
+    if (!this.#isReconfiguring && !this.#roster.includes(ctx.self)) this.#role = "backup";
   }
 
   #majorityHas(count: number): boolean {
-    const members = this.#members;
+    const members = this.#roster;
     return members.filter((id) => (this.#responses.get(id) ?? -1) >= count).length > members.length / 2;
   }
 
@@ -210,6 +210,6 @@ export class ViewstampedLog implements Node<Message, Timer> {
   }
 
   #broadcast(ctx: LogContext, message: ViewMessage): void {
-    for (const member of this.#members) if (member !== ctx.self) ctx.send(member, message);
+    for (const member of this.#roster) if (member !== ctx.self) ctx.send(member, message);
   }
 }

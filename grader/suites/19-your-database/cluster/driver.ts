@@ -48,8 +48,11 @@ export class Driver extends TaskScheduler {
   /** The checks of the history, which run at the end. */
   readonly invariants: Invariant[] = [];
   readonly observers = new Set<(event: SimEvent) => void>();
-  /** The winner of each group's latest election. */
-  readonly leaders = new Map<GroupId, { readonly node: NodeId; readonly term: number }>();
+  /** The winner of each group's latest election, with the index of the event that reported it. */
+  readonly leaders = new Map<
+    GroupId,
+    { readonly node: NodeId; readonly term: number; readonly index: number }
+  >();
   /** The nodes that needn't answer, each with its condition, such as "down". */
   readonly faultyNodes = new Map<NodeId, string>();
   /** The time from which deadlines count. It is in the future while the faults allow no guarantee. */
@@ -60,6 +63,8 @@ export class Driver extends TaskScheduler {
   readonly #pending = new Map<string, PendingRequest>();
   readonly #outboxes = new Map<NodeId, DatabaseRequest[]>();
   readonly #crashCounts = new Map<NodeId, number>();
+  /** The index of the event at which each node last restarted. */
+  readonly #restartIndexes = new Map<NodeId, number>();
   #requestCount = 0;
   #completedCount = 0;
 
@@ -120,8 +125,29 @@ export class Driver extends TaskScheduler {
     // A wrong answer that is already in the history matters more than a stall.
     if (anomaly.rule.class !== "safety") this.sim.finish();
     const indexes = earlier.flatMap((received) => received?.eventIndex ?? []);
-    this.sim.reportViolation(anomaly, { text, about: anomaly.subjects, earlier: indexes });
+    const since = this.#describeChangesSince(Math.min(...indexes));
+    this.sim.reportViolation(anomaly, {
+      text: text + since.text,
+      about: anomaly.subjects,
+      earlier: [...indexes, ...since.indexes],
+    });
     for (;;) yield () => {};
+  }
+
+  /** If two replies contradict each other, a restart or an election between them is usually the occasion. */
+  #describeChangesSince(eventIndex: number): { text: string; indexes: number[] } {
+    const restarts = [...this.#restartIndexes].filter(([, index]) => index > eventIndex);
+    const elections = [...this.leaders].filter(([, { index }]) => index > eventIndex);
+    const changes = [
+      ...(restarts.length > 0 ? [`${restarts.map(([node]) => node).join(", ")} restarted`] : []),
+      ...elections.map(([group, { node }]) => `${group} elected ${node}`),
+    ];
+    const leader = elections[0]?.[1];
+    const restart = restarts.find(([node]) => node === leader?.node) ?? restarts[0];
+    return {
+      text: changes.length > 0 ? ` In between, ${changes.join(", and ")}.` : "",
+      indexes: [restart?.[1], leader?.index].filter((index) => index !== undefined),
+    };
   }
 
   createRequestId(): string {
@@ -188,9 +214,10 @@ export class Driver extends TaskScheduler {
   #onEvent(event: SimEvent): void {
     const { kind, node, inApp, index } = event;
     if (kind === "crash") this.#crashCounts.set(node, (this.#crashCounts.get(node) ?? 0) + 1);
+    if (kind === "restart") this.#restartIndexes.set(node, index);
     const message = inApp ? (event.message as DatabaseReply | Elected | undefined) : undefined;
     if (message?.type === "Elected" && message.term > (this.leaders.get(message.group)?.term ?? -1))
-      this.leaders.set(message.group, { node, term: message.term });
+      this.leaders.set(message.group, { node, term: message.term, index });
     if (this.observers.size > 0) for (const observer of [...this.observers]) observer(event);
     if (!message || message.type === "Elected") return;
     const pending = this.#pending.get(identify(message));

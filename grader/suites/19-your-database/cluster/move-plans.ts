@@ -126,7 +126,10 @@ export function* sleepThroughMove(load: Load): Task {
   yield* load.run(driver.random.pick([1, 7]));
   const restart = crash(driver, "n2");
   wake();
+  // Only n4 can win, and only by overtaking the term of n3, which campaigns without telling it. That may take many tries.
+  driver.stableFromMs = driver.sim.now + 60_000;
   yield* load.run(1, { node: "n3" });
+  driver.stableFromMs = driver.sim.now;
   restart();
   yield* requestMoves(load, createMoves(load, "n4", "n5"), "n3");
   // With no requests to commit, only the new leaders can bring the removal of n4 back to light.
