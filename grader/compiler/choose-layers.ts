@@ -1,4 +1,4 @@
-/* Decides whose code each layer of a submission runs. It neither parses nor does I/O, so it is safe on any text, anywhere. */
+/* Decides whose code each layer of a submission runs. It neither parses nor does I/O, so untrusted text needs no sandbox here. */
 import { type ChapterLayer, getFileLayer, listLayers } from "../course/layers.ts";
 import type { CompiledSubmission, SourceFile, SubmissionSource } from "./compile-files.ts";
 

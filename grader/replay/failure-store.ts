@@ -98,6 +98,6 @@ function resolveAgainst(against: string | undefined): string | undefined {
 function describeRun({ id, outcome }: TestVerdict, seed: number): Pick<SavedFailure, "replay" | "recording"> {
   const { replay, recording, trace } = outcome;
   if (replay === undefined) return { replay: formatWholeTestReplay(id, seed) };
-  // Without a trace, the run may not fail by itself. Nondeterminism, for example, shows only when runs are compared.
+  // Without a trace, the run may not fail in isolation. Nondeterminism, for example, shows only when runs are compared.
   return trace === undefined ? {} : { replay, recording };
 }

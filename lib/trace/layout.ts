@@ -154,7 +154,7 @@ function fitWhat(
 ): string {
   const { payload, actor, peer = "" } = row;
   if (!isMessage(row)) return what.length <= room ? what : `${what.slice(0, room - 1)}…`;
-  // A line that fits may have had a long value cut off, and with it the part that the failure is about.
+  // A line that fits may have had a long value truncated, and with it the part that the failure is about.
   if (what.length <= room && !what.includes("…")) return what;
   const mark = what.endsWith(duplicateMark) ? ` ${duplicateMark}` : "";
   const redundant = new Set([actor, peer, ...(constants.get(getMessageType(payload)) ?? [])]);

@@ -53,7 +53,7 @@ export const replicationDiagrams: DiagramSet = {
     );
     const marks = clusters.map(({ nodes, throughput }, i) => {
       const [x, y] = points[i]!;
-      // Where the curve is steep, a label above its point would lie on the line.
+      // Where the curve is steep, a label above its point would overlap the line.
       const isSteep = (points[i + 1]?.[1] ?? y) < y - 12;
       const isCrowded = !isWide && clusters[i + 1]?.throughput === peak;
       return [

@@ -3,7 +3,7 @@
  * that built-ins do on its behalf; see metered-built-ins.ts.
  *
  * The grader's own code uses the same built-ins. The meter is therefore paused whenever the submission returns, and
- * resumes by itself at the submission's next step, even if that step is in a getter that the grader happens to call.
+ * resumes automatically at the submission's next step, even if that step is in a getter that the grader happens to call.
  */
 
 import { addSteps, getStepCount, maxSteps } from "#lib/exercise";

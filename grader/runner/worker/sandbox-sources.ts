@@ -1,6 +1,6 @@
 import { callStack, type EffectSource } from "#lib/sim";
 
-/** Deeper call stacks are cut off at the handler's end. */
+/** Deeper call stacks are truncated at the handler's end. */
 const maxFrames = 100;
 
 /**

@@ -43,7 +43,7 @@ export function markGlossaryLinks(md: MarkdownIt, terms: readonly GlossaryTerm[]
   });
 }
 
-/** Inserts the definitions of the terms that a top-level block introduces before that block, where they float beside it. */
+/** Inserts the definitions of the terms that a top-level block introduces before that block, where they float in the margin. */
 function addMarginNotes(state: StateCore, byHref: ReadonlyMap<string, GlossaryTerm>): void {
   const defined = new Set<GlossaryTerm>();
   const notes = new Map<Token, string>();

@@ -17,7 +17,7 @@ export interface FailureToRerun extends Partial<Pick<FailureReport, "replay" | "
 
 const maxLines = 200;
 
-/** Reruns one failure by itself, and returns what the submission printed. */
+/** Reruns one failure in isolation, and returns what the submission printed. */
 export async function captureFailureOutput(failure: FailureToRerun, slug: string): Promise<string[]> {
   const lines: string[] = [];
   try {
