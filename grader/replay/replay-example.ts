@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { bundleText } from "../build/bundle-cache.mjs";
 import { UsageError } from "../course/chapters.ts";
-import { describeOutputMismatch, findDocExamples } from "../course/doc-example.ts";
+import { describeOutputMismatch, findSubmissionExamples } from "../course/doc-example.ts";
 import { chapterPath } from "../course/paths.ts";
 import { commonAnomalies } from "../course/rules.ts";
 import type { LoadedChapter } from "../runner/worker/load-chapter.ts";
@@ -28,7 +28,7 @@ export async function loadExample(
   slug: string,
   index: number,
 ): Promise<(chapter: LoadedChapter) => void> {
-  const examples = findDocExamples(slug, readFileSync(chapterPath(root, `${slug}.md`), "utf8"));
+  const examples = findSubmissionExamples(slug, readFileSync(chapterPath(root, `${slug}.md`), "utf8"));
   const example = examples[index];
   if (!example)
     throw new UsageError(`There is no example ${index + 1}: chapter ${slug} has ${examples.length}.`);

@@ -6,7 +6,7 @@ import { readSubmissionSource } from "../../compiler/compile-folder.ts";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { UsageError } from "../../course/chapters.ts";
-import { type DocExample, findDocExamples } from "../../course/doc-example.ts";
+import { type DocExample, findSubmissionExamples } from "../../course/doc-example.ts";
 import { folders } from "../../course/paths.ts";
 import { saveFailedExample } from "../../replay/failure-store.ts";
 import { formatExampleName } from "../../replay/replay-example.ts";
@@ -40,7 +40,7 @@ export async function runExamplesOnly({
       const path = `${folders.chapters}/${slug}.md`;
       const text = readFileSync(join(root, path), "utf8");
       const overlay = resolveOverlay(root, slug, against);
-      const checks = await runBasicChecks(grader, slug, overlay, findDocExamples(path, text));
+      const checks = await runBasicChecks(grader, slug, overlay, findSubmissionExamples(slug, text));
       console.log(`\n${/^# (.*)$/m.exec(text)?.[1] ?? slug}\n`);
       const notices = formatLayerNotices(readSubmissionSource(slug, overlay));
       for (const line of notices.flatMap((notice) => wrap(notice, 2))) console.log(line);

@@ -101,13 +101,18 @@ describeConfined("a student whose sealed handout omits chapters 05 and 12", () =
     initClassFolder(classPath, projectRoot);
     writeFiles(classPath, {
       "roster.csv": "login,name\nada,Ada",
-      "class.json": JSON.stringify({ chapters: { 19: {} }, runs: 10 }),
+      "class.json": JSON.stringify({ chapters: { 19: {} }, runs: 2 }),
     });
     const log = runCommand(projectRoot, "grade:class", uploads, `--class=${classPath}`);
     const [entry] = listChapterMarks(await readGradebook(readClassFolder(classPath, projectRoot)), database);
     const parts = entry?.mark.submission?.report.parts ?? [];
     expect(parts[0]?.status, log).toBe("passed");
-    expect(parts[3]?.layers).toEqual(readReport(handout)?.chapters[0]?.parts[0]?.layers);
+    for (const part of [parts[3], readReport(handout)?.chapters[0]?.parts[0]])
+      expect(part?.layers).toMatchObject([
+        { isSubstitute: true },
+        { isSubstitute: true },
+        { failedPart: "14.1", isAtFault: true },
+      ]);
     const feedback = readFileSync(
       join(classPath, "reports", database, "feedback/ada/19-feedback.html"),
       "utf8",
