@@ -1,9 +1,18 @@
 import { expect, inject, test } from "vitest";
 import { faultKinds, run, scenario } from "#lib/nemesis";
 import { hashString } from "#lib/random";
-import { type AnyApplication, type AnyNode, app, type NodeId, violationOf } from "#lib/sim";
+import {
+  type AnyApplication,
+  type AnyNode,
+  app,
+  DiskImage,
+  DiskView,
+  type NodeId,
+  violationOf,
+} from "#lib/sim";
 import type { Report, Request } from "#protocol/12-raft";
 import { Raft } from "./12-raft/index.ts";
+import { OperationLog } from "./12-raft/operation-log.ts";
 
 const faultsMs = 1_500;
 const settings = { electionMinMs: 40, electionMaxMs: 80, heartbeatMs: 10, maxEntries: 8, preVote: false };
@@ -163,4 +172,15 @@ test.each([
     ).toBeUndefined();
   expect(reportTypes.has("ApplyConfiguration")).toBe(mode !== "fixed");
   if (count > 2) expect(reportTypes).toContain("Restore");
+});
+
+test("a later view undoes an uncommitted change of members, and a restart doesn't bring it back", () => {
+  const disk = new DiskView("n1", new DiskImage(), () => {});
+  const [log, recovered] = [new OperationLog(), new OperationLog()];
+  log.merge(disk, { logView: 1, offset: 0, operations: [{ members: ["n1", "n2"] }, { members: ["n1"] }] });
+  log.commitCount = 1;
+  log.merge(disk, { logView: 2, offset: 1, operations: [{ command: "x" }] });
+  recovered.recover(disk);
+  for (const { lastReconfiguration } of [log, recovered])
+    expect(lastReconfiguration?.members).toEqual(["n1", "n2"]);
 });
