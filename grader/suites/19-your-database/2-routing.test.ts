@@ -23,6 +23,7 @@ test("a group without a majority doesn't hold up the others", () => {
 
 test("requests find a group's new leader", () => {
   runSeeds(scenarios.routingFailover, work, 2);
+  runSeeds(scenarios.busyGroups, work, 1);
   runSeeds(scenarios.unevenGroups, work, 1);
   runSeeds(scenarios.staleRoute, work, 3);
 });

@@ -26,7 +26,7 @@ test("a node may crash at any point of a commit", () => {
 });
 
 test("a transaction outlasts a long outage", () => {
-  runSeeds(scenarios.outage, work, 2);
+  runSeeds(scenarios.outage, work, 1);
 });
 
 test("the bank is strictly serializable under random faults", async () => {

@@ -8,6 +8,7 @@ import { runSeeds } from "./unit/run-seeds.ts";
 
 test("replacing a dead node restores a group's fault tolerance", () => {
   runSeeds(scenarios.deadNode, work, 3);
+  runSeeds(scenarios.drain, work, 1);
 });
 
 test("every replica can move under load, despite crashes", () => {

@@ -49,7 +49,7 @@ export const { rules, anomalies } = defineRules({
   boundedStorage: {
     class: "cost",
     invariant: [7, "bounded storage"],
-    statement: "a disk grows with the data, and not with the number of requests",
+    statement: "timestamps, and calls that change nothing, don't make a disk grow without bound",
     anomalies: { growingDisk: "Growing disk" },
   },
   clientProtocol: {

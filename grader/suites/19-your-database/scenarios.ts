@@ -27,6 +27,7 @@ import {
 import { executeEveryStatement, rollBackLookalikes, transactEveryStatement } from "./cluster/input-plans.ts";
 import {
   benchmarkLayout,
+  crowdedNodes,
   oneGroup,
   threeGroups,
   threeNodes,
@@ -34,6 +35,7 @@ import {
   withSpares,
 } from "./cluster/layouts.ts";
 import {
+  drainNode,
   leaveOldReplicasRunning,
   moveTwice,
   repeatOldMove,
@@ -53,6 +55,7 @@ import {
   loseShards,
   loseTwoOfFive,
   readFromDeposedLeader,
+  reshuffleUnderLoad,
   streamRequests,
 } from "./cluster/stories.ts";
 import { createBankWorkload as bank, createListWorkload as lists } from "./cluster/transaction-workloads.ts";
@@ -66,7 +69,8 @@ const oneKey = (driver: Driver) => calls(driver, ["A"]);
 const snapshotLists = (driver: Driver) => lists(driver, "snapshot");
 const retriedBank = (driver: Driver) => bank(driver, "Transact");
 const onePayer = (driver: Driver) => payments(driver, { clients: ["ann"] });
-const patientPayers = (driver: Driver) => payments(driver, { needsResults: true });
+/** The names tell request 11 of ann from request 1 of ann1 only if they are kept apart from the numbers. */
+const patientPayers = (driver: Driver) => payments(driver, { clients: ["ann", "ann1"], needsResults: true });
 const duplicates = (driver: Driver) => payments(driver, { sendsDuplicates: true });
 const callsAndTimestamps = [
   (driver: Driver) => calls(driver, ["A", "D"]),
@@ -117,6 +121,7 @@ export const scenarios = {
     [visitEveryNode, restartAll, loseTwoOfFive],
     variedIds,
   ),
+  busyGroups: define("busy-groups", crowdedNodes, [], [reshuffleUnderLoad]),
   // 19.3
   oracle: define("oracle", threeGroups, [oracle], [visitEveryNode, streamRequests, loseShards]),
   deposedOracle: define("deposed-oracle", oneGroup, [oracle], [deposeOracle]),
@@ -143,7 +148,7 @@ export const scenarios = {
   bankFailover: define("bank-failover", threeGroups, [bank], [crashLeader, splitLeader, restartAll]),
   staleShard: define("stale-shard", threeGroups, [bank], [readFromDeposedLeader]),
   deadGateway: define("dead-gateway", threeGroups, [bank], [redeliverAfterRestart, crashGateway]),
-  outage: define("outage", threeGroups, [bank], [loseMajorities]),
+  outage: define("outage", threeGroups, [bank], [(load) => loseMajorities(load, 110_000)]),
   lists: define("lists", threeGroups, [lists], [run(2), deposeLeader]),
   snapshotLists: define("snapshot-lists", threeGroups, [snapshotLists], [run(3), crashLeader]),
   bankFaults: define("bank-faults", threeGroups, [bank], [run(3, 200)], { ...random, usesRing: true }),
@@ -180,6 +185,7 @@ export const scenarios = {
     [oneKey],
     [replaceAllNodes, checkRoutingCost, checkShardStorage],
   ),
+  drain: define("drain", unevenGroups, [calls], [run(2), drainNode], variedIds),
   // 19.7
   fastFailover: define(
     "fast-failover",

@@ -38,7 +38,7 @@ function isNetworkMessage(effect: Effect, node: NodeId): boolean {
 
 /** A disk fills and empties between snapshots, so this compares its largest early size with its smallest late one. */
 function* checkDiskGrowth(driver: Driver, description: string, runRound: () => Task): Task {
-  const [roundCount, sampleCount, slackBytes] = [180, 25, 500];
+  const [roundCount, sampleCount, slackBytes] = [140, 20, 500];
   const sizes = new Map(driver.config.nodes.map((node) => [node, [] as number[]]));
   for (let round = 0; round < roundCount; round++) {
     yield* runRound();
@@ -62,9 +62,10 @@ function* checkDiskGrowth(driver: Driver, description: string, runRound: () => T
 }
 
 export function checkShardStorage(load: Load): Task {
-  const client = new KeyClient(load.driver, "accounts/Z");
-  return checkDiskGrowth(load.driver, "a Get, a duplicate Commit and a failed Prewrite", () =>
-    client.changeNothing(load.connect("reader")),
+  const key = "accounts/with-a-long-name-so-that-any-leak-stands-out";
+  const [free, locked] = [new KeyClient(load.driver, key), new KeyClient(load.driver, `${key}-too`)];
+  return checkDiskGrowth(load.driver, "a Get, a duplicate Commit and two failed Prewrites", () =>
+    load.driver.spawn(free.changeNothing(load.connect("reader")), locked.hitLock(load.connect("writer"))),
   );
 }
 

@@ -263,15 +263,15 @@ export function* crashGateway(load: Load): Task {
   }
 }
 
-/** Takes every group's majority away for 15 seconds, while the clients' node stays up. */
-export function* loseMajorities(load: Load): Task {
+/** Takes every group's majority away for a long time, while the clients' node stays up. */
+export function* loseMajorities(load: Load, durationMs = 15_000): Task {
   const { driver } = load;
   const { nodes } = driver.config;
   const running = load.run(1, { node: nodes.at(-1)!, thinkMs: 0 });
   yield* driver.sleep(driver.random.int(200));
   const restart = crash(driver, ...nodes.slice(0, -1));
-  driver.stableFromMs = driver.sim.now + 15_000;
-  yield* driver.sleep(15_000);
+  driver.stableFromMs = driver.sim.now + durationMs;
+  yield* driver.sleep(durationMs);
   restart();
   yield* running;
 }

@@ -18,7 +18,7 @@ export const threeNodes: DatabaseConfig = {
   oracle: "s1",
 };
 
-/** One group and two other nodes. In this layout and those below, the last node never has a replica. */
+/** One group and two other nodes. In this layout and those below, the last node starts without a replica. */
 export const oneGroup: DatabaseConfig = {
   ...settings,
   nodes: listNodes(5),
@@ -72,4 +72,18 @@ export const unevenGroups: DatabaseConfig = {
   ],
   oracle: "s1",
   snapshotEntries: 3,
+};
+
+/** Four groups on three nodes, so that some node always leads several. */
+export const crowdedNodes: DatabaseConfig = {
+  ...settings,
+  nodes: listNodes(4),
+  groups: { s1: listNodes(3), s2: listNodes(3), s3: listNodes(3), tso: listNodes(3) },
+  shards: [
+    ["", "s1"],
+    ["accounts/B", "s2"],
+    ["accounts/C", "s3"],
+    ["accounts/D", "tso"],
+  ],
+  oracle: "tso",
 };

@@ -143,3 +143,21 @@ export function* swapReplicas(load: Load): Task {
   yield* visitEveryNode(load);
   yield* restartInTurn(load);
 }
+
+/** Moves n1's replicas of `unevenGroups`, which have five, three and one members, and then takes two more nodes down. */
+export function* drainNode(load: Load): Task {
+  const { driver } = load;
+  const moves = Object.keys(driver.config.groups).map(
+    (group): MoveReplica => ({
+      type: "MoveReplica",
+      requestId: driver.createRequestId(),
+      group,
+      from: "n1",
+      to: "n4",
+    }),
+  );
+  yield* requestMoves(load, moves, "n1");
+  destroy(driver, "n1");
+  crash(driver, "n3", "n11");
+  yield* load.run(1);
+}

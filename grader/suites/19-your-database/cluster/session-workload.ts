@@ -8,7 +8,7 @@ import { checkResults, createAccounts, executeUntilDone, getRow, openingBalance,
 import type { Task } from "./tasks.ts";
 
 const amount = 10;
-const payees = { ann: "B", bob: "D" };
+const payees = { ann: "B", ann1: "C", bob: "D" };
 type Client = keyof typeof payees;
 
 interface SessionOptions {
@@ -22,7 +22,7 @@ interface SessionOptions {
 /** Creates clients that each pay from A into an account of their own, whose balance counts their transactions. */
 export function createSessionWorkload(driver: Driver, options: SessionOptions = {}): Workload {
   const { clients = ["ann", "bob"], sendsDuplicates, needsResults } = options;
-  const sent: { [client in Client]: Transact[] } = { ann: [], bob: [] };
+  const sent: { [client in Client]: Transact[] } = { ann: [], ann1: [], bob: [] };
 
   function* checkBalance(client: Client, balance: number): Task {
     const count = sent[client].length;

@@ -51,7 +51,12 @@ export class KeyClient {
       yield* this.#rollBack(connection, holderTs);
       yield* this.#acquire(connection, rival);
     }
-    yield* this.read(connection);
+    // Late commands for a finished transaction must leave its outcome, and any newer lock, alone.
+    const cause = this.#finished.at(-1);
+    if (cause && connection.random.next() < 0.3) {
+      const rollback = { type: "Rollback", key: this.#key, startTs: cause.command.startTs } as const;
+      yield* this.#driver.spawn(this.read(connection), this.#repeat(connection, rollback, cause));
+    } else yield* this.read(connection);
   }
 
   *read(connection: Connection): Task {
@@ -105,6 +110,12 @@ export class KeyClient {
     );
   }
 
+  /** Runs into a lock that is never released, with a new transaction each time. */
+  *hitLock(connection: Connection): Task {
+    if (this.#lock) yield* this.#contend(connection);
+    else yield* this.#acquire(connection, this.#createPrewrite(++this.#lastTs));
+  }
+
   #createPrewrite(startTs: number, isReadLock = false): Prewrite {
     const key = this.#key;
     const row = isReadLock ? null : { value: `${key.at(-1)}${startTs}` };
@@ -121,7 +132,7 @@ export class KeyClient {
     this.#lock = { command, received };
   }
 
-  /** Runs into the current lock. The caller must then abort the Prewrite that this returns, or let it succeed. */
+  /** Runs into the current lock. Before releasing that, abort the Prewrite that this returns, or expect it to succeed. */
   *#contend(connection: Connection): Task<Prewrite> {
     const rival = this.#createPrewrite(++this.#lastTs);
     const { type, key, ...expected } = this.#lock!.command;

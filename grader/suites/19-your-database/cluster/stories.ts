@@ -4,7 +4,7 @@ import type { CallResult, Transacted } from "#protocol/19-your-database";
 import { anomalies } from "../rules.ts";
 import { crash, findLeader, isolate } from "./faults.ts";
 import { Load } from "./load.ts";
-import { createShardWorkload } from "./shard-workload.ts";
+import { createShardWorkload, KeyClient } from "./shard-workload.ts";
 import type { Task } from "./tasks.ts";
 
 /** Locks a key, reads another until the lock has left the log, restarts every node, and commits. */
@@ -117,4 +117,22 @@ export function* loseTwoOfFive(load: Load): Task {
   const restart = crash(load.driver, "n3", "n11");
   yield* load.run(1, { node: "n4" });
   restart();
+}
+
+/** Reshuffles the leaders of `crowdedNodes` while one node reads without a pause, so that a busy group could starve another. */
+export function* reshuffleUnderLoad(load: Load): Task {
+  const { driver } = load;
+  const clients = ["A", "B", "C", "D"].map((id) => new KeyClient(driver, `accounts/${id}`));
+  for (let round = 0; round < 8; round++) {
+    const waiting = new Set(clients);
+    function* keepReading(client: KeyClient): Task {
+      while (waiting.size > 0) {
+        yield* client.read(load.connect("reader", "n4"));
+        waiting.delete(client);
+        yield* driver.sleep(10);
+      }
+    }
+    yield* driver.spawn(...clients.map(keepReading));
+    crash(driver, "n1", "n2", "n3")();
+  }
 }
