@@ -3,12 +3,12 @@ import type { ActorFace, ActorState, Scene, SceneData, SceneEvent } from "../sce
 import {
   describeMessage,
   getGroupTone,
-  labelTail,
   type MessageReading,
   nameGroup,
   readLogTails,
   readMessage,
 } from "./layers.ts";
+import { findLatest } from "./values.ts";
 
 const readings = new WeakMap<SceneData, MessageReading>();
 
@@ -28,14 +28,40 @@ function listLedGroups({ sent, sentBeforeCrash }: ActorState): string[] {
   return [...terms.keys()].sort();
 }
 
+/** Shows the node's latest reply to its client. */
+function showReply({ sent, sentBeforeCrash }: ActorState): Chip[] {
+  const reply = findLatest(
+    sent.slice(sentBeforeCrash),
+    "CallResult",
+    "TimestampReply",
+    "Executed",
+    "Transacted",
+    "ReplicaMoved",
+  );
+  if (!reply) return [];
+  const text =
+    reply.type === "Transacted"
+      ? `${reply.client} ${reply.seq} ✓`
+      : reply.type === "Executed"
+        ? `${reply.requestId} ✓`
+        : read(reply).chip.text;
+  return [{ text, look: "open" }];
+}
+
 function showNode(state: ActorState): ActorFace {
   const led = listLedGroups(state).map((group): Chip => ({ text: group, tone: getGroupTone(group) }));
   const tails = [...readLogTails(Object.entries(state.disk))].sort((a, b) => (a[0] < b[0] ? -1 : 1));
   return {
     crown: led.length > 0,
-    memory: [[{ text: led.length > 0 ? "leads" : "not leading", look: "plain" }, ...led]],
+    memory: [
+      [
+        { text: led.length > 0 ? "leads" : tails.length > 0 ? "follower" : "no replica", look: "plain" },
+        ...led,
+      ],
+      showReply(state),
+    ],
     disk: tails.map(([name, tail]) => [
-      { text: `${name} #${tail.index} ${labelTail(tail)}`, tone: getGroupTone(name), look: "plain" },
+      { text: `${name} #${tail.index}`, tone: getGroupTone(name), look: "plain" },
     ]),
   };
 }
@@ -62,9 +88,10 @@ function isRoutine({ message, trigger }: SceneEvent): boolean {
   return kind === "heartbeat" || kind === "ack" || (kind === "entries" && trigger === "timer");
 }
 
-/** Shows the groups that each node leads, and the last entry of each of its logs. Each group has a hue. */
+/** Shows the groups that each node leads, its latest reply and the length of its logs. Each group has a hue. */
 export const scene: Scene = {
-  show: (state) => (state.kind === "server" ? showNode(state) : undefined),
+  // Every node has a client, and drawing them all would double the height of the stage.
+  show: (state) => (state.kind === "server" ? showNode(state) : null),
   pill(send) {
     if (send.message.type === "Elected") return null;
     const { chip } = read(send.message);
@@ -76,5 +103,8 @@ export const scene: Scene = {
     if (now.kind === "client" || getState(peer).kind === "client") return describeClientMessage(event);
     return !isRoutine(event) && describeMessage(actor, peer, read(message));
   },
-  legend: [[{ text: "#7", look: "plain" }, "last entry of a group’s log"]],
+  legend: [
+    [{ text: "#7", look: "plain" }, "last log index"],
+    [{ text: "", look: "open" }, "last reply to a client"],
+  ],
 };

@@ -6,8 +6,24 @@
 import { type Chip, getTone, type Tone } from "../chip.ts";
 import type { SceneData } from "../scene.ts";
 import { shorten } from "../summarize.ts";
+import { listObjects } from "./values.ts";
 
-const rpcTypes = /^(RequestVote|PreVote|AppendEntries|InstallSnapshot)(Reply)?$/;
+/** The messages of Raft, and then those of its built-in substitute. */
+const rpcKinds: { readonly [type: string]: MessageReading["kind"] } = {
+  RequestVote: "campaign",
+  RequestVoteReply: "vote",
+  AppendEntries: "heartbeat",
+  AppendEntriesReply: "ack",
+  InstallSnapshot: "snapshot",
+  InstallSnapshotReply: "ack",
+  StartViewChange: "campaign",
+  DoViewChange: "vote",
+  Prepare: "heartbeat",
+  PrepareOk: "ack",
+  GetState: "other",
+  NewerView: "other",
+};
+const rpcTypes = new RegExp(`^(${Object.keys(rpcKinds).join("|")})$`);
 const requestTypes = /^(Get|Prewrite|Commit|Rollback|GetTimestamp|MoveReplica)$/;
 const replyTypes = /^(Value|Prewritten|Locked|WriteConflict|Committed|Aborted|TimestampReply|ReplicaMoved)$/;
 
@@ -81,11 +97,14 @@ function labelItems([first, ...others]: readonly SceneData[]): string {
   return first ? labelItem(first) + (others.length > 0 ? ` +${others.length}` : "") : "entry";
 }
 
+const listEntries = ({ entries, suffix }: SceneData) =>
+  listObjects(entries ?? (suffix as SceneData | undefined)?.operations);
+
 /** Classifies and labels a message. A bundle counts as the most informative message in it. */
 export function readMessage(message: unknown): MessageReading {
   const envelope = (message ?? {}) as SceneData;
   const rpcs = findTyped(message, rpcTypes);
-  const append = rpcs.find(({ entries }) => Array.isArray(entries) && entries.length > 0);
+  const append = rpcs.find((rpc) => listEntries(rpc).length > 0);
   const rpc = append ?? rpcs[0];
   const group = [envelope.group, rpc?.group].find((name) => typeof name === "string");
   const read = (
@@ -95,43 +114,67 @@ export function readMessage(message: unknown): MessageReading {
   ): MessageReading => {
     const look = /^(reply|ack|vote)$/.test(kind) ? "open" : undefined;
     const chip = { text, tone: getGroupTone(group), look } as const;
-    return { kind, group, items, chip, ...(rpc && { term: Number(rpc.term) }) };
+    return { kind, group, items, chip, ...(rpc && { term: Number(rpc.term ?? rpc.view) }) };
   };
-  if (rpc?.type === "InstallSnapshot") return read("snapshot", "snapshot");
+  const kind = rpcKinds[String(rpc?.type)] ?? "other";
+  if (kind === "vote") return read(kind, rpc?.voteGranted === false ? "No" : "Yes");
+  if (kind === "snapshot" || (rpc?.suffix as SceneData | undefined)?.checkpoint)
+    return read("snapshot", "snapshot");
   const requests = findRequests(append ?? message);
   if (append) return read("entries", labelItems(requests), requests);
   const replies = findTyped(message, replyTypes);
   if (replies.length > 0) return read("reply", labelItems(replies), replies);
   if (requests.length > 0) return read("request", labelItems(requests), requests);
-  if (!rpc) return read("other", shorten(String(envelope.type ?? "message"), 16));
-  if (rpc.type === "AppendEntries") return read("heartbeat", "");
-  if ("voteGranted" in rpc) return read("vote", rpc.voteGranted ? "Yes" : "No");
-  return "matchIndex" in rpc ? read("ack", "stored") : read("campaign", "Vote?");
+  if (kind === "other") return read(kind, shorten(String((rpc ?? envelope).type ?? "message"), 16));
+  return read(kind, kind === "campaign" ? "Vote?" : kind === "ack" ? "stored" : "");
 }
 
-/** The end of a component's log. It has no entry if a snapshot has replaced them all. */
+/** The end of a component's log. It has no entry if it is empty, or ends in a snapshot or a change of view. */
 export interface LogTail {
   readonly index: number;
   readonly entry: SceneData | undefined;
+  readonly term?: unknown;
+  /** The index up to which the disk shows that the log is committed. */
+  readonly commitIndex: number;
 }
 
 /** Returns the end of each log that `#lib/component` keeps among a disk's records, by the component's name. */
 export function readLogTails(records: Iterable<readonly [string, unknown]>): Map<string, LogTail> {
-  const tails = new Map<string, LogTail>();
+  const logs = new Map<string, { first: number; last: number; record?: SceneData }>();
   for (const [key, value] of records) {
     const [, name, position] = /^([^/]+)\/(?:log\/(\d+)|first)$/.exec(key) ?? [];
     if (name === undefined) continue;
-    const index = position ? Number(position) : Number(value) - 1;
-    if (index > (tails.get(name)?.index ?? -1))
-      tails.set(name, { index, entry: position ? (value as SceneData) : undefined });
+    const log = logs.get(name) ?? { first: 0, last: -1 };
+    if (position === undefined) logs.set(name, { ...log, first: Number(value) });
+    else if (Number(position) > log.last)
+      logs.set(name, { ...log, last: Number(position), record: value as SceneData });
   }
-  return tails;
+  return new Map(
+    [...logs].map(([name, { first, last, record }]): [string, LogTail] => {
+      if (!Array.isArray(record?.operations))
+        return [
+          name,
+          { index: Math.max(last, first - 1), entry: record, term: record?.term, commitIndex: first - 1 },
+        ];
+      // The substitute stores a run of entries in each record.
+      const { operations, offset, logView, commitCount } = record;
+      return [
+        name,
+        {
+          index: Number(offset) + operations.length,
+          entry: operations.at(-1),
+          term: logView,
+          commitIndex: Number(commitCount),
+        },
+      ];
+    }),
+  );
 }
 
 /** Returns a word or two for the end of a log. */
 export function labelTail({ index, entry }: LogTail): string {
-  if (!entry) return index > 0 ? "snapshot" : "empty";
-  return entry.type === "Configuration" ? "members" : labelItems(findRequests(entry));
+  if (!entry) return index > 0 ? "applied" : "empty";
+  return entry.members ? "members" : labelItems(findRequests(entry));
 }
 
 function describeRequest(from: string, group: string, { type, key }: SceneData): string {

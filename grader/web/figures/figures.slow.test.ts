@@ -256,6 +256,8 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
         onTestFinished(() => cpSync(join(root, "exercises", slug), folder, { recursive: true }));
       }
       await container.getByText("Running your code").waitFor();
+      await waitForCaption(container, "in the middle of its commit");
+      expect(await container.locator(".pill").allTextContents()).toEqual(["commit A", "commit A"]);
       await click("Crash n1");
       await waitForReply(0, "Outcome unknown");
       await click("Total");

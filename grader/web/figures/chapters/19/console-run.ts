@@ -179,12 +179,14 @@ class ConsoleCluster {
   #readLogs(node: string): ConsoleLog[] {
     const tails = [...readLogTails(this.sim.disk(node).records)];
     return groupIds.flatMap((group) => {
-      const [name, tail] = tails.find(([component]) => component.includes(group)) ?? [];
+      const [name = "", tail] = tails.find(([component]) => component.includes(group)) ?? [];
       if (!tail) return [];
       const holders = nodeIds.filter((id) => {
         const { records } = this.sim.disk(id);
         const entry = records.get(`${name}/log/${tail.index}`) as SceneData | undefined;
-        return entry ? entry.term === tail.entry?.term : Number(records.get(`${name}/first`)) > tail.index;
+        const own = readLogTails(records).get(name);
+        if (!own || own.index < tail.index) return false;
+        return own.commitIndex >= tail.index || (entry?.term ?? own.term) === tail.term;
       });
       return {
         group,
