@@ -220,6 +220,7 @@ export class RunAnimation {
     const apps = shown.filter(({ id, host }) => host !== undefined && (senders.has(id) || receivers.has(id)));
     const hasRoomForApps = this.isByEvent && apps.length <= 3;
     const active = shown.filter(({ id, kind, host }) => {
+      if (host !== undefined && this.scene.hidesApps && !this.isByEvent) return false;
       if (senders.has(id)) return true;
       // Many protocols report to an application on every node, and drawing them all would crowd out the servers.
       if (kind !== "server")

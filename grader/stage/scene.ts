@@ -99,6 +99,8 @@ export interface Scene {
   readonly legend?: readonly (readonly [chip: Chip, meaning: string])[];
   /** Returns whether the legend applies to a run with these actors. By default, it always does. */
   hasLegend?(actors: readonly RecordedActor[]): boolean;
+  /** Whether to leave out the nodes' local applications, except in an excerpt of a run. */
+  readonly hidesApps?: boolean;
   /** The caption of the first step. */
   readonly intro?: string;
   /** The virtual time at which playback starts, in ms. */

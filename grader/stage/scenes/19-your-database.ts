@@ -91,7 +91,8 @@ function isRoutine({ message, trigger }: SceneEvent): boolean {
 /** Shows the groups that each node leads, its latest reply and the length of its logs. Each group has a hue. */
 export const scene: Scene = {
   // Every node has a client, and drawing them all would double the height of the stage.
-  show: (state) => (state.kind === "server" ? showNode(state) : null),
+  hidesApps: true,
+  show: (state) => (state.kind === "server" ? showNode(state) : undefined),
   pill(send) {
     if (send.message.type === "Elected") return null;
     const { chip } = read(send.message);
