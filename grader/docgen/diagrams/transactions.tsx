@@ -177,7 +177,7 @@ export const transactionDiagrams: DiagramSet = {
         label([x, 272], `n${i + 1}`, "heading"),
       ]),
       ["s1", "s2", "tso"].map((group, i) => {
-        const [y, tone] = [302 + 32 * i, `v${i + 1}`];
+        const [y, tone] = [302 + 32 * i, group === "tso" ? "v4" : `v${i + 1}`];
         return [
           arrow([center + 30 * (i - 1), 206], [columns[2 * i]!, 253], tone),
           columns
