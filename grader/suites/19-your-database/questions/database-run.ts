@@ -29,7 +29,7 @@ export class DatabaseRun extends QuestionRun<ClientMessage> {
   #requestCount = 0;
 
   constructor({ Database }: Exercise, draw: QuestionDraw, config: DatabaseConfig) {
-    const nodes = Object.fromEntries(config.nodes.map((id) => [id, () => new Database(config)]));
+    const nodes = Object.fromEntries(config.nodes.map((node) => [node, () => new Database(config)]));
     // The fault model bounds the drift of clocks, so a design may rely on that.
     super(
       { seed: draw.seed, random: draw.random, future: draw.future, isTraced: false },

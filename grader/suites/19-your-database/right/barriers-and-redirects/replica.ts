@@ -27,7 +27,7 @@ export class Replica {
     this.#leaseMs = leaseMs;
     const server = new Raft({ ...config.raft, members: members.includes(self) ? members : [] });
     this.raft = new Component<RaftMessage>(group, server, (ctx, to, message) => {
-      if (to === app) this.#onReport(ctx, message as Report);
+      if (to === app) this.#handleRaftReport(ctx, message as Report);
       else if (!this.state.removed.includes(self)) ctx.send(to, { type: "Raft", group, rpc: message });
     });
   }
@@ -44,7 +44,7 @@ export class Replica {
     if (this.#hint) ctx.send(to, { type: "Redirect", group: this.group, hint: this.#hint });
   }
 
-  #onReport(ctx: HostContext, report: Report): void {
+  #handleRaftReport(ctx: HostContext, report: Report): void {
     switch (report.type) {
       case "BecameLeader":
         ctx.send(app, { type: "Elected", group: this.group, term: report.term });
