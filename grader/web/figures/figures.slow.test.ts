@@ -263,7 +263,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
       await click("Total");
       await waitForReply(1, "sum = 1000");
       writeFileSync(
-        join(copy, "exercises/19-your-database/index.ts"),
+        join(copy, "exercises/19-your-database/database.ts"),
         'export class Database { onMessage() { throw new Error("no route"); } }',
       );
       await container.getByRole("alert").getByText("on n1 threw Error: no route").waitFor();

@@ -68,7 +68,8 @@ class FigureWorkerClient {
     worker.onmessage = ({ data }: MessageEvent<FigureWorkerResponse>) => {
       clearTimeout(this.#timer);
       if ("running" in data) {
-        this.#timer = setTimeout(() => this.close(timeoutMessage), timeoutMs);
+        if (data.running) this.#timer = setTimeout(() => this.close(timeoutMessage), timeoutMs);
+        else this.#expectMessage();
         return;
       }
       this.#pending.get(data.id)?.(data);

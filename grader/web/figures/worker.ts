@@ -14,7 +14,7 @@ export type FigureWorkerRequest = FigureRequest & {
  * timeout, and then either the result or an error.
  */
 export type FigureWorkerResponse = { readonly id: number } & (
-  | { readonly running: true }
+  | { readonly running: boolean }
   | { readonly result: FigureResult }
   | { readonly error: string }
 );
@@ -49,6 +49,8 @@ async function handleRequest(request: FigureWorkerRequest): Promise<FigureResult
     } catch (error) {
       if (!(error instanceof NotImplementedError) || target !== "exercises") throw error;
       fallbackReason = error.message;
+      // The fallback has yet to be loaded.
+      scope.postMessage({ id, running: false });
     }
   }
   const value = await findPrecomputed(request, figure);
