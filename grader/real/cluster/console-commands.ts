@@ -34,7 +34,7 @@ const stepHelp = [
   ["cutover newOnly", "resume writes, without the old store"],
 ] as const;
 
-const moveHelp = ["move s1 n2 n4", "move s1's replica from n2 to n4"] as const;
+const moveHelp = ["move s1 n2 n5", "move s1's replica from n2 to n5"] as const;
 
 const formatHelpLine = ([usage, description]: readonly [string, string]) =>
   `  ${usage.padEnd(24)}${description}`;
