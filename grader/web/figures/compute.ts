@@ -33,17 +33,19 @@ export async function instantiate(submission: CompiledSubmission): Promise<objec
 
 /**
  * Computes a figure's data using this submission. Rejects with `NotImplementedError` if that reaches an unimplemented
- * stub.
+ * stub. `onLoaded` is called once the figure's own modules have loaded, just before they run.
  */
 export async function computeResult(
   submission: object,
   { slug, name, input }: FigureRequest,
+  onLoaded?: () => void,
 ): Promise<unknown> {
   const compute =
     name === "record"
       ? await loadRecorder(slug)
       : (await computeModules[`./chapters/${slug}-compute.ts`]?.())?.computations[name];
   if (!compute) throw new Error(`${slug}-compute.ts has no computation named ${name}`);
+  onLoaded?.();
   clearReachedTodos();
   resetStepBudget();
   try {

@@ -42,10 +42,10 @@ async function handleRequest(request: FigureWorkerRequest): Promise<FigureResult
   for (const target of wrong === undefined ? ["exercises", "solutions"] : [`wrong/${wrong}`]) {
     const submission = await getSubmission(request, target);
     if (!submission) continue;
-    scope.postMessage({ id, running: true });
     try {
       const source = target === "exercises" ? "yours" : "solution";
-      return { value: await computeResult(submission, request), source, fallbackReason };
+      const value = await computeResult(submission, request, () => scope.postMessage({ id, running: true }));
+      return { value, source, fallbackReason };
     } catch (error) {
       if (!(error instanceof NotImplementedError) || target !== "exercises") throw error;
       fallbackReason = error.message;
