@@ -2,6 +2,8 @@
  * Suggested messages between nodes. The grader never looks inside them, so
  * change them as you like. The book's console labels a message by its `type`
  * and its `group`, if it has them.
+ *
+ * In 19.1, a node can send its `Request` to itself, with one `Call` from "app".
  */
 import type { Rpc } from "#protocol/12-raft";
 import type { Command, GetTimestamp, ReplyMessage, TimestampReply } from "#protocol/14-distributed-sql";
@@ -31,7 +33,10 @@ export interface Response {
   readonly replies: readonly Addressed<GroupReply>[];
 }
 
-/** Replica → replica: one of Raft's messages, with its group added. */
+/**
+ * Replica → replica: one of Raft's messages, with its group added. Take any
+ * message whose `type` isn't one of yours to be one of these.
+ */
 export type GroupRpc = Rpc & { readonly group: GroupId };
 
 export type PeerMessage = Request | Response | GroupRpc;
