@@ -7,7 +7,7 @@
  *   (every node restarts)
  *   Call Get A at 7         CallResult Locked
  *
- * In this part there is one group, and clients send each `Call` to all of its
+ * In this part there is one group, and clients resend each `Call` to all of its
  * members, so it is enough if the leader answers.
  */
 import type { ComponentTimeout, HostContext } from "#lib/component";

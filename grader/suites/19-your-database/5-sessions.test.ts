@@ -24,6 +24,7 @@ test("a transaction runs once if its node crashes", () => {
 
 test("concurrent and late duplicates have no effect", () => {
   runSeeds(scenarios.duplicates, work, 3);
+  runSeeds(scenarios.stranded, work, 1);
   runSeeds(scenarios.sessionStatements, work, 1);
 });
 

@@ -22,9 +22,15 @@ import {
   restartInTurn,
   slowDownGateway,
   splitLeader,
+  strandGateway,
   visitEveryNode,
 } from "./cluster/faults.ts";
-import { executeEveryStatement, rollBackLookalikes, transactEveryStatement } from "./cluster/input-plans.ts";
+import {
+  executeEveryStatement,
+  readOldSnapshots,
+  rollBackLookalikes,
+  transactEveryStatement,
+} from "./cluster/input-plans.ts";
 import {
   benchmarkLayout,
   crowdedNodes,
@@ -157,11 +163,11 @@ export const scenarios = {
     "statements",
     unevenGroups,
     [lists, oracle, (driver) => calls(driver, ["Z"])],
-    [run(2), executeEveryStatement],
+    [run(2), executeEveryStatement, readOldSnapshots],
     variedIds,
   ),
   // 19.5
-  sessions: define("sessions", threeGroups, [patientPayers], [run(11)]),
+  sessions: define("sessions", threeGroups, [patientPayers], [(load) => load.run(11, { node: "n6" })]),
   sessionIsolation: define("session-isolation", threeGroups, [retriedBank], [run(3)]),
   retriedTransfer: define("retried-transfer", threeGroups, [onePayer], [loseAcknowledgment]),
   sessionCrashes: define("session-crashes", threeGroups, [onePayer], [crashGateway, restartAll]),
@@ -169,11 +175,12 @@ export const scenarios = {
   sessionRestart: define("session-restart", threeGroups, [onePayer], [run(1), redeliverAfterRestart]),
   sessionFaults: define("session-faults", threeGroups, [duplicates], [run(2, 200)], random),
   sessionStatements: define("session-statements", threeGroups, [], [transactEveryStatement], variedIds),
-  sessionOutage: define("session-outage", threeGroups, [payments], [loseMajorities, deposeLeader]),
+  sessionOutage: define("session-outage", threeGroups, [payments], [loseMajorities]),
+  stranded: define("stranded", threeGroups, [onePayer], [strandGateway]),
   // 19.6
   deadNode: define("dead-node", withSpares, callsAndTimestamps, [run(6), replaceDeadNode]),
   allNodes: define("all-nodes", withSpares, callsAndTimestamps, [run(2), replaceAllNodes]),
-  bankMoves: define("bank-moves", withSpares, [bank], [replaceAllNodes]),
+  bankMoves: define("bank-moves", { ...withSpares, snapshotEntries: 10_000 }, [bank], [replaceAllNodes]),
   oldReplicas: define("old-replicas", withSpares, callsAndTimestamps, [run(1), leaveOldReplicasRunning]),
   oldMove: define("old-move", withSpares, callsAndTimestamps, [run(1), repeatOldMove]),
   moveFaults: define("move-faults", withSpares, callsAndTimestamps, [moveTwice], random),

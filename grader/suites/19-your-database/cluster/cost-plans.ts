@@ -99,9 +99,9 @@ export function* checkRoutingCost(load: Load): Task {
     );
 }
 
-/** Sends 100 timestamp requests to one node at the same instant. The load must be the oracle's alone. */
-function requestBurst(load: Load, node: NodeId): Task {
-  return load.driver.spawn(...Array.from({ length: 100 }, () => load.audit(node)));
+/** Sends timestamp requests to one node at the same instant. The load must be the oracle's alone. */
+function requestBurst(load: Load, node: NodeId, count = 100): Task {
+  return load.driver.spawn(...Array.from({ length: count }, () => load.audit(node)));
 }
 
 /** Uses up more timestamps than a leader is likely to have reserved. */
@@ -120,6 +120,8 @@ export function* checkBatching(load: Load): Task {
         `100 timestamp requests reached ${node} at once. Expected at most 60 syncs, got ${count}.`,
       );
   }
+  // Only a design that batches can be asked for a batch that is larger than it may have bargained for.
+  yield* requestBurst(load, driver.config.nodes.at(-1)!, 1_100);
 }
 
 /** The result of 19.7's benchmark, which is the output of the only operation in its history. */

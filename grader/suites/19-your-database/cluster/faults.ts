@@ -306,3 +306,19 @@ export function* slowDownGateway(load: Load): Task {
   sim.slowDown(node, 0);
   setCondition(driver, node);
 }
+
+/** Strands a transaction at each of its phases in turn, and lets it go on once its client has long moved on. */
+export function* strandGateway(load: Load): Task {
+  const { driver } = load;
+  const node = driver.config.nodes.at(-1)!;
+  for (let delayMs = 50 + driver.random.int(40); delayMs < 210; delayMs += 40) {
+    const running = load.run(1, { node, thinkMs: 0 });
+    yield* driver.sleep(delayMs);
+    const heal = isolate(driver, node);
+    yield* running;
+    yield* load.run(1);
+    heal();
+    yield* driver.sleep(700);
+    yield* load.audit();
+  }
+}

@@ -7,6 +7,7 @@ import type { CallResult, Transact, Transacted } from "#protocol/19-your-databas
 import { anomalies } from "../rules.ts";
 import { restartAll } from "./faults.ts";
 import type { Load } from "./load.ts";
+import { createAccounts, deposit, execute, getRow, openingBalance, select, update } from "./sql.ts";
 import type { Task } from "./tasks.ts";
 
 /** Rolls back many transactions whose keys and timestamps are easy to confuse, and checks each one after a restart. */
@@ -109,4 +110,34 @@ export function* transactEveryStatement(load: Load): Task {
     runClient("ann1", "session"),
     repeatEmptyUpdate(),
   );
+}
+
+/** Takes a snapshot after each of several deposits, and then reads them all through one node at the same instant. */
+export function* readOldSnapshots(load: Load): Task {
+  const { driver } = load;
+  const isolation = "serializable";
+  const snapshots: number[] = [];
+  yield* createAccounts(driver, load.connect("setup"), ["S"]);
+  for (let i = 0; i < 3; i++) {
+    snapshots.push(
+      ((yield* execute(driver, load.connect("c1"), [select("S")], { isolation })) as Executed).startTs!,
+    );
+    yield* execute(driver, load.connect("c2"), [update("S", deposit(1))]);
+  }
+  const connection = load.connect("c1");
+  function* read(startTs: number, depositCount: number): Task {
+    const reply = yield* execute(driver, connection, [select("S")], {
+      isolation,
+      startTs,
+      priorityTs: startTs,
+    });
+    if (typeof reply === "string") return;
+    const [expected, { balance }] = [openingBalance + depositCount, getRow(reply.results, 0)];
+    if (balance !== expected)
+      yield* driver.fail(
+        anomalies.wrongResults.of(reply.requestId),
+        `${reply.requestId} read account S again at its snapshot ${startTs}. Expected a balance of ${expected}, got ${balance}.`,
+      );
+  }
+  yield* driver.spawn(...snapshots.map(read));
 }

@@ -50,7 +50,12 @@ export class Connection {
     const sentMs = sim.now;
     const chooseNodes = () => {
       // 19.1 has no routing, and is the only part with three nodes.
-      if (config.nodes.length === 3) return config.nodes;
+      if (config.nodes.length === 3) {
+        // If followers forward what they get, asking them too applies each command three times, which hides some bugs.
+        const leader =
+          sim.now === sentMs && this.random.next() < 0.7 ? driver.leaders.get("s1")?.node : undefined;
+        return config.nodes.filter((id) => leader === undefined || id === leader || faultyNodes.has(id));
+      }
       const isImpatient =
         sim.now < driver.stableFromMs && sim.now - sentMs >= 400 && this.random.next() < 0.3;
       if (isImpatient || faultyNodes.has(this.node) || !sim.isUp(this.node)) this.node = this.pickNode();

@@ -42,9 +42,15 @@ export class KeyClient {
   *change(connection: Connection): Task {
     const roll = connection.random.next();
     const holderTs = this.#lock?.command.startTs;
-    if (holderTs === undefined)
-      yield* this.#acquire(connection, this.#createPrewrite(++this.#lastTs, roll < 0.2));
-    else if (roll < 0.65) yield* this.#commit(connection);
+    if (holderTs === undefined) {
+      const prewrite = this.#createPrewrite(++this.#lastTs, roll < 0.2);
+      // A younger transaction that only reads may come and go first, so locks aren't taken in timestamp order.
+      if (roll > 0.8) {
+        yield* this.#acquire(connection, this.#createPrewrite(++this.#lastTs, true));
+        yield* this.#commit(connection);
+      }
+      yield* this.#acquire(connection, prewrite);
+    } else if (roll < 0.65) yield* this.#commit(connection);
     else if (roll < 0.8) yield* this.#rollBack(connection, holderTs);
     else {
       const rival = yield* this.#contend(connection);
@@ -74,10 +80,9 @@ export class KeyClient {
     }
   }
 
-  /** Checks the lock, and the oldest, the newest and one other of the versions and of the outcomes. */
+  /** Checks the lock, and the oldest and newest versions and outcomes. */
   *audit(connection: Connection): Task {
-    const sample = <Item>(items: readonly Item[]) =>
-      items.length === 0 ? [] : [...new Set([items[0]!, items.at(-1)!, connection.random.pick(items)])];
+    const sample = <Item>(items: readonly Item[]) => items.filter((_, i) => i < 3 || i >= items.length - 3);
     const key = this.#key;
     yield* this.#driver.spawn(
       this.read(connection),
@@ -98,11 +103,12 @@ export class KeyClient {
   /** Sends a read, a duplicate and a Prewrite that fails, none of which needs any space. */
   *changeNothing(connection: Connection): Task {
     if (this.#versions.length === 0) {
+      this.#lastTs += 1_000;
       yield* this.#acquire(connection, this.#createPrewrite(++this.#lastTs));
       yield* this.#commit(connection);
     }
     const { cause } = this.#versions[0]!;
-    const tooOld = this.#createPrewrite(1 + ++this.#lastTs / 1024);
+    const tooOld = this.#createPrewrite(++this.#lastTs - 1_000);
     yield* this.#driver.spawn(
       this.read(connection),
       this.#repeat(connection, cause.command, cause),
@@ -199,7 +205,10 @@ export class KeyClient {
       ? ` after ${cause.received.node} had acknowledged ${describeCommand(cause.command)}`
       : "";
     return yield* driver.fail(
-      classify(command, actual, cause?.command).of(requestId, cause?.received.reply.requestId),
+      (condition && command.type === "Get"
+        ? anomalies.staleRead
+        : classify(command, actual, cause?.command)
+      ).of(requestId, cause?.received.reply.requestId),
       `${node}${condition} answered ${describeCommand(command)}${after}. Expected ${describeReply(allowed[0]!)}, got ${describeReply(actual)}.`,
       cause?.received,
     );

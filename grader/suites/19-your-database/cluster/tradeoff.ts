@@ -3,9 +3,9 @@ export const transactionTradeoff = {
   x: { label: "mean latency", unit: "ms", budget: 195 },
   y: { label: "traffic per transaction", unit: "messages", budget: 40 },
   references: [
-    { name: "Design A", kind: "correct", variant: "solution", x: 0, y: 0 },
-    { name: "Design B", kind: "correct", variant: "wider-window", x: 0, y: 0 },
-    { name: "All through the log", kind: "over-budget", variant: "no-faster", x: 0, y: 0 },
-    { name: "Trusting leader", kind: "wrong", variant: "lease-never-expires", x: 0, y: 0 },
+    { name: "Design A", kind: "correct", variant: "solution", x: 170.65, y: 27.43 },
+    { name: "Design B", kind: "correct", variant: "barriers-and-redirects", x: 165, y: 22.1 },
+    { name: "All through the log", kind: "over-budget", variant: "no-faster", x: 204.86, y: 65.58 },
+    { name: "Trusting leader", kind: "wrong", variant: "lease-never-expires", x: 170.65, y: 27.43 },
   ],
 } as const;
