@@ -10,6 +10,7 @@ import { runSeeds } from "./unit/run-seeds.ts";
 
 test("calls and timestamps stay fresh when the leader changes", () => {
   runSeeds(scenarios.fastFailover, work, 4);
+  runSeeds(scenarios.fastElections, work, 3);
   runSeeds(scenarios.fastOracle, work, 1);
 });
 

@@ -60,6 +60,7 @@ import {
   loseOneGroup,
   loseShards,
   loseTwoOfFive,
+  pollAfterElections,
   readFromDeposedLeader,
   reshuffleUnderLoad,
   streamRequests,
@@ -234,5 +235,6 @@ export const scenarios = {
     [checkBatching, checkRoutingCost, checkShardStorage],
     fast,
   ),
+  fastElections: define("fast-elections", oneGroup, [oracle], [pollAfterElections], fast),
   benchmark: define("benchmark", benchmarkLayout, [], [runBenchmark], fast),
 };

@@ -29,6 +29,8 @@ export class KeyClient {
   readonly #versions: { readonly commitTs: number; readonly row: SqlRow; readonly cause: Acknowledged }[] =
     [];
   readonly #finished: Acknowledged[] = [];
+  /** The transactions that only read, so that a late Prewrite is an exact duplicate. */
+  readonly #readLocks = new Set<number>();
   #lock: (Acknowledged & { readonly command: Prewrite }) | undefined;
   /** All keys count from the same number, as a transaction has the same timestamp at all of its keys. */
   #lastTs = 4;
@@ -124,7 +126,8 @@ export class KeyClient {
 
   #createPrewrite(startTs: number, isReadLock = false): Prewrite {
     const key = this.#key;
-    const row = isReadLock ? null : { value: `${key.at(-1)}${startTs}` };
+    if (isReadLock) this.#readLocks.add(startTs);
+    const row = this.#readLocks.has(startTs) ? null : { value: `${key.at(-1)}${startTs}` };
     return { type: "Prewrite", key, startTs, row, primary: "accounts/P", priorityTs: startTs - 1 };
   }
 

@@ -136,3 +136,20 @@ export function* reshuffleUnderLoad(load: Load): Task {
     crash(driver, "n1", "n2", "n3")();
   }
 }
+
+/** Polls both leaders right after each of several elections, in case their leases overlap by a few milliseconds. */
+export function* pollAfterElections(load: Load): Task {
+  const { driver } = load;
+  for (let round = 0; round < 6; round++) {
+    yield* load.audit();
+    yield* driver.sleep(driver.random.int(200));
+    const leader = yield* findLeader(driver, "tso");
+    const heal = isolate(driver, leader);
+    yield* driver.waitFor(() => driver.leaders.get("tso")!.node !== leader, 3_000);
+    for (let i = 0; i < 20; i++) {
+      load.audit(yield* findLeader(driver, "tso"));
+      yield* driver.sleep(15);
+    }
+    heal();
+  }
+}
