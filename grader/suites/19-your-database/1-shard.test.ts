@@ -1,7 +1,9 @@
 import { test } from "vitest";
 import * as work from "#work/19-your-database";
 import { fuzz } from "../../testkit/index.ts";
+import { createShardWorkload } from "./cluster/shard-workload.ts";
 import { scenarios } from "./scenarios.ts";
+import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
 // # Replication
@@ -33,4 +35,8 @@ test("requests that change nothing don't fill the disk", () => {
 
 test("calls are linearizable under random faults", async () => {
   await fuzz(scenarios.shardFaults, work, { runs: 16 });
+});
+
+test("calls are linearizable whatever the snapshot interval", () => {
+  checkGeneratedClusters(work, [createShardWorkload], { hasOneGroup: true });
 });

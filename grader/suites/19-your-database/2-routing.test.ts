@@ -1,7 +1,9 @@
 import { test } from "vitest";
 import * as work from "#work/19-your-database";
 import { fuzz } from "../../testkit/index.ts";
+import { createShardWorkload } from "./cluster/shard-workload.ts";
 import { scenarios } from "./scenarios.ts";
+import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { checkPlacement } from "./unit/placement.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
@@ -34,6 +36,10 @@ test("a reply from before a restart answers no later request", () => {
 
 test("several groups stay linearizable under random faults", async () => {
   await fuzz(scenarios.routingFaults, work, { runs: 16 });
+});
+
+test("calls work in any layout of groups", () => {
+  checkGeneratedClusters(work, [createShardWorkload]);
 });
 
 // # Costs and conventions

@@ -1,7 +1,9 @@
 import { test } from "vitest";
 import * as work from "#work/19-your-database";
 import { fuzz } from "../../testkit/index.ts";
+import { createOracleWorkload } from "./cluster/oracle-workload.ts";
 import { scenarios } from "./scenarios.ts";
+import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
 // # Timestamps
@@ -29,6 +31,10 @@ test("delayed messages cause no stale timestamps", () => {
 
 test("timestamps are unique and increasing under random faults", async () => {
   await fuzz(scenarios.oracleFaults, work, { runs: 20 });
+});
+
+test("timestamps work in any layout of groups", () => {
+  checkGeneratedClusters(work, [createOracleWorkload]);
 });
 
 // # Costs and conventions

@@ -1,7 +1,9 @@
 import { test } from "vitest";
 import * as work from "#work/19-your-database";
 import { fuzz } from "../../testkit/index.ts";
+import { createBankWorkload } from "./cluster/transaction-workloads.ts";
 import { scenarios } from "./scenarios.ts";
+import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
 // # Statements
@@ -31,6 +33,10 @@ test("a transaction outlasts a long outage", () => {
 
 test("the bank is strictly serializable under random faults", async () => {
   await fuzz(scenarios.bankFaults, work, { runs: 12 });
+});
+
+test("the bank works in any layout of groups", () => {
+  checkGeneratedClusters(work, [createBankWorkload]);
 });
 
 // # List-append

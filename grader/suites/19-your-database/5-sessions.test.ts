@@ -1,7 +1,9 @@
 import { test } from "vitest";
 import * as work from "#work/19-your-database";
 import { fuzz } from "../../testkit/index.ts";
+import { createSessionWorkload } from "./cluster/session-workload.ts";
 import { scenarios } from "./scenarios.ts";
+import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
 // # Without faults
@@ -34,4 +36,8 @@ test("replies from before a restart don't affect a new transaction", () => {
 
 test("every transaction runs exactly once under random faults", async () => {
   await fuzz(scenarios.sessionFaults, work, { runs: 10 });
+});
+
+test("transactions run once in any layout of groups", () => {
+  checkGeneratedClusters(work, [createSessionWorkload]);
 });

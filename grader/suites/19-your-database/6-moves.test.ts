@@ -1,7 +1,9 @@
 import { test } from "vitest";
 import * as work from "#work/19-your-database";
 import { fuzz } from "../../testkit/index.ts";
+import { createShardWorkload } from "./cluster/shard-workload.ts";
 import { scenarios } from "./scenarios.ts";
+import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
 // # Moving
@@ -19,6 +21,10 @@ test("every replica can move under load, despite crashes", () => {
 
 test("moves finish under random faults", async () => {
   await fuzz(scenarios.moveFaults, work, { runs: 12 });
+});
+
+test("a replica can move in any layout of groups", () => {
+  checkGeneratedClusters(work, [createShardWorkload], { hasMove: true });
 });
 
 // # After the move

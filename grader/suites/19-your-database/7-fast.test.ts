@@ -2,8 +2,11 @@ import { test } from "vitest";
 import * as work from "#work/19-your-database";
 import { checkTradeoff, fuzz, runScenario } from "../../testkit/index.ts";
 import type { BenchmarkResult } from "./cluster/cost-plans.ts";
+import { createOracleWorkload } from "./cluster/oracle-workload.ts";
+import { createShardWorkload } from "./cluster/shard-workload.ts";
 import { transactionTradeoff } from "./cluster/tradeoff.ts";
 import { scenarios } from "./scenarios.ts";
+import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
 // # Guarantees
@@ -31,6 +34,10 @@ test("replicas can still move", () => {
 
 test("the guarantees hold under random faults", async () => {
   await fuzz(scenarios.fastFaults, work, { runs: 10 });
+});
+
+test("the guarantees hold in any layout of groups", () => {
+  checkGeneratedClusters(work, [createShardWorkload, createOracleWorkload], { isFast: true });
 });
 
 // # Budgets

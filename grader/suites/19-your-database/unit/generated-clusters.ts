@@ -1,0 +1,73 @@
+import { run } from "#lib/nemesis";
+import type { DatabaseConfig, Exercise } from "#protocol/19-your-database";
+import { AssertionFailure, type Choices, checkProperty } from "../../../testkit/index.ts";
+import { defineScenario } from "../cluster/define-scenario.ts";
+import type { Driver } from "../cluster/driver.ts";
+import { crashLeader, deposeLeader, type Plan, promoteLaggard, restartAll } from "../cluster/faults.ts";
+import { threeNodes } from "../cluster/layouts.ts";
+import type { Workload } from "../cluster/load.ts";
+
+interface ClusterOptions {
+  /** Keeps to the one group of 19.1. */
+  readonly hasOneGroup?: boolean;
+  /** Moves a replica before the faults begin. */
+  readonly hasMove?: boolean;
+  readonly isFast?: boolean;
+}
+
+function drawLayout(random: Choices): DatabaseConfig {
+  const nodes = Array.from({ length: 4 + random.int(4) }, (_, i) => `n${i + 1}`);
+  const names = ["s1", "s2", "tso"].slice(0, 1 + random.int(3));
+  const drawMembers = () =>
+    random.shuffle(nodes).slice(0, Math.min(random.pick([3, 3, 4, 5]), nodes.length - 1));
+  return {
+    ...threeNodes,
+    nodes,
+    groups: Object.fromEntries(names.map((name) => [name, drawMembers()])),
+    shards: ["", "/", "accounts/B", "accounts/D"].map((from) => [from, random.pick(names)]),
+    oracle: random.pick(names),
+  };
+}
+
+function drawMove(random: Choices, { groups, nodes }: DatabaseConfig): Plan {
+  const [group, members] = random.pick(Object.entries(groups));
+  const [from, to] = [random.pick(members), random.pick(nodes.filter((id) => !members.includes(id)))];
+  return (load) =>
+    load.driver.spawn(
+      load.run(1),
+      load.connect("admin").request({ type: "MoveReplica", requestId: "move", group, from, to }),
+    );
+}
+
+/** Runs workloads on generated layouts, with generated snapshot intervals and sequences of faults. */
+export function checkGeneratedClusters(
+  exercise: Exercise,
+  workloads: readonly ((driver: Driver) => Workload)[],
+  { hasOneGroup, hasMove, isFast = false }: ClusterOptions = {},
+): void {
+  checkProperty(
+    (random, recorder) => {
+      const layout = hasOneGroup ? threeNodes : drawLayout(random);
+      const config = { ...layout, snapshotEntries: random.pick([1_000, 20, 7, 3]) };
+      const plans: Plan[] = [
+        (load) => load.run(1),
+        ...(hasMove ? [drawMove(random, config)] : []),
+        ...random.list(1, 2, () => random.pick([crashLeader, restartAll, deposeLeader, promoteLaggard])),
+      ];
+      const scenario = defineScenario("generated", config, workloads, plans, { isFast });
+      const { failure } = run(scenario, exercise, {
+        seed: random.int(1_000_000),
+        ...(recorder && { recorder }),
+      });
+      if (!failure) return;
+      const groups = Object.entries(config.groups).map(
+        ([name, members]) => `${name} on ${members.join(" ")}`,
+      );
+      const setting = `The cluster began with ${groups.join(", ")}, and snapshotEntries was ${config.snapshotEntries}.`;
+      throw (
+        failure.error ?? AssertionFailure.fromRun({ ...failure, message: `${failure.message} ${setting}` })
+      );
+    },
+    { runs: 3 },
+  );
+}
