@@ -77,6 +77,12 @@ test("messages reach the host as they were sent, and one at a time even if it ca
   expect(seen).toEqual([[1, 2], [2], [3]]);
 });
 
+test("a message that isn't JSON is rejected, as it is without a component", () => {
+  const node: AnyNode = { onStart: (ctx) => ctx.send("n1", { votes: new Set([1]) }), onMessage: ignore };
+  const component = new Component<unknown>("a", node, (ctx, to, message) => ctx.send(to, message));
+  expect(runHost({ onStart: (ctx) => component.start(ctx) })).toContain("sent a Set");
+});
+
 test("equal timers of two components are independent", () => {
   const fired: string[] = [];
   const node: AnyNode = {

@@ -115,6 +115,8 @@ export class Component<Message> {
 function copyMutable<T>(value: T): T {
   if (typeof value !== "object" || value === null || Object.isFrozen(value)) return value;
   if (Array.isArray(value)) return value.map(copyMutable) as T;
+  // Spreading would silently turn a Map or a Set into {}. Left as it is, the host's `send` rejects it.
+  if (Object.prototype.toString.call(value) !== "[object Object]") return value;
   const copy = { ...value };
   for (const key in copy) copy[key] = copyMutable(copy[key]);
   return copy;
