@@ -23,6 +23,9 @@ export function hashGrader(): string {
     ...[
       "grader/build/bundle-cache.mjs",
       "grader/report/json.ts",
+      "grader/replay/diagnosis/blame-layers.ts",
+      "grader/replay/layer-experiments.ts",
+      "grader/course/layers.ts",
       "grader/course/rubric.ts",
       "grader/course/rules.ts",
     ].map((file) => join(projectRoot, file)),
