@@ -67,6 +67,7 @@ test.each([
  * in several ways. It tries to mark them all, and reports those that were already marked or are only partly frozen.
  */
 const crawler = `
+  import { Component } from "#lib/component";
   import { todo } from "#lib/exercise";
   import * as query from "#lib/query";
   import * as random from "#lib/random";
@@ -96,7 +97,17 @@ const crawler = `
         for (const sample of [...createSamples(), ...(path.includes(".libs") ? [spy] : [])])
           for (const attempt of [() => call.call(sample, sample), () => new call(sample)])
             try { collect(paths, attempt(), path + "()"); } catch (error) { collect(paths, error, path + " threw"); }
-      collect(paths, { ctx, todo, sim }, "");
+      const keep = (...args) => collect(paths, args, "component");
+      const onStart = (inner) => {
+        inner.disk.log.append([[]]);
+        inner.disk.sync();
+        inner.setTimer("tick", 1);
+        inner.send("app", {});
+        keep(inner, inner.disk.log.get(0), inner.disk.keys());
+      };
+      const component = new Component("a", { onStart }, keep);
+      component.start({ setTimer: keep, disk: { keys: () => [], get: keep, set: keep, sync: keep } });
+      collect(paths, { ctx, todo, sim, component }, "");
       const isShared = (value) => !Object.isFrozen(value) && Object.hasOwn(value, "mark");
       const marked = [...paths].filter(([value]) => isShared(value)).map(([, path]) => path);
       const writable = [...paths].filter(([value, path]) => !Object.isExtensible(value) && !Object.isFrozen(value) && !path.includes("()"));
