@@ -46,7 +46,7 @@ export class Replica {
    *
    * Safety: calls are linearizable. A reply, even to a Get, reflects every
    * command that any node had acknowledged when the call was first sent. A
-   * command may be applied more than once, which 14.3 made harmless.
+   * command may be applied again later, as on chapter 14's network.
    */
   onRequest(ctx: HostContext, from: NodeId, { requests }: Request): void {
     todo("19.1");

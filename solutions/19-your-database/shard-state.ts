@@ -7,7 +7,7 @@ const successReplies = { Prewrite: "Prewritten", Commit: "Committed", Rollback: 
 /** Chapter 14's shard, with snapshots. The shard is deterministic, so the commands that changed it can rebuild it. */
 export class ShardState {
   readonly #shard = newShard();
-  /** A Map keeps the position of a key's first insertion, so a duplicate neither adds nor reorders anything. */
+  /** In the order in which they were applied. A repeated command gets the same reply, but only the first one counts. */
   readonly #changes = new Map<string, Command>();
 
   constructor(snapshot: readonly Command[] = []) {
@@ -18,7 +18,8 @@ export class ShardState {
     const reply = this.#shard.apply(command);
     const { type, startTs, key } = command;
     if (type !== "Get" && reply.type === successReplies[type]) {
-      this.#changes.set(`${type} ${startTs} ${key}`, command);
+      const changeId = `${type} ${startTs} ${key}`;
+      if (!this.#changes.has(changeId)) this.#changes.set(changeId, command);
     }
     return reply;
   }

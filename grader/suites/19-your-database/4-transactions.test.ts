@@ -29,6 +29,7 @@ test("a node may crash at any point of a commit", () => {
 
 test("a transaction outlasts a long outage", () => {
   runSeeds(scenarios.outage, work, 1);
+  runSeeds(scenarios.listOutage, work, 4);
 });
 
 test("the bank is strictly serializable under random faults", async () => {

@@ -167,6 +167,7 @@ export const scenarios = {
     [run(2), executeEveryStatement, readOldSnapshots],
     variedIds,
   ),
+  listOutage: define("list-outage", threeGroups, [lists], [loseMajorities]),
   // 19.5
   sessions: define("sessions", threeGroups, [patientPayers], [(load) => load.run(11, { node: "n6" })]),
   sessionIsolation: define("session-isolation", threeGroups, [retriedBank], [run(3)]),

@@ -216,6 +216,11 @@ export class Driver extends TaskScheduler {
     if (kind === "crash") this.#crashCounts.set(node, (this.#crashCounts.get(node) ?? 0) + 1);
     if (kind === "restart") this.#restartIndexes.set(node, index);
     const message = inApp ? (event.message as DatabaseReply | Elected | undefined) : undefined;
+    const missing = message && findMissingField(message);
+    if (missing) {
+      const text = `${node} sent its application a message without a valid ${missing}: ${formatValue(message)}.`;
+      return void this.spawn(this.fail(anomalies.malformedReply.of(node), text));
+    }
     if (message?.type === "Elected" && message.term > (this.leaders.get(message.group)?.term ?? -1))
       this.leaders.set(message.group, { node, term: message.term, index });
     if (this.observers.size > 0) for (const observer of [...this.observers]) observer(event);
@@ -225,6 +230,22 @@ export class Driver extends TaskScheduler {
     pending.received ??= { reply: message, node, eventIndex: index };
     pending.resume?.();
   }
+}
+
+/** Returns a field that a client needs in order to tell what a message is about. Unknown types of messages are ignored. */
+function findMissingField(message: DatabaseReply | Elected): string | undefined {
+  if (message.type === "Elected")
+    return typeof message.group === "string" && typeof message.term === "number"
+      ? undefined
+      : "group and term";
+  if (message.type === "Transacted")
+    return typeof message.client === "string" && typeof message.seq === "number"
+      ? undefined
+      : "client and seq";
+  if (typeof message.requestId === "string") return undefined;
+  return Object.values(contracts).some(({ replies }) => replies.includes(message.type))
+    ? "requestId"
+    : undefined;
 }
 
 /** Returns the ID that pairs a reply with its request. */

@@ -267,13 +267,17 @@ export function* crashGateway(load: Load): Task {
 export function* loseMajorities(load: Load, durationMs = 15_000): Task {
   const { driver } = load;
   const { nodes } = driver.config;
+  // Let the last transaction release its locks, so that these get as far as their commits.
+  yield* driver.sleep(100);
   const running = load.run(1, { node: nodes.at(-1)!, thinkMs: 0 });
-  yield* driver.sleep(driver.random.int(200));
+  yield* driver.sleep(40 + driver.random.int(160));
   const restart = crash(driver, ...nodes.slice(0, -1));
   driver.stableFromMs = driver.sim.now + durationMs;
   yield* driver.sleep(durationMs);
   restart();
   yield* running;
+  // A transaction that was reported as failed may still be running.
+  yield* driver.sleep(800);
 }
 
 /** Sends requests to each node in turn. */

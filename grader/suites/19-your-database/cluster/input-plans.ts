@@ -64,7 +64,9 @@ function* checkStep(
 ): Task {
   if (jsonEquals(actual, expected)) return;
   const text = `the only client of a table ran "${sql.length > 90 ? `${sql.slice(0, 90)}…` : sql}". Expected ${formatValue(expected)}, got ${formatValue(actual)}.`;
-  yield* driver.fail(actual === null ? anomalies.missingResults : anomaly, text);
+  if (actual === null) yield* driver.fail(anomalies.missingResults, text);
+  const isWellFormed = Array.isArray(actual) && actual.length === expected.length;
+  yield* driver.fail(isWellFormed ? anomaly : anomalies.malformedReply, text);
 }
 
 function* executeStep(load: Load, step: Step, anomaly?: typeof anomalies.wrongResults): Task {

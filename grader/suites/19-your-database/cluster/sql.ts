@@ -69,7 +69,7 @@ export function* checkResults(
   const anomaly = anomalies.wrongResults.of(name);
   if (!Array.isArray(results) || results.length !== sql.length)
     yield* driver.fail(
-      anomaly,
+      anomalies.malformedReply.of(name),
       `${name} has ${sql.length} statements. Expected a result for each, got ${formatValue(results)}.`,
     );
   for (const [i, statement] of sql.entries()) {

@@ -62,14 +62,19 @@ export function* loseOneGroup({ driver }: Load): Task {
   const cases = [
     { down: ["n1", "n2"], stuck: "A", served: ["B", "Czz", "D"] },
     { down: ["n3", "n4"], stuck: "C", served: ["Azz", "E", "b", "c"] },
-    { down: ["n2", "n3"], stuck: "C", served: ["Dzz"] },
+    { down: ["n2", "n3"], stuck: "C", served: ["Dzz"], backlog: 600 },
   ];
-  for (const { down, stuck, served } of cases) {
+  for (const { down, stuck, served, backlog = 1 } of cases) {
     const restart = crash(driver, ...down);
     const command = { type: "Get", startTs: 1, key: `accounts/${stuck}` } as const;
-    driver.send("n6", { type: "Call", requestId: driver.createRequestId(), command });
+    for (let i = 0; i < backlog; i++)
+      driver.send("n6", { type: "Call", requestId: driver.createRequestId(), command });
     yield* new Load(driver, [createShardWorkload(driver, served)]).run(2, { node: "n6" });
+    // The run ends without working off the backlog, which would test throughput instead.
+    if (backlog > 1) return;
     restart();
+    // A node can crash again only once it has started.
+    yield* driver.sleep(1);
   }
 }
 
