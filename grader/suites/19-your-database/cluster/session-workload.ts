@@ -2,7 +2,7 @@ import { parse } from "#lib/sql";
 import { pluralize } from "#lib/trace";
 import type { Transact, Transacted } from "#protocol/19-your-database";
 import { anomalies } from "../rules.ts";
-import type { Driver } from "./driver.ts";
+import type { Driver, Received } from "./driver.ts";
 import type { Connection, Workload } from "./load.ts";
 import { checkResults, createAccounts, executeUntilDone, getRow, openingBalance, select } from "./sql.ts";
 import type { Task } from "./tasks.ts";
@@ -23,6 +23,13 @@ interface SessionOptions {
 export function createSessionWorkload(driver: Driver, options: SessionOptions = {}): Workload {
   const { clients = ["ann", "bob"], sendsDuplicates, needsResults } = options;
   const sent: { [client in Client]: Transact[] } = { ann: [], ann1: [], bob: [] };
+  /** The replies that had results. A client's last two usually show which transaction went wrong. */
+  const executions: Received<Transacted>[] = [];
+  driver.observers.add(({ inApp, message, node, index }) => {
+    const reply = message as Transacted | undefined;
+    if (inApp && reply?.type === "Transacted" && reply.results)
+      executions.push({ reply, node, eventIndex: index });
+  });
 
   function* checkBalance(client: Client, balance: number): Task {
     const count = sent[client].length;
@@ -31,6 +38,7 @@ export function createSessionWorkload(driver: Driver, options: SessionOptions = 
     yield* driver.fail(
       (balance > expected ? anomalies.duplicateExecution : anomalies.lostTransaction).of(client),
       `${client} made ${pluralize(count, "transfer")} of ${amount} to ${payees[client]}, which started with ${openingBalance}. Expected a balance of ${expected}, got ${balance}.`,
+      ...executions.filter(({ reply }) => reply.client === client).slice(-2),
     );
   }
 
