@@ -11,6 +11,10 @@ test.each([
     [own, "exercises/12-raft/log.ts"],
     ["log.ts", "12-raft/log.ts"],
   ],
+  [
+    ["ch19/log.ts", "ch12/log.ts"],
+    ["log.ts", "12-raft/log.ts"],
+  ],
   [[own, "solutions/12-raft/log.ts"], ["log.ts"]],
   [["exercises/12-raft/log.ts"], []],
 ])("the work in %j is %j", async (paths, names) => {

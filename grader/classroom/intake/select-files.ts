@@ -85,11 +85,12 @@ export async function selectFiles(
   trees: readonly (readonly UploadedFile[])[],
   catalog: ChapterCatalog,
 ): Promise<{ works: SelectedWork[]; notes: EntryNote[] }> {
-  const selector = new FileSelector(catalog);
+  const wanted = catalog.chapters.flatMap((chapter) => [chapter, ...listLayerSlugs(chapter)]);
+  const selector = new FileSelector({ ...catalog, chapters: wanted });
   const sourceTrees = trees.map((tree) => tree.filter(({ path }) => isSourcePath(path)));
   const selectLayer = async (layer: string) => {
     // A repository may still have our solutions/, which must never stand in for a chapter that the student skipped.
-    const isOwn = ({ path }: UploadedFile) => rankLocation(path, layer, catalog) < solutionsRank;
+    const isOwn = ({ path }: UploadedFile) => rankLocation(path, layer, catalog) !== solutionsRank;
     return await selector.selectChapter(
       sourceTrees.map((tree) => tree.filter(isOwn)),
       layer,

@@ -53,7 +53,7 @@ document.addEventListener("keydown", (event) => {
 enablePaging();
 enableGlossaryPopups();
 showProgress();
-addEventListener("graded", (event) => {
+addEventListener("scored", (event) => {
   const { parts } = (event as CustomEvent<ChapterVerdict>).detail;
   // Verdicts store points in hundredths.
   saveScores(

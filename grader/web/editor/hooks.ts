@@ -71,6 +71,8 @@ export function useGrading(
       parts,
       onProgress: (progress) => setState({ kind: "running", parts: progress.map((part) => ({ ...part })) }),
       onResult: (result) => {
+        // The page saves the scores now, since the diagnosis may take a minute and never changes them.
+        if (ms === undefined) dispatchEvent(new CustomEvent("scored", { detail: result.verdict }));
         ms ??= performance.now() - start;
         if (!isShared) rememberFailures(result);
         const done = { kind: "done", result, ms, texts, isFinal: false } as const;
@@ -83,7 +85,7 @@ export function useGrading(
     });
     if (!result) return;
     if (!isShared) for (const part of result.verdict.parts) rememberLayerPart(source, part);
-    // The page listens for this event to save the scores and rerun its figures.
+    // The page listens for this event to rerun its figures.
     dispatchEvent(new CustomEvent("graded", { detail: result.verdict }));
     setState((current) => (current.kind === "done" ? { ...current, isFinal: true } : current));
   };

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { getFileLayer, toExercisePath } from "../../course/layers.ts";
+import { getFileLayer, listLayerSlugs, toExercisePath } from "../../course/layers.ts";
 import { isLocalServer } from "../client/local-api.ts";
 import { type FileBackup, listBackups } from "./backups.ts";
 import { packTar, unpackTar } from "./tar.ts";
@@ -31,8 +31,16 @@ async function importFiles(workspace: WorkspaceFiles, uploads: readonly File[]):
       else skipped.push(path);
     }
   }
+  // An export includes the chapter's layers, but the reader may have newer work on those, so they aren't replaced from here.
+  const layers = listLayerSlugs(workspace.slug).filter((slug) =>
+    skipped.some((path) => path.startsWith(`exercises/${slug}/`)),
+  );
+  const advice =
+    layers.length > 0 ? ` To restore ${layers.join(", ")}, import the same file in each one's editor.` : "";
   if (skipped.length > 0)
-    alert(`Not imported: ${skipped.join(", ")}.\n\nThis chapter's files are ${workspace.files.join(", ")}.`);
+    alert(
+      `Not imported: ${skipped.join(", ")}.\n\nThis chapter's files are ${workspace.files.join(", ")}.${advice}`,
+    );
 }
 
 async function readUpload(upload: File) {

@@ -131,7 +131,8 @@ function useConsole(props: FigureProps, isVisible: boolean) {
   };
   const act = (next: ConsoleAction, sql?: string) => {
     // Until the run arrives, the step on screen belongs to the previous action.
-    if (isStale) return false;
+    if (isStale)
+      return error ? reject("The last action has no run to continue from. Press Undo first.") : false;
     const before = { ...session, error: "", rest: playback.index };
     const after = extendSession(before, next, sql, isRecorded ? recorded.current : undefined);
     if (!after) return reject(`That wasn’t recorded. ${recordingNotice}`);
