@@ -19,17 +19,22 @@ interface SessionOptions {
   readonly needsResults?: boolean;
 }
 
-/** Creates clients that each pay from A into an account of their own, whose balance counts their transactions. */
-export function createSessionWorkload(driver: Driver, options: SessionOptions = {}): Workload {
-  const { clients = ["ann", "bob"], sendsDuplicates, needsResults } = options;
-  const sent: { [client in Client]: Transact[] } = { ann: [], ann1: [], bob: [] };
-  /** The replies that had results. A client's last two usually show which transaction went wrong. */
+/** Collects the replies that have results. A client's last two usually show which transaction went wrong. */
+function recordExecutions(driver: Driver): readonly Received<Transacted>[] {
   const executions: Received<Transacted>[] = [];
   driver.observers.add(({ inApp, message, node, index }) => {
     const reply = message as Transacted | undefined;
     if (inApp && reply?.type === "Transacted" && reply.results)
       executions.push({ reply, node, eventIndex: index });
   });
+  return executions;
+}
+
+/** Creates clients that each pay from A into an account of their own, whose balance counts their transactions. */
+export function createSessionWorkload(driver: Driver, options: SessionOptions = {}): Workload {
+  const { clients = ["ann", "bob"], sendsDuplicates, needsResults } = options;
+  const sent: { [client in Client]: Transact[] } = { ann: [], ann1: [], bob: [] };
+  const executions = recordExecutions(driver);
 
   function* checkBalance(client: Client, balance: number): Task {
     const count = sent[client].length;
