@@ -16,7 +16,7 @@ export class ShardState {
 
   apply(command: Command): Reply {
     const reply = this.#shard.apply(command);
-    const { type, startTs, key } = command;
+    const { startTs, type, key } = command;
     if (type !== "Get" && reply.type === successReplies[type]) {
       const changeId = `${type} ${startTs} ${key}`;
       if (!this.#changes.has(changeId)) this.#changes.set(changeId, command);

@@ -9,6 +9,7 @@ import { formatNextStep } from "../../report/next-step.ts";
 import { formatChapter } from "../../report/terminal.ts";
 import { wrap } from "../../report/wrap.ts";
 import { Grader } from "../../runner/grader.ts";
+import { findLeadFailure } from "../../runner/score.ts";
 import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
 
 let grader: Grader;
@@ -30,7 +31,7 @@ async function printVerdict(slug: string, name: string, part: string) {
   const verdict = await explainFailures(grader, graded, overlay);
   const context = { folder: `exercises/${slug}`, isOwnSubmission: true, hintsLeft: () => 4 };
   const text = [...formatChapter(verdict, context), formatNextStep([verdict], () => context)].join("\n");
-  return { text, failure: verdict.parts[0]?.tests.find(({ status }) => status === "failed")?.outcome };
+  return { text, failure: findLeadFailure(verdict.parts[0]!)?.outcome };
 }
 
 test.each(listChapters(projectRoot))("a verdict of %s fits 80 columns and loses nothing", async (slug) => {
@@ -44,7 +45,7 @@ test.each(listChapters(projectRoot))("a verdict of %s fits 80 columns and loses 
 
 test("the trace of a duplicate Add shows the amount of every Add", async () => {
   const { text } = await printVerdict("01-first-node", "stale-request-executed", "01.4");
-  const adds = text.replace(/\s+/g, " ").match(/→ s1 Add counter = [^→]*/g) ?? [];
+  const adds = text.replace(/\s+/g, " ").match(/→ s1 Add [^→]*/g) ?? [];
   expect(adds.length).toBeGreaterThan(1);
   expect(adds.filter((row) => !row.includes("amount = "))).toEqual([]);
 });

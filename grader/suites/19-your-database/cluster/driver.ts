@@ -30,7 +30,7 @@ export interface Received<Reply = DatabaseReply> {
   readonly eventIndex: number;
 }
 
-interface PendingRequest {
+interface AwaitedReply {
   readonly askedNodes: Set<NodeId>;
   received?: Received;
   resume?: () => void;
@@ -60,7 +60,7 @@ export class Driver extends TaskScheduler {
   /** Request IDs start with each of these in turn. */
   idPrefixes: readonly string[] = ["r"];
   sim!: Simulation;
-  readonly #pending = new Map<string, PendingRequest>();
+  readonly #pending = new Map<string, AwaitedReply>();
   readonly #outboxes = new Map<NodeId, DatabaseRequest[]>();
   readonly #crashCounts = new Map<NodeId, number>();
   /** The index of the event at which each node last restarted. */
@@ -167,7 +167,7 @@ export class Driver extends TaskScheduler {
   *request(request: DatabaseRequest, chooseNodes: () => readonly NodeId[]): Task<Received | undefined> {
     const id = identify(request);
     const { replies, deadlineMs } = contracts[request.type];
-    const pending: PendingRequest = { askedNodes: new Set() };
+    const pending: AwaitedReply = { askedNodes: new Set() };
     const sentMs = this.sim.now;
     let nodes = chooseNodes();
     const crashCount = this.#crashCounts.get(nodes[0]!);

@@ -56,7 +56,7 @@ export function* createAccounts(driver: Driver, connection: Connection, ids: rea
   const inserts = ids.map(
     (id): Statement => ({ type: "Insert", table, id, row: { id, balance: openingBalance } }),
   );
-  yield* executeUntilDone(driver, connection, [{ type: "CreateTable", table }, ...inserts]);
+  yield* executeUntilDone(driver, connection, [{ table, type: "CreateTable" }, ...inserts]);
 }
 
 /** Checks that there is one result per statement, and that each SELECT and UPDATE found its account. */

@@ -10,7 +10,7 @@ export function placeGroups(
   replicationFactor: number,
 ): GroupPlacement {
   const ring = createRing(64);
-  for (const node of nodes) ring.add(node);
+  for (const candidate of nodes) ring.add(candidate);
   return Object.fromEntries(groups.map((group) => [group, ring.preferenceList(group, replicationFactor)]));
 }
 
