@@ -90,10 +90,15 @@ class Handout {
   }
 }
 
+const findReplayString = (text: string) => /On another machine: npm run replay (.*)/.exec(text)?.[1] ?? "";
 const listPrinted = (text: string) => text.split("\n").filter((line) => line.includes("»"));
-const listReplayNames = (text: string) => [
-  ...new Set(text.match(/(?<=replay +npm run replay ).*|(?<=^ {6})[\d.]+\/test\d+/gm)),
-];
+
+/** A verdict prints the command for its leading failure, and lists the part's other failures as "test4, test7". */
+function listReplayNames(text: string): string[] {
+  const printed = text.match(/(?<=replay +npm run replay ).*/g) ?? [];
+  const others = text.match(/(?<= )test\d+\b/g) ?? [];
+  return [...new Set([...printed, ...others.map((name) => `${printed[0]?.split("/")[0]}/${name}`)])];
+}
 
 describe("in a sealed handout", () => {
   let handout: Handout;
@@ -191,13 +196,15 @@ describe("in a sealed handout", () => {
       ["a generated run", /test\d+:30000\d\d$/],
       ["a fuzz run or a counterexample", /^01\/[\w-]+:(30000\d\d|explored)/],
     ])("%s is executed once, by its short name or by its replay string", (_, pattern) => {
-      const { byName } = JSON.parse(readFileSync(join(handout.root, ".workbook/failures.json"), "utf8"));
-      const isMatch = (name: string) =>
-        pattern.test(byName[name].replay) && !byName[name].replay.endsWith("000");
+      // Only the leading failure is saved with its run, so ask the others for theirs.
+      const isMatch = (name: string) => {
+        const replay = findReplayString(handout.run("replay", name).text);
+        return pattern.test(replay) && !replay.endsWith("000");
+      };
       const byShortName = handout.debug(atRequest, names.find(isMatch) ?? "");
       expect(byShortName.values.length).toBeGreaterThan(0);
       expect(byShortName.values).toEqual(listRequests(byShortName.text));
-      const [, replayString = ""] = /On another machine: npm run replay (.*)/.exec(byShortName.text) ?? [];
+      const replayString = findReplayString(byShortName.text);
       expect(replayString).toMatch(/^[\w./:+=-]+$/);
       const byString = handout.debug(atRequest, replayString);
       expect(byString.values).toEqual(byShortName.values);
