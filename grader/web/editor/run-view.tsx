@@ -51,7 +51,7 @@ export function RunView({ run, texts, link, cause }: RunViewProps) {
   const isInitial = useRef(true);
   useEffect(() => () => link.onStep(undefined), []);
   const onStep = (events: readonly RecordedEvent[], lead: RecordedEvent | undefined) => {
-    link.onStep(lead && { recording, lead, events, texts, cause, isInitial: isInitial.current });
+    link.onStep({ recording, lead, events, texts, cause, isInitial: isInitial.current });
     isInitial.current = false;
     setCurrent((previous) => lead?.number ?? previous);
     request(undefined);

@@ -11,8 +11,8 @@ import type { WorkspaceFiles } from "./workspace-files.ts";
 /** The step of a failing run that is on the stage. */
 export interface ShownStep {
   readonly recording: Recording;
-  /** The event that the step is about, and all that happen with it. */
-  readonly lead: RecordedEvent;
+  /** The event that the step is about, if any, and all that happen with it. */
+  readonly lead: RecordedEvent | undefined;
   readonly events: readonly RecordedEvent[];
   /** The code that produced the run. */
   readonly texts: FileContents;
@@ -23,7 +23,7 @@ export interface ShownStep {
 
 /** A mark that the reader didn't ask for reads as an accusation, so a run opens with none unless its cause is known. */
 function listMarks({ recording, lead, events, isInitial, cause }: ShownStep): LineMark[] {
-  const ofStep = listStepMarks(recording, lead, events);
+  const ofStep = lead ? listStepMarks(recording, lead, events) : [];
   if (!cause) return isInitial ? [] : ofStep;
   const { file, line, label } = cause;
   const ofCause: LineMark = { file, line, label, kind: "cause" };
