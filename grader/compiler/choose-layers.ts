@@ -32,6 +32,12 @@ export function addLayers(source: SubmissionSource, read: LayerReader, replaced?
   return layers.length === 0 ? source : { ...source, files, layers };
 }
 
+/**
+ * Matches a comment, or captures a one-line string, in which a comment can't start. The closing delimiters are
+ * optional, so that malformed text takes linear time too.
+ */
+const stringOrComment = /((["'`])(?:\\.|(?!\2).)*\2?)|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)/g;
+
 /** A `todo` doesn't count in a comment, or in a stub that a learner with a design of their own no longer imports. */
 export function listUnfinishedParts(
   { parts }: Pick<ChapterLayer, "parts">,
@@ -40,7 +46,7 @@ export function listUnfinishedParts(
   const reached = new Set(["index.ts"]);
   const texts: string[] = [];
   for (const name of reached) {
-    const text = files.find(({ file }) => file === name)?.text.replace(/\/\/.*|\/\*[\s\S]*?(\*\/|$)/g, "");
+    const text = files.find(({ file }) => file === name)?.text.replace(stringOrComment, "$1");
     if (text === undefined) continue;
     texts.push(text);
     for (const [, imported = ""] of text.matchAll(/["']\.\/([\w-]+\.ts)["']/g)) reached.add(imported);

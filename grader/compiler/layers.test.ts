@@ -49,6 +49,8 @@ test.each<[Texts, string[]]>([
   [{ "log.ts": 'todo("12.4");' }, ["12.4"]],
   [{ "log.ts": 'todo("12.7");' }, []],
   [{ "log.ts": '// todo("12.4");\n/*\ntodo("12.5"); */' }, []],
+  [{ "log.ts": 'const keys = "log/*";\ntodo("12.4");' }, ["12.4"]],
+  [{ "log.ts": 'f("\\"//", `//`, todo("12.4")); // It\'s todo("12.5").' }, ["12.4"]],
   [{ "abandoned.ts": 'todo("12.4");' }, []],
 ])("with %j, the unfinished parts are %j", (changes, unfinishedParts) => {
   const isSubstitute = unfinishedParts.length > 0;

@@ -30,7 +30,7 @@ const layersByChapter: { readonly [slug: string]: readonly ChapterLayer[] } = {
 
 /** Returns the layers of a chapter, lowest first. Most chapters have none. */
 export function listLayers(slug: string): readonly ChapterLayer[] {
-  return layersByChapter[slug] ?? [];
+  return Object.hasOwn(layersByChapter, slug) ? layersByChapter[slug]! : [];
 }
 
 /** Returns a chapter's definition as a layer, or undefined if no other chapter imports it. */
