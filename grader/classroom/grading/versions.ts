@@ -4,8 +4,14 @@
  */
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
-import { findTestFile, getSuitesScript, listChapters, loadRubric } from "../../course/chapters.ts";
-import { listLayerSlugs } from "../../course/layers.ts";
+import {
+  findTestFile,
+  getSuiteMode,
+  getSuitesScript,
+  listChapters,
+  loadRubric,
+} from "../../course/chapters.ts";
+import { listLayerSlugs, listLayers } from "../../course/layers.ts";
 import { exercisePath, folders, projectRoot, suitePath } from "../../course/paths.ts";
 import { readTextFile } from "../../course/text-file.ts";
 import { hashJson } from "../gradebook/store.ts";
@@ -36,18 +42,25 @@ export function hashGrader(): string {
 
 /**
  * Returns a hash for each part of a chapter, in rubric order. It covers the part's test file with everything that it
- * imports, the protocols, and the fields of the rubric that reach the report. Hints aren't among them.
+ * imports, the protocols, and the fields of the rubric that reach the report. Hints aren't among them. It also covers
+ * the suites of the chapter's layers, which decide whether the report blames one.
  */
 export async function hashSuites(root: string, chapter: string): Promise<Map<string, string>> {
   const protocols = [chapter, ...listLayerSlugs(chapter)].map((slug) =>
     exercisePath(root, slug, "protocol.ts"),
   );
+  const layerHashes: (string | undefined)[] = [];
+  for (const { slug, parts } of listLayers(chapter)) {
+    if (getSuiteMode(root, slug) === "none") continue;
+    const ofLayer = await hashSuites(root, slug);
+    layerHashes.push(...parts.map((part) => ofLayer.get(part)));
+  }
   const hashes = new Map<string, string>();
   for (const { part, title, points, stretch } of (await loadRubric(root, chapter)).parts) {
     // Sealed suites are a single file.
     const entry = findTestFile(root, chapter, part) ?? (await getSuitesScript(root, chapter));
     const paths = followImports([entry, ...protocols]);
-    hashes.set(part, hashJson([hashSources(root, paths), title, points, stretch]));
+    hashes.set(part, hashJson([hashSources(root, paths), title, points, stretch, ...layerHashes]));
   }
   return hashes;
 }
