@@ -55,7 +55,8 @@ function describeFixTarget(part: PartVerdict, ownFiles: string, { folder }: Term
   const { cause, suspects: [suspect] = [] } = findLeadFailure(part)?.outcome ?? {};
   const { part: name, spreads, file, also } = part.rubric;
   if (cause) return `${name} at ${displayPath(join(folder, cause.file))}:${cause.line}`;
-  if (!suspect) return `${name} in ${ownFiles}${spreads ? " or a related file" : ""}`;
+  // With layers, nearly every run passes through every file, so the first suspect is often a mere dispatcher.
+  if (!suspect || part.layers) return `${name} in ${ownFiles}${spreads ? " or a related file" : ""}`;
   const isOnlyFile = suspect.file === file && !spreads && !also;
   return `${name}${isOnlyFile ? "" : ", probably"} in ${displayPath(join(folder, suspect.file))}`;
 }

@@ -121,6 +121,15 @@ test("a suspect is never shown unasked, but its file is", () => {
   );
 });
 
+test("in a chapter with layers, the next step names the part's file instead of a suspect's", () => {
+  const verdict = buildVerdict({ ...allTests(passed), one: { ...violated, suspects: [cause] } });
+  const layers = [{ chapter: "12-raft", isSubstitute: false, unfinishedParts: [] }];
+  const parts = verdict.parts.map((part) => ({ ...part, layers }));
+  expect(formatNextStep([{ ...verdict, parts }], () => context)).toBe(
+    "Next: fix 90.1 in exercises/90-counter/add.ts.",
+  );
+});
+
 test("a part that is blocked by another says which to write first", () => {
   const verdict = buildVerdict({ ...allTests(todo), one: passed, two: passed, three: passed });
   expect(formatChapter(verdict, context).join("\n")).toContain(
