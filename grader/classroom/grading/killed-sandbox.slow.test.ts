@@ -16,12 +16,21 @@ const chapter = "91-counter";
 /** Returns shell code that lists the children of a process. */
 const listChildren = (pid: string) => `$(cat /proc/${pid}/task/${pid}/children)`;
 
+/**
+ * Returns shell code that runs `command`, with bubblewrap in `$pid` and its child in `$sandbox`, and waits for the
+ * sandbox to exit. Signals are asynchronous, so on a busy machine the part could otherwise finish first.
+ */
+function killSandboxWith(command: string): string {
+  // A process that has exited has no command line, even before it is reaped.
+  const waitForExit = "while grep -qs . /proc/$sandbox/cmdline; do :; done";
+  const kill = `for sandbox in ${listChildren("$pid")}; do ${command}; ${waitForExit}; done`;
+  return `for pid in ${listChildren("$PPID")}; do if [ $pid != $$ ]; then ${kill}; fi; done`;
+}
+
 /** Shell commands for a test to run. The shell is a child of the worker, and its sibling is bubblewrap. */
-const forBubblewrap = (command: string) =>
-  `for pid in ${listChildren("$PPID")}; do if [ $pid != $$ ]; then ${command}; fi; done`;
 const faults = {
-  "the sandbox is killed": forBubblewrap(`kill -KILL ${listChildren("$pid")}`),
-  "bubblewrap is terminated": forBubblewrap("kill -TERM $pid"),
+  "the sandbox is killed": killSandboxWith("kill -KILL $sandbox"),
+  "bubblewrap is terminated": killSandboxWith("kill -TERM $pid"),
   "the worker is killed": "kill -KILL $PPID",
   "the worker crashes": "kill -USR2 $PPID",
 };
