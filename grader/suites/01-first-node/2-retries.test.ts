@@ -63,7 +63,7 @@ function findBlockEnds(): number[] {
   return disks.flatMap((_, i) => (isBlockEnd(i) ? [i + 1] : [])).slice(0, 2);
 }
 
-// # Calls
+// # Stage 1: Calls
 
 test("a retry has the same ID as the first attempt", () => {
   const c1 = new ClientHarness(exercise.Client);
@@ -123,10 +123,12 @@ test("a call that times out completes as unknown", () => {
   );
 });
 
-// # Under faults
+// # Stage 2: An unreliable network
 
 test("each call is retried and completes once, over an unreliable network", () =>
   checkClient({ hasCrashes: false }, 60));
+
+// # Stage 3: Crashes
 
 test("calls stay correct when the client crashes", () => {
   checkClient({ hasCrashes: true }, 60);
@@ -138,8 +140,6 @@ test("calls stay correct when the client crashes", () => {
     assertFreshId(c1.completeCall(), usedIds);
   }
 });
-
-// # At scale
 
 test("hundreds of concurrent calls don't interfere with each other", () => {
   checkClient({ hasCrashes: true, maxBurst: 300 }, 3);
@@ -216,7 +216,7 @@ function computeMean(values: readonly number[]): number {
   return Math.round(values.reduce((sum, value) => sum + value, 0) / values.length);
 }
 
-// # Backoff
+// # Stage 4: Backoff
 
 // These tests are statistical. Their clients' seeds are fixed, so that the verdict doesn't depend on the base seed.
 
@@ -274,7 +274,7 @@ function sampleLongWait(seed: number, isBusy: boolean): number[] {
   return c1.listDelays(requestId);
 }
 
-// # Under faults
+// # Stage 5: In a cluster
 
 test("every call completes once, on time and correctly, under random faults", async () => {
   await fuzz(scenarios.retry, exercise);

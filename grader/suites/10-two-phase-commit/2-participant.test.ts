@@ -43,23 +43,23 @@ function checkTornCommit(position: number, survivingWrites: number, gradesMinorR
   });
 }
 
-// # Votes and locks
+// # Stage 1: Votes and locks
 
 test("the participant votes, locks, commits and aborts correctly without faults", () =>
   checkParticipant(work, { faults: "none", asks: "nobody" }, 20));
 
+// # Stage 2: Duplicates
+
 test("the participant tolerates lost, delayed and duplicate messages", () =>
   checkParticipant(work, { faults: "network", asks: "nobody" }, 40));
 
-// # Crashes
+// # Stage 3: Crashes
 
 test("a vote and an acknowledged commit survive a crash at any point", () => {
   checkParticipant(work, withCrashes, 80, crashOneTransaction);
   for (const position of [1, 2, 3])
     for (const survivingWrites of [1, 2, -1]) checkTornCommit(position, survivingWrites);
 });
-
-// # Votes and locks
 
 test("an account is unlocked only when no in-doubt transaction uses it", () =>
   checkParticipant(work, { ...withCrashes, accountCount: 1 }, 40, (p1, random, node) => {
@@ -90,11 +90,9 @@ test("an account is unlocked only when no in-doubt transaction uses it", () =>
     }
   }));
 
-// # Crashes
-
 test("votes, locks and outcomes stay correct across crashes", () => checkParticipant(work, withCrashes, 60));
 
-// # Scale
+// # Stage 4: At scale
 
 test("many concurrent transactions have independent outcomes", () =>
   checkParticipant(work, { ...withCrashes, accountCount: 120 }, 1, (p1, random, node) => {

@@ -2,6 +2,7 @@ import type { StagePlan } from "./partial-solution.ts";
 
 /** The order in which a learner writes the reference solution of each staged part, by file. */
 export const stagePlans: { readonly [part: string]: { readonly [file: string]: StagePlan } } = {
+  "01.2": { "client.ts": { given: ["constructor"], 1: ["*"], 3: [/this.lastRequestId = /, /ctx.disk/] } },
   "02.7": { "budgeted-client.ts": { 1: ["*"] }, "shedding-server.ts": { 2: ["*"] } },
   "03.7": {
     "failover.ts": {
@@ -73,6 +74,14 @@ export const stagePlans: { readonly [part: string]: { readonly [file: string]: S
   },
   "06.4": {
     "indexer.ts": { 1: ["*"], 2: ["#continueFind"], 3: [/ctx.setTimer/, /ctx.cancelTimer/, "onTimer"] },
+  },
+  "10.2": {
+    "participant.ts": {
+      given: ["constructor", "onMessage", "onTimer"],
+      1: ["*"],
+      3: [/for \(const key of/, /ctx.disk.sync/],
+      later: ["#queryCoordinator", "#queryPeers", "#onInquire"],
+    },
   },
   "12.1": {
     "election.ts": {
