@@ -139,8 +139,8 @@ export const commands = {
 
   generate: {
     audience: "maintainer",
-    args: "[stubs | questions | snippets | bibliography | syllabus] [NN]",
-    summary: "Regenerates stubs.json, questions.json, the snippets, the bibliography and the syllabus.",
+    args: "[stubs | questions | snippets | stills | bibliography | syllabus] [NN]",
+    summary: "Regenerates stubs.json, questions.json, snippets, stills, the bibliography and the syllabus.",
     exitStatus: "0 everything is up to date, 1 a snippet is broken or --check found stale content.",
   },
   "test:variants": {

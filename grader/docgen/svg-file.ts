@@ -27,12 +27,9 @@ export function renderSvgFile({ width, height, content, stylesheets = [] }: SvgF
   const [tokens = "", ...others] = ["grader/stage/tokens.css", "grader/stage/cast.css", ...stylesheets].map(
     (path) => readFileSync(join(projectRoot, path), "utf8").replace(/\/\*.*?\*\//gs, ""),
   );
-  const classes = new Set(
-    [...body.matchAll(/class="([^"]*)"/g)].flatMap(([, names = ""]) => names.split(" ")),
-  );
   const rules = [
     ".svg-card{fill:var(--card);stroke:var(--rule)}",
-    ...selectRules([tokens, ...others].join("\n"), classes.add("drawing")),
+    ...selectRules([tokens, ...others].join("\n"), listClasses(body).add("drawing")),
   ];
   const css = [...declareTokens(tokens, rules.join("") + body), ...rules].join("\n");
   const size = `width="${width}" height="${height}" viewBox="0 0 ${width} ${height}"`;
@@ -40,11 +37,16 @@ export function renderSvgFile({ width, height, content, stylesheets = [] }: SvgF
   return `<svg xmlns="http://www.w3.org/2000/svg" class="drawing" ${size}>\n<style>\n${style}\n</style>\n${body}\n</svg>\n`;
 }
 
+/** Returns the CSS classes that occur in HTML or SVG. */
+export function listClasses(markup: string): Set<string> {
+  return new Set([...markup.matchAll(/class="([^"]*)"/g)].flatMap(([, names = ""]) => names.split(" ")));
+}
+
 /**
  * Returns the innermost rules whose classes occur in the drawing. Dropping the enclosing `:where(.drawing)` changes
  * nothing here, because it has no specificity and the whole file is a drawing. A still image needs no at-rules.
  */
-function selectRules(css: string, classes: ReadonlySet<string>): string[] {
+export function selectRules(css: string, classes: ReadonlySet<string>): string[] {
   const isUsed = (selector: string) =>
     [...selector.replace(/\(.*\)/g, "").matchAll(/\.([\w-]+)/g)].every(([, name = ""]) => classes.has(name));
   const rules = css.replace(/@[^{};]*{([^{}]*{[^{}]*})*[^{}]*}/g, "").matchAll(/([^{};]+){([^{}]*)}/g);

@@ -1,10 +1,11 @@
 import { posix } from "node:path";
+import { replaceLiveFigures } from "../../course/live-figures.ts";
 import type { SecretLines } from "./leak-scan.ts";
 
-/** Removes a chapter's `work=` attributes, which name wrong answers. Without a book, it also removes live figures. */
+/** Removes a chapter's `work=` attributes, which name wrong answers. Without a book, a live figure keeps only its still. */
 export function stripChapter(chapter: string, hasBook: boolean): string {
   const text = chapter.replace(/^(\s*```.*?) work=\S+/gm, "$1");
-  return hasBook ? text : text.replace(/^```text live=[\s\S]*?^```\n\n?/gm, "");
+  return hasBook ? text : replaceLiveFigures(text, ({ image }) => image);
 }
 
 /** Replaces each link whose target isn't in `tree` with its label. */

@@ -34,6 +34,7 @@ const generators = new Map<string, (request: GenerateRequest) => Promise<number>
   ["stubs", generateStubs],
   ["questions", generateQuestions],
   ["snippets", generateSnippets],
+  ["stills", generateStills],
   ["bibliography", generateBibliography],
   ["syllabus", generateSyllabus],
 ]);
@@ -47,7 +48,7 @@ export async function command(args: string[]): Promise<number> {
     !named && chapter !== undefined && suggestNames(chapter, [...generators.keys()]).length > 0;
   if (extra !== undefined || isMisspelled)
     throw new UsageError(
-      `Expected stubs, questions, snippets, bibliography or syllabus and then a chapter (both optional), got "${positionals.join(" ")}".`,
+      `Expected stubs, questions, snippets, stills, bibliography or syllabus and then a chapter (both optional), got "${positionals.join(" ")}".`,
     );
   const target = chapter === undefined ? undefined : findTarget(chaptersRoot, chapter);
   if (target?.parts !== undefined)
@@ -103,6 +104,26 @@ async function generateSnippets({ slug, check }: GenerateRequest): Promise<numbe
     if (!check && differences.length > 0) writeFileAtomic(join(projectRoot, path), text);
   }
   return problems;
+}
+
+async function generateStills({ slug, check }: GenerateRequest): Promise<number> {
+  const { createServer } = await import("vite");
+  const server = await createServer({
+    root: projectRoot,
+    configFile: false,
+    appType: "custom",
+    optimizeDeps: { noDiscovery: true },
+    server: { middlewareMode: true, hmr: false, ws: false, watch: null },
+  });
+  try {
+    const { updateStills } = await server.ssrLoadModule(join(projectRoot, "grader/web/stills/generate.ts"));
+    return (await updateStills(chaptersRoot, slug, check)).length;
+  } catch (error) {
+    // Vite has loaded its own copy of the class.
+    throw error instanceof Error && error.name === "UsageError" ? new UsageError(error.message) : error;
+  } finally {
+    await server.close();
+  }
 }
 
 /** The bibliography is a single file, so it is rebuilt in full even if a chapter was named. */

@@ -4,6 +4,7 @@ import type { Recording, RecordRunOptions } from "#lib/trace";
 import { compile } from "../../compiler/compile-folder.ts";
 import { readChapterText } from "../../course/chapter-text.ts";
 import { listChapters } from "../../course/chapters.ts";
+import { listLiveFigures } from "../../course/live-figures.ts";
 import { findOverlay } from "../server/local-api.ts";
 import type { ClientViewState } from "./chapters/19/client-view-run.ts";
 import { computeResult, instantiate } from "./compute.ts";
@@ -26,13 +27,8 @@ describe.each(listChapters(root))("%s", async (slug) => {
   const { figures = {} } = (await chapters[`./chapters/${slug}.tsx`]?.()) ?? {};
 
   test("the chapter's placeholders match its figures", () => {
-    const text = readChapterText(root, slug);
-    const named = [...text.matchAll(/^```text live=(\d\d)\/([\w-]+)$/gm)].map(([, number, name]) => [
-      number,
-      name,
-    ]);
-    expect(named.map(([, name]) => name).sort()).toEqual(Object.keys(figures).sort());
-    expect(named.every(([number]) => number === slug.slice(0, 2))).toBe(true);
+    const defined = Object.keys(figures).map((name) => `${slug.slice(0, 2)}/${name}`);
+    expect(listLiveFigures(readChapterText(root, slug)).sort()).toEqual(defined.sort());
   });
 
   test.each(Object.keys(figures))("the solution can compute the queries of %s", async (name) => {

@@ -2,7 +2,6 @@ import { compile } from "../../compiler/compile-folder.ts";
 import { findOverlay } from "../server/local-api.ts";
 import { computeResult, instantiate } from "./compute.ts";
 import type { Figure } from "./frame.tsx";
-import { renderStill } from "./still.tsx";
 import { type FigureQuery, toFollowUpName, toRecordingKey } from "./worker-protocol.ts";
 
 const chapters = import.meta.glob("./chapters/*.tsx") as {
@@ -15,12 +14,10 @@ type Results = { [request: string]: unknown };
 export interface PrecomputedFigures {
   /** The JSON of each file of results, by its name. */
   readonly files: readonly (readonly [name: string, json: string])[];
-  /** The HTML of each figure's first frame, by the figure's name, such as "12/partition". */
-  readonly stills: { readonly [figure: string]: string };
 }
 
 /** Returns a function that answers a chapter's queries with its solution or a wrong answer, and remembers the results. */
-function createComputer(root: string, slug: string) {
+export function createComputer(root: string, slug: string) {
   const submissions = new Map<string, Promise<object>>();
   const results: Results = {};
   return async (figure: string, query: FigureQuery) => {
@@ -39,7 +36,6 @@ function createComputer(root: string, slug: string) {
  */
 export async function precomputeFigures(root: string): Promise<PrecomputedFigures> {
   const files: { [name: string]: Results } = {};
-  const stills: { [figure: string]: string } = {};
   for (const [path, load] of Object.entries(chapters)) {
     const slug = path.slice("./chapters/".length, -".tsx".length);
     const compute = createComputer(root, slug);
@@ -55,8 +51,7 @@ export async function precomputeFigures(root: string): Promise<PrecomputedFigure
         for (const other of definition.listFollowUps?.(query, value) ?? [])
           await record(other, toFollowUpName(figure, other));
       }
-      stills[figure] = await renderStill(definition, { slug, figure }, (query) => compute(figure, query));
     }
   }
-  return { files: Object.entries(files).map(([name, results]) => [name, JSON.stringify(results)]), stills };
+  return { files: Object.entries(files).map(([name, results]) => [name, JSON.stringify(results)]) };
 }

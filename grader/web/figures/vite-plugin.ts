@@ -3,13 +3,7 @@ import { join } from "node:path";
 import type { Plugin } from "vite";
 import type { PrecomputedFigures } from "./precompute.ts";
 
-/** Matches the opening tag of a figure's placeholder, and captures the figure's name. */
-const placeholder = /<figure data-live="([^"]+)">/g;
-
-/**
- * Creates the plugin that precomputes figure data for the static book, which can't include the solutions, and that
- * puts each figure's first frame into its page.
- */
+/** Creates the plugin that precomputes figure data for the static book, which can't include the solutions. */
 export function figuresPlugin(root: string): Plugin {
   let recorder: ChildProcess | undefined;
   let recorded: Promise<PrecomputedFigures | undefined>;
@@ -28,13 +22,6 @@ export function figuresPlugin(root: string): Plugin {
     },
     buildEnd(error) {
       if (error) recorder?.kill();
-    },
-    transformIndexHtml: {
-      order: "post",
-      async handler(html) {
-        const stills = (await recorded)?.stills ?? {};
-        return html.replace(placeholder, (tag, figure: string) => tag + (stills[figure] ?? ""));
-      },
     },
     generateBundle: {
       order: "post",

@@ -4,6 +4,7 @@ import typescript from "@shikijs/langs/typescript";
 import createMarkdown, { type MarkdownIt, type Token } from "markdown-it";
 import anchor from "markdown-it-anchor";
 import { escapeHtml } from "../../course/escape-html.ts";
+import { replaceLiveFigures } from "../../course/live-figures.ts";
 import { parseMarkdown, slugifyHeading } from "../../docgen/parse-markdown.ts";
 import { applyBookWording } from "./book-wording.ts";
 import { inlineDiagrams } from "./diagrams.ts";
@@ -80,7 +81,12 @@ export async function createRenderer(
 
   return (text, isGlossary = false) => {
     const env: { isGlossary: boolean; terms?: ReadonlySet<GlossaryTerm> } = { isGlossary };
-    const html = formatHeadings(md.render(applyBookWording(text), env));
+    // As a fence, a figure is one token, which the rules for images and prose leave alone.
+    const fenced = replaceLiveFigures(
+      text,
+      ({ figure, question, instruction }) => `~~~text live=${figure}\n${question}\n${instruction}\n~~~`,
+    );
+    const html = formatHeadings(md.render(applyBookWording(fenced), env));
     const { headings, paragraphs } = parseMarkdown(text.split("\n## ")[0] ?? "");
     const mentioned = [...(env.terms ?? [])].map(
       ({ id, name, definition }) =>
@@ -131,14 +137,8 @@ function demoteEmptyHeaders(md: MarkdownIt): void {
   });
 }
 
-/** Renders the placeholder for an interactive figure, with the first sentence of its caption in bold. */
+/** Renders the placeholder for an interactive figure, with the first line of its caption in bold. */
 function renderFigurePlaceholder(name: string, text: string): string {
-  const [, question = "", rest = ""] =
-    /^(.*?[.?!])( .*)?$/.exec(
-      text
-        .replace(/\s+/g, " ")
-        .replace(/^.*\(npm start\): /, "")
-        .trim(),
-    ) ?? [];
-  return `<figure data-live="${escapeHtml(name)}"><figcaption><b>${escapeHtml(question)}</b>${escapeHtml(rest)}</figcaption></figure>\n`;
+  const [question = "", ...rest] = text.trim().split("\n");
+  return `<figure data-live="${escapeHtml(name)}"><figcaption><b>${escapeHtml(question)}</b> ${escapeHtml(rest.join(" "))}</figcaption></figure>\n`;
 }

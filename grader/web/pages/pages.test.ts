@@ -29,9 +29,18 @@ test("the book has no broken links", () => {
   expect(dead).toEqual([]);
 });
 
-test("every page is under 400 KB and has unique IDs", () => {
+/** A still is a copy of its figure. every-page.slow.test.ts limits the download that includes it. */
+const removeStills = (page = "") => page.replace(/<div class="figure-still".*?(?=<figcaption><b>)/gs, "");
+
+test("the cover and every chapter open with a still", () => {
+  for (const [name, text] of html)
+    if (/^(\d\d-|index)/.test(name))
+      expect(/<figure data-live="[^"]+">(<[^>]*>)/.exec(text)?.[1], name).toContain("figure-still");
+});
+
+test("every page's text is under 400 KB, and it has unique IDs", () => {
   for (const [name, text] of html) {
-    expect(Buffer.byteLength(text), name).toBeLessThan(400_000);
+    expect(Buffer.byteLength(removeStills(text)), name).toBeLessThan(400_000);
     const ids = [...text.matchAll(/ id="([^"]+)"/g)].map(([, id]) => id);
     expect(
       ids.filter((id, i) => ids.indexOf(id) < i),
@@ -155,7 +164,7 @@ test("the preface shows its generated reading paths without their markers", () =
 test("the chapters and the preface never send the book's reader to a terminal to grade", () => {
   for (const name of ["preface", ...listChapters(projectRoot)])
     expect(
-      html.get(name)?.match(/npm (run (grade|hint|replay|reset)|start).{0,30}|data-book/gs),
+      removeStills(html.get(name)).match(/npm (run (grade|hint|replay|reset)|start).{0,30}|data-book/gs),
       name,
     ).toBeNull();
 });

@@ -1,6 +1,7 @@
 import { readdirSync, statSync } from "node:fs";
 import { listChapterFiles, readChapterText } from "../../course/chapter-text.ts";
 import { chapterPath } from "../../course/paths.ts";
+import { insertStills } from "../stills/still-file.ts";
 import { type CourseChapter, loadCourse } from "./course.ts";
 import { renderCover } from "./cover.ts";
 import { linkDatabaseMap } from "./diagrams.ts";
@@ -41,16 +42,17 @@ export class BookPages {
   async renderHtml(name: string): Promise<string> {
     const course = await this.#loadCourse();
     const chapter = course.find((candidate) => candidate.name === name);
-    if (chapter)
-      return linkDatabaseMap(renderChapterPage(chapter, await this.#renderPage(name), course), course);
+    if (chapter) {
+      const html = renderChapterPage(chapter, await this.#renderPage(name), course);
+      return insertStills(this.#root, name, linkDatabaseMap(html, course));
+    }
     const graded = course.filter(({ parts }) => parts.length > 0).map((candidate) => candidate.name);
-    const { html } = await this.#renderPage(
-      graded.includes(coverChapter) ? coverChapter : (graded[0] ?? "preface"),
-    );
+    const slug = graded.includes(coverChapter) ? coverChapter : (graded[0] ?? "preface");
+    const { html } = await this.#renderPage(slug);
     const [figure = ""] = /<figure [^>]*data-live=.*?<\/figure>/s.exec(html) ?? [];
     const preface = await this.#renderPage("preface");
     const [map = ""] = /<figure [^>]*database-map.*?<\/figure>/s.exec(preface.html) ?? [];
-    return renderCover(course, figure, linkDatabaseMap(map, course));
+    return renderCover(course, insertStills(this.#root, slug, figure), linkDatabaseMap(map, course));
   }
 
   /** Returns the search index as JSON, with one entry per section. */

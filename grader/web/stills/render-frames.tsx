@@ -1,21 +1,19 @@
 /* Renders the frame on which a figure opens as HTML, so that a page shows it before any script has run. */
 
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { renderToString } from "preact-render-to-string";
 import { InitialWidth } from "../../stage/hooks.ts";
-import type { Figure, FigureProps } from "./frame.tsx";
-import { KnownResults } from "./worker-client.ts";
-import { type FigureQuery, type FigureResult, toRecordingKey } from "./worker-protocol.ts";
+import type { Figure, FigureProps } from "../figures/frame.tsx";
+import { KnownResults } from "../figures/worker-client.ts";
+import { type FigureQuery, type FigureResult, toRecordingKey } from "../figures/worker-protocol.ts";
 
 /** Drawings are laid out for their width, so there is one still for each of these. frame.css chooses among them. */
 const cardWidths = { phone: 364, tablet: 742, laptop: 918, desktop: 1118 };
 
 /**
- * Returns the HTML of a figure's stills, with the rules that they need. `compute` is called once for each result that
+ * Returns the HTML of a figure's first frame at each width. `compute` is called once for each result that
  * the first frame asks for.
  */
-export async function renderStill(
+export async function renderFrames(
   { View }: Figure,
   props: FigureProps,
   compute: (query: FigureQuery) => Promise<unknown>,
@@ -53,17 +51,9 @@ export async function renderStill(
       /<svg class="drawing" width="([\d.]+)" height="([\d.]+)"(?! viewBox)/g,
       '$& viewBox="0 0 $1 $2"',
     );
-  return `<div class="figure-still" aria-hidden="true" inert><style>${readStyles(props.slug)}</style>${html}</div>`;
-}
-
-/** Returns the rules that otherwise arrive with a chapter's scripts. frame.css is part of every page already. */
-function readStyles(slug: string): string {
-  return [import.meta.dirname, join(import.meta.dirname, "chapters", slug.slice(0, 2))]
-    .flatMap((folder) =>
-      readdirSync(folder)
-        .filter((name) => name.endsWith(".css") && name !== "frame.css")
-        .map((name) => readFileSync(join(folder, name), "utf8")),
-    )
-    .join("")
-    .replace(/\/\*.*?\*\/|\n\s*/gs, " ");
+  // The last bits of functions such as Math.sin differ between machines, which must not make a still stale.
+  return html.replace(
+    /-?\d+(\.\d+)?e-\d\d\b|-?\d+\.\d{7,}(e-\d)?/g,
+    (number) => `${Number(Math.fround(+number).toFixed(4))}`,
+  );
 }
