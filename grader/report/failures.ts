@@ -1,6 +1,6 @@
 /* Formats the failures of a part for the terminal: one in full, and the others in a line or two per reason. */
 import { pluralize } from "#lib/trace";
-import { findLeadFailure, type PartVerdict, type TestVerdict } from "../runner/score.ts";
+import { findLeadFailure, isLoadError, type PartVerdict, type TestVerdict } from "../runner/score.ts";
 import type { FailureCause, TestOutcome } from "../runner/worker/journal.ts";
 import { cyan, red } from "./style.ts";
 import { terminalWidth, wrap, wrapHanging, wrapOutput } from "./wrap.ts";
@@ -16,7 +16,7 @@ export function listFailures(part: PartVerdict): TestVerdict[] {
 
 /** Returns whether a part failed because its code couldn't be loaded, as with a syntax error. */
 export function hasLoadError(part: PartVerdict): boolean {
-  return listFailures(part)[0]?.outcome.kind === "ModuleLoadError";
+  return listFailures(part).slice(0, 1).some(isLoadError);
 }
 
 function hasSameCause({ cause: a }: TestOutcome, { cause: b }: TestOutcome): boolean {
@@ -63,10 +63,8 @@ export function formatCause({ file, line, function: name, code, reason }: Failur
 }
 
 /** Formats the command that replays a failure. The short name also stands for the seed and the folder that was graded. */
-export function formatReplayCommand({ id, status, outcome }: TestVerdict): string[] {
-  return status === "failed" && outcome.kind !== "ModuleLoadError"
-    ? [`    replay   npm run replay ${id}`]
-    : [];
+export function formatReplayCommand(test: TestVerdict): string[] {
+  return test.status === "failed" && !isLoadError(test) ? [`    replay   npm run replay ${test.id}`] : [];
 }
 
 /** The number of other reasons that are spelled out. The remaining failures are only listed. */

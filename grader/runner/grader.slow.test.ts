@@ -223,6 +223,8 @@ test("a file that hangs while loading doesn't affect the other files", async () 
   expect(getFirstMessage(verdict)).toMatch(
     /^Loading add\.ts did not finish within 1 s: does a regular expression/,
   );
+  // The clock decided these outcomes, so they must not be cached.
+  expect(verdict.parts[0]?.tests.map(({ outcome }) => outcome.kind)).toEqual(["Died", "Died", "Died"]);
 });
 
 test("infinite recursion is reported at the recursive call", async () => {

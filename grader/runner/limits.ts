@@ -2,17 +2,18 @@ import { defaultRuns } from "./worker/settings.ts";
 
 /**
  * The limits that the watchdog enforces. They are a backstop for hangs that step counting can't catch, such as a
- * regular expression that backtracks forever. Times are mostly CPU time; see `computeChargedMs`.
+ * regular expression that backtracks forever. Times are mostly CPU time (see `computeChargedMs`), and the watchdog
+ * stretches them on a slow machine (see `measureSlowdown`).
  */
 export interface ResourceLimits {
   /**
-   * The time that a test may run without reporting progress, indexed by the number of attempts that have hung so far.
+   * The time that a test may run without making progress, indexed by the number of attempts that have hung so far.
    * Once the list is exhausted, the remaining tests aren't run.
    */
   readonly testMs: readonly number[];
   /** The time limit for loading one file of the submission. */
   readonly loadMs: number;
-  /** The time limit for one part, summed over all attempts. */
+  /** The time limit for one part, summed over all attempts. It stops code that burns time in built-ins between steps. */
   readonly partMs: number;
   /** The time limit for one chapter, summed over all attempts. */
   readonly chapterMs: number;
@@ -20,17 +21,21 @@ export interface ResourceLimits {
   readonly residentBytes: number;
 }
 
-/** The worst-case factor by which a suite slows down when every call has to cross into a sandbox. */
-const sandboxSlowdown = 15;
+/** A sandbox reports its steps only when a call returns, so this factor must cover a call that uses its whole budget. */
+const sandboxedTestScale = 8;
+
+/** Crossing into a sandbox adds time to every call, but doesn't slow down the submission's own code. */
+const sandboxedPartScale = 2;
 
 /** Returns the default limits, scaled up for extra runs and for sandboxing. */
 export function getDefaultLimits(runs: number, isSandboxed = false): ResourceLimits {
-  const scale = Math.max(1, runs / defaultRuns) * (isSandboxed ? sandboxSlowdown : 1);
+  const scale = Math.max(1, runs / defaultRuns);
+  const partMs = 300_000 * scale * (isSandboxed ? sandboxedPartScale : 1);
   return {
-    testMs: [4000, 2000].map((ms) => ms * scale),
-    loadMs: 2000,
-    partMs: 30_000 * scale,
-    chapterMs: 100_000 * scale,
+    testMs: [8000, 4000].map((ms) => ms * scale * (isSandboxed ? sandboxedTestScale : 1)),
+    loadMs: 4000,
+    partMs,
+    chapterMs: 3 * partMs,
     residentBytes: 1.2e9,
   };
 }

@@ -1,7 +1,7 @@
 import { formatViolation } from "#lib/trace";
 import type { ChecklistSection, PartRubric, Rubric } from "../course/rubric.ts";
 import { listPartFiles, listStages, splitPoints } from "../course/rubric.ts";
-import { isMinorRule } from "../course/rules.ts";
+import { commonAnomalies, isMinorRule } from "../course/rules.ts";
 import type { LayerFinding } from "./layer-findings.ts";
 import { formatTestName, formatTestReplay, parseTestReplay } from "./test-replay.ts";
 import type { TestOutcome } from "./worker/journal.ts";
@@ -135,7 +135,8 @@ function deferLaterStages(rubric: PartRubric, tests: readonly TestVerdict[]): re
 
 /** Returns whether a test failed because the code couldn't be loaded, as with a syntax error. */
 export function isLoadError({ outcome }: TestVerdict): boolean {
-  return outcome.kind === "ModuleLoadError";
+  // A file that hung while it was loading has the kind "Died".
+  return outcome.kind === "ModuleLoadError" || outcome.anomaly?.name === commonAnomalies.loadError.name;
 }
 
 /** Returns whether a test failed because a safety rule was violated. */

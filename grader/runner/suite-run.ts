@@ -220,7 +220,7 @@ function describeDeath(
         return `${timedOut}, and was using ${Math.round(kill.residentBytes / 1e6)} MB of memory by then: ${growthHint}${lastLine}`;
       // The code was still moving between lines, so the last one is arbitrary and the hottest is the better clue.
       if (where.hot !== undefined)
-        return `${timedOut}, and your code kept running: does each message, timer or call trigger another one forever? The line that ran most often was ${where.hot}.`;
+        return `${timedOut}, and your code kept running: does a loop never reach its exit condition? The line that ran most often was ${where.hot}.`;
       return `${timedOut}: does a regular expression or a built-in function run forever?${lastLine}`;
     }
     case "part-timeout":

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { getDefaultLimits } from "./limits.ts";
+import { maxSlowdown, measureSlowdown } from "./machine-speed.ts";
 import { Watchdog } from "./watchdog.ts";
 import { getHeartbeatPath } from "./worker/heartbeat-file.ts";
 import type { JournalEntry } from "./worker/journal.ts";
@@ -13,12 +14,20 @@ const suite = "90.1";
 const pid = 99_999_999;
 
 /** Starts a watchdog over a fake busy worker, and returns a function that appends to the worker's journal. */
-function startWatchdog(): { readonly watchdog: Watchdog; writeEntry(entry: JournalEntry): void } {
+function startWatchdog(slowdown = 1): { readonly watchdog: Watchdog; writeEntry(entry: JournalEntry): void } {
   const folder = mkdtempSync(join(tmpdir(), "workbook-"));
-  const limits = getDefaultLimits(200);
+  const limits = { ...getDefaultLimits(200), partMs: 30_000 };
   const { chapterMs } = limits;
-  const testMs = limits.testMs[0] as number;
-  const watchdog = new Watchdog({ folder, limits, testMs, chapterMs, usedMs: new Map(), onDeadline() {} });
+  const testMs = 4000;
+  const watchdog = new Watchdog({
+    folder,
+    limits,
+    testMs,
+    chapterMs,
+    usedMs: new Map(),
+    slowdown,
+    onDeadline() {},
+  });
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
   onTestFinished(() => {
     watchdog.stop();
@@ -38,7 +47,7 @@ function startWatchdog(): { readonly watchdog: Watchdog; writeEntry(entry: Journ
 test("a slow test isn't killed as long as it reports progress", () => {
   const { watchdog, writeEntry } = startWatchdog();
   for (let runs = 0; runs < 20; runs++) {
-    writeEntry({ event: "progress", progress: `${runs} of 200 runs were done` });
+    writeEntry({ event: "progress", progress: undefined });
     vi.advanceTimersByTime(1000);
     expect(watchdog.kills.size).toBe(0);
   }
@@ -65,4 +74,25 @@ test("the time limit per part applies even to a test that reports progress", () 
     vi.advanceTimersByTime(1000);
   }
   expect(watchdog.kills.get(suite)?.reason).toBe("part-timeout");
+});
+
+test("a machine that is three times slower gets three times as long, for a test and for a part", () => {
+  const { watchdog, writeEntry } = startWatchdog(3);
+  for (let i = 0; i < 4; i++) {
+    writeEntry({ event: "progress", progress: undefined });
+    vi.advanceTimersByTime(11_000);
+  }
+  expect(watchdog.kills.size).toBe(0);
+  vi.advanceTimersByTime(2000);
+  expect(watchdog.kills.get(suite)?.reason).toBe("unresponsive");
+  expect(watchdog.usedMs().get(suite)).toBeCloseTo(15_000, -3);
+});
+
+test("the slowdown follows the time of the benchmark, within bounds", () => {
+  const measure = (roundMs: number) => {
+    let readings = 0;
+    return measureSlowdown(() => roundMs * readings++);
+  };
+  expect(measure(1)).toBeCloseTo(2 * measure(0.5));
+  expect([measure(0.1), measure(1000)]).toEqual([1, maxSlowdown]);
 });

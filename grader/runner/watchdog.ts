@@ -1,4 +1,5 @@
 import type { ResourceLimits } from "./limits.ts";
+import { measureSlowdown } from "./machine-speed.ts";
 import { computeChargedMs, type Heartbeat, readHeartbeat } from "./worker/heartbeat-file.ts";
 import { readJournals, type WorkerJournal } from "./worker/journal.ts";
 
@@ -28,6 +29,8 @@ export interface WatchdogOptions {
   readonly usedMs: ReadonlyMap<string, number>;
   /** Called once, when the chapter's time runs out. */
   onDeadline(): void;
+  /** Replaces the measured factor by which this machine stretches the time limits. */
+  readonly slowdown?: number;
 }
 
 /** The fraction of wall-clock time that is charged to the chapter while no worker is running a suite. */
@@ -62,11 +65,17 @@ export class Watchdog {
   #lastPollAt = 0;
   /** Whether the chapter's time ran out in this attempt. */
   isPastDeadline = false;
-  /** The time charged to the chapter in this attempt. Workers that run in parallel aren't added together. */
-  spentMs = 0;
+  #spentMs = 0;
+  #slowdown: number | undefined;
 
   constructor(options: WatchdogOptions) {
     this.#options = options;
+    this.#slowdown = options.slowdown;
+  }
+
+  /** The time charged to the chapter in this attempt. Workers that run in parallel aren't added together. */
+  get spentMs(): number {
+    return this.#toReferenceMs(this.#spentMs);
   }
 
   start(): void {
@@ -80,7 +89,9 @@ export class Watchdog {
 
   /** Returns the time charged to each suite in this attempt. */
   usedMs(): Map<string, number> {
-    return new Map([...this.#watched.values()].map((worker) => [worker.suite, worker.totalMs]));
+    return new Map(
+      [...this.#watched.values()].map((worker) => [worker.suite, this.#toReferenceMs(worker.totalMs)]),
+    );
   }
 
   /** Kills every worker that hasn't finished its suite. */
@@ -103,8 +114,8 @@ export class Watchdog {
       const reason = this.#checkLimits(journal, worker);
       if (reason) this.#kill(journal, reason);
     }
-    this.spentMs += hasActiveWorker ? maxChargedMs : elapsedMs * startupWeight;
-    if (this.spentMs > this.#options.chapterMs && !this.isPastDeadline) {
+    this.#spentMs += hasActiveWorker ? maxChargedMs : elapsedMs * startupWeight;
+    if (this.#exceeds(this.#spentMs, this.#options.chapterMs) && !this.isPastDeadline) {
       this.isPastDeadline = true;
       this.#options.onDeadline();
       this.killAll("chapter-timeout");
@@ -115,7 +126,7 @@ export class Watchdog {
   #charge(journal: WorkerJournal, elapsedMs: number): { worker: WatchedWorker; chargedMs: number } {
     const { pid, suite } = journal;
     const heartbeat = readHeartbeat(this.#options.folder, pid);
-    const activity = `${journal.outcomes.size} ${journal.running} ${journal.progress} ${journal.loading}`;
+    const activity = `${journal.outcomes.size} ${journal.running} ${journal.progressCount} ${journal.loading}`;
     const known = this.#watched.get(`${pid} ${suite}`);
     const worker = known ?? { suite, totalMs: 0, activityMs: 0, activity, heartbeat };
     this.#watched.set(`${pid} ${suite}`, worker);
@@ -130,10 +141,21 @@ export class Watchdog {
   #checkLimits(journal: WorkerJournal, worker: WatchedWorker): KillReason | undefined {
     const { testMs, limits, usedMs } = this.#options;
     const isLoading = journal.running === undefined && journal.loading !== undefined;
-    if (worker.activityMs > (isLoading ? limits.loadMs : testMs)) return "unresponsive";
-    if (worker.totalMs + (usedMs.get(worker.suite) ?? 0) > limits.partMs) return "part-timeout";
+    if (this.#exceeds(worker.activityMs, isLoading ? limits.loadMs : testMs)) return "unresponsive";
+    if (this.#exceeds(worker.totalMs, limits.partMs - (usedMs.get(worker.suite) ?? 0))) return "part-timeout";
     if ((worker.heartbeat?.residentBytes ?? 0) > limits.residentBytes) return "memory";
     return undefined;
+  }
+
+  /** Measures the machine only when a limit is at stake, so that other runs don't pay for it and the result is current. */
+  #exceeds(ms: number, limitMs: number): boolean {
+    if (ms <= limitMs) return false;
+    this.#slowdown ??= measureSlowdown(readCpuMs);
+    return this.#toReferenceMs(ms) > limitMs;
+  }
+
+  #toReferenceMs(ms: number): number {
+    return ms / (this.#slowdown ?? 1);
   }
 
   #kill({ pid, suite }: WorkerJournal, reason: KillReason): void {
@@ -145,4 +167,9 @@ export class Watchdog {
       // The worker has already exited.
     }
   }
+}
+
+function readCpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
 }

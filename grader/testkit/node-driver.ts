@@ -6,7 +6,6 @@ import { Deadlines } from "./deadlines.ts";
 import { type Envelope, ModelNetwork } from "./model-network.ts";
 import { maxBatchMs, type NodeModel } from "./node-model.ts";
 import { NodeRecorder } from "./node-recorder.ts";
-import { RunProgress } from "./run-progress.ts";
 
 /** A crash, which may wait for a suitable handler to interrupt. */
 export interface PlannedCrash {
@@ -54,7 +53,6 @@ export class NodeDriver<Message> {
   #isInHook = false;
   /** The type of the message that a peer is handling. */
   #requestType: string | undefined;
-  readonly #progress = new RunProgress();
 
   /** The true time in ms, which starts at 0. The node's own clock may differ. */
   get nowMs(): number {
@@ -84,7 +82,6 @@ export class NodeDriver<Message> {
 
   /** Delivers a message immediately. Unless it comes from `app`, it may be delivered again later. */
   deliver(from: NodeId, message: Message): void {
-    this.#progress.addDelivery();
     this.transmit(this.network.createEnvelope(from, this.#model.self, message));
   }
 
@@ -202,7 +199,6 @@ export class NodeDriver<Message> {
     if (missed) fail(missed.anomaly, missed.describe());
     const due = harness.takeTimer(untilMs);
     if (!due) return false;
-    this.#progress.addTimer();
     this.#recorder?.addEvent("timer", due.timer);
     this.#runHandler(() => harness.fire(due.timer));
     return true;

@@ -8,7 +8,6 @@ import {
 } from "#lib/sim";
 import { type CrashPoint, crashPoints } from "./crash-points.ts";
 import { maxBatchMs } from "./node-model.ts";
-import { RunProgress } from "./run-progress.ts";
 
 /**
  * Delivers a message and then advances the time by {@link maxBatchMs}, because a node may act from a timer instead of
@@ -20,16 +19,6 @@ export function receiveAndSettle<Message, Timer>(
   message: Message,
 ): SentMessage<Message>[] {
   return [...node.receive(from, message), ...node.advance(maxBatchMs)];
-}
-
-/** Reports the progress of a large run, even if a test bypasses the methods of {@link RestartableHarness}. */
-class ProgressHarness<Message, Timer> extends NodeHarness<Message, Timer> {
-  readonly #progress = new RunProgress();
-
-  override receive(from: NodeId, message: Message): SentMessage<Message>[] {
-    this.#progress.addDelivery();
-    return super.receive(from, message);
-  }
 }
 
 /**
@@ -55,7 +44,7 @@ export class RestartableHarness<Message, Timer = unknown> {
   /** Creates a node on an empty disk and starts it, unless `options.startsDown` is set. */
   constructor(createNode: () => Node<Message, Timer>, options: NodeHarnessOptions) {
     this.#createNode = createNode;
-    this.node = new ProgressHarness(createNode(), options);
+    this.node = new NodeHarness(createNode(), options);
   }
 
   /** Delivers a message and lets the node finish any batch. Returns the messages that it sent in that time. */

@@ -1,4 +1,4 @@
-import { clearReachedTodos, getReachedTodos, takeRunawayLocation } from "#lib/exercise";
+import { clearReachedTodos, getReachedTodos, takeRunaway } from "#lib/exercise";
 import type { Anomaly } from "#lib/sim";
 import { commonAnomalies } from "../course/rules.ts";
 
@@ -45,7 +45,7 @@ export class WorstFailure<Run> {
     if (this.#hasContinued) {
       // A `todo` or an endless loop in a later run would take precedence over the chosen failure when the test ends.
       clearReachedTodos();
-      takeRunawayLocation();
+      takeRunaway();
     }
     return this.#chosen;
   }

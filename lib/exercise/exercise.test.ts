@@ -1,15 +1,17 @@
 import { beforeEach, expect, test } from "vitest";
 import {
+  addSteps,
   clearReachedTodos,
   countCall,
   countIteration,
   getReachedTodos,
   getStepCount,
   maxLoopIterations,
+  maxSteps,
   NotImplemented,
   RunawayLoop,
   resetStepBudget,
-  takeRunawayLocation,
+  takeRunaway,
   todo,
 } from "#lib/exercise";
 
@@ -17,7 +19,7 @@ import {
 beforeEach(() => {
   clearReachedTodos();
   resetStepBudget();
-  takeRunawayLocation();
+  takeRunaway();
 });
 
 test("a todo call is recorded even if its error is caught", () => {
@@ -44,15 +46,15 @@ test("an infinite loop is stopped, and its location is recorded even if the erro
   };
   expect(spin).toThrow(RunawayLoop);
   expect(getStepCount() - before).toBe(maxLoopIterations + 1);
-  expect(takeRunawayLocation()).toBe("a.ts:7");
-  expect(takeRunawayLocation()).toBeUndefined();
+  expect(takeRunaway()).toEqual({ where: "a.ts:7", limit: maxLoopIterations });
+  expect(takeRunaway()).toBeUndefined();
 });
 
 test("the iteration limit applies to each loop separately", () => {
   resetStepBudget();
   for (let i = 0; i < 2; i++)
     for (let count = 1; count <= maxLoopIterations; count++) countIteration("a.ts:8", count);
-  expect(takeRunawayLocation()).toBeUndefined();
+  expect(takeRunaway()).toBeUndefined();
 });
 
 test("resetting the budget doesn't reset the total step count", () => {
@@ -61,4 +63,13 @@ test("resetting the budget doesn't reset the total step count", () => {
   resetStepBudget();
   countCall("a.ts:9");
   expect(getStepCount() - before).toBe(2);
+});
+
+test("the error names the limit that was exceeded", () => {
+  expect(() => countIteration("a.ts:1", maxLoopIterations + 1)).toThrow("a.ts:1 ran for 10,000,000 steps");
+  resetStepBudget();
+  addSteps(maxSteps - 1);
+  countCall("a.ts:2");
+  expect(() => countIteration("a.ts:3", 1)).toThrow("a.ts:3 ran for 200,000,000 steps");
+  expect(takeRunaway()).toEqual({ where: "a.ts:3", limit: maxSteps });
 });

@@ -35,9 +35,13 @@ export {
   getUsedBudget,
   maxLoopIterations,
   maxSteps,
+  type Runaway,
   RunawayLoop,
   resetStepBudget,
-  takeRunawayLocation,
+  setWorkListener,
+  stepsPerCheckpoint,
+  takeRunaway,
+  throwRunaway,
 } from "./steps.ts";
 export { clearReachedTodos, getReachedTodos, NotImplemented, todo } from "./todo.ts";
 

@@ -1,13 +1,23 @@
-/** Thrown from instrumented code that exceeds {@link maxLoopIterations} or {@link maxSteps}. */
-export class RunawayLoop extends Error {
-  override readonly name = "RunawayLoop";
+/** A record of code that exceeded a step limit. */
+export interface Runaway {
   /** The location of the loop or function, as `"file:line"`. */
   readonly where: string;
-  constructor(where: string) {
+  /** The limit that it exceeded, which is {@link maxLoopIterations} or {@link maxSteps}. */
+  readonly limit: number;
+}
+
+/** Thrown from instrumented code that exceeds {@link maxLoopIterations} or {@link maxSteps}. */
+export class RunawayLoop extends Error implements Runaway {
+  override readonly name = "RunawayLoop";
+  readonly where: string;
+  readonly limit: number;
+  constructor({ where, limit }: Runaway) {
+    const count = String(limit).replace(/\B(?=(\d{3})+$)/g, ",");
     super(
-      `${where} ran for 10,000,000 steps without finishing: check that your code reaches its exit condition.`,
+      `${where} ran for ${count} steps without finishing: check that your code reaches its exit condition.`,
     );
     this.where = where;
+    this.limit = limit;
   }
 }
 
@@ -20,10 +30,19 @@ export const maxLoopIterations = 10_000_000;
  */
 export const maxSteps = 200_000_000;
 
+/**
+ * The number of steps after which a long call tells the listener of {@link setWorkListener}. It exceeds
+ * {@link maxLoopIterations}, so that a single endless loop never looks like progress.
+ */
+export const stepsPerCheckpoint = 50_000_000;
+
 let remainingSteps = maxSteps;
+/** The value of `remainingSteps` below which the next checkpoint is due. The last one is at 0. */
+let nextCheckpoint = maxSteps - stepsPerCheckpoint;
+let workListener: (() => void) | undefined;
 let stepsBeforeReset = 0;
 let resetCount = 0;
-let runawayLocation: string | undefined;
+let runaway: Runaway | undefined;
 
 /**
  * Counts one loop iteration. The grader inserts this call at the top of every loop body.
@@ -33,7 +52,8 @@ let runawayLocation: string | undefined;
  * @throws {@link RunawayLoop} if either limit is exceeded.
  */
 export function countIteration(where: string, count: number): void {
-  if (--remainingSteps < 0 || count > maxLoopIterations) throwRunaway(where);
+  if (--remainingSteps < nextCheckpoint) passCheckpoint(where);
+  if (count > maxLoopIterations) throwRunaway(where, maxLoopIterations);
 }
 
 /**
@@ -42,12 +62,31 @@ export function countIteration(where: string, count: number): void {
  * @throws {@link RunawayLoop} if the step budget is exhausted.
  */
 export function countCall(where: string): void {
-  if (--remainingSteps < 0) throwRunaway(where);
+  if (--remainingSteps < nextCheckpoint) passCheckpoint(where);
 }
 
-function throwRunaway(where: string): never {
-  runawayLocation = where;
-  throw new RunawayLoop(where);
+function passCheckpoint(where: string): void {
+  if (remainingSteps < 0) throwRunaway(where, maxSteps);
+  nextCheckpoint = Math.max(0, remainingSteps - stepsPerCheckpoint);
+  workListener?.();
+}
+
+/**
+ * Records that the code at `where` exceeded a limit, here or in another process.
+ *
+ * @throws {@link RunawayLoop} always.
+ */
+export function throwRunaway(where: string, limit: number): never {
+  runaway = { where, limit };
+  throw new RunawayLoop(runaway);
+}
+
+/**
+ * Sets a function to call after each {@link resetStepBudget}, and every {@link stepsPerCheckpoint} steps in between.
+ * It may throw to stop the code.
+ */
+export function setWorkListener(listener: (() => void) | undefined): void {
+  workListener = listener;
 }
 
 /**
@@ -57,6 +96,8 @@ export function resetStepBudget(): void {
   stepsBeforeReset = getStepCount();
   resetCount++;
   remainingSteps = maxSteps;
+  nextCheckpoint = maxSteps - stepsPerCheckpoint;
+  workListener?.();
 }
 
 /** Returns the number of steps since the last {@link resetStepBudget}. */
@@ -67,6 +108,7 @@ export function getUsedBudget(): number {
 /** Counts steps that were executed in another process, such as a sandbox. */
 export function addSteps(count: number): void {
   remainingSteps -= count;
+  if (remainingSteps < nextCheckpoint) workListener?.();
 }
 
 /**
@@ -83,9 +125,9 @@ export function getResetCount(): number {
   return resetCount;
 }
 
-/** Returns and clears the location of the last {@link RunawayLoop}, even if that error was caught. */
-export function takeRunawayLocation(): string | undefined {
-  const where = runawayLocation;
-  runawayLocation = undefined;
-  return where;
+/** Returns and clears the record of the last {@link RunawayLoop}, even if that error was caught. */
+export function takeRunaway(): Runaway | undefined {
+  const taken = runaway;
+  runaway = undefined;
+  return taken;
 }

@@ -1,4 +1,4 @@
-import { RunawayLoop, resetStepBudget, takeRunawayLocation } from "#lib/exercise";
+import { type Runaway, RunawayLoop, resetStepBudget, takeRunaway } from "#lib/exercise";
 import type { Actor } from "./actor.ts";
 import type { RecordingContext } from "./context.ts";
 import type { Effect, Failure } from "./events.ts";
@@ -69,9 +69,9 @@ export function runHandler(
   handlerObserver?.onExit?.(effects);
   // A misuse fails the run even if the handler caught the error.
   const misuse = takeMisuse();
-  const runawayLocation = takeRunawayLocation();
+  const runaway = takeRunaway();
   if (misuse) failure = misuseFailure(misuse.message, misuse);
-  else if (runawayLocation !== undefined && !failure) failure = runawayFailure(actor, runawayLocation);
+  else if (runaway && !failure) failure = runawayFailure(actor, runaway);
   return failure ? { failure } : { effects };
 }
 
@@ -110,13 +110,13 @@ function exceptionFailure(actor: Actor, pending: PendingEvent, error: unknown): 
   return { kind: "exception", anomaly: simulatorAnomalies.exception, message, error };
 }
 
-function runawayFailure(actor: Actor, location: string): HandlerFailure {
-  const message = `A loop at ${location} had to be stopped, on ${actor.name}`;
+function runawayFailure(actor: Actor, runaway: Runaway): HandlerFailure {
+  const message = `A loop at ${runaway.where} had to be stopped, on ${actor.name}`;
   return {
     kind: "exception",
     anomaly: simulatorAnomalies.exception,
     message,
-    error: new RunawayLoop(location),
+    error: new RunawayLoop(runaway),
   };
 }
 

@@ -298,3 +298,9 @@ test("disk.set rejects an argument that is neither a key nor an object", () => {
     "n1 called disk.set(undefined): expected a key and a value, or an object that maps keys to values",
   );
 });
+
+test("an endless exchange of messages is stopped by their count", () => {
+  const node = new NodeHarness<number>({ onMessage() {} }, { self: "n1", peers: ["n2"] });
+  for (let i = 0; i < 500_000; i++) node.receive("n2", 0);
+  expect(() => node.receive("n2", 0)).toThrow("n1 received 500,000 messages in one run");
+});

@@ -18,6 +18,9 @@ import { installTraps, setRunningNode, takeMisuse } from "./nondeterminism-traps
 import type { AnyNode } from "./options.ts";
 import { describeTimer } from "./runaway-messages.ts";
 
+/** Ends a test that keeps answering a node that never stops asking. */
+const maxMessages = 500_000;
+
 const noEffects: readonly Effect[] = [];
 
 /**
@@ -60,6 +63,7 @@ export class NodeHarness<Message, Timer = never> {
   #node: Node<Message, Timer> | undefined;
   #ctx: RecordingContext | undefined;
   #incarnationCount = 0;
+  #messageCount = 0;
   #monotonicOriginMs = 0;
 
   /** Creates a harness with an empty disk and calls the node's `onStart`, unless `startsDown` is set. */
@@ -244,6 +248,11 @@ export class NodeHarness<Message, Timer = never> {
 
   #run(event: ObservedEvent, effectCount?: number): SentMessage<Message>[] {
     if (!this.#node || !this.#ctx) throw new MisuseError(`${this.self} has crashed: call restart first`);
+    if (event.kind === "message" && ++this.#messageCount > maxMessages) {
+      throw new MisuseError(
+        `${this.self} received 500,000 messages in one run: check for an endless exchange, in which each reply triggers another request`,
+      );
+    }
     const { nowMs } = this;
     this.#ctx.begin(
       nowMs + this.clockErrorMs,

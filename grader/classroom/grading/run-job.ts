@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { bundleProgram } from "../../build/bundle-cache.mjs";
 import { statePath } from "../../course/paths.ts";
 import { getDefaultLimits } from "../../runner/limits.ts";
+import { maxSlowdown } from "../../runner/machine-speed.ts";
 import { removeFolder, removeStaleRunFolders } from "../../runner/pool.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import type { GradingJob, JobOutcome } from "./job.ts";
@@ -25,8 +26,8 @@ export async function runJob(
   root: string,
   job: GradingJob,
   sandbox: SandboxCommand | undefined,
-  // The watchdog stops a part long before this, even on a machine so busy that it charges only a third of the time.
-  { program, silenceMs = 5 * getDefaultLimits(job.runs, true).partMs }: JobProcessOptions = {},
+  // The watchdog stops a part before this, even on a slow machine so busy that it charges only a third of the time.
+  { program, silenceMs = 4 * maxSlowdown * getDefaultLimits(job.runs, true).partMs }: JobProcessOptions = {},
 ): Promise<JobOutcome> {
   const args = [`--max-old-space-size=${heapLimitMb}`, program ?? (await bundleProgram("class-job"))];
   const parent = statePath(root, "class");

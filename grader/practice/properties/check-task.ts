@@ -1,5 +1,5 @@
 import type { ExampleProperty, PropertyList, SafetyProperty } from "#lib/check";
-import { resetStepBudget, takeRunawayLocation } from "#lib/exercise";
+import { resetStepBudget, takeRunaway } from "#lib/exercise";
 import { MisuseError } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
@@ -48,7 +48,7 @@ async function checkOnVariant({ code, file, selection, names, isCorrect }: Varia
     results.push(...checkSafetyProperties(invariants, impl, scenarios, selection, isCorrect));
   }
   // An exceeded step limit is already reported in the property's result, so don't let it fail the task too.
-  takeRunawayLocation();
+  takeRunaway();
   for (const { property, outcome } of results) if (isCorrect && outcome !== "holds") rejected.add(property);
   return selected.flatMap(({ name }) => results.find(({ property }) => property === name) ?? []);
 }

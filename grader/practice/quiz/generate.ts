@@ -1,4 +1,4 @@
-import { resetStepBudget, takeRunawayLocation } from "#lib/exercise";
+import { resetStepBudget, takeRunaway } from "#lib/exercise";
 import { Stream } from "#lib/random";
 import type {
   GeneratedQuestion,
@@ -138,7 +138,7 @@ function tryGenerate<Impl>(
 function createDraw({ name }: { readonly name: string }, seed: number, future = 0): QuestionDraw {
   resetStepBudget();
   // A wrong answer may have looped forever outside a simulation, and the next simulation would take the blame.
-  takeRunawayLocation();
+  takeRunaway();
   return { seed, random: new Stream(seed, "question", name), future, isTraced: false };
 }
 

@@ -10,7 +10,7 @@ import type { LabParentMessage, LabTask, LabWorkerMessage, ServerControlRequest 
 
 const limits = getDefaultLimits(defaultRuns);
 /** The maximum time that the worker may block its event loop. The step limit catches ordinary infinite loops first. */
-const unresponsiveMs = limits.testMs[0] ?? 0;
+const unresponsiveMs = limits.testMs.at(-1) ?? 0;
 const heapMb = 512;
 const pollMs = 100;
 /** With more calls than this since the last heartbeat, the worker is livelocked rather than stuck in one call. */

@@ -170,7 +170,8 @@ function reportFailure(failure: HandlerFailure, response: MutableResponse): void
   if (failure.error !== undefined) response.thrown = serializeError(failure.error, failure);
   else if (failure.kind === "misuse") response.isPromise = true;
   // The simulator has already taken the runaway location, so recover it from the failure.
-  if (failure.error instanceof exercise.RunawayLoop) response.runaway = failure.error.where;
+  if (failure.error instanceof exercise.RunawayLoop)
+    response.runaway = { where: failure.error.where, limit: failure.error.limit };
 }
 
 function serializeError(error: unknown, failure?: HandlerFailure): NonNullable<SandboxResponse["thrown"]> {
@@ -220,7 +221,7 @@ function handleRequest(request: SandboxRequest): SandboxResponse {
     response.todos = todos;
     exercise.clearReachedTodos();
   }
-  const runaway = exercise.takeRunawayLocation();
+  const runaway = exercise.takeRunaway();
   if (runaway !== undefined) response.runaway = runaway;
   if (output.length > 0) {
     response.output = output;

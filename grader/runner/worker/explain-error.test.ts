@@ -72,7 +72,10 @@ test("an error gets the same message inside and outside a simulated run", () => 
   const loadError = { name: "ModuleLoadError", message: "exercises/90-counter/add.ts:2 does not parse." };
   expect(explainInRun(loadError)).toEqual(explainError(loadError));
   expect(explainError(loadError)).toMatchObject({ kind: "ModuleLoadError", message: loadError.message });
-  for (const error of [new RangeError("Maximum call stack size exceeded"), new RunawayLoop("add.ts:3")]) {
+  for (const error of [
+    new RangeError("Maximum call stack size exceeded"),
+    new RunawayLoop({ where: "add.ts:3", limit: 10 }),
+  ]) {
     const { anomaly, message } = explainError(error);
     expect(explainInRun(error)).toMatchObject({ anomaly, message, replay: "90/add:1" });
   }

@@ -2,6 +2,7 @@ import type { Anomaly } from "#lib/sim";
 import { commonAnomalies } from "../../course/rules.ts";
 import type { Mismatch, TestOutcome } from "./journal.ts";
 import { toSubmissionLocation } from "./module-loader.ts";
+import { getSettings } from "./settings.ts";
 
 /** An error, or a plain-object copy of one that came from another process. */
 export interface SerializedError {
@@ -70,7 +71,10 @@ export function explainError(thrown: SerializedError): TestOutcome {
     ...getLocationField(text, where),
   };
   // A load error occurs in every run, so there is nothing to replay.
-  if (cause?.name === "ModuleLoadError") return { ...outcome, kind: cause.name };
+  if (cause?.name === "ModuleLoadError") {
+    const hasKilledWorker = Object.hasOwn(getSettings().unloadableFiles ?? {}, String(cause.file));
+    return { ...outcome, kind: hasKilledWorker ? "Died" : cause.name };
+  }
   return {
     ...outcome,
     ...(mismatch && message.length < maxMessageLength && { mismatch }),

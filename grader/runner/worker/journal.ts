@@ -9,7 +9,7 @@ export interface TestOutcome {
   readonly status: "passed" | "failed" | "not-started" | "skipped" | "error";
   /** The failure message or, for a test that passed, its notes. */
   readonly message: string;
-  /** The name of the error that was thrown, or "Died" if the worker hung or crashed. */
+  /** The name of the error that was thrown, or "Died" if a worker hung or crashed, which may depend on the machine. */
   readonly kind?: string;
   /** The rule that a failed test violated, and how. Points and hints depend on this, and never on the message. */
   readonly anomaly?: Anomaly;
@@ -82,7 +82,7 @@ export type JournalEntry =
   | { readonly event: "worker"; readonly pid: number; readonly suite: string }
   | { readonly event: "loading"; readonly file: string | undefined }
   | { readonly event: "start"; readonly test: string }
-  | { readonly event: "progress"; readonly progress: string }
+  | { readonly event: "progress"; readonly progress: string | undefined }
   | { readonly event: "end"; readonly test: string; readonly outcome: TestOutcome }
   | { readonly event: "output"; readonly line: string }
   | { readonly event: "more-output"; readonly count: number }
@@ -118,6 +118,8 @@ export interface WorkerJournal {
   readonly running: string | undefined;
   /** The latest progress report of the running test. */
   readonly progress: string | undefined;
+  /** The number of progress reports in the suite so far, including those without a text. */
+  readonly progressCount: number;
   /** The submission file that is being loaded, such as "hash.ts". */
   readonly loading: string | undefined;
   readonly output: readonly string[];
@@ -139,6 +141,7 @@ function readJournal(text: string): WorkerJournal | undefined {
   let [pid, suite, omittedLines, done] = [0, "", 0, false];
   let running: string | undefined;
   let progress: string | undefined;
+  let progressCount = 0;
   let loading: string | undefined;
   for (const line of text.split("\n")) {
     // The last line is incomplete if the worker was killed while writing it.
@@ -147,7 +150,8 @@ function readJournal(text: string): WorkerJournal | undefined {
     if (entry?.event === "worker") [pid, suite] = [entry.pid, entry.suite];
     else if (entry?.event === "loading") loading = entry.file;
     else if (entry?.event === "start") [running, progress] = [entry.test, undefined];
-    else if (entry?.event === "progress") progress = entry.progress;
+    else if (entry?.event === "progress")
+      [progress, progressCount] = [entry.progress ?? progress, progressCount + 1];
     else if (entry?.event === "end") {
       outcomes.set(entry.test, entry.outcome);
       running = undefined;
@@ -156,7 +160,7 @@ function readJournal(text: string): WorkerJournal | undefined {
     else if (entry?.event === "done") done = true;
   }
   if (pid === 0) return undefined;
-  return { pid, suite, outcomes, running, progress, loading, output, omittedLines, done };
+  return { pid, suite, outcomes, running, progress, progressCount, loading, output, omittedLines, done };
 }
 
 function parseEntry(line: string): JournalEntry | undefined {

@@ -1,4 +1,4 @@
-import { resetStepBudget, takeRunawayLocation, todo } from "#lib/exercise";
+import { resetStepBudget, takeRunaway, todo } from "#lib/exercise";
 import { removedSimExports } from "../../compiler/built-ins.ts";
 import { isLearnerPath } from "../../compiler/choose-layers.ts";
 import type { CompiledFile, CompiledSubmission } from "../../compiler/compile-files.ts";
@@ -230,7 +230,7 @@ export class InProcessSubmission implements LoadedSubmission {
       return fail(this.#describeLoadError(file, error));
     } finally {
       resetStepBudget();
-      takeRunawayLocation();
+      takeRunaway();
     }
   }
 

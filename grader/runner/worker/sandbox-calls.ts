@@ -1,4 +1,4 @@
-import { addSteps, countIteration, getUsedBudget, maxSteps, todo } from "#lib/exercise";
+import { addSteps, getUsedBudget, maxLoopIterations, maxSteps, throwRunaway, todo } from "#lib/exercise";
 import { reportMisuse } from "#lib/sim";
 import { setBatchCall } from "./batch-calls.ts";
 import { addOmittedLines, submissionConsole } from "./console.ts";
@@ -100,7 +100,10 @@ export function applyResponse({
   for (const line of output ?? []) submissionConsole.log("%s", sanitize(line));
   if (omittedLines) addOmittedLines(Number(omittedLines));
   for (const part of todos ?? []) ignoreError(() => todo(sanitize(part)));
-  if (runaway !== undefined) ignoreError(() => countIteration(sanitize(runaway), Number.POSITIVE_INFINITY));
+  if (runaway)
+    ignoreError(() =>
+      throwRunaway(sanitize(runaway.where), runaway.limit === maxSteps ? maxSteps : maxLoopIterations),
+    );
   if (!thrown) return;
   const { name, message, stack, kind, file } = thrown;
   if (name === "") throw sanitize(message);

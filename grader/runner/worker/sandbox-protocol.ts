@@ -1,3 +1,4 @@
+import type { Runaway } from "#lib/exercise";
 import type { ProbeSettings } from "./probe-counters.ts";
 import type { RunSettings } from "./settings.ts";
 
@@ -233,8 +234,8 @@ export interface SandboxResponse {
   readonly changed?: readonly (readonly [number, unknown])[];
   /** The parts whose `todo` was reached. */
   readonly todos?: readonly string[];
-  /** The location at which the step limit was exceeded. */
-  readonly runaway?: string;
+  /** The step limit that was exceeded, and where. */
+  readonly runaway?: Runaway;
   /** The number of steps executed since the last response. */
   readonly steps?: number;
   /** The probes that a `ProbedRequest` hit, as pairs of ID and count. */

@@ -2,13 +2,15 @@ import {
   clearReachedTodos,
   getReachedTodos,
   NotImplemented,
+  type Runaway,
   RunawayLoop,
   resetStepBudget,
-  takeRunawayLocation,
+  takeRunaway,
 } from "#lib/exercise";
 import { commonAnomalies } from "../../course/rules.ts";
 import { explainError, type SerializedError } from "./explain-error.ts";
 import type { TestOutcome } from "./journal.ts";
+import { startTestMeter, stopTestMeter } from "./progress.ts";
 import { takeTestNotes, takeTestPlot } from "./test-notes.ts";
 
 /**
@@ -19,8 +21,8 @@ export interface TestEnd {
   readonly outcome: TestOutcome;
   /** The part of the first `todo` that was reached, even if the submission caught the error. */
   readonly todo: string | undefined;
-  /** The location at which the step limit was exceeded, even if the submission caught the error. */
-  readonly runaway: string | undefined;
+  /** The step limit that was exceeded, even if the submission caught the error. */
+  readonly runaway: Runaway | undefined;
 }
 
 /** Clears the state left by earlier tests. */
@@ -28,24 +30,26 @@ export function beginTest(): void {
   clearReachedTodos();
   takeTestNotes();
   takeTestPlot();
-  takeRunawayLocation();
+  takeRunaway();
+  startTestMeter();
   resetStepBudget();
 }
 
 /** Determines the outcome of a test from the errors that it threw and the state that it left. */
 export function endTest(errors: readonly SerializedError[]): TestEnd {
-  resetStepBudget();
   const [todo] = getReachedTodos();
-  const runaway = takeRunawayLocation();
+  const runaway = takeRunaway();
   const plot = takeTestPlot();
-  return { outcome: { ...decideOutcome(errors, todo, runaway), ...(plot && { plot }) }, todo, runaway };
+  const outcome = stopTestMeter(decideOutcome(errors, todo, runaway));
+  resetStepBudget();
+  return { outcome: { ...outcome, ...(plot && { plot }) }, todo, runaway };
 }
 
 /** A `todo` takes precedence over a runaway loop, and both over the errors, which are probably their consequences. */
 function decideOutcome(
   errors: readonly SerializedError[],
   todo: string | undefined,
-  runaway: string | undefined,
+  runaway: Runaway | undefined,
 ): TestOutcome {
   if (todo !== undefined) return explainError(new NotImplemented(todo));
   const first = errors.find((error) => error.name === "AssertionFailure") ?? errors[0];

@@ -93,8 +93,6 @@ test("a lookup takes O(log n) steps", () =>
     const measure = (virtualNodes: number, nodeCount: number) => {
       const nodes = makeNodeIds(nodeCount);
       const twin = buildRing(virtualNodes, nodes);
-      // The twin only checks the answers, so building it must not use up the measured ring's time limit.
-      reportProgress(`a ring of ${nodeCount} nodes was built`);
       return measureLookupSteps(buildRing(virtualNodes, nodes, metered.createRing), twin, countSteps);
     };
     const [small, large] = [measure(16, 4), measure(128, 128)];
@@ -112,7 +110,11 @@ function makeNodeIds(count: number, prefix = "n"): NodeId[] {
 
 function buildRing(virtualNodes: number, nodes: readonly NodeId[], create = createRing): Ring {
   const ring = create(virtualNodes);
-  for (const node of nodes) ring.add(node);
+  for (const [i, node] of nodes.entries()) {
+    // A ring that sorts on every join spends its time in built-ins, where no steps are counted.
+    if (i * virtualNodes >= 2_000) reportProgress(`${i} of ${nodes.length} nodes were added to a ring`);
+    ring.add(node);
+  }
   return ring;
 }
 

@@ -46,8 +46,6 @@ export interface GradingRequest {
   onFailure(message: string): void;
 }
 
-const loadTimeoutMs = 2000;
-
 /** Starts a worker that has loaded the given code, for use outside grading. The caller must terminate it. */
 export function startReplayWorker(source: SubmissionSource): WorkerClient {
   const worker = new WorkerClient();
@@ -177,8 +175,11 @@ class GradingSession {
     for (let part = queue.shift(); part && !this.#isTerminated; part = queue.shift()) {
       for (let hangs = 0; !(await this.#runPart(worker, part, testTimeoutsMs[hangs] ?? 0)); ) {
         worker.terminate();
-        if (part.running !== undefined)
-          await this.#locateHang(part, part.running, testTimeoutsMs[hangs++] ?? 0);
+        const test = part.running;
+        if (test !== undefined) {
+          await this.#locateHang(part, test, testTimeoutsMs[hangs] ?? 0);
+          if (part.outcomes.get(test)?.status !== "passed") hangs++;
+        }
         if (this.#isTerminated) return;
         worker = this.#startWorker();
         if (hangs < testTimeoutsMs.length) continue;
@@ -197,7 +198,7 @@ class GradingSession {
       let loading: string | undefined;
       worker.onTimeout = () => {
         if (loading !== undefined)
-          this.#unloadableFiles[loading] = formatTimeout(`Loading ${loading}`, loadTimeoutMs);
+          this.#unloadableFiles[loading] = formatTimeout(`Loading ${loading}`, timeoutMs);
         // No submission code is running, so the delay isn't its fault. The suite may still be downloading.
         else if (part.running === undefined) return;
         resolve(false);
@@ -234,6 +235,7 @@ class GradingSession {
       const worker = this.#startWorker(name === "trace" ? name : name + last.count);
       const outcome = await worker.waitFor<TestOutcome | undefined>((resolve) => {
         let isRunning = false;
+        worker.timeoutMs = Math.min(...testTimeoutsMs);
         worker.onTimeout = () => isRunning && resolve(undefined);
         worker.onEvent = (event) => {
           if (event.event === "location") last = event;

@@ -1,14 +1,16 @@
 import type { Diagnosis, DiagnosisRequest } from "../../replay/diagnosis/request.ts";
 import type { PassingRun, PassingRunRequest } from "../../replay/passing-run.ts";
+import { measureSlowdown } from "../../runner/machine-speed.ts";
 import { describeWorkerError, maxSilenceMs, silenceMessage } from "../client/worker-failure.ts";
 import type { FailureToRerun } from "../runtime/failure-output.ts";
 import type { BrowserWorkerEvent, BrowserWorkerRequest } from "../runtime/worker.ts";
 
 /**
- * The time a worker may stay silent during a test, in ms: initially, and after one test has hung. A page can't measure
- * CPU time, so a test fails only if it also times out when rerun. See `#locateHang` in runner.ts.
+ * The time a worker may stay silent during a test, in ms: initially, and after one test has hung. A slow or busy machine
+ * gets more. A page can't measure CPU time, so a test fails only if it also times out when rerun.
+ * See `#locateHang` in runner.ts.
  */
-export const testTimeoutsMs = [4000, 2000];
+export const testTimeoutsMs = [8000, 4000];
 const explainTimeoutMs = 60_000;
 
 /** Reports that a worker couldn't be loaded or has crashed. The submission's own errors are test outcomes instead. */
@@ -38,7 +40,8 @@ export class WorkerClient {
       this.#queued = undefined;
       if (data.event === "ready") return;
       this.#restartSilenceTimer();
-      this.#restartTimer();
+      // A loop that is being traced posts locations for as long as it runs, which isn't progress.
+      if (data.event !== "location") this.#restartTimer();
       this.onEvent(data);
     };
     this.#worker.onerror = (event) => this.#fail(describeWorkerError(event));
@@ -92,7 +95,11 @@ export class WorkerClient {
 
   #restartTimer(): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.onTimeout(), this.#timeoutMs);
+    this.#timer = setTimeout(() => {
+      const extraMs = (measureSlowdown(() => performance.now()) - 1) * this.#timeoutMs;
+      // The timeout must come before the worker is given up as silent.
+      this.#timer = setTimeout(() => this.onTimeout(), Math.min(extraMs, maxSilenceMs / 4));
+    }, this.#timeoutMs);
   }
 
   /** Diagnoses a failure. The timeout is generous, because its run is already known to terminate. */

@@ -1,7 +1,7 @@
 /*
  * The browser's replacement for runner/worker/last-location.ts. The page can't read the memory of a hung worker, so it
  * finds the hang by rerunning the test twice. A worker named "trace" posts every 4,096th location that it passes.
- * A worker named "trace:N" then posts every location after the Nth, and the last one posted is where it hangs.
+ * A worker named "trace:N" then posts the 4,096 locations after the Nth, and the last one posted is where it hangs.
  */
 
 const sampleInterval = 4096;
@@ -29,7 +29,10 @@ class LocationReporter {
   }
   set 0(index: number) {
     const count = ++this.#count;
-    if (count > this.#from || (this.#from === Number.POSITIVE_INFINITY && count % sampleInterval === 0))
+    const isSampling = this.#from === Number.POSITIVE_INFINITY;
+    if (
+      isSampling ? count % sampleInterval === 0 : count > this.#from && count <= this.#from + sampleInterval
+    )
       postMessage({ event: "location", index, count });
   }
 }

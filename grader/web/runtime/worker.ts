@@ -45,6 +45,7 @@ const scope = globalThis as unknown as {
 const libraries = import.meta.glob(["../../../lib/*/index.ts", "../../../exercises/*/protocol.ts"]);
 const post = (event: BrowserWorkerEvent) => scope.postMessage(event);
 const postOutput = (line: string) => post({ event: "output", line });
+const postProgress = (progress: string | undefined) => post({ event: "progress", progress });
 
 let slug = "";
 let queue: Promise<unknown> = Promise.resolve();
@@ -80,7 +81,7 @@ async function load(source: SubmissionSource, settings: RunSettings): Promise<vo
   slug = source.slug;
   setSettings(settings);
   setOutputListener(postOutput);
-  setProgressListener((progress) => post({ event: "progress", progress: progress }));
+  setProgressListener(postProgress);
   setLoadingListener((file) => post({ event: "loading", file }));
   const compiled = compileFiles(source);
   const modules: { [name: string]: unknown } = {};
@@ -110,7 +111,8 @@ async function gradePart(part: string, finished: ReadonlySet<string>): Promise<v
   }
   const count = countOmittedLines();
   if (count > 0) post({ event: "more-output", count });
-  // The next part gets its own allowance of lines.
+  // The next part gets its own allowance of lines and time.
+  setProgressListener(postProgress);
   resetOutput();
   setOutputListener(postOutput);
   post({ event: "done" });

@@ -4,7 +4,7 @@
  * `hashKey` and `fnv1a`, whose collisions survive any finalizer. A ring with a hash of its own passes unchallenged.
  */
 
-import { clearReachedTodos, resetStepBudget, takeRunawayLocation } from "#lib/exercise";
+import { clearReachedTodos, resetStepBudget, takeRunaway } from "#lib/exercise";
 import type { NodeId } from "#lib/sim";
 import { type Exercise, fnv1a, type Ring } from "#protocol/05-partitioning";
 import { assertEqual, callEach, createMany, vary } from "../../../testkit/index.ts";
@@ -73,7 +73,7 @@ function findCollision(hash: (text: string) => number, label: TokenLabel): [Node
   } catch {
     // A hashKey that is missing or broken costs points in 05.1, and this ring may not even use it.
     clearReachedTodos();
-    takeRunawayLocation();
+    takeRunaway();
   }
   return undefined;
 }
