@@ -3,7 +3,6 @@ import { extractCode } from "./extract-code.ts";
 import { parseMarkdown } from "./parse-markdown.ts";
 import { updateSnippets } from "./snippets.ts";
 import { recordTraceSnippet } from "./trace-snippets.ts";
-import { renderTraceStill } from "./trace-still.tsx";
 
 const source = `import { a } from "./a.ts";
 
@@ -54,15 +53,13 @@ test.each([
   expect(text).toContain("old");
 });
 
-test("a trace's image shows the event that `rest=` names", async () => {
-  const draw = async (rest: number) => {
+test("a trace rests on the event that `rest=` names", async () => {
+  const record = async (rest: number) => {
     const [fence] = parseMarkdown(`\`\`\`text trace=01/twice seed=1 lines=3-4 rest=${rest}\n\`\`\`\n`).fences;
-    return await renderTraceStill(await recordTraceSnippet(fence as NonNullable<typeof fence>));
+    return await recordTraceSnippet(fence as NonNullable<typeof fence>);
   };
-  const [delivery, loss] = [await draw(3), await draw(4)];
-  expect(loss).toContain("Event 4, at 30 ms");
-  expect([delivery, loss].map((svg) => svg.includes('class="cross"'))).toEqual([false, true]);
-  await expect(draw(5)).rejects.toThrow("rest=5: expected the number of a line that the trace shows");
+  expect((await record(3)).rest).toBe(3);
+  await expect(record(5)).rejects.toThrow("rest=5: expected the number of a line that the trace shows");
 });
 
 test("parses headings, links, code block attributes and the word count", () => {

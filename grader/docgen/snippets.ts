@@ -8,8 +8,7 @@ import { diagrams, renderDiagram } from "./diagrams/index.tsx";
 import { extractCode } from "./extract-code.ts";
 import { ChapterMeasurements } from "./measurements.ts";
 import { type MarkdownFence, parseMarkdown } from "./parse-markdown.ts";
-import { recordTraceSnippet, renderTraceSnippet, renderVerdictSnippet } from "./trace-snippets.ts";
-import { renderTraceStill } from "./trace-still.tsx";
+import { renderTraceSnippet, renderVerdictSnippet } from "./trace-snippets.ts";
 
 /** The up-to-date content of a document or a diagram, and how it differs from the file on disk. */
 export interface RegeneratedFile {
@@ -54,7 +53,7 @@ export async function regenerateSnippets(
     const files: RegeneratedFile[] = [];
     for (const path of paths) {
       const document = await updateSnippets(path, readFileSync(join(projectRoot, path), "utf8"), getGrader);
-      files.push(document, ...document.diagrams, ...(await redrawTraceStills(document)));
+      files.push(document, ...document.diagrams);
     }
     return files;
   } finally {
@@ -105,26 +104,6 @@ function redrawDiagrams(paths: readonly string[], measurements: ChapterMeasureme
     return { path, text, differences: isCurrent ? [] : [`${path} is out of date`], errors: [] };
   };
   return Promise.all(paths.filter((path) => Object.hasOwn(diagrams, basename(path, ".svg"))).map(redraw));
-}
-
-/** Redraws each SVG image that is placed directly above a trace snippet, as a still of that run on the stage. */
-async function redrawTraceStills({ path, text, errors }: RegeneratedFile): Promise<RegeneratedFile[]> {
-  const lines = text.split("\n");
-  const files: RegeneratedFile[] = [];
-  // A trace that can't be generated has been reported already.
-  for (const fence of errors.length > 0 ? [] : parseMarkdown(text).fences) {
-    const [, image] = /^!\[.+\]\((images\/[\w-]+\.svg)\)$/.exec(lines[fence.line - 3] ?? "") ?? [];
-    if (!fence.attributes.has("trace") || !image) continue;
-    const imagePath = join(dirname(path), image);
-    const svg = await renderTraceStill(await recordTraceSnippet(fence));
-    const isCurrent =
-      existsSync(join(projectRoot, imagePath)) && readFileSync(join(projectRoot, imagePath), "utf8") === svg;
-    const differences = isCurrent
-      ? []
-      : [`${imagePath} is out of date with the trace at ${path}:${fence.line}`];
-    files.push({ path: imagePath, text: svg, differences, errors: [] });
-  }
-  return files;
 }
 
 interface SnippetSource {

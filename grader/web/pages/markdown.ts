@@ -63,8 +63,7 @@ export async function createRenderer(
     const snippet = attributes.get("quote");
     const live = attributes.get("live");
     if (live) return renderFigurePlaceholder(live, content);
-    if (attributes.has("trace"))
-      return renderTraceBlock(content, attributes, String(tokens[index]?.attrGet("aria-label") ?? ""));
+    if (attributes.has("trace")) return renderTraceBlock(content, attributes);
     if (attributes.has("figure")) return renderTextTable(content);
     if (lang === "ts") {
       const [file = "", names] = (snippet ?? "").split("#");

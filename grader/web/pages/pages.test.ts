@@ -51,8 +51,6 @@ test("every page's text is under 400 KB, and it has unique IDs", () => {
 
 const sample = `# 01 Sample
 
-![A reply is lost](images/sample.svg)
-
 \`\`\`text trace=01/twice seed=1
   3     30 ms  c1 → s1  Add amount = -2    s1 writes seats = 8, syncs
   4     30 ms  s1 ⇢ c1  Counted value = 8  ✗ lost by the network
@@ -79,8 +77,6 @@ test("line numbers link to the trace, and only linked terms get a popup", async 
     'Lines <a class="line" href="#run1-4">4</a> and\n<a class="line" href="#run1-9">9</a>',
   );
   expect(page.html).toContain("line 5 is");
-  expect(page.html).toContain('aria-label="A reply is lost"');
-  expect(page.html).not.toContain("<img");
   expect(page.html).toContain("<strong>quorum</strong>");
   expect(page.html).toContain('<a href="glossary.html#log" class="term">log</a>');
   expect(page.terms).toEqual({ log: { name: "log", definition: "a <em>list</em>" } });

@@ -4,23 +4,6 @@ import { insertLinks, type LinkRange } from "./inline-links.ts";
 
 const lineNumbers = /\b[Ll]ines?\s\d+(?:(?:,\s|\sand\s|,\sand\s|\sto\s|\sor\s|–|-)\d+)*/g;
 
-/**
- * Removes each image that directly precedes a trace. The image is for readers on GitHub, and the book draws the trace
- * itself. The alt text becomes the trace's accessible label.
- */
-function removeTraceImages(tokens: readonly Token[]): Token[] {
-  const kept: Token[] = [];
-  for (const token of tokens) {
-    const [image, ...others] = kept.at(-2)?.children ?? [];
-    if (isTraceFence(token) && image?.type === "image" && others.length === 0) {
-      kept.splice(-3);
-      token.attrSet("aria-label", image.content);
-    }
-    kept.push(token);
-  }
-  return kept;
-}
-
 interface LinkableTrace {
   readonly id: string;
   /** The line numbers that appear in the trace. */
@@ -34,7 +17,6 @@ const isTraceFence = ({ type, info }: Token) => type === "fence" && /\strace=/.t
  */
 export function linkTraceLines(md: MarkdownIt): void {
   md.core.ruler.push("run-links", (state) => {
-    state.tokens = removeTraceImages(state.tokens);
     const none: LinkableTrace = { id: "", numbers: new Set() };
     const traces = new Map<Token, LinkableTrace>();
     for (const token of state.tokens.filter(isTraceFence)) {
