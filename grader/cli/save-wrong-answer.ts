@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { displayPath } from "../compiler/overlay.ts";
+import { type ChapterTarget, getOnlyPart } from "../compiler/targets.ts";
 import { findPart, loadRubric, UsageError } from "../course/chapters.ts";
 import { folders, solutionPath } from "../course/paths.ts";
-import { type ChapterTarget, getOnlyPart } from "../course/targets.ts";
 import { type FirstFailure, findFirstFailure } from "../dev/check-variant.ts";
 import { writeFileAtomic } from "../report/json.ts";
 import type { Grader } from "../runner/grader.ts";

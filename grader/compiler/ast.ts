@@ -170,3 +170,14 @@ export function getPropertyName(member: AstNode): string | undefined {
   if (!property) return undefined;
   return String(member.computed ? property.value : property.name);
 }
+
+/** Returns the name that a declaration, a method or a property defines, such as "#commit". */
+export function getDeclaredName(node: AstNode | undefined): string | undefined {
+  return node && formatIdentifier(getChild(node, "id") ?? getChild(node, "key"));
+}
+
+/** Returns an identifier as it is written, or undefined for any other node. */
+export function formatIdentifier(node: AstNode | undefined): string | undefined {
+  if (node?.type === "PrivateIdentifier") return `#${node.name}`;
+  return node?.type === "Identifier" ? String(node.name) : undefined;
+}

@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { folders, projectRoot } from "../course/paths.ts";
 import { readTextFile } from "../course/text-file.ts";
-import { addLayers, type LayerReader } from "./choose-layers.ts";
+import { addLayers, type LayerReader } from "./add-layers.ts";
 import {
   type CompiledFile,
   type CompiledSubmission,

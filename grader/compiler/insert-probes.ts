@@ -3,8 +3,10 @@
  * rerun. Compiling every alteration into one program is the technique of Untch, Offutt and Harrold, "Mutation Analysis
  * Using Mutant Schemata" (1993). Only a diagnosis uses such code, so grading doesn't pay for it.
  */
+
 import MagicString from "magic-string";
 import { type AstNode, getChild, getChildren, getLineNumber, parse, walk } from "./ast.ts";
+import { listTodoParts } from "./find-todos.ts";
 import { findEndOfDirectives, functionTypes, loopTypes } from "./instrument.ts";
 import { type FunctionOutline, listFunctions } from "./list-functions.ts";
 
@@ -37,12 +39,11 @@ export interface FileProbes {
 
 /** Describes the functions of a module, given its stub. Both are JavaScript. */
 export function describeFunctions(javaScript: string, stub: string): ProbedFunction[] {
-  const stubs = new Map(listFunctions(stub).map(({ fullName, code }) => [fullName, code]));
+  const stubs = new Map(listFunctions(stub).map((outline) => [outline.fullName, outline]));
   return listFunctions(javaScript).map(({ code, ...outline }) => {
-    const original = stubs.get(outline.fullName) ?? "";
-    // An outline's code has no parentheses.
-    const parts = [...original.matchAll(/todo"(\d\d\.\d+)"/g)].map(([, part]) => part as string);
-    return { ...outline, isSupplied: code === original, parts };
+    const original = stubs.get(outline.fullName);
+    const parts = original ? listTodoParts(stub, original.line, original.endLine) : [];
+    return { ...outline, isSupplied: code === original?.code, parts };
   });
 }
 

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { exercisePath, projectRoot, solutionPath } from "../course/paths.ts";
-import { addLayers } from "./choose-layers.ts";
+import { addLayers } from "./add-layers.ts";
 import { compileFiles } from "./compile-files.ts";
 import { serializeDependencies } from "./dependencies.ts";
 import { getLayerOverlay } from "./overlay.ts";
@@ -51,10 +51,19 @@ test.each<[Texts, string[]]>([
   [{ "log.ts": '// todo("12.4");\n/*\ntodo("12.5"); */' }, []],
   [{ "log.ts": 'const keys = "log/*";\ntodo("12.4");' }, ["12.4"]],
   [{ "log.ts": 'f("\\"//", `//`, todo("12.4")); // It\'s todo("12.5").' }, ["12.4"]],
+  [{ "log.ts": `export const note = 'todo("12.4")';` }, []],
+  [{ "log.ts": 'export function log() { if (false) todo("12.4"); return; todo("12.5"); }' }, []],
+  [{ "log.ts": 'export function unused() { todo("12.4"); }' }, []],
+  [{ "log.ts": 'export const log = () => used(); function used() { todo("12.4"); }' }, ["12.4"]],
+  [{ "log.ts": 'import { todo as later } from "#lib/exercise"; later(\n`12.4`,\n);' }, ["12.4"]],
   [{ "abandoned.ts": 'todo("12.4");' }, []],
 ])("with %j, the unfinished parts are %j", (changes, unfinishedParts) => {
   const isSubstitute = unfinishedParts.length > 0;
-  expect(compileWith(changes).layers?.[1]).toEqual({ chapter: "12-raft", isSubstitute, unfinishedParts });
+  expect(compileWith({ "other.ts": "", ...changes }).layers?.[1]).toEqual({
+    chapter: "12-raft",
+    isSubstitute,
+    unfinishedParts,
+  });
 });
 
 test("an absent chapter is replaced only if it has a substitute", () => {

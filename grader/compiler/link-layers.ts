@@ -3,9 +3,34 @@
  * incarnation of a node, and a mistake in a file that the chapter doesn't use must not affect it.
  */
 import { getFileLayer, listLayers, resolveImportedFile } from "../course/layers.ts";
-import type { CompiledFile, SourceFile } from "./compile-files.ts";
+import type { LayerChoice } from "./add-layers.ts";
+import type { CompiledFile, SourceFile, SubmissionSource } from "./compile-files.ts";
+import { findTodos } from "./find-todos.ts";
 
 type FileCompiler = (source: SourceFile) => CompiledFile;
+
+/** Decides whose code each layer runs, unless that has been decided. An unfinished layer gets its substitute, if any. */
+export function chooseLayers({ layerOptions, ...source }: SubmissionSource): SubmissionSource {
+  if (!layerOptions) return source;
+  const select = (layer?: string) => source.files.filter(({ file }) => getFileLayer(file) === layer);
+  const files = select();
+  const layers = layerOptions.map(({ slug, parts, substitute, isAbsent, isReplaced }): LayerChoice => {
+    const unfinishedParts = isAbsent ? parts : listUnfinishedParts(parts, select(slug));
+    const isSubstitute = substitute !== undefined && (isReplaced || unfinishedParts.length > 0);
+    files.push(...(isSubstitute ? substitute : select(slug)));
+    return { chapter: slug, isSubstitute, unfinishedParts };
+  });
+  return { ...source, files, layers };
+}
+
+/** Returns those of a chapter's `parts` that have a `todo` which its exports can reach. Without files, that is all of them. */
+export function listUnfinishedParts(
+  parts: readonly string[],
+  files: readonly SourceFile[],
+): readonly string[] {
+  const todos = findTodos(files).filter(({ isReachable }) => isReachable);
+  return parts.filter((part) => files.length === 0 || todos.some((call) => call.part === part));
+}
 
 /** Returns the chapter's own files, followed by the files of its layers that they import, directly or not. */
 export function linkLayers(

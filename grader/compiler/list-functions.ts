@@ -1,8 +1,10 @@
 import {
   type AstNode,
+  formatIdentifier,
   getBoundNames,
   getChild,
   getChildren,
+  getDeclaredName,
   getLineNumber,
   isVariableReference,
   parse,
@@ -42,10 +44,13 @@ export function listFunctions(javaScript: string): FunctionOutline[] {
   let end = 0;
   walk(parse(javaScript, { lang: "js" }), (node, parent) => {
     const isClass = node.type === "ClassDeclaration" || node.type === "ClassExpression";
-    classNames.set(node, isClass ? `${getName(node) ?? getName(parent)}.` : (classNames.get(parent) ?? ""));
+    classNames.set(
+      node,
+      isClass ? `${getDeclaredName(node) ?? getDeclaredName(parent)}.` : (classNames.get(parent) ?? ""),
+    );
     if (!functionTypes.has(node.type) || node.start < end) return;
     end = node.end;
-    const name = getName(node) ?? getName(parent) ?? "an anonymous function";
+    const name = getDeclaredName(node) ?? getDeclaredName(parent) ?? "an anonymous function";
     const qualified = classNames.get(node) + name;
     const count = (nameCounts.get(qualified) ?? 0) + 1;
     nameCounts.set(qualified, count);
@@ -61,15 +66,6 @@ export function listFunctions(javaScript: string): FunctionOutline[] {
     });
   });
   return functions;
-}
-
-function getName(node: AstNode | undefined): string | undefined {
-  return node && formatIdentifier(getChild(node, "id") ?? getChild(node, "key"));
-}
-
-function formatIdentifier(node: AstNode | undefined): string | undefined {
-  if (node?.type === "PrivateIdentifier") return `#${node.name}`;
-  return node?.type === "Identifier" ? String(node.name) : undefined;
 }
 
 function listUnusedVariables(root: AstNode): string[] {

@@ -1,6 +1,6 @@
 import { UsageError } from "../course/chapters.ts";
-import { listTodoParts } from "../course/targets.ts";
-import { type AstNode, getChild, getChildren, ParseError, parse } from "./ast.ts";
+import { type AstNode, getChild, getChildren, getLineNumber, ParseError, parse } from "./ast.ts";
+import { listTodoParts } from "./find-todos.ts";
 
 /**
  * Puts one part's stubs back into a file that also holds other work. It replaces only the functions and methods whose
@@ -13,7 +13,7 @@ export function restorePart(text: string, stub: string, part: string): string {
   const current = listDeclarations(program);
   const edits = [...listDeclarations(stubProgram)].flatMap(([name, { start, end }]) => {
     const original = stub.slice(start, end);
-    const parts = listTodoParts(original);
+    const parts = listTodoParts(stub, getLineNumber(stub, start), getLineNumber(stub, end));
     if (!parts.includes(part)) return [];
     if (parts.length > 1) throw new UsageError(`${name} belongs to each of ${parts.join(", ")}`);
     const node = current.get(name);

@@ -4,7 +4,9 @@ import { createRequire } from "node:module";
 import { basename, join, resolve } from "node:path";
 import { projectRoot } from "../course/paths.ts";
 import { readSubmissionSource } from "./compile-folder.ts";
+import { chooseLayers } from "./link-layers.ts";
 import { displayPath, findFile, getLayerOverlay, listOverlayFiles, type Overlay } from "./overlay.ts";
+import { rejectUnparsable } from "./parser-trial.ts";
 import { removeInstallAdvice } from "./type-error-text.ts";
 
 /** A type error in a submission. Type errors are reported, but cost no points. */
@@ -44,7 +46,8 @@ export async function typeCheck(
 
 /** Maps the specifier of each layer to the index.ts that grading uses. An overlay's last folder is named after its chapter. */
 function mapLayerPaths(overlay: Overlay): { [specifier: string]: string[] } {
-  const { layers = [] } = readSubmissionSource(basename(overlay.at(-1) ?? ""), overlay);
+  const source = readSubmissionSource(basename(overlay.at(-1) ?? ""), overlay);
+  const { layers = [] } = chooseLayers(rejectUnparsable(source));
   return Object.fromEntries(
     layers.flatMap(({ chapter, isSubstitute }) => {
       const index = findFile(getLayerOverlay(overlay, chapter, isSubstitute), "index.ts");

@@ -17,6 +17,13 @@ export interface PartRubric {
   readonly file: string;
   /** Any other files that a learner edits for this part. */
   readonly also?: readonly string[];
+  /**
+   * The functions to write, in the order in which the chapter teaches them, such as "isQuorum" or "Router.onTimer". By
+   * default, that is their order in `file` and then in `also`.
+   */
+  readonly order?: readonly string[];
+  /** The part's calls of `todo` in the original stubs, in teaching order. `loadRubricWithTodos` adds them. */
+  readonly todos?: readonly TodoCall[];
   /** Marks a part whose failures can be caused by any file of the chapter, so the report doesn't blame a single one. */
   readonly spreads?: true;
   /** The titles that the part's test file declares, in order. A test that is missing from a run counts as failed. */
@@ -29,6 +36,26 @@ export interface PartRubric {
   readonly hints: readonly [string, string, string];
   /** Hints about particular failures, from the chapter's `hints.md`. The first one that matches is offered. */
   readonly failureHints?: readonly FailureHint[];
+}
+
+/** A call of `todo` that the compiler has found. */
+export interface TodoCall {
+  readonly part: string;
+  /** The file's name, such as "hash.ts", and its path for messages. */
+  readonly file: string;
+  readonly path: string;
+  readonly line: number;
+  /** The innermost named function that contains the call, with its class if it has one, as in "Participant.#commit". */
+  readonly function: string;
+  /** A hash of that function's body. It ignores types, layout, comments, and code that can't run or has no effect. */
+  readonly fingerprint: number;
+  /** Whether that function also has a `todo` of another part. */
+  readonly isShared: boolean;
+  /** Whether the call is a statement of the function's body that follows others, and whether others follow it. */
+  readonly hasCodeBefore: boolean;
+  readonly hasCodeAfter: boolean;
+  /** Whether a chain of references leads to it from an export of index.ts. */
+  readonly isReachable: boolean;
 }
 
 /** An author's estimate of the work in a part. */
@@ -62,7 +89,7 @@ export interface Rubric {
 
 /** A rubric as its author writes it in `rubric.ts`. `loadRubric` adds each part's test titles and failure hints. */
 export interface RubricDefinition extends Omit<Rubric, "parts"> {
-  readonly parts: readonly Omit<PartRubric, "tests" | "headings" | "failureHints">[];
+  readonly parts: readonly Omit<PartRubric, "tests" | "headings" | "failureHints" | "todos">[];
 }
 
 /** Validates a rubric when its module loads, so that the author sees any mistake before a learner can. */
@@ -171,6 +198,15 @@ export function steps(...items: readonly string[]): string {
 /** Returns all files that a learner edits for a part. */
 export function listPartFiles({ file, also = [] }: PartRubric): readonly string[] {
   return [file, ...also];
+}
+
+/** Sorts calls of `todo` into the order in which the chapter teaches their functions. */
+export function sortTodos(part: PartRubric, todos: readonly TodoCall[]): TodoCall[] {
+  const rank = (list: readonly string[], item: string) => [...list, item].indexOf(item);
+  const [order, files] = [part.order ?? [], listPartFiles(part)];
+  return todos.toSorted(
+    (a, b) => rank(order, a.function) - rank(order, b.function) || rank(files, a.file) - rank(files, b.file),
+  );
 }
 
 /** The checklist heading of the tests that check a cost or a convention. Together, they are worth at most a tenth. */

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
+import type { ChapterTarget } from "../compiler/targets.ts";
 import { statePath } from "../course/paths.ts";
-import type { ChapterTarget } from "../course/targets.ts";
 import { writeFileAtomic } from "../report/json.ts";
 import { type ChapterVerdict, findLeadFailure, type TestVerdict } from "../runner/score.ts";
 import { formatWholeTestReplay } from "../runner/test-replay.ts";

@@ -2,8 +2,10 @@
  * Implements `npm run replay`. Trusted code runs in the caller's process, with no watchdog, so that a debugger can pause
  * it indefinitely. The step counter still stops infinite loops. Other code runs in a sandbox, as when it is graded.
  */
+
 import { formatViolation } from "#lib/trace";
 import { readSubmissionSource } from "../compiler/compile-folder.ts";
+import { chooseLayers } from "../compiler/link-layers.ts";
 import type { Overlay } from "../compiler/overlay.ts";
 import { rejectUnparsable } from "../compiler/parser-trial.ts";
 import { UsageError } from "../course/chapters.ts";
@@ -44,7 +46,7 @@ export interface ReplayOutput {
 /** Executes one run of the submission exactly once, and returns it as text. */
 export async function replay(request: ReplayRequest): Promise<ReplayOutput> {
   const { root, slug, overlay, seed, runs } = request;
-  const source = rejectUnparsable(readSubmissionSource(slug, overlay));
+  const source = chooseLayers(rejectUnparsable(readSubmissionSource(slug, overlay)));
   setSettings({ seed, runs });
   // This discards whatever is printed outside the run itself, which is captured separately.
   return await new PrintedOutput().capture(

@@ -5,13 +5,12 @@ import type { FailureCause, TestOutcome } from "../runner/worker/journal.ts";
 import { cyan, red } from "./style.ts";
 import { terminalWidth, wrap, wrapHanging, wrapOutput } from "./wrap.ts";
 
-/** Returns the failures to show. The one to tell in full comes first, and those that only reached a `todo` last. */
+/** Returns the failures to show. The one to tell in full comes first. Reaching a `todo` isn't a failure. */
 export function listFailures(part: PartVerdict): TestVerdict[] {
   const lead = part.tests.find(({ status }) => status === "error") ?? findLeadFailure(part);
-  const getRank = (test: TestVerdict) => (test === lead ? 0 : test.status === "not-started" ? 2 : 1);
   return part.tests
-    .filter(({ status, isDeferred }) => status !== "passed" && !isDeferred)
-    .sort((a, b) => getRank(a) - getRank(b));
+    .filter(({ status, isDeferred }) => (status === "failed" || status === "error") && !isDeferred)
+    .sort((a, b) => Number(b === lead) - Number(a === lead));
 }
 
 /** Returns whether a part failed because its code couldn't be loaded, as with a syntax error. */

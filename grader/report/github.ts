@@ -30,7 +30,13 @@ function escapeProperty(text: string): string {
   return escapeData(text).replaceAll(":", "%3A").replaceAll(",", "%2C");
 }
 
-const statusSymbols = { passed: "✓", failed: "✗", "not-started": "○", error: "?" } as const;
+const statusSymbols = {
+  passed: "✓",
+  failed: "✗",
+  "in-progress": "◐",
+  "not-started": "○",
+  error: "?",
+} as const;
 
 function formatSummary({ points, maxPoints, chapters }: GradeReport): string {
   const rows = chapters.flatMap(({ parts }) =>

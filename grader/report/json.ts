@@ -4,6 +4,7 @@ import type { Anomaly } from "#lib/sim";
 import { moveFile } from "../build/move-file.mjs";
 import { statePath } from "../course/paths.ts";
 import type { LayerFinding } from "../runner/layer-findings.ts";
+import type { WritingProgress } from "../runner/part-progress.ts";
 import {
   type ChapterVerdict,
   formatTestMessage,
@@ -40,6 +41,8 @@ export interface PartReport {
   readonly cappedBy?: number | string;
   readonly stretch: boolean;
   readonly status: PartVerdict["status"];
+  /** What is left to write, if anything. */
+  readonly progress?: WritingProgress;
   readonly tests: readonly TestReport[];
   /** The earlier chapters that the part ran on, and what a diagnosis found out about them. */
   readonly layers?: readonly LayerFinding[];
@@ -90,6 +93,7 @@ export function buildPartReport({
   maxPoints,
   cappedBy,
   status,
+  progress,
   tests,
   layers,
 }: PartVerdict): PartReport {
@@ -102,6 +106,7 @@ export function buildPartReport({
     ...(cappedBy === undefined ? {} : { cappedBy }),
     stretch,
     status,
+    ...(progress && { progress }),
     tests: tests.map(buildTestReport),
     ...(layers && { layers }),
   };

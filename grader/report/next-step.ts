@@ -2,15 +2,9 @@ import { join } from "node:path";
 import { displayPath } from "../compiler/overlay.ts";
 import { chapterPath, chaptersRoot } from "../course/paths.ts";
 import { findBlockingPart } from "../runner/layer-findings.ts";
-import {
-  type ChapterVerdict,
-  findCurrentStage,
-  findLeadFailure,
-  findNextPart,
-  type PartVerdict,
-} from "../runner/score.ts";
+import { formatNextFunction } from "../runner/part-progress.ts";
+import { type ChapterVerdict, findLeadFailure, findNextPart, type PartVerdict } from "../runner/score.ts";
 import { hasLoadError } from "./failures.ts";
-import { isStageUnwritten } from "./stages.ts";
 import { listTypeErrors, type TerminalContext } from "./terminal.ts";
 import { wrapHanging } from "./wrap.ts";
 
@@ -34,20 +28,27 @@ export function formatNextStep(verdicts: readonly ChapterVerdict[], getContext: 
 function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: TerminalContext): string {
   const { rubric, status } = part;
   const files = [displayPath(join(context.folder, rubric.file)), ...(rubric.also ?? [])];
-  const file = files.join(status === "not-started" ? " and " : " or ");
+  const file = files.join(" or ");
   if (status === "error") return `report to the course's authors that ${rubric.part} could not be graded.`;
   const blocking = findBlockingPart(part);
   if (blocking)
     return `get ${blocking} to pass, because ${rubric.part} runs on it: npm run grade ${blocking}`;
   if (status === "not-started")
-    return `read ${formatChapterPath(verdict.rubric.chapter)}, section ${rubric.part}, and write ${file}.`;
+    return `read ${formatChapterPath(verdict.rubric.chapter)}, section ${rubric.part}, and ${describeUnwritten(part)}`;
+  if (status === "in-progress")
+    return `${part.typeErrors.length > 0 && part.progress?.next.state !== "leftover" ? "fix the type errors, and then " : ""}${describeUnwritten(part)}`;
   if (hasLoadError(part)) return "fix the error above. No test can run until your code loads.";
   if (listTypeErrors(verdict).length > 0)
     return "fix the type errors first. They cost no points, but they often explain the failures.";
-  if (isStageUnwritten(part))
-    return `write “${findCurrentStage(part)?.heading}” of ${rubric.part}, in ${file}.`;
   const hasHint = context.isOwnSubmission && context.hintsLeft(part) > 0;
   return `fix ${describeFixTarget(part, file, context)}${hasHint ? `, or get a hint: npm run hint ${rubric.part}` : "."}`;
+}
+
+/** The compiler misses a `todo` that is called indirectly, and then only its part is known. */
+function describeUnwritten({ rubric, progress, tests }: PartVerdict): string {
+  if (progress) return formatNextFunction(rubric.part, progress.next);
+  const { todo = rubric.part, where } = tests.find(({ status }) => status === "not-started")?.outcome ?? {};
+  return `replace the call of todo("${todo}")${where ? `, at ${where}` : ""}.`;
 }
 
 /** Says where to look for the bug: in the file that the evidence points to, or else in the part's own. */

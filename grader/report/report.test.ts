@@ -15,6 +15,7 @@ import {
   chapter,
   context,
   passed,
+  stubTodos,
   todo,
   violated,
 } from "./sample-verdicts.ts";
@@ -54,7 +55,7 @@ test("a test without a result has not passed", () => {
 
 test("a part is not started if all its tests reach a todo", () => {
   expect(buildVerdict(allTests(todo)).parts[0]?.status).toBe("not-started");
-  expect(buildVerdict({ ...allTests(todo), one: passed }).parts[0]?.status).toBe("failed");
+  expect(buildVerdict({ ...allTests(todo), one: passed }).parts[0]?.status).toBe("in-progress");
   expect(buildVerdict({ ...allTests(todo), one: violated }).parts[0]?.status).toBe("failed");
 });
 
@@ -222,12 +223,12 @@ test("the next step doesn't blame one file if a part spans several", () => {
       omittedLines: 0,
     };
     const scored = spreads.parts.map((partRubric) =>
-      scorePart(partRubric, { ...findings, typeErrors: [], isNotStarted: false }),
+      scorePart(partRubric, { ...findings, typeErrors: [], todos: [] }),
     );
     return formatNextStep([scoreChapter(spreads, scored, [])], () => context);
   };
   expect(step(violated)).toBe("Next: fix 90.1 in exercises/90-counter/add.ts or a related file.");
-  expect(step(todo)).toContain("fix 90.1 in");
+  expect(step(todo)).toContain("replace the call of todo");
 });
 
 test("a part with unchanged stubs is not started, even if some of its tests pass", () => {
@@ -236,9 +237,9 @@ test("a part with unchanged stubs is not started, even if some of its tests pass
   const [first = "", ...others] = part.tests;
   const outcomes = new Map([[first, passed], ...others.map((name) => [name, todo] as const)]);
   const findings = { outcomes, output: [], omittedLines: 0, typeErrors: [] };
-  const verdict = scorePart(part, { ...findings, isNotStarted: true });
+  const verdict = scorePart(part, { ...findings, todos: stubTodos });
   expect([verdict.status, verdict.points]).toEqual(["not-started", 0]);
-  expect(scorePart(part, { ...findings, isNotStarted: false }).status).toBe("failed");
+  expect(scorePart(part, { ...findings, todos: [] }).status).toBe("in-progress");
 });
 
 test("a verdict that is taller than the screen ends with its first type error and failure", () => {

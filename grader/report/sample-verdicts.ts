@@ -1,7 +1,13 @@
 /* Verdicts for the tests of this package. */
+import { findTodos } from "../compiler/find-todos.ts";
 import type { Rubric } from "../course/rubric.ts";
 import { type ChapterVerdict, scoreChapter, scorePart } from "../runner/score.ts";
 import type { FailureCause, TestOutcome } from "../runner/worker/journal.ts";
+
+const stubs =
+  'function add() { todo("90.1"); }\nfunction count() { todo("90.2"); }\nfunction more() { todo("90.3"); }';
+/** The calls of `todo` in the chapter's stubs, one per part. */
+export const stubTodos = findTodos([{ file: "add.ts", path: "exercises/90-counter/add.ts", text: stubs }]);
 
 const part = { title: "Add", file: "add.ts", hints: ["a", "b", "c"] } as const;
 /** A chapter with two required parts and a stretch part. */
@@ -10,9 +16,9 @@ export const chapter: Rubric = {
   title: "Counting",
   rules: [],
   parts: [
-    { ...part, part: "90.1", points: 10, tests: ["one", "two", "three"] },
-    { ...part, part: "90.2", points: 3, tests: ["four", "five"] },
-    { ...part, part: "90.3", points: 4, stretch: true, tests: ["six"] },
+    { ...part, part: "90.1", todos: stubTodos.slice(0, 1), points: 10, tests: ["one", "two", "three"] },
+    { ...part, part: "90.2", todos: stubTodos.slice(1, 2), points: 3, tests: ["four", "five"] },
+    { ...part, part: "90.3", todos: stubTodos.slice(2), points: 4, stretch: true, tests: ["six"] },
   ],
 };
 
@@ -66,7 +72,7 @@ export function buildVerdict(outcomes: { [test: string]: TestOutcome }): Chapter
       output: [],
       omittedLines: 0,
       typeErrors: [],
-      isNotStarted: false,
+      todos: one.tests.every((name) => outcomes[name] === todo) ? stubTodos : [],
     }),
   );
   return scoreChapter(chapter, parts, []);

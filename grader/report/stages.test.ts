@@ -5,7 +5,7 @@ import { findLeadFailure, formatCap, scoreChapter, scorePart } from "../runner/s
 import { explainError } from "../runner/worker/explain-error.ts";
 import type { TestOutcome } from "../runner/worker/journal.ts";
 import { formatNextStep } from "./next-step.ts";
-import { chapter, context, passed, todo, violated } from "./sample-verdicts.ts";
+import { chapter, context, passed, stubTodos, todo, violated } from "./sample-verdicts.ts";
 import { formatChapter } from "./terminal.ts";
 
 const tests = ["carries", "digits", "signs", "zero"];
@@ -18,7 +18,7 @@ function grade(
   rubric = { ...unstaged, headings },
   isNotStarted = false,
 ) {
-  const results = { output: [], omittedLines: 0, typeErrors: [], isNotStarted };
+  const results = { output: [], omittedLines: 0, typeErrors: [], todos: isNotStarted ? stubTodos : [] };
   const part = scorePart(rubric, {
     ...results,
     outcomes: new Map(tests.map((name) => [name, outcomes[name] ?? passed])),
@@ -45,7 +45,8 @@ test("a stage that stops at a todo is the next step, and not a failure", () => {
   const { part, text } = grade({ carries: todo, signs: violated });
   expect(findLeadFailure(part)).toBeUndefined();
   expect(text).toContain("✓ Stage 1: Digits\n    → Stage 2: Carries");
-  expect(text).toContain("Next: write “Stage 2: Carries” of 90.1");
+  expect(part.status).toBe("in-progress");
+  expect(text).toContain('Next: replace the call of todo("90.1")');
   expect(text).not.toContain("✗");
 });
 
@@ -78,7 +79,7 @@ test("a cap says so if it comes from a stage whose failures aren't shown", () =>
     output: [],
     omittedLines: 0,
     typeErrors: [],
-    isNotStarted: false,
+    todos: [],
   });
   expect(formatCap(part)).toContain("because a later stage violates");
 });

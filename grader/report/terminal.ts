@@ -7,9 +7,10 @@ import {
   formatLayerNotices,
   formatSubstitutions,
 } from "../runner/layer-findings.ts";
+import { formatRemaining, formatWritten } from "../runner/part-progress.ts";
 import { type ChapterVerdict, formatCap, formatPoints, type PartVerdict, sum } from "../runner/score.ts";
 import { formatLeadFailure, formatOtherFailures, hasLoadError, listFailures } from "./failures.ts";
-import { formatStages, isStageUnwritten } from "./stages.ts";
+import { formatStages } from "./stages.ts";
 import { bold, cyan, dim, green, red, yellow } from "./style.ts";
 import { formatTradeoff } from "./tradeoff-text.ts";
 import { terminalWidth, wrap, wrapHanging, wrapOutput } from "./wrap.ts";
@@ -92,7 +93,7 @@ function formatPart(part: PartVerdict, earlier: readonly PartVerdict[], context:
   if (part.status === "not-started") {
     return [...justify(`  ${dim("·")} `, name, "not started"), ...formatBlockedNote(part), ...extras];
   }
-  if (isStageUnwritten(part)) return [...formatFailedHeading(part), ...extras, ""];
+  if (part.status === "in-progress") return [...formatInProgress(part), ...extras, ""];
   const left = context.hintsLeft(part);
   const hasHint = left > 0 && context.isOwnSubmission && !hasLoadError(part) && !findBlockingPart(part);
   return [
@@ -101,9 +102,33 @@ function formatPart(part: PartVerdict, earlier: readonly PartVerdict[], context:
     ...(hasHint ? [`    hint     npm run hint ${part.rubric.part}  (${left} left)`] : []),
     ...formatSubstitutions(part).flatMap((text) => wrapHanging("    layers   ", text)),
     ...formatOtherFailures(part),
+    ...formatUnwritten(part),
     ...extras,
     "",
   ];
+}
+
+function formatInProgress(part: PartVerdict): string[] {
+  const cap = formatCap(part);
+  return [
+    "",
+    ...justify(`  ${yellow("◐")} `, formatPartName(part), `in progress, ${formatPartScore(part)} points`).map(
+      bold,
+    ),
+    ...(cap ? wrap(cap, 4) : []),
+    ...formatStages(part),
+    ...formatUnwritten(part),
+  ];
+}
+
+/** Says how many of a part's functions are written, and which aren't. */
+function formatUnwritten({ progress, tests }: PartVerdict): string[] {
+  if (!tests.some(({ status }) => status === "not-started")) return [];
+  const passed = `${tests.filter(({ status }) => status === "passed").length} of ${pluralize(tests.length, "test")} passed.`;
+  const sentences = progress
+    ? [`${formatWritten(progress)}, ${passed}`, ...formatRemaining(progress)]
+    : [passed];
+  return ["", ...sentences.flatMap((text) => wrap(text, 4))];
 }
 
 /** Formats what is known about a failed part before its diagnosis: the score, and the rule that was violated. */
@@ -112,7 +137,7 @@ function formatFailedHeading(part: PartVerdict): string[] {
   const [cap, headline] = [formatCap(part), formatViolation(listFailures(part)[0]?.outcome.anomaly?.rule)];
   return [
     "",
-    ...justify(`  ${isStageUnwritten(part) ? "→" : red("✗")} `, formatPartName(part), score).map(bold),
+    ...justify(`  ${red("✗")} `, formatPartName(part), score).map(bold),
     ...formatLayerAdvice(part).flatMap((text) => ["", ...wrap(text, 4).map(yellow), ""]),
     ...(cap ? wrap(cap, 4) : []),
     ...(hasLoadError(part) ? [] : formatStages(part)),
@@ -122,8 +147,8 @@ function formatFailedHeading(part: PartVerdict): string[] {
 
 /** Explains why a part counts as not started if its tests stopped at another part's `todo`. */
 function formatBlockedNote({ rubric, tests }: PartVerdict): string[] {
-  const other = tests.find(({ outcome }) => outcome.todo !== rubric.part);
-  if (!other) return [];
+  const [other] = tests;
+  if (!other || other.outcome.todo === rubric.part) return [];
   const { todo, message } = other.outcome;
   return wrap(todo === undefined ? message : `write ${todo} first: this part reached its todo("${todo}")`, 6);
 }

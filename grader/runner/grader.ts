@@ -3,8 +3,9 @@ import { basename, join } from "node:path";
 import { bundleTask } from "../build/bundle-cache.mjs";
 import { type CompiledSubmission, compile } from "../compiler/compile-folder.ts";
 import { displayPath, type Overlay } from "../compiler/overlay.ts";
+import { loadRubricWithTodos } from "../compiler/stub-todos.ts";
 import { type TypeDiagnostic, typeCheck } from "../compiler/type-check.ts";
-import { findPart, loadRubric, readPristineStubs, UsageError } from "../course/chapters.ts";
+import { findPart, readPristineStubs, UsageError } from "../course/chapters.ts";
 import { chaptersRoot, exercisePath, statePath } from "../course/paths.ts";
 import { listPartFiles, type PartRubric, type Rubric } from "../course/rubric.ts";
 import { attributeErrors } from "./attribute-errors.ts";
@@ -12,14 +13,7 @@ import { ChapterRun, type ChapterRunOptions } from "./chapter-run.ts";
 import { getDefaultLimits, type ResourceLimits } from "./limits.ts";
 import { type Pool, removeFolder, removeStaleRunFolders } from "./pool.ts";
 import { compileConfined } from "./sandbox/compile-confined.ts";
-import {
-  type ChapterVerdict,
-  findNotStartedParts,
-  mergeVerdicts,
-  type PartVerdict,
-  scoreChapter,
-  scorePart,
-} from "./score.ts";
+import { type ChapterVerdict, mergeVerdicts, type PartVerdict, scoreChapter, scorePart } from "./score.ts";
 import type { SeedKey } from "./seed-key.ts";
 import { SuiteRun } from "./suite-run.ts";
 import type { TaskResult, WorkerTask } from "./task.ts";
@@ -150,7 +144,7 @@ export class Grader {
     const { chapter, overlay = [exercisePath(this.root, chapter)] } = options;
     const { seed = defaultSeed, runs = defaultRuns, stopAtFirstFailure = false } = options;
     const { limits = getDefaultLimits(runs, pool.isSandboxed) } = options;
-    const rubric = await loadRubric(this.root, chapter);
+    const rubric = await loadRubricWithTodos(this.root, chapter);
     const parts = options.parts?.map((name) => findPart(rubric, name)) ?? rubric.parts;
     const suites = parts.map(({ part }) => new SuiteRun(part));
     const submission = options.compiled ?? (await this.compile(chapter, overlay));
@@ -172,11 +166,7 @@ export class Grader {
       // In a file that the compiler rejected, type errors are mostly consequences of the same mistake.
       const rejected = submission.files.filter(({ error }) => error !== undefined).map(({ file }) => file);
       const diagnostics = (await typeChecking).filter(({ file }) => !rejected.includes(file));
-      const notStarted = findNotStartedParts(
-        Object.values(readPristineStubs(this.root, chapter)),
-        submission.files.map(({ code }) => code),
-      );
-      return scoreRun(rubric, parts, suites, diagnostics, notStarted, submission.layers);
+      return scoreRun(rubric, parts, suites, diagnostics, submission);
     });
   }
 
@@ -189,7 +179,7 @@ export class Grader {
     file: string | undefined,
     onFirst: (verdict: ChapterVerdict) => void,
   ): Promise<ChapterVerdict> {
-    const rubric = await loadRubric(this.root, options.chapter);
+    const rubric = await loadRubricWithTodos(this.root, options.chapter);
     const names = options.parts ?? rubric.parts.map(({ part }) => part);
     const first = names.filter(
       (name) => file !== undefined && listPartFiles(findPart(rubric, name)).includes(file),
@@ -277,8 +267,7 @@ function scoreRun(
   parts: readonly PartRubric[],
   suites: readonly SuiteRun[],
   diagnostics: readonly TypeDiagnostic[],
-  notStarted: ReadonlySet<string>,
-  layers: PartVerdict["layers"],
+  { todos, layers }: CompiledSubmission,
 ): ChapterVerdict {
   const listTypeErrors = (includes: (file: string) => boolean) =>
     diagnostics.filter(({ file }) => includes(file)).map(({ message }) => message);
@@ -286,7 +275,7 @@ function scoreRun(
     scorePart(part, {
       ...(suites[i] as SuiteRun).getResults(),
       typeErrors: listTypeErrors((file) => listPartFiles(part).includes(file)),
-      isNotStarted: notStarted.has(part.part),
+      todos,
       layers,
     }),
   );

@@ -1,5 +1,5 @@
 /* What a verdict says about the layers below a part. The terminal, the book and class feedback all use this wording. */
-import type { LayerChoice } from "../compiler/choose-layers.ts";
+import type { LayerChoice } from "../compiler/add-layers.ts";
 import { getLayerName } from "../course/layers.ts";
 
 /** The result of repeating a part's leading test with a layer's substitute. It stops when the substitute fails too. */

@@ -41,7 +41,7 @@ function score(...failures: Omit<TestOutcome, "status">[]) {
     output: [],
     omittedLines: 0,
     typeErrors: [],
-    isNotStarted: false,
+    todos: [],
   });
 }
 

@@ -1,8 +1,9 @@
 import { formatViolation } from "#lib/trace";
-import type { ChecklistSection, PartRubric, Rubric } from "../course/rubric.ts";
+import type { ChecklistSection, PartRubric, Rubric, TodoCall } from "../course/rubric.ts";
 import { listPartFiles, listStages, splitPoints } from "../course/rubric.ts";
 import { commonAnomalies, isMinorRule } from "../course/rules.ts";
 import type { LayerFinding } from "./layer-findings.ts";
+import { behavesLikeStubs, measureProgress, type WritingProgress } from "./part-progress.ts";
 import { formatTestName, formatTestReplay, parseTestReplay } from "./test-replay.ts";
 import type { TestOutcome } from "./worker/journal.ts";
 
@@ -24,7 +25,10 @@ export interface TestVerdict {
 /** The scored result of one part. */
 export interface PartVerdict {
   readonly rubric: PartRubric;
-  readonly status: "passed" | "failed" | "not-started" | "error";
+  /** A part is "in-progress" if the learner has touched it, and only a `todo` holds up its current stage. */
+  readonly status: "passed" | "failed" | "in-progress" | "not-started" | "error";
+  /** What is left to write. It is absent if nothing is, if the part passed, or if its code doesn't load. */
+  readonly progress?: WritingProgress;
   /** The score in hundredths of a point. All points are stored as integers so that sums are exact. */
   readonly points: number;
   readonly maxPoints: number;
@@ -63,8 +67,8 @@ export interface PartResults {
   readonly output: readonly string[];
   readonly omittedLines: number;
   readonly typeErrors: readonly string[];
-  /** Whether every `todo` of the part is still in place. */
-  readonly isNotStarted: boolean;
+  /** The calls of `todo` that the compiler found in the submission. */
+  readonly todos: readonly TodoCall[];
   readonly layers?: readonly LayerFinding[] | undefined;
 }
 
@@ -74,15 +78,18 @@ export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict
   const scored = rubric.tests.map((name, index) =>
     addReplay(scoreTest(name, shares[index] as number, results), rubric.part, index),
   );
-  const notStarted = scored.find((test) => test.status === "not-started");
+  const isWaiting = ({ status }: TestVerdict) => status === "not-started";
+  const notStarted = behavesLikeStubs(rubric, results.todos) && scored.find(isWaiting);
   const hasOwnLoadError = (test: TestVerdict) =>
     isLoadError(test) && listPartFiles(rubric).some((file) => test.outcome.anomaly?.subjects.includes(file));
   // Some tests of an untouched part can pass or fail on the code of other parts alone, so report them as not started.
   const tests = deferLaterStages(
     rubric,
-    results.isNotStarted && notStarted
+    notStarted
       ? scored.map((test) =>
-          hasOwnLoadError(test) ? test : { ...test, status: notStarted.status, outcome: notStarted.outcome },
+          hasOwnLoadError(test) || isWaiting(test)
+            ? test
+            : { ...test, status: notStarted.status, outcome: notStarted.outcome },
         )
       : scored,
   );
@@ -94,9 +101,16 @@ export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict
   const rule = violation?.outcome.anomaly?.rule;
   const cappedBy = rule?.invariant?.number ?? rule?.statement;
   const { output, omittedLines, typeErrors, layers } = results;
+  const open = tests.filter(({ status, isDeferred }) => status !== "passed" && !isDeferred);
+  const waiting = open.filter(isWaiting).map(({ outcome }) => outcome);
+  const progress =
+    open.length === 0 || open.some(isLoadError) ? undefined : measureProgress(rubric, results.todos, waiting);
+  // Code below a `todo` can't earn points, but its author has started.
+  const isStarted = !notStarted || progress?.remaining.some(({ state }) => state === "leftover") === true;
   return {
     rubric,
-    status: getPartStatus(tests),
+    status: getPartStatus(open, isStarted),
+    ...(progress && { progress }),
     points: cappedBy === undefined ? earned : cap,
     maxPoints,
     ...(cappedBy === undefined ? {} : { cappedBy }),
@@ -162,21 +176,6 @@ function addReplay(scored: Omit<TestVerdict, "id">, part: string, index: number)
   return { ...test, outcome: { ...outcome, replay: formatTestReplay({ part, index, ...seeds }) } };
 }
 
-/** Returns the parts that have at least as many `todo` calls in `files` as in the original `stubs`. */
-export function findNotStartedParts(stubs: readonly string[], files: readonly string[]): ReadonlySet<string> {
-  const [inStubs, inSubmission] = [countTodos(stubs), countTodos(files)];
-  return new Set(
-    [...inStubs].flatMap(([part, count]) => ((inSubmission.get(part) ?? 0) >= count ? [part] : [])),
-  );
-}
-
-function countTodos(texts: readonly string[]): Map<string, number> {
-  const counts = new Map<string, number>();
-  for (const [, part = ""] of texts.join("\n").matchAll(/\btodo\("(\d\d\.\d+)"\)/g))
-    counts.set(part, (counts.get(part) ?? 0) + 1);
-  return counts;
-}
-
 function scoreTest(
   name: string,
   maxPoints: number,
@@ -191,13 +190,12 @@ function scoreTest(
   return { name, status, maxPoints, outcome: { status: "failed", message } };
 }
 
-/** Combines the statuses of a part's tests. The part counts as not started only if all of its tests do. */
-function getPartStatus(tests: readonly TestVerdict[]): PartVerdict["status"] {
-  const has = (status: TestVerdict["status"]) => tests.some((test) => test.status === status);
-  if (has("error")) return "error";
-  if (has("failed")) return "failed";
-  if (!has("not-started")) return "passed";
-  return has("passed") ? "failed" : "not-started";
+/** Combines the statuses of the tests that hold up a part's current stage. */
+function getPartStatus(open: readonly TestVerdict[], isStarted: boolean): PartVerdict["status"] {
+  if (open.length === 0) return "passed";
+  if (open.some(({ status }) => status === "error")) return "error";
+  if (open.some(({ status }) => status === "failed")) return "failed";
+  return isStarted ? "in-progress" : "not-started";
 }
 
 /** Adds up the verdicts of a chapter's parts. */

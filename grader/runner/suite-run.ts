@@ -66,7 +66,7 @@ export class SuiteRun {
   }
 
   /** Returns the test outcomes and the console output collected so far. */
-  getResults(): Omit<PartResults, "typeErrors" | "isNotStarted"> {
+  getResults(): Omit<PartResults, "typeErrors" | "todos"> {
     const missing = this.#missing;
     return {
       outcomes: this.#outcomes,

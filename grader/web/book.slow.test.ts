@@ -181,7 +181,10 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
     server.isDown = true;
     await page.goto(`${server.base}05-partitioning.html`);
     await gradePart(page, "05.1");
-    await page.getByText("05.1 is not implemented yet").first().waitFor({ timeout: 300_000 });
+    await page
+      .getByText(/Next: write \w+, at hash\.ts/)
+      .first()
+      .waitFor({ timeout: 300_000 });
     await page.close();
   });
 

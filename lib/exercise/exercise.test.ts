@@ -25,9 +25,9 @@ beforeEach(() => {
 test("a todo call is recorded even if its error is caught", () => {
   expect(() => todo("05.2")).toThrow(NotImplemented);
   try {
-    todo("05.1");
+    todo("05.1", "hash.ts:3");
   } catch {}
-  expect(getReachedTodos()).toEqual(["05.2", "05.1"]);
+  expect(getReachedTodos()).toEqual([{ part: "05.2" }, { part: "05.1", where: "hash.ts:3" }]);
   clearReachedTodos();
   expect(getReachedTodos()).toEqual([]);
 });

@@ -43,7 +43,7 @@ export {
   takeRunaway,
   throwRunaway,
 } from "./steps.ts";
-export { clearReachedTodos, getReachedTodos, NotImplemented, todo } from "./todo.ts";
+export { clearReachedTodos, getReachedTodos, NotImplemented, type ReachedTodo, todo } from "./todo.ts";
 
 declare global {
   interface Console {

@@ -1,6 +1,6 @@
 import { type Random, Stream } from "#lib/random";
+import type { ChapterTarget } from "../../compiler/targets.ts";
 import { findPart, loadRubric, UsageError } from "../../course/chapters.ts";
-import type { ChapterTarget } from "../../course/targets.ts";
 import { ChapterImplementations, loadTemplates } from "../../practice/quiz/chapter-variants.ts";
 import { readQuestionBank } from "../../practice/quiz/question-bank.ts";
 import {

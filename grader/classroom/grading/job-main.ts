@@ -4,13 +4,13 @@
  */
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { serializeDependencies } from "../../compiler/dependencies.ts";
-import { readPristineStubs, writeSubmission } from "../../course/chapters.ts";
+import { writeSubmission } from "../../course/chapters.ts";
 import { selectLayerFiles } from "../../course/layers.ts";
 import { blameLayers } from "../../replay/diagnosis/blame-layers.ts";
 import { createLayerExperiments } from "../../replay/layer-experiments.ts";
 import { buildPartReport } from "../../report/json.ts";
 import { Grader } from "../../runner/grader.ts";
-import { findNotStartedParts, type PartVerdict } from "../../runner/score.ts";
+import type { PartVerdict } from "../../runner/score.ts";
 import type { SeedKey } from "../../runner/seed-key.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import { WorkerPool } from "../../runner/worker-pool.ts";
@@ -33,13 +33,12 @@ const send = (message: JobMessage) => new Promise((resolve) => process.send?.(me
 const incidents: string[] = [];
 
 async function gradeJob(grader: Grader, { chapter, files, seedKey, runs, parts }: GradingJob): Promise<void> {
-  const stubs = readPristineStubs(grader.root, chapter);
   const overlay = [writeSubmission(grader.root, chapter, files, process.cwd())];
   const compiled = await grader.compile(chapter, overlay);
   const outcomes: PartOutcome[] = [];
   const verdicts: PartVerdict[] = [];
   for (const { part, reusable } of parts) {
-    const hashCode = createCodeHasher(compiled, files, Object.values(stubs), part);
+    const hashCode = createCodeHasher(compiled, files, part);
     const stored = reusable.find(({ usedExports, codeHash }) => hashCode(usedExports) === codeHash);
     if (stored) {
       outcomes.push(stored);
@@ -88,26 +87,14 @@ async function gradeJob(grader: Grader, { chapter, files, seedKey, runs, parts }
 }
 
 /** Returns a function that hashes all of the submission that a part's report depends on, given the exports that it used. */
-function createCodeHasher(
-  compiled: CompiledSubmission,
-  files: GradingJob["files"],
-  stubs: readonly string[],
-  part: string,
-) {
-  // Whether a part counts as started depends on the `todo` calls in every file.
-  const isNotStarted = findNotStartedParts(
-    stubs,
-    compiled.files.map(({ code }) => code),
-  ).has(part);
+function createCodeHasher(compiled: CompiledSubmission, files: GradingJob["files"], part: string) {
+  // A part's progress depends on its `todo` calls in every file.
+  const todos = compiled.todos.filter((call) => call.part === part);
   // The findings about a layer come from all of its tests, including those of files that the chapter doesn't import.
   const layers =
     compiled.layers?.map((layer) => [layer, hashFiles(selectLayerFiles(files, layer.chapter))]) ?? [];
   return (used: readonly string[] | null) =>
-    hashJson([
-      serializeDependencies(compiled, used ?? Object.keys(compiled.exports)),
-      isNotStarted,
-      ...layers,
-    ]);
+    hashJson([serializeDependencies(compiled, used ?? Object.keys(compiled.exports)), todos, ...layers]);
 }
 
 process.once("message", async ({ root, job, sandbox }: JobRequest) => {

@@ -29,7 +29,7 @@ export async function explainWithPractice(
   regrade: (key: SeedKey) => Promise<PartVerdict>,
 ): Promise<PartFeedback> {
   // The costs that a challenge plots were measured on the secret inputs too.
-  if (graded.status !== "failed" && !graded.tests.some(({ outcome }) => outcome.plot))
+  if (!graded.tests.some(({ status, outcome }) => status === "failed" || outcome.plot))
     return { explanations: [] };
   const practiceKey = derivePracticeKey(options.seedKey);
   // A sandbox lasts as long as its worker, and a submission could keep the graded inputs there, as in a stateful part

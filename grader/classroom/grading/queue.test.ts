@@ -51,7 +51,7 @@ const outcomes = new Map(
   part.tests.map((name, i) => [name, { status: i ? "passed" : "failed", message: "" } as const]),
 );
 const report = buildPartReport(
-  scorePart(part, { outcomes, output: [], omittedLines: 0, typeErrors: [], isNotStarted: false }),
+  scorePart(part, { outcomes, output: [], omittedLines: 0, typeErrors: [], todos: [] }),
 );
 const stored = { usedExports: null, codeHash: "stored" };
 const job: Pick<GradingJob, "parts"> = { parts: [{ part: part.part, reusable: [stored] }] };

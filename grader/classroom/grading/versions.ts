@@ -2,15 +2,11 @@
  * Hashes the course's side of a result, so that a stored report is reused exactly as long as a fresh one would equal it.
  * No hash depends on where the project is checked out, or on the line endings of the checkout.
  */
+
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
-import {
-  findTestFile,
-  getSuiteMode,
-  getSuitesScript,
-  listChapters,
-  loadRubric,
-} from "../../course/chapters.ts";
+import { loadRubricWithTodos } from "../../compiler/stub-todos.ts";
+import { findTestFile, getSuiteMode, getSuitesScript, listChapters } from "../../course/chapters.ts";
 import { listLayerSlugs, listLayers } from "../../course/layers.ts";
 import { exercisePath, folders, projectRoot, suitePath } from "../../course/paths.ts";
 import { readTextFile } from "../../course/text-file.ts";
@@ -56,11 +52,16 @@ export async function hashSuites(root: string, chapter: string): Promise<Map<str
     layerHashes.push(...parts.map((part) => ofLayer.get(part)));
   }
   const hashes = new Map<string, string>();
-  for (const { part, title, points, stretch } of (await loadRubric(root, chapter)).parts) {
+  for (const { part, title, points, stretch, order, todos = [] } of (await loadRubricWithTodos(root, chapter))
+    .parts) {
     // Sealed suites are a single file.
     const entry = findTestFile(root, chapter, part) ?? (await getSuitesScript(root, chapter));
     const paths = followImports([entry, ...protocols]);
-    hashes.set(part, hashJson([hashSources(root, paths), title, points, stretch, ...layerHashes]));
+    const stubs = todos.map((call) => [call.file, call.function, call.fingerprint]);
+    hashes.set(
+      part,
+      hashJson([hashSources(root, paths), title, points, stretch, order, stubs, ...layerHashes]),
+    );
   }
   return hashes;
 }

@@ -89,6 +89,7 @@ const outcomes: readonly [className: string, label: string, matches: (part: Part
   ["full", "full marks", ({ status }) => status === "passed"],
   ["some", "some points", ({ status, points }) => status === "failed" && points > 0],
   ["none", "no points", ({ status, points }) => status === "failed" && points === 0],
+  ["started", "in progress", ({ status }) => status === "in-progress"],
   ["blank", "not started", ({ status }) => status === "not-started"],
 ];
 

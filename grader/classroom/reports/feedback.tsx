@@ -17,6 +17,7 @@ import { Heading, Listing, renderPage } from "./page.tsx";
 import {
   formatMessage,
   formatPartText,
+  formatUnwritten,
   listFailures,
   type ShownFailure,
   wrapTrace,
@@ -113,7 +114,8 @@ function describeChanges(mark: ChapterMark): string[] {
 
 function describeResult({ status, tests }: PartReport): string {
   const passed = tests.filter((test) => test.status === "passed").length;
-  return status === "not-started" ? "not started" : `${passed} of ${pluralize(tests.length, "test")} passed`;
+  if (status === "not-started") return "not started";
+  return `${status === "in-progress" ? "in progress, " : ""}${passed} of ${pluralize(tests.length, "test")} passed`;
 }
 
 function Summary({ mark: { submission, points, maxPoints, override } }: { mark: ChapterMark }): VNode {
@@ -136,10 +138,12 @@ function Summary({ mark: { submission, points, maxPoints, override } }: { mark: 
                   <span class="cross">✗</span>
                 ) : part.status === "passed" ? (
                   "✓"
+                ) : part.status === "in-progress" ? (
+                  "◐"
                 ) : (
                   "○"
                 )}{" "}
-                {part.status === "failed" ? (
+                {part.status === "failed" || part.status === "in-progress" ? (
                   <a href={`#${part.part}`}>{`${part.part} ${part.title}`}</a>
                 ) : (
                   `${part.part} ${part.title}`
@@ -189,13 +193,13 @@ interface FailedPartProps {
 }
 
 function FailedPart({ part, failures, viewers }: FailedPartProps): VNode | null {
-  if (failures.length === 0) return null;
+  if (failures.length === 0 && part.status !== "in-progress") return null;
   return (
     <>
       <h2 id={part.part}>
         <span class="number">{part.part}</span> {part.title}
       </h2>
-      {[...formatLayerAdvice(part), ...formatSubstitutions(part)].map((text) => (
+      {[...formatUnwritten(part), ...formatLayerAdvice(part), ...formatSubstitutions(part)].map((text) => (
         <p class="message">{text}</p>
       ))}
       {part.cappedBy !== undefined && <p>{formatCap(part)}</p>}

@@ -1,9 +1,10 @@
-import { formatViolation } from "#lib/trace";
+import { formatViolation, pluralize } from "#lib/trace";
 import { formatSuspects } from "../../course/hints.ts";
 import type { FailureExplanation } from "../../replay/explain-submission.ts";
 import type { PartReport, TestReport } from "../../report/json.ts";
 import { wrapOutput } from "../../report/wrap.ts";
 import { formatLayerAdvice, formatLayerNotices, formatSubstitutions } from "../../runner/layer-findings.ts";
+import { formatNextFunction, formatRemaining, formatWritten } from "../../runner/part-progress.ts";
 import { formatCap } from "../../runner/score.ts";
 import { toVisibleText } from "../../stage/visible-text.ts";
 
@@ -23,7 +24,7 @@ export function listFailures(
   const findExplanation = (name: string) =>
     explanations.find(({ id, test }) => id.startsWith(`${part}/`) && test === name);
   const failures = new Map<string, ShownFailure>();
-  const failed = tests.filter((test) => test.status !== "passed");
+  const failed = tests.filter((test) => test.status === "failed" || test.status === "error");
   const hasTrace = ({ name }: TestReport) => Number(Boolean(findExplanation(name)?.trace.length));
   for (const { name, message, anomaly } of failed.sort((a, b) => hasTrace(b) - hasTrace(a))) {
     const reason = anomaly && !anomaly.rule.isImplicit ? anomaly.name : message;
@@ -39,6 +40,16 @@ export function formatMessage({ message, explanation }: ShownFailure): string {
   const { anomaly, message: shrunk, where } = explanation;
   const headline = formatViolation(anomaly?.rule);
   return `${headline ? `${headline}\n` : ""}${shrunk}${where === undefined ? "" : ` (${where})`}`;
+}
+
+/** Explains the tests of a started part that stopped at a `todo`. The result is one paragraph, or empty. */
+export function formatUnwritten({ part, status, progress, tests }: PartReport): string[] {
+  const count = tests.filter((test) => test.status === "not-started").length;
+  if (status === "not-started" || count === 0) return [];
+  const summary = `In progress: ${pluralize(count, "test")} stopped at a todo`;
+  if (!progress) return [`${summary}.`];
+  const next = `Next: ${formatNextFunction(part, progress.next)}`;
+  return [[`${summary}, with ${formatWritten(progress)}.`, ...formatRemaining(progress), next].join(" ")];
 }
 
 /** Formats a part's failures as plain text. It is empty if the part passed. */
@@ -59,8 +70,9 @@ export function formatPartText(part: PartReport, explanations: readonly FailureE
   });
   return toVisibleText(
     [
-      blocks.length > 0 ? [...formatLayerNotices(part), ...formatLayerAdvice(part)] : [],
+      part.status !== "passed" ? [...formatLayerNotices(part), ...formatLayerAdvice(part)] : [],
       formatCap(part) ?? [],
+      formatUnwritten(part),
       blocks,
       formatSubstitutions(part),
     ]

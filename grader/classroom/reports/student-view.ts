@@ -18,7 +18,14 @@ export function toStudentView(mark: ChapterMark, { isClosed }: GradebookChapter)
     const practice = submission.practiceReports.find((other) => other.part === part.part);
     const viewTest = (test: TestReport) =>
       practice?.tests.find(({ name }) => name === test.name) ?? (isClosed ? test : withholdRun(test));
-    return { ...part, tests: part.tests.map(viewTest) };
+    // Code could spell out its inputs by choosing which `todo` to reach.
+    const { progress, ...rest } = part;
+    const next = practice?.progress?.next ?? progress?.remaining[0];
+    return {
+      ...rest,
+      ...(progress && next && { progress: { ...progress, next } }),
+      tests: part.tests.map(viewTest),
+    };
   };
   return {
     ...mark,
@@ -34,6 +41,7 @@ export function toStudentView(mark: ChapterMark, { isClosed }: GradebookChapter)
 /** Keeps only the text that the suite wrote in advance. Submitted code can copy its inputs into any message. */
 function withholdRun({ name, status, anomaly }: TestReport): TestReport {
   if (status === "passed") return { name, status, message: "" };
+  if (status === "not-started") return { name, status, message: "This test stopped at a todo." };
   const lines = [formatViolation(anomaly?.rule), anomaly?.name && `${anomaly.name}.`, withheld];
   return { name, status, message: lines.filter(Boolean).join("\n") };
 }

@@ -5,9 +5,9 @@ import { countRepeats, readExamFingerprints, writeExam } from "../../classroom/e
 import { examLimits } from "../../classroom/exams/pages.ts";
 import { classFiles, classFlag, readClassFolder } from "../../classroom/gradebook/class-folder.ts";
 import { displayPath } from "../../compiler/overlay.ts";
+import { findTarget } from "../../compiler/targets.ts";
 import { UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
-import { findTarget } from "../../course/targets.ts";
 import { parseArguments } from "../args.ts";
 
 const options = {

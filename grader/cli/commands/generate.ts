@@ -2,12 +2,13 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pluralize } from "#lib/trace";
 import { suggestNames } from "../../compiler/did-you-mean.ts";
+import { listTodoParts } from "../../compiler/find-todos.ts";
 import { displayPath } from "../../compiler/overlay.ts";
+import { findTarget } from "../../compiler/targets.ts";
 import { getPageName } from "../../course/chapter-text.ts";
 import { listChapters, loadRubric, readStubs, UsageError } from "../../course/chapters.ts";
 import { chapterPath, chaptersRoot, exercisePath, projectRoot, suitePath } from "../../course/paths.ts";
 import { formatStubFile } from "../../course/stub-file.ts";
-import { findTarget } from "../../course/targets.ts";
 import { buildBibliography } from "../../docgen/bibliography.ts";
 import { listDocuments, regenerateSnippets } from "../../docgen/snippets.ts";
 import { renderSyllabusDocuments } from "../../docgen/syllabus/render.ts";
@@ -71,7 +72,7 @@ async function generateStubs({ slug: only, check }: GenerateRequest): Promise<nu
     const folder = displayPath(exercisePath(chaptersRoot, slug));
     for (const { part, file } of (await loadRubric(chaptersRoot, slug)).parts) {
       if (!stubs[file]) throw new UsageError(`${folder}/${file} is missing, but part ${part} needs it.`);
-      if (!Object.values(stubs).some((text) => text.includes(`todo("${part}")`)))
+      if (!Object.values(stubs).some((text) => listTodoParts(text).includes(part)))
         throw new UsageError(
           `${folder} has no todo("${part}"), so it may contain a solution. Its stubs.json was left unchanged.`,
         );

@@ -1,9 +1,9 @@
 import { accessSync, constants } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
+import { type ChapterTarget, findTarget } from "../../compiler/targets.ts";
 import { findPart, getSuiteMode, listChapters, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
-import { type ChapterTarget, findTarget } from "../../course/targets.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { type ParsedArguments, parseArguments, parseInteger } from "../args.ts";
 import { runExamplesOnly } from "../grade/examples-only.ts";

@@ -1,7 +1,7 @@
+import { type ChapterTarget, findTarget } from "../../compiler/targets.ts";
 import { findPart, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import type { PartRubric } from "../../course/rubric.ts";
-import { type ChapterTarget, findTarget } from "../../course/targets.ts";
 import { readFailures } from "../../replay/failure-store.ts";
 import { HintStore } from "../../report/hint-store.ts";
 import { bold, styleCode } from "../../report/style.ts";
@@ -25,6 +25,7 @@ export async function choosePart(root: string, { slug, parts }: ChapterTarget): 
   const store = new HintStore(root);
   return (
     candidates.find(({ part }) => store.getStatus(part) === "failed") ??
+    candidates.find(({ part }) => store.getStatus(part) === "in-progress") ??
     candidates.find(({ part }) => store.getStatus(part) !== "passed") ??
     (candidates[0] as PartRubric)
   );

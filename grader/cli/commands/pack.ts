@@ -10,15 +10,16 @@ import {
   type UploadedFile,
   ungradedFileName,
 } from "../../classroom/intake/select-files.ts";
-import { addLayers } from "../../compiler/choose-layers.ts";
+import { addLayers } from "../../compiler/add-layers.ts";
 import { compileFiles, type SubmissionSource } from "../../compiler/compile-files.ts";
 import { readSubmissionSource } from "../../compiler/compile-folder.ts";
+import { listTodoParts } from "../../compiler/find-todos.ts";
 import { displayPath } from "../../compiler/overlay.ts";
 import { rejectUnparsable } from "../../compiler/parser-trial.ts";
+import { findTarget } from "../../compiler/targets.ts";
 import { readSubmissionStubs, UsageError } from "../../course/chapters.ts";
 import { listLayerSlugs, selectLayerFiles, toExercisePath } from "../../course/layers.ts";
 import { chaptersRoot, exercisePath } from "../../course/paths.ts";
-import { findTarget } from "../../course/targets.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { wrapOutput } from "../../report/wrap.ts";
 import { formatLayerNotices } from "../../runner/layer-findings.ts";
@@ -67,9 +68,9 @@ export async function packChapters(
         `No archive was written, because you haven't changed any file in ${toExercisePath(slug, "")}. Save your work there first.`,
       );
     for (const [name, text] of Object.entries(work.files)) packed.set(toExercisePath(slug, name), text);
-    const source = toPackedSource(root, work);
-    errors.push(...compileFiles(rejectUnparsable(source)).files.flatMap(({ error }) => error ?? []));
-    notices.push(...formatLayerNotices(source));
+    const compiled = compileFiles(rejectUnparsable(toPackedSource(root, work)));
+    errors.push(...compiled.files.flatMap(({ error }) => error ?? []));
+    notices.push(...formatLayerNotices(compiled));
   }
   for (const [name, text] of packed) zip.addBuffer(Buffer.from(text), name);
   zip.end();
@@ -77,7 +78,7 @@ export async function packChapters(
   writeFileAtomic(path, await buffer(zip.outputStream));
   const stubs = works.flatMap(({ chapter, files }) =>
     Object.entries(catalog.stubs[chapter] ?? {}).flatMap(([name, stub]) =>
-      name in files || !stub.includes("todo(") ? [] : name,
+      name in files || listTodoParts(stub).length === 0 ? [] : name,
     ),
   );
   const lines = [

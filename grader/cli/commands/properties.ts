@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { displayPath } from "../../compiler/overlay.ts";
+import { findTarget } from "../../compiler/targets.ts";
 import { findPart, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
-import { findTarget } from "../../course/targets.ts";
 import {
   checkLearnerFile,
   createStarterFile,

@@ -1,9 +1,9 @@
 import { createInterface } from "node:readline";
 import { pluralize } from "#lib/trace";
+import { findTarget } from "../../compiler/targets.ts";
 import { listChapters, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import type { QuizQuestion } from "../../course/question.ts";
-import { findTarget } from "../../course/targets.ts";
 import { readPassedParts, regenerateOnSubmission } from "../../practice/quiz/on-submission.ts";
 import { QuizProgress } from "../../practice/quiz/progress-store.ts";
 import { openQuestionSource } from "../../practice/quiz/question-source.ts";

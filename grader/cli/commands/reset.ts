@@ -1,12 +1,13 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pluralize } from "#lib/trace";
+import { listTodoParts } from "../../compiler/find-todos.ts";
 import { displayPath } from "../../compiler/overlay.ts";
 import { restorePart } from "../../compiler/restore-part.ts";
+import { type ChapterTarget, findTarget } from "../../compiler/targets.ts";
 import { getSuiteMode, loadRubric, readPristineStubs, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot, exercisePath, statePath } from "../../course/paths.ts";
 import { listPartFiles } from "../../course/rubric.ts";
-import { type ChapterTarget, findTarget, listTodoParts } from "../../course/targets.ts";
 import { readTextFile } from "../../course/text-file.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { wrapOutput } from "../../report/wrap.ts";
@@ -71,7 +72,7 @@ async function planReset(
   }
   const selected = stubs.filter(([, stub]) => listTodoParts(stub).includes(part));
   if (selected.length === 0) {
-    const all = listTodoParts(stubs.map(([, stub]) => stub).join("\n"));
+    const all = [...new Set(stubs.flatMap(([, stub]) => listTodoParts(stub)))].sort();
     throw new UsageError(`Chapter ${slug} has no part ${part}. Its parts are ${all.join(", ")}.`);
   }
   // The rubric knows about parts that extend a file without having a stub in it. Without one, any file may be shared.

@@ -3,9 +3,9 @@ import { join } from "node:path";
 import colors from "picocolors";
 import { pluralize } from "#lib/trace";
 import { suggestNames } from "../../compiler/did-you-mean.ts";
+import { type ChapterTarget, findTarget } from "../../compiler/targets.ts";
 import { findPart, listChapters, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot, folders, projectRoot, solutionPath } from "../../course/paths.ts";
-import { type ChapterTarget, findTarget } from "../../course/targets.ts";
 import { CachingPool } from "../../dev/caching-pool.ts";
 import {
   checkAlternative,

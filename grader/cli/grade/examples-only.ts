@@ -2,7 +2,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import colors from "picocolors";
 import { bundleText } from "../../build/bundle-cache.mjs";
-import { readSubmissionSource } from "../../compiler/compile-folder.ts";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { UsageError } from "../../course/chapters.ts";
@@ -42,7 +41,7 @@ export async function runExamplesOnly({
       const overlay = resolveOverlay(root, slug, against);
       const checks = await runBasicChecks(grader, slug, overlay, findSubmissionExamples(slug, text));
       console.log(`\n${/^# (.*)$/m.exec(text)?.[1] ?? slug}\n`);
-      const notices = formatLayerNotices(readSubmissionSource(slug, overlay));
+      const notices = formatLayerNotices(await grader.compile(slug, overlay));
       for (const line of notices.flatMap((notice) => wrap(notice, 2))) console.log(line);
       for (const line of formatChecks(checks)) console.log(line);
       firstFailure ??= [...checks.outcomes.values()].find(({ replay }) => replay !== undefined)?.replay;

@@ -1,5 +1,5 @@
+import type { ChapterTarget } from "../../compiler/targets.ts";
 import { getSuiteMode, UsageError } from "../../course/chapters.ts";
-import type { ChapterTarget } from "../../course/targets.ts";
 import { Grader } from "../../runner/grader.ts";
 import { VitestPool } from "../../runner/vitest-pool.ts";
 import { onTerminationSignal } from "../on-signal.ts";

@@ -1,8 +1,8 @@
 import { emitKeypressEvents } from "node:readline";
 import { getLayerOverlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
+import type { ChapterTarget } from "../../compiler/targets.ts";
 import { listLayerSlugs } from "../../course/layers.ts";
-import type { ChapterTarget } from "../../course/targets.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
 import { withLayerCache } from "../../replay/layer-experiments.ts";
 import { formatChapter } from "../../report/terminal.ts";

@@ -6,12 +6,12 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
+import { listTodoParts } from "../../compiler/find-todos.ts";
 import { listChapters, loadRubric, readPristineStubs } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
 import { defaultRuns } from "../../runner/worker/settings.ts";
-import { findTodos } from "./chapter-consistency.ts";
 import { expectFullMarks } from "./full-marks.ts";
 
 let grader: Grader;
@@ -33,7 +33,7 @@ test.each(chapters)("the stubs of %s score nothing, and every part is not starte
   for (const { rubric, status, tests } of verdict.parts) {
     expect(`${rubric.part} ${status}`).toBe(`${rubric.part} not-started`);
     for (const { name, outcome } of tests) {
-      const [reached = "none"] = findTodos(outcome.message);
+      const reached = outcome.todo ?? "none";
       expect(reached <= rubric.part, `"${name}" of ${rubric.part} needs ${reached}, a later part`).toBe(true);
     }
   }
@@ -67,7 +67,7 @@ test.each({ quick: [], ci: ["04-quorum-store"], full: chapters }[inject("tier")]
       const verdict = await withTempFolder(async (folder) => {
         // Restore the stubs that belong to the stretch part alone.
         for (const [file, text] of Object.entries(readPristineStubs(projectRoot, slug))) {
-          const todos = findTodos(text);
+          const todos = listTodoParts(text);
           if (todos.length > 0 && todos.every((part) => part === skipped))
             writeFileSync(join(folder, file), restoreStub(slug, file, text, skipped));
         }

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { bundleProtocol } from "../../build/bundle-cache.mjs";
-import { listUnfinishedParts } from "../../compiler/choose-layers.ts";
 import { type CompiledSubmission, compile, readFiles } from "../../compiler/compile-folder.ts";
+import { listUnfinishedParts } from "../../compiler/link-layers.ts";
 import { getLayerOverlay, isFolder, type Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { UsageError } from "../../course/chapters.ts";
@@ -40,7 +40,7 @@ export async function loadStoreChapters(
     // An `--against` folder may hold just one chapter. The prerequisites then come from the learner's files.
     const hasOwn = needed === slug || against === "solutions" || isFolder(join(against ?? "", needed));
     const overlay = resolveOverlay(root, needed, hasOwn ? against : undefined);
-    const unfinishedParts = listUnfinishedParts({ parts }, readFiles(overlay));
+    const unfinishedParts = listUnfinishedParts(parts, readFiles(overlay));
     if (unfinishedParts.length > 0) {
       if (needed === slug) throw notImplementedError(slug, unfinishedParts[0]!);
       fallbackNotices.push(
@@ -71,6 +71,6 @@ function notImplementedError(slug: string, part: string): UsageError {
 function listImplementedParts(slug: string, overlay: Overlay): string[] {
   const number = slug.slice(0, 2);
   const parts = Array.from({ length: maxParts }, (_, i) => `${number}.${i + 1}`);
-  const unfinished = listUnfinishedParts({ parts }, readFiles(overlay));
+  const unfinished = listUnfinishedParts(parts, readFiles(overlay));
   return parts.filter((part) => !unfinished.includes(part));
 }

@@ -53,7 +53,7 @@ export async function compileConfined(
     source = rejectCulprit(source, started - 1, crashes + 1 === maxCrashes);
   }
   const files = source.files.map((file) => rejectFile(file, file.error ?? formatTooDeeplyNested(file.path)));
-  return { slug, exports: {}, files, libraries: [] };
+  return { slug, exports: {}, files, libraries: [], todos: [] };
 }
 
 async function runCompiler(

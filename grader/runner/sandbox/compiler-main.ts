@@ -21,7 +21,7 @@ stripTypes("");
 
 for (const index of source.indexes) {
   writeSync(2, ".");
-  compileFiles({ ...source, files: [], indexes: [index] });
+  compileFiles({ ...source, files: [], indexes: [index], layerOptions: undefined });
 }
 
 const skipped = source.files.map((file) => ({ ...file, text: "", error: "Skipped." }));
@@ -31,7 +31,7 @@ function compileAlone(file: SourceFile, index: number): SourceFile {
   writeSync(2, ".");
   try {
     const files = skipped.map((other, i) => (i === index ? file : other));
-    compileFiles({ ...source, files, indexes: [], layers: undefined }, cache);
+    compileFiles({ ...source, files, indexes: [], layerOptions: undefined }, cache);
     return file;
   } catch (error) {
     if (!(error instanceof CompilerError)) throw error;

@@ -17,9 +17,10 @@ export interface SerializedError {
     readonly thrown?: Cause | undefined;
   };
   readonly seeds?: TestOutcome["seeds"];
-  /** The file of a `ModuleLoadError`, and the part of a `NotImplemented`. A submission can forge both. */
+  /** The file of a `ModuleLoadError`, and the part and location of a `NotImplemented`. A submission can forge them. */
   readonly file?: unknown;
   readonly part?: unknown;
+  readonly where?: unknown;
   readonly error?: unknown;
   readonly cause?: unknown;
 }
@@ -51,7 +52,10 @@ export function explainError(thrown: SerializedError): TestOutcome {
   if (name === "NotImplemented") {
     const { part } = thrown;
     const todo = typeof part === "string" && /^\d\d\.\d{1,3}$/.test(part) && { todo: part };
-    return { status: "not-started", kind: name, message, ...todo, ...getLocationField(message, where) };
+    const [, path = "", line] =
+      /^(.*):(\d{1,6})$/.exec(typeof thrown.where === "string" ? thrown.where : "") ?? [];
+    const location = toSubmissionLocation(path, Number(line)) ?? where;
+    return { status: "not-started", kind: name, message, ...todo, ...getLocationField(message, location) };
   }
 
   const known = cause && explainKnownCause(cause);

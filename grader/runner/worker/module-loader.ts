@@ -1,6 +1,6 @@
 import { resetStepBudget, takeRunaway, todo } from "#lib/exercise";
+import { isLearnerPath } from "../../compiler/add-layers.ts";
 import { removedSimExports } from "../../compiler/built-ins.ts";
-import { isLearnerPath } from "../../compiler/choose-layers.ts";
 import type { CompiledFile, CompiledSubmission } from "../../compiler/compile-files.ts";
 import { getFileLayer, resolveImportedFile } from "../../course/layers.ts";
 import { submissionConsole } from "./console.ts";

@@ -18,7 +18,7 @@ function load(source: string) {
     ...rejectFile({ file: "a.ts", path: "a.ts" }, ""),
     probes: { probes, functions: [], source },
   };
-  registerProbes({ slug: "90-a", exports: {}, libraries: [], files: [file] });
+  registerProbes({ slug: "90-a", exports: {}, libraries: [], todos: [], files: [file] });
   const f = new Function("__stack", "__probes", `"use strict"; ${code}\nreturn f;`)(
     callStack,
     createProbeCalls(0),

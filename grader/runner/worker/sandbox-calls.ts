@@ -99,7 +99,7 @@ export function applyResponse({
   if (Number(steps) > 0) addSteps(Math.min(Number(steps), maxSteps));
   for (const line of output ?? []) submissionConsole.log("%s", sanitize(line));
   if (omittedLines) addOmittedLines(Number(omittedLines));
-  for (const part of todos ?? []) ignoreError(() => todo(sanitize(part)));
+  for (const call of todos ?? []) ignoreError(() => todo(sanitize(call.part), sanitize(call.where ?? "")));
   if (runaway)
     ignoreError(() =>
       throwRunaway(sanitize(runaway.where), runaway.limit === maxSteps ? maxSteps : maxLoopIterations),

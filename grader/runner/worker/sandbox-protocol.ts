@@ -1,4 +1,4 @@
-import type { Runaway } from "#lib/exercise";
+import type { ReachedTodo, Runaway } from "#lib/exercise";
 import type { ProbeSettings } from "./probe-counters.ts";
 import type { RunSettings } from "./settings.ts";
 
@@ -232,8 +232,8 @@ export interface SandboxResponse {
   readonly isPromise?: true;
   /** The arguments that the call mutated, as pairs of index and new value. */
   readonly changed?: readonly (readonly [number, unknown])[];
-  /** The parts whose `todo` was reached. */
-  readonly todos?: readonly string[];
+  /** The calls of `todo` that were reached. */
+  readonly todos?: readonly ReachedTodo[];
   /** The step limit that was exceeded, and where. */
   readonly runaway?: Runaway;
   /** The number of steps executed since the last response. */

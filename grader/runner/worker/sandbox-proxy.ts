@@ -7,7 +7,7 @@
  */
 
 import { readFileSync } from "node:fs";
-import { isLearnerPath } from "../../compiler/choose-layers.ts";
+import { isLearnerPath } from "../../compiler/add-layers.ts";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { setBatchCall } from "./batch-calls.ts";
 import { registerProbes } from "./probe-counters.ts";

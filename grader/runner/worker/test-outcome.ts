@@ -2,6 +2,7 @@ import {
   clearReachedTodos,
   getReachedTodos,
   NotImplemented,
+  type ReachedTodo,
   type Runaway,
   RunawayLoop,
   resetStepBudget,
@@ -19,8 +20,8 @@ import { takeTestNotes, takeTestPlot } from "./test-notes.ts";
  */
 export interface TestEnd {
   readonly outcome: TestOutcome;
-  /** The part of the first `todo` that was reached, even if the submission caught the error. */
-  readonly todo: string | undefined;
+  /** The first `todo` that was reached, even if the submission caught the error. */
+  readonly todo: ReachedTodo | undefined;
   /** The step limit that was exceeded, even if the submission caught the error. */
   readonly runaway: Runaway | undefined;
 }
@@ -48,10 +49,10 @@ export function endTest(errors: readonly SerializedError[]): TestEnd {
 /** A `todo` takes precedence over a runaway loop, and both over the errors, which are probably their consequences. */
 function decideOutcome(
   errors: readonly SerializedError[],
-  todo: string | undefined,
+  todo: ReachedTodo | undefined,
   runaway: Runaway | undefined,
 ): TestOutcome {
-  if (todo !== undefined) return explainError(new NotImplemented(todo));
+  if (todo !== undefined) return explainError(new NotImplemented(todo.part, todo.where));
   const first = errors.find((error) => error.name === "AssertionFailure") ?? errors[0];
   const outcome = first && explainError(first);
   // The error's own outcome is better if it is the same loop, because it may identify the run.

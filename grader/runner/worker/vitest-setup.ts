@@ -63,7 +63,7 @@ if (folder !== undefined) {
     journal.write({ event: "end", test: task.name, outcome });
     if (errors.length > 0) return;
     // Throw, so that vitest's result agrees with the journal even though the submission caught the error.
-    if (todo !== undefined) throw new NotImplemented(todo);
+    if (todo !== undefined) throw new NotImplemented(todo.part, todo.where);
     if (runaway !== undefined) throw new RunawayLoop(runaway);
   });
 

@@ -141,6 +141,7 @@ const statusLabels: { readonly [status: string]: string } = {
   passed: "Passed:",
   failed: "Failed:",
   error: "Couldn't be graded:",
+  "in-progress": "In progress:",
   running: "Running:",
   "not-run": "Not run:",
 };
@@ -154,6 +155,7 @@ function StatusMark({ status }: { status: string }) {
       aria-label={statusLabels[status] ?? "To do:"}
     >
       <circle r={10} />
+      {status === "in-progress" && <path d="M0-10A10 10 0 0 0 0 10z" />}
       {status === "passed" && <path d="M-4.5 0-1.5 3.5 4.5-3.5" />}
       {(status === "failed" || status === "error") && <path d="M-3.5-3.5 3.5 3.5M3.5-3.5-3.5 3.5" />}
     </svg>

@@ -130,7 +130,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor in a browser", (
     const notice = page.getByRole("alert").filter({ hasText: "Type checking is unavailable" });
     await notice.getByText("couldn't be downloaded").waitFor();
     await page.keyboard.press("Control+Enter");
-    await page.getByText("01.1 is not implemented yet").first().waitFor();
+    await page.getByText("Next: write onMessage, at server.ts").first().waitFor();
     await notice.getByRole("button", { name: "Retry" }).click();
     await page.getByText("No type errors").waitFor();
     await checkTypeErrors(page);
@@ -164,7 +164,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor in a browser", (
     await notice.getByText("It crashed").waitFor();
     await page.unroute(/\.wasm$/);
     await notice.getByRole("button", { name: "Retry" }).click();
-    await page.getByText("01.1 is not implemented yet").first().waitFor();
+    await page.getByText("Next: write onMessage, at server.ts").first().waitFor();
     expect(await notice.count()).toBe(0);
   });
 
@@ -245,6 +245,9 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor in a browser", (
     await page.locator(".cm-content").click();
     await page.getByText("No type errors").waitFor();
     await gradePart(page, "01.2");
-    await page.getByText("01.2 is not implemented yet").first().waitFor();
+    await page
+      .getByText(/Next: write \w+, at client\.ts/)
+      .first()
+      .waitFor();
   });
 });

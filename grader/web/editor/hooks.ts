@@ -63,7 +63,6 @@ export function useGrading(
     setFailure(undefined);
     onStart(parts);
     const result = await grade({
-      notStarted: workspace.notStarted,
       source,
       layerSources: workspace.layerSources,
       lineTracking: workspace.lineTracking,
@@ -104,7 +103,7 @@ export function useLanguageClient(workspace: WorkspaceFiles): LanguageClient {
   const readFiles = () =>
     Object.fromEntries([
       ...[...workspace.files, protocolFile, "index.ts"].map((file) => [file, workspace.text(file)]),
-      // A substitute goes where the layer would be, so that `#work/…` resolves to the code that is graded.
+      // The substitute of an absent layer goes where the layer would be, so that `#work/…` resolves.
       ...workspace
         .toSource()
         .files.filter(({ file }) => getFileLayer(file))

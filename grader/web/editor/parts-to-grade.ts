@@ -2,13 +2,13 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { listPartFiles, type PartRubric, type Rubric } from "../../course/rubric.ts";
 import { hasFullMarks } from "../client/progress.ts";
 import { findPartHeading } from "./layout.ts";
-import type { WorkspaceFiles } from "./workspace-files.ts";
+
+const hasStub = ({ todos = [] }: PartRubric, file: string) => todos.some((call) => call.file === file);
 
 /** Returns the parts that are implemented in a file, and any earlier, unfinished ones that also have a stub in it. */
-export function findFileParts(workspace: WorkspaceFiles, rubric: Rubric, file: string): PartRubric[] {
+export function findFileParts(rubric: Rubric, file: string): PartRubric[] {
   const last = rubric.parts.findLastIndex((part) => listPartFiles(part).includes(file));
-  const isUnfinished = ({ part }: PartRubric) =>
-    workspace.hasTodo(file, part) && !hasFullMarks(rubric.chapter, part);
+  const isUnfinished = (part: PartRubric) => hasStub(part, file) && !hasFullMarks(rubric.chapter, part.part);
   return rubric.parts
     .slice(0, last + 1)
     .filter((part) => listPartFiles(part).includes(file) || isUnfinished(part));
@@ -19,14 +19,12 @@ export function findFileParts(workspace: WorkspaceFiles, rubric: Rubric, file: s
  * part, or else its last. A file such as protocol.ts has none.
  */
 export function choosePart(
-  workspace: WorkspaceFiles,
   rubric: Rubric,
   file: string,
   current: PartRubric | undefined,
 ): PartRubric | undefined {
-  if (current && (listPartFiles(current).includes(file) || workspace.hasTodo(file, current.part)))
-    return current;
-  const parts = findFileParts(workspace, rubric, file);
+  if (current && (listPartFiles(current).includes(file) || hasStub(current, file))) return current;
+  const parts = findFileParts(rubric, file);
   return parts.find(({ part }) => !hasFullMarks(rubric.chapter, part)) ?? parts.at(-1);
 }
 
@@ -42,7 +40,7 @@ export function findOpenPart(rubric: Rubric): PartRubric | undefined {
  *
  * @param file The open file, or "" if the reader didn't choose it.
  */
-export function usePartsToGrade(workspace: WorkspaceFiles, rubric: Rubric, file: string) {
+export function usePartsToGrade(rubric: Rubric, file: string) {
   const latest = useRef({ part: findOpenPart(rubric), parts: rubric.parts.slice(0, 1) });
   const [, rerender] = useState({});
   const setCurrentPart = (part: PartRubric | undefined) => {
@@ -50,12 +48,10 @@ export function usePartsToGrade(workspace: WorkspaceFiles, rubric: Rubric, file:
     rerender({});
   };
   useEffect(() => addEventListener("popstate", () => setCurrentPart(findOpenPart(rubric))), []);
-  const part = choosePart(workspace, rubric, file, latest.current.part);
+  const part = choosePart(rubric, file, latest.current.part);
   if (part) {
     const position = rubric.parts.indexOf(part);
-    const earlier = findFileParts(workspace, rubric, file).filter(
-      (other) => rubric.parts.indexOf(other) < position,
-    );
+    const earlier = findFileParts(rubric, file).filter((other) => rubric.parts.indexOf(other) < position);
     latest.current = { part, parts: [...earlier, part] };
   }
   return { partsToGrade: latest.current.parts, setCurrentPart };

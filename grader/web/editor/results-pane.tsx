@@ -10,7 +10,14 @@ import {
   formatSubstitutions,
   isLayerBlamed,
 } from "../../runner/layer-findings.ts";
-import { findCurrentStage, isLoadError, type PartVerdict, type TestVerdict } from "../../runner/score.ts";
+import { formatNextFunction, formatRemaining, formatWritten } from "../../runner/part-progress.ts";
+import {
+  findCurrentStage,
+  formatTestMessage,
+  isLoadError,
+  type PartVerdict,
+  type TestVerdict,
+} from "../../runner/score.ts";
 import { Drawing, Server } from "../../stage/cast.tsx";
 import { TradeoffChart } from "../../stage/tradeoff-chart.tsx";
 import { isLocalServer } from "../client/local-api.ts";
@@ -24,7 +31,7 @@ import { type RunLink, RunView } from "./run-view.tsx";
 import { isStale } from "./saved-verdict.ts";
 import type { ContractSelection } from "./selection.ts";
 import { ShareButton } from "./share-button.tsx";
-import { LinkedText, PartOutput, PrintedLines, RemainingTodos } from "./test-lists.tsx";
+import { LinkedText, PartOutput, PrintedLines } from "./test-lists.tsx";
 import type { WorkspaceFiles } from "./workspace-files.ts";
 
 interface ResultsPaneProps {
@@ -72,7 +79,9 @@ export function ResultsPane({ state, selection, link, onMoveOn, onPassingRun }: 
           {text} <a href={`${chapter}.html`}>Open chapter {chapter.slice(0, 2)}</a>
         </p>
       ))}
-      {test ? (
+      {test?.status === "not-started" ? (
+        <ProgressView {...{ test, link }} part={verdict} />
+      ) : test ? (
         <FailureView key={test.id} {...{ state, test, link }} part={verdict} />
       ) : (
         <section class="verdict" key={part.part}>
@@ -110,18 +119,40 @@ interface FailureViewProps {
   readonly link: RunLink;
 }
 
-/** Returns the title for a test that stopped at a `todo`. In a part with stages, it names the one to write. */
-function formatUnwritten(part: PartVerdict): string {
+/** Says how far the reader is with a part whose tests stopped at a `todo`, and links to the function to write next. */
+function ProgressView({ part, test, link: { onGoTo } }: Omit<FailureViewProps, "state">) {
+  const { status, progress, rubric } = part;
   const stage = findCurrentStage(part);
-  if (stage) return `Up next: ${stage.heading}`;
-  return part.status === "not-started" ? "Not started" : "Not finished";
+  const paragraphs = progress
+    ? [`Next: ${formatNextFunction(rubric.part, progress.next)}`, ...formatRemaining(progress)]
+    : [formatTestMessage(test)];
+  return (
+    <section class="verdict">
+      <article class="not-started" tabindex={0} aria-live="polite">
+        <h3>
+          {status === "not-started"
+            ? "Not started"
+            : `In progress${progress ? `: ${formatWritten(progress)}` : ""}`}
+        </h3>
+        {stage && <p>{stage.heading}</p>}
+        {paragraphs.map((text) => (
+          <p>
+            <LinkedText {...{ text, onGoTo }} />
+          </p>
+        ))}
+      </article>
+      <div class="failure-details">
+        <PartOutput part={part} isOpen />
+      </div>
+    </section>
+  );
 }
 
 function FailureView({ state, part, test, link }: FailureViewProps) {
   const { workspace, onGoTo } = link;
   const report: FailureReport | undefined = state.result.reports[test.id];
   const printed = state.result.printed[test.id] ?? [];
-  const { todo, plot, cause } = test.outcome;
+  const { plot, cause } = test.outcome;
   // Shrinking changes a run, and with it the message.
   const { message, anomaly, where, mismatch: compared } = report ?? test.outcome;
   const run = report?.viewerData;
@@ -143,13 +174,12 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
     <section class="verdict">
       <article class={test.status} tabindex={0} aria-live="polite">
         <h3>
-          <LinkedText text={test.status === "not-started" ? formatUnwritten(part) : title} onGoTo={onGoTo} />
+          <LinkedText text={title} onGoTo={onGoTo} />
         </h3>
         <p>
           <LinkedText text={where ? `${text} ${where}` : text} onGoTo={onGoTo} />
         </p>
         {run && mismatch && <CallView calls={undefined} mismatch={mismatch} />}
-        {todo !== undefined && <RemainingTodos {...{ todo, workspace, onGoTo }} />}
       </article>
       {cause && (
         <p class="cause">

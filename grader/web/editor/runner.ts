@@ -27,8 +27,6 @@ export interface PartProgress {
 
 /** The code and the parts to grade, with callbacks for intermediate results. */
 export interface GradingRequest {
-  /** The parts whose stubs are still unchanged. */
-  readonly notStarted: ReadonlySet<string>;
   readonly source: SubmissionSource;
   readonly layerSources?: LayerSources;
   /** Applies to the reruns of failures. */
@@ -109,6 +107,7 @@ class GradingSession {
   readonly #parts: PartState[];
   readonly #unloadableFiles: { [file: string]: string } = {};
   #experiment: GradingSession | undefined;
+  #compiled: Pick<PartResults, "todos" | "layers"> = { todos: [] };
   #isTerminated = false;
   #result: GradingResult | undefined;
 
@@ -147,13 +146,8 @@ class GradingSession {
   }
 
   readonly #score = (part: PartState): PartVerdict => {
-    const isNotStarted = this.#request.notStarted.has(part.rubric.part);
-    return scorePart(part.rubric, {
-      ...part,
-      typeErrors: [],
-      isNotStarted,
-      layers: this.#request.source.layers,
-    });
+    const { todos, layers } = this.#compiled;
+    return scorePart(part.rubric, { ...part, typeErrors: [], todos, layers });
   };
 
   #startWorker(name = "", lineTracking?: SubmissionSource["lineTracking"]): WorkerClient {
@@ -204,7 +198,8 @@ class GradingSession {
         resolve(false);
       };
       worker.onEvent = (event) => {
-        if (event.event === "loading") loading = event.file;
+        if (event.event === "compiled") this.#compiled = event;
+        else if (event.event === "loading") loading = event.file;
         else if (event.event === "start") part.running = event.test;
         else if (event.event === "end") {
           part.outcomes.set(event.test, event.outcome);

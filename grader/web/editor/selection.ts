@@ -27,11 +27,14 @@ export function useSelection(partsToGrade: readonly PartRubric[], state: Grading
   const findVerdict = ({ part }: PartRubric) => listVerdicts(state).find((each) => each.rubric.part === part);
   const hasFailed = (part: PartRubric) => /failed|error/.test(findVerdict(part)?.status ?? "");
   const candidates = choice.parts ?? partsToGrade.toReversed();
-  const part = candidates.find(hasFailed) ?? (candidates[0] as PartRubric);
+  const part =
+    candidates.find(hasFailed) ??
+    candidates.find((each) => findVerdict(each)?.status === "in-progress") ??
+    (candidates[0] as PartRubric);
   const verdict = findVerdict(part);
   const open = verdict?.tests.filter(({ status, isDeferred }) => status !== "passed" && !isDeferred) ?? [];
   const test: TestVerdict | undefined =
-    open.find(({ name }) => name === choice.test) ??
+    open.find(({ name, status }) => name === choice.test && status !== "not-started") ??
     open.find(({ status }) => status === "error") ??
     (verdict && findLeadFailure(verdict)) ??
     open[0];

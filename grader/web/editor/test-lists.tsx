@@ -1,7 +1,6 @@
 import { pluralize } from "#lib/trace";
 import type { PartVerdict } from "../../runner/score.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
-import type { WorkspaceFiles } from "./workspace-files.ts";
 
 type GoTo = (where: string) => void;
 
@@ -35,25 +34,6 @@ function InvariantLink({ text }: { text: string }) {
     <a href={`#${item.id}`} title={item.textContent?.replace(/\s+/g, " ").trim()}>
       {text}
     </a>
-  );
-}
-
-/** Links to the remaining calls of a part's `todo`. They may be in another file than the open one. */
-export function RemainingTodos(props: { todo: string; workspace: WorkspaceFiles; onGoTo: GoTo }) {
-  const { todo, workspace, onGoTo } = props;
-  const locations = workspace.files.flatMap((file) =>
-    workspace
-      .text(file)
-      .split("\n")
-      .flatMap((line, i) =>
-        line.includes(`todo("${todo}")`) ? `exercises/${workspace.slug}/${file}:${i + 1}` : [],
-      ),
-  );
-  if (locations.length === 0) return null;
-  return (
-    <p>
-      Still to write: <LinkedText text={locations.join(", ")} onGoTo={onGoTo} />
-    </p>
   );
 }
 

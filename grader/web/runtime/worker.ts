@@ -3,7 +3,12 @@
  * Each worker loads one submission and is then discarded.
  */
 
-import { compileFiles, listLocations, type SubmissionSource } from "../../compiler/compile-files.ts";
+import {
+  type CompiledSubmission,
+  compileFiles,
+  listLocations,
+  type SubmissionSource,
+} from "../../compiler/compile-files.ts";
 import { diagnosePart } from "../../replay/diagnosis/diagnose-part.ts";
 import type { Diagnosis, DiagnosisRequest } from "../../replay/diagnosis/request.ts";
 import type { PassingRun, PassingRunRequest } from "../../replay/passing-run.ts";
@@ -31,6 +36,7 @@ export type BrowserWorkerRequest =
 export type BrowserWorkerEvent =
   | JournalEntry
   | { readonly event: "ready" }
+  | ({ readonly event: "compiled" } & Pick<CompiledSubmission, "todos" | "layers">)
   | LocationEvent
   | { readonly event: "captured"; readonly lines: readonly string[] }
   | { readonly event: "loaded"; readonly ms: number; readonly locations: readonly string[] }
@@ -84,6 +90,7 @@ async function load(source: SubmissionSource, settings: RunSettings): Promise<vo
   setProgressListener(postProgress);
   setLoadingListener((file) => post({ event: "loading", file }));
   const compiled = compileFiles(source);
+  post({ event: "compiled", todos: compiled.todos, ...(compiled.layers && { layers: compiled.layers }) });
   const modules: { [name: string]: unknown } = {};
   for (const name of compiled.libraries) modules[name] = await libraries[toLibraryPath(name)]?.();
   setSubmission(await loadSubmission(compiled, modules));

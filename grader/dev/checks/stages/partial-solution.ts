@@ -75,12 +75,11 @@ function findRanges(text: string, plan: StagePlan): CodeRange[] {
 
 /** Returns a file as of the end of a stage. Functions that come later call `todo`, and such statements are gone. */
 export function cutBackTo(text: string, plan: StagePlan, part: string, stage: number): string {
-  // Under its own name, `todo` would be counted, and so many calls would mark the part as not started.
-  let [result, position] = ['import { todo as unwritten } from "#lib/exercise"; ', 0];
+  let [result, position] = ['import { todo } from "#lib/exercise"; ', 0];
   for (const range of findRanges(text, plan)) {
     if (range.stage <= stage || range.start < position) continue;
     result +=
-      text.slice(position, range.start) + (range.isFunctionBody ? `{ return unwritten("${part}"); }` : ";");
+      text.slice(position, range.start) + (range.isFunctionBody ? `{ return todo("${part}"); }` : ";");
     position = range.end;
   }
   return result + text.slice(position);

@@ -32,7 +32,7 @@ export async function gradeWrapped(
   return rubrics.map((rubric, i) => {
     const { output, failure } = results[i] ?? {};
     if (!output) throw new Error(`${rubric.part} could not be graded: ${failure?.message}`);
-    const unused = { output: [], omittedLines: 0, typeErrors: [], isNotStarted: false };
+    const unused = { output: [], omittedLines: 0, typeErrors: [], todos: [] };
     return scorePart(rubric, { outcomes: new Map(output), ...unused });
   });
 }

@@ -1,6 +1,6 @@
 import { join, relative } from "node:path";
 import { expect, test } from "vitest";
-import { projectRoot } from "./paths.ts";
+import { projectRoot } from "../course/paths.ts";
 import { findTarget, getOnlyPart } from "./targets.ts";
 
 const hash = { slug: "05-partitioning", parts: ["05.1"], file: "hash.ts" };

@@ -5,9 +5,10 @@
 
 import { existsSync } from "node:fs";
 import { join, resolve, sep } from "node:path";
-import { getPageName, readChapterText } from "./chapter-text.ts";
-import { handoutManifestFile, listChapters, readPristineStubs, UsageError } from "./chapters.ts";
-import { chapterPath, exercisePath } from "./paths.ts";
+import { getPageName, readChapterText } from "../course/chapter-text.ts";
+import { handoutManifestFile, listChapters, readPristineStubs, UsageError } from "../course/chapters.ts";
+import { chapterPath, exercisePath } from "../course/paths.ts";
+import { listTodoParts } from "./find-todos.ts";
 
 /** A chapter, or some of its parts, as named on the command line. */
 export interface ChapterTarget {
@@ -61,11 +62,6 @@ export function findTarget(root: string, argument: string): ChapterTarget {
 export function getOnlyPart({ parts = [], file }: ChapterTarget): string | undefined {
   if (parts.length > 1) throw new UsageError(`${file} has the parts ${parts.join(", ")}. Specify one.`);
   return parts[0];
-}
-
-/** Returns the parts that a piece of source code has a `todo` for, in order. */
-export function listTodoParts(text: string): string[] {
-  return [...new Set(text.match(/(?<=\btodo\(")\d\d\.\d+(?="\))/g))].sort();
 }
 
 /** A path belongs to the chapter whose slug it contains, so this also accepts a chapter's text, suites and solution. */

@@ -1,0 +1,56 @@
+/* Collects the code that a submission's layers may run. It neither parses nor does I/O, so untrusted text needs no sandbox here. */
+import { type ChapterLayer, getFileLayer, listLayers } from "../course/layers.ts";
+import type { CompiledSubmission, SourceFile, SubmissionSource } from "./compile-files.ts";
+
+/** The code that a submission runs as one of its layers. */
+export interface LayerChoice {
+  /** The layer's slug, such as "12-raft". */
+  readonly chapter: string;
+  readonly isSubstitute: boolean;
+  /** The parts that the layer needs and in which the learner still has a `todo`. If the chapter is absent, all of them. */
+  readonly unfinishedParts: readonly string[];
+}
+
+/** What `chooseLayers` needs to know about a layer, apart from the learner's files. */
+export interface LayerOptions extends Pick<ChapterLayer, "slug" | "parts"> {
+  readonly substitute: readonly SourceFile[] | undefined;
+  readonly isAbsent: boolean;
+  readonly isReplaced: boolean;
+}
+
+/** Reads the learner's version of a layer, or its substitute. The files include index.ts. */
+export type LayerReader = (slug: string, isSubstitute: boolean) => readonly SourceFile[];
+
+/**
+ * Adds the files of a chapter's layers to its source, and offers the compiler their substitutes. A substitute takes its
+ * layer's place right away if that chapter is absent, so that `files` can always be type-checked.
+ *
+ * @param replaced The slug of a layer that gets its substitute even if it is finished.
+ */
+export function addLayers(source: SubmissionSource, read: LayerReader, replaced?: string): SubmissionSource {
+  const files = [...source.files];
+  const layerOptions = listLayers(source.slug).map((layer): LayerOptions => {
+    const readFiles = (isSubstitute: boolean) =>
+      read(layer.slug, isSubstitute).map((file) => ({ ...file, file: `${layer.slug}/${file.file}` }));
+    const [own, substitute] = [readFiles(false), layer.substituteExports && readFiles(true)];
+    const isAbsent = !own.some(({ file }) => file === `${layer.slug}/index.ts`);
+    files.push(...((isAbsent && substitute) || own));
+    return {
+      slug: layer.slug,
+      parts: layer.parts,
+      substitute,
+      isAbsent,
+      isReplaced: layer.slug === replaced,
+    };
+  });
+  return layerOptions.length === 0 ? source : { ...source, files, layerOptions };
+}
+
+/** Returns whether a path is that of a file which the learner wrote. An error in a substitute is located at its caller. */
+export function isLearnerPath({ files, layers = [] }: CompiledSubmission, path: string): boolean {
+  const found = files.find((file) => file.path === path);
+  return (
+    found !== undefined &&
+    !layers.some(({ chapter, isSubstitute }) => isSubstitute && chapter === getFileLayer(found.file))
+  );
+}
