@@ -3,6 +3,7 @@
  * naming one of their anomalies. Points, hints and wrong answers depend on that name, and never on the message.
  */
 import type { Anomaly, Rule, RuleClass } from "#lib/sim";
+import { findSharedClass } from "./shared-anomalies.ts";
 
 /** An anomaly as it is declared, which has no subjects yet. */
 export interface DeclaredAnomaly extends Anomaly {
@@ -19,6 +20,8 @@ export interface RuleDefinition {
   readonly statement: string;
   /** The names of the ways of violating the rule, such as `{ lostCommit: "Lost commit" }`. */
   readonly anomalies: { readonly [id: string]: string };
+  /** For each anomaly that has another class in shared-anomalies.ts, by name, the reason why its harm differs here. */
+  readonly overrides?: { readonly [name: string]: string };
 }
 
 /** A rule with the names of its anomalies, as a rubric lists it. */
@@ -42,6 +45,7 @@ export interface DeclaredRules<Definitions extends RuleDefinitions> {
  * Declares a chapter's rules.
  *
  * @throws Error if two rules have the same number, or two anomalies the same identifier or name.
+ * @throws Error if a shared anomaly has an unusual class without a reason, or if a reason isn't needed.
  * @example
  * export const { rules, anomalies } = defineRules({
  *   uniqueIds: {
@@ -58,7 +62,10 @@ export function defineRules<Definitions extends RuleDefinitions>(
 ): DeclaredRules<Definitions> {
   const rules: ListedRule[] = [];
   const anomalies: [string, DeclaredAnomaly][] = [];
-  for (const [id, { invariant, anomalies: names, ...fields }] of Object.entries(definitions)) {
+  for (const [id, { invariant, anomalies: names, overrides = {}, ...fields }] of Object.entries(
+    definitions,
+  )) {
+    assertSharedClasses(id, fields.class, Object.values(names), overrides);
     const rule: Rule = {
       id,
       ...fields,
@@ -81,6 +88,25 @@ export function defineRules<Definitions extends RuleDefinitions>(
     anomalies.map(([, { name }]) => name),
   );
   return { rules, anomalies: Object.fromEntries(anomalies) as DeclaredRules<Definitions>["anomalies"] };
+}
+
+function assertSharedClasses(
+  id: string,
+  ruleClass: RuleClass,
+  names: readonly string[],
+  overrides: NonNullable<RuleDefinition["overrides"]>,
+): void {
+  const overridden = names.filter((name) => (findSharedClass(name) ?? ruleClass) !== ruleClass);
+  const unexplained = overridden.find((name) => !overrides[name]?.trim());
+  if (unexplained !== undefined)
+    throw new Error(
+      `"${unexplained}" has the class ${findSharedClass(unexplained)} in other chapters, but ${ruleClass} in the rule ${id}. Move it to another rule, rename it if it is a different mistake, or give the reason in the rule's overrides.`,
+    );
+  const needless = Object.keys(overrides).find((name) => !overridden.includes(name));
+  if (needless !== undefined)
+    throw new Error(
+      `The rule ${id} doesn't change the class of "${needless}". Remove it from the overrides.`,
+    );
 }
 
 function declareAnomaly(name: string, rule: Rule): DeclaredAnomaly {
@@ -151,6 +177,11 @@ export const { rules: commonRules, anomalies: commonAnomalies } = defineRules(
       class: "progress",
       statement: "a duplicate of a reply tells the application nothing new",
       anomalies: { duplicateReply: "Duplicate reply" },
+    },
+    unchangedInputs: {
+      class: "convention",
+      statement: "a function doesn't modify its arguments",
+      anomalies: { modifiedInput: "Modified input" },
     },
     budget: {
       class: "cost",

@@ -2,7 +2,7 @@ import type { Rule, RuleClass } from "#lib/sim";
 import { findPart, loadRubric } from "../course/chapters.ts";
 import { findFailureHint, findUnusedHints } from "../course/hints.ts";
 import { minorTestsHeading } from "../course/rubric.ts";
-import { isMinorRule } from "../course/rules.ts";
+import { commonAnomalies, isMinorRule } from "../course/rules.ts";
 import type { GradeOptions, Grader } from "../runner/grader.ts";
 import { type ChapterVerdict, formatTestMessage, isSafetyViolation } from "../runner/score.ts";
 import { defaultSeed } from "../runner/worker/settings.ts";
@@ -198,9 +198,12 @@ export function findFirstFailure(verdict: ChapterVerdict): FirstFailure | undefi
     const { anomaly } = failure.outcome;
     const { headings, teaches } = part.rubric;
     const isMinorTest = headings?.[part.tests.indexOf(failure)] === minorTestsHeading;
-    // The one cost that the testkit checks itself is the budget of a challenge, which is the subject of its part.
+    // The budget of a challenge is always the subject of its part.
     const isAllowed = (rule: Rule) =>
-      !isMinorRule(rule) || isMinorTest || rule.isImplicit || teaches?.includes(rule.id);
+      !isMinorRule(rule) ||
+      isMinorTest ||
+      anomaly?.name === commonAnomalies.overBudget.name ||
+      teaches?.includes(rule.id);
     return {
       failedTest: failure.name,
       message: formatTestMessage(failure),

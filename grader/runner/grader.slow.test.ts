@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
+import { doubleTask } from "./fixture/double-task.ts";
 import { Grader } from "./grader.ts";
 import type { ResourceLimits } from "./limits.ts";
 import type { ChapterVerdict } from "./score.ts";
@@ -215,6 +216,16 @@ test("a slow infinite loop isn't mistaken for a hanging regular expression", asy
   expect(expected).toMatch(
     /within 0\.7 s, and your code kept running: .*ran most often was .*add\.ts:\d+\.$/,
   );
+});
+
+test("slow events hold off the time limit of a test, but not that of the part", async () => {
+  const [result] = await grader.runTask(doubleTask, {
+    chapter: "90-counter",
+    overlay: [solution],
+    inputs: [{ value: 1, fault: "crawl" }],
+    limits: { ...shortLimits, testMs: [700], partMs: 1500 },
+  });
+  expect(result?.failure).toMatchObject({ kind: "Died", message: expect.stringContaining("1.5 s per part") });
 });
 
 test("a file that hangs while loading doesn't affect the other files", async () => {

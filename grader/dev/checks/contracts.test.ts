@@ -6,6 +6,7 @@ import { describe, expect, test } from "vitest";
 import { listChapters, loadRubric, readPristineStubs } from "../../course/chapters.ts";
 import { folders, projectRoot } from "../../course/paths.ts";
 import { commonRules } from "../../course/rules.ts";
+import { sharedAnomalies } from "../../course/shared-anomalies.ts";
 import { listFiles } from "./source-files.ts";
 
 const maxCommentWords = 200;
@@ -18,6 +19,13 @@ function listComments(text: string): string[] {
 function countWords(comment: string): number {
   return comment.split(/\s+/).filter((word) => /[\p{L}\p{N}]/u.test(word)).length;
 }
+
+test("shared-anomalies.ts declares, once each, exactly the anomalies that several chapters report", async () => {
+  const rubrics = await Promise.all(listChapters(projectRoot).map((slug) => loadRubric(projectRoot, slug)));
+  const names = rubrics.flatMap(({ rules }) => rules.flatMap(({ anomalyNames }) => anomalyNames));
+  const repeated = new Set(names.filter((name, i) => names.indexOf(name) < i));
+  expect(Object.values(sharedAnomalies).flat().sort()).toEqual([...repeated].sort());
+});
 
 describe.each(listChapters(projectRoot))("%s", (slug) => {
   const stubs = Object.entries(readPristineStubs(projectRoot, slug));

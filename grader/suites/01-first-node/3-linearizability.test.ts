@@ -54,7 +54,7 @@ function checkVerdict(name: HistoryName): void {
     const violation = findViolation(history, fields.order as string[]);
     assertThat(
       violation === undefined,
-      anomalies.wrongOrder.of(name),
+      anomalies.invalidLinearization.of(name),
       `in ${name}, [${(fields.order as string[]).join(", ")}] is not a linearization: ${violation?.text} (${formatInline(history)}).`,
     );
     return;

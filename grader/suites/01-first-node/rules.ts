@@ -125,7 +125,7 @@ export const { rules, anomalies } = defineRules({
     statement: "a verdict must have a linearization or a culprit to prove it",
     anomalies: {
       malformedVerdict: "Malformed verdict",
-      wrongOrder: "Wrong order",
+      invalidLinearization: "Invalid linearization",
       missedLinearization: "Missed linearization",
       wrongCulprit: "Wrong culprit",
     },

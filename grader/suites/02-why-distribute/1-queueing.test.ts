@@ -3,6 +3,7 @@ import type { Exercise } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
 import {
   assertEqual,
+  assertInputsUnchanged,
   assertThat,
   checkProperty,
   createMany,
@@ -60,18 +61,6 @@ test("the rank is exact for every percentage", () =>
     { runs: 6 },
   ));
 
-test("percentile doesn't modify its input", () => {
-  const original = [varyNumber(30, 21, 900), 10, 20];
-  const values = [...original];
-  assertPercentile(values, 50);
-  percentile(values, 50);
-  assertThat(
-    values.join() === original.join(),
-    anomalies.modifiedInput,
-    `percentile reordered the caller's array. Expected it to remain ${formatList(original)}, got ${formatList(values)}`,
-  );
-});
-
 // # Queues
 
 test("utilization is arrival rate times service time", () =>
@@ -95,3 +84,11 @@ test("concurrency follows Little's law", () =>
       `${perS} requests arrive per second, and each stays for ${latencyS} s. For concurrency(${perS}, ${latencyMs}), expected ${perS * latencyS}, got ${actual}`,
     );
   }));
+
+// # Costs and conventions
+
+test("percentile doesn't modify its input", () => {
+  const values = [varyNumber(30, 21, 900), 10, 20];
+  assertPercentile(values, 50);
+  assertInputsUnchanged("percentile", percentile, values, 50);
+});

@@ -131,6 +131,7 @@ export const { rules, anomalies } = defineRules({
       tooManyAttempts: "Too many attempts",
       noJitter: "No jitter",
     },
+    overrides: { "Missing retry": "A call may fail here anyway, so a skipped retry only lowers goodput." },
   },
   boundedQueue: {
     class: "progress",
@@ -149,6 +150,9 @@ export const { rules, anomalies } = defineRules({
     invariant: [15, "useful work"],
     statement: "only viable attempts are executed, and a viable one is rejected only for lack of room",
     anomalies: { wastedWork: "Wasted work", needlessRejection: "Needless rejection" },
+    overrides: {
+      "Needless rejection": "An overloaded server may shed load, so rejecting too much only lowers goodput.",
+    },
   },
   goodput: {
     class: "progress",
@@ -173,12 +177,10 @@ export const { rules, anomalies } = defineRules({
   },
   wellFormed: {
     class: "progress",
-    statement:
-      "messages have the form and the recipient that protocol.ts gives them, and arguments are left as they were",
+    statement: "messages have the form and the recipient that protocol.ts gives them",
     anomalies: {
       misdirectedMessage: "Misdirected message",
       strayMessage: "Stray message",
-      modifiedInput: "Modified input",
     },
   },
 });

@@ -13,6 +13,7 @@ import type {
 import * as work from "#work/03-leader-follower";
 import {
   assertEqual,
+  assertInputsUnchanged,
   assertThat,
   type Choices,
   checkProperty,
@@ -184,13 +185,7 @@ test("applyBatch doesn't mutate its arguments", () => {
     const ids = drawIds(random).slice(0, 6);
     const replica = drawReplica(random, ids);
     const batch = drawBatch(random, ids, replica.nextIndex);
-    const before = JSON.stringify([replica, batch]);
-    applyBatch(replica, batch);
-    assertThat(
-      JSON.stringify([replica, batch]) === before,
-      anomalies.mutatedArgument,
-      "applyBatch changed the replica or the batch that it was given. Return a new replica instead",
-    );
+    assertInputsUnchanged("applyBatch", applyBatch, replica, batch);
   };
   checkProperty(property, { runs: 20 });
 });

@@ -199,15 +199,15 @@ export const { rules, anomalies } = defineRules({
       needlessRefusal: "Needless refusal",
     },
   },
-  immutability: {
-    class: "convention",
-    statement: "applyBatch doesn't mutate its arguments",
-    anomalies: { mutatedArgument: "Mutated argument" },
+  boundedMessages: {
+    class: "cost",
+    statement: "a leader ships at most entriesPerMessage entries at a time",
+    anomalies: { oversizedMessage: "Oversized message" },
   },
   tidyLeader: {
     class: "convention",
-    statement: "a leader acknowledges each write once, and ships at most entriesPerMessage entries at a time",
-    anomalies: { duplicateAck: "Duplicate acknowledgment", oversizedMessage: "Oversized message" },
+    statement: "a leader acknowledges each write once",
+    anomalies: { duplicateAck: "Duplicate acknowledgment" },
   },
   readOrder: {
     class: "convention",
@@ -218,5 +218,8 @@ export const { rules, anomalies } = defineRules({
     class: "convention",
     statement: "a manager reports each epoch once, and sends Follow only to servers that need it",
     anomalies: { duplicateReport: "Duplicate report", needlessFollow: "Needless Follow" },
+    overrides: {
+      "Duplicate report": "FailoverDone names its epoch, so the operator can ignore a second one.",
+    },
   },
 });

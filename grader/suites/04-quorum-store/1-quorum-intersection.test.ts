@@ -2,7 +2,14 @@ import { test } from "vitest";
 import { pluralize } from "#lib/trace";
 import type { Exercise, QuorumConfig } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { assertEqual, assertThat, type Choices, checkProperty, drawNodeIds } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertInputsUnchanged,
+  assertThat,
+  type Choices,
+  checkProperty,
+  drawNodeIds,
+} from "../../testkit/index.ts";
 import { formatRow, formatVersion, isNewerThan, rowsEqual } from "./cluster/rows.ts";
 import { createVersionSource, drawResponses, findNewest } from "./model/inputs.ts";
 import { anomalies } from "./rules.ts";
@@ -155,8 +162,5 @@ test("a quorum counts distinct members, and needs no more than its size", () =>
 
 // # Costs and conventions
 
-test("hasQuorumAfterLoss doesn't mutate its argument", () => {
-  const zoneSizes = [2, 3, 1];
-  hasQuorumAfterLoss(zoneSizes, 2, 1, 0);
-  assertEqual(zoneSizes, [2, 3, 1], anomalies.modifiedInput, "zoneSizes after hasQuorumAfterLoss");
-});
+test("hasQuorumAfterLoss doesn't mutate its argument", () =>
+  assertInputsUnchanged("hasQuorumAfterLoss", hasQuorumAfterLoss, [2, 3, 1], 2, 1, 0));

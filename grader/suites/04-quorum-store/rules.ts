@@ -164,7 +164,7 @@ export const { rules, anomalies } = defineRules({
   },
   tidyValues: {
     class: "convention",
-    statement: "arguments stay unchanged, and messages carry only what protocol.ts lists",
-    anomalies: { modifiedInput: "Modified input", extraField: "Extra field" },
+    statement: "messages carry only what protocol.ts lists",
+    anomalies: { extraField: "Extra field" },
   },
 });

@@ -5,6 +5,7 @@ import { type Exercise, type SlotTable, slotCount } from "#protocol/05-partition
 import * as work from "#work/05-partitioning";
 import {
   assertEqual,
+  assertInputsUnchanged,
   assertThat,
   type Choices,
   callEach,
@@ -198,6 +199,19 @@ test("a departing node's slots are shared out evenly, and no other slots move", 
     { runs: 14 },
   ));
 
+// # Costs and conventions
+
+test("addNode and removeNode don't modify the table that they are given", () =>
+  checkProperty(
+    (random) => {
+      const [joined, ...nodes] = drawNodes(random, random.between(3, 8)) as [NodeId, ...NodeId[]];
+      const slots = drawBalancedTable(random, nodes);
+      assertInputsUnchanged("addNode", addNode, slots, joined);
+      assertInputsUnchanged("removeNode", removeNode, slots, random.pick(nodes));
+    },
+    { runs: 3 },
+  ));
+
 /** Draws node IDs, of which the first is a prefix of the second. */
 function drawNodes(random: Choices, count: number): NodeId[] {
   const prefix = vary("n");
@@ -214,13 +228,7 @@ function drawBalancedTable(random: Choices, nodes: readonly NodeId[]): SlotTable
 }
 
 function callOnCopy(update: Exercise["addNode"], name: string, slots: SlotTable, node: NodeId): SlotTable {
-  const copy = [...slots];
-  const result = update(copy, node);
-  assertThat(
-    slots.every((owner, i) => copy[i] === owner),
-    anomalies.modifiedInput,
-    `${name} modified the table that it was given. Expected it to return a new one`,
-  );
+  const result = update([...slots], node);
   assertThat(
     Array.isArray(result),
     anomalies.invalidResult,

@@ -123,7 +123,6 @@ export const { rules, anomalies } = defineRules({
       wrongShardList: "Wrong shard list",
       reusedShardId: "Reused shard ID",
       invalidResult: "Invalid result",
-      modifiedInput: "Modified input",
     },
   },
   routing: {
@@ -137,9 +136,13 @@ export const { rules, anomalies } = defineRules({
     anomalies: {
       malformedMessage: "Malformed message",
       unexpectedMessage: "Unexpected message",
-      wrongVersion: "Wrong version",
+      wrongMapVersion: "Wrong map version",
       prematureAck: "Premature acknowledgment",
       wrongMigration: "Wrong migration",
+    },
+    overrides: {
+      "Premature acknowledgment":
+        "The acknowledgments that can lose data have safety anomalies of their own.",
     },
   },
   localScans: {

@@ -110,7 +110,7 @@ export const { rules, anomalies } = defineRules({
     anomalies: {
       invalidResult: "Invalid result",
       invalidRewrite: "Invalid rewrite",
-      missingColumn: "Missing column",
+      missingSortColumn: "Missing sort column",
       wrongEstimate: "Wrong estimate",
     },
   },

@@ -121,7 +121,7 @@ test("the best leader minimizes total write latency", () =>
       assertEqual(
         actual,
         expected,
-        anomalies.wrongLeader,
+        anomalies.suboptimalLeader,
         `the leader has ${pluralize(syncFollowers, "synchronous follower")}, and the writes are ${writes.map(([from, count]) => `${count} from ${from}`).join(", ") || "none"}. Their total latency is ${replicas.map((leader, i) => `${totals[i]} ms if ${leader} leads`).join(", ")}, and ties go to the first. The best leader`,
       );
     },

@@ -79,7 +79,7 @@ export const { rules, anomalies } = defineRules({
     class: "progress",
     invariant: [10, "latency"],
     statement: "the predicted latency equals the measured one",
-    anomalies: { wrongLatency: "Wrong latency", wrongLeader: "Wrong leader" },
+    anomalies: { wrongLatency: "Wrong latency", suboptimalLeader: "Suboptimal leader" },
   },
   ticketConservation: {
     class: "safety",

@@ -1,7 +1,7 @@
 import { test } from "vitest";
 import type { Delays, Exercise } from "#protocol/09-consistency-models";
 import * as work from "#work/09-consistency-models";
-import { assertEqual, type Choices, checkProperty } from "../../testkit/index.ts";
+import { assertEqual, assertInputsUnchanged, type Choices, checkProperty } from "../../testkit/index.ts";
 import { anomalies } from "./rules.ts";
 
 const { countStaleReads }: Exercise = work;
@@ -43,7 +43,7 @@ function checkTrials(random: Choices, trialCount: number, maxMs: number): void {
   assertEqual(
     countStaleReads(structuredClone(trials), w, r, gapMs),
     trials.filter((replicas) => isStaleTrial(replicas, w, r, gapMs)).length,
-    anomalies.wrongCount,
+    anomalies.wrongStaleCount,
     `${setup}. With w = ${w}, r = ${r} and gapMs = ${gapMs}, the number of stale reads`,
   );
 }
@@ -62,8 +62,6 @@ test("every trial is counted", () =>
 // # Costs and conventions
 
 test("the trials aren't modified or reordered", () => {
-  const createTrial = () => [5, 9, 1].map((ms) => ({ write: ms, ack: ms, read: ms, response: ms }));
-  const trial = createTrial();
-  countStaleReads([trial], 2, 2, 0);
-  assertEqual(trial, createTrial(), anomalies.modifiedInput, "a trial after countStaleReads");
+  const trial = [5, 9, 1].map((ms) => ({ write: ms, ack: ms, read: ms, response: ms }));
+  assertInputsUnchanged("countStaleReads", countStaleReads, [trial], 2, 2, 0);
 });

@@ -129,7 +129,7 @@ export const { rules, anomalies } = defineRules({
   staleness: {
     class: "progress",
     statement: "countStaleReads counts the trials in which the read is stale",
-    anomalies: { wrongCount: "Wrong count" },
+    anomalies: { wrongStaleCount: "Wrong stale count" },
   },
   boundedMetadata: {
     class: "cost",
@@ -143,7 +143,7 @@ export const { rules, anomalies } = defineRules({
   },
   tidyValues: {
     class: "convention",
-    statement: "arguments stay unchanged, and a reply without a result has the agreed outcome and value",
-    anomalies: { modifiedInput: "Modified input", unusualReply: "Unconventional reply" },
+    statement: "a reply without a result has the agreed outcome and value",
+    anomalies: { unusualReply: "Unconventional reply" },
   },
 });

@@ -1,7 +1,14 @@
 import { test } from "vitest";
 import type { CommittedTransaction, Exercise, Step, TransactionHistory } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
-import { type Choices, checkProperty, drawKeys, fail, vary } from "../../testkit/index.ts";
+import {
+  assertInputsUnchanged,
+  type Choices,
+  checkProperty,
+  drawKeys,
+  fail,
+  vary,
+} from "../../testkit/index.ts";
 import { anomalies } from "./rules.ts";
 
 const { findSerialOrder }: Exercise = work;
@@ -47,10 +54,7 @@ function findMismatch(history: TransactionHistory, order: readonly string[]): st
 }
 
 function runSubmission(history: TransactionHistory): string[] | null {
-  const snapshot = JSON.stringify(history);
-  const order: unknown = findSerialOrder(history);
-  if (JSON.stringify(history) !== snapshot)
-    fail(anomalies.modifiedInput, `findSerialOrder modified its argument. ${describeHistory(history)}`);
+  const order: unknown = findSerialOrder(structuredClone(history));
   if (order !== null && !Array.isArray(order))
     fail(
       anomalies.invalidOrder,
@@ -120,6 +124,14 @@ test("a history with altered reads gets the same verdict as an exhaustive search
     if (isSerializable(history)) assertSerializable(history);
     else assertNotSerializable(history, "an exhaustive search found no equivalent order");
   }));
+
+// # Costs and conventions
+
+test("findSerialOrder doesn't modify the history", () =>
+  checkProperty(
+    (random) => assertInputsUnchanged("findSerialOrder", findSerialOrder, drawHistory(random, 0.1)),
+    { runs: 60 },
+  ));
 
 /** Extends orders one transaction at a time, and abandons those in which some read already doesn't match. */
 function isSerializable({ initial, transactions }: TransactionHistory): boolean {

@@ -164,7 +164,6 @@ export const { rules, anomalies } = defineRules({
     anomalies: {
       missedOrder: "Missed order",
       invalidOrder: "Invalid order",
-      modifiedInput: "Modified input",
     },
   },
   costFormulas: {

@@ -5,7 +5,7 @@ import type { Acceptance, Ballot, Exercise, PromiseReply } from "#protocol/11-pa
 import * as work from "#work/11-paxos";
 import {
   assertEqual,
-  assertThat,
+  assertInputsUnchanged,
   type Choices,
   checkProperty,
   drawJson,
@@ -114,37 +114,44 @@ test("a value is chosen once a majority has accepted it", () =>
     { runs: 600 },
   ));
 
+function drawPromises(random: Choices): PromiseReply[] {
+  const proposals = drawBallots(random, 4).map((proposed) => ({
+    ballot: proposed,
+    value: drawJson(random),
+  }));
+  return random.list(1, 5, (): PromiseReply => {
+    const slots = random.shuffle([1, 2, 10]).slice(0, random.int(4));
+    return {
+      type: "PromiseReply",
+      ballot: ballot(20),
+      accepted: slots.map((used) => ({ slot: used, ...random.pick(proposals) })),
+    };
+  });
+}
+
 test("a proposer adopts the value of the highest-ballot proposal reported", () =>
   checkProperty((random) => {
     const [slot, ownValue] = [random.pick([1, 10]), drawJson(random)];
-    const proposals = drawBallots(random, 4).map((proposed) => ({
-      ballot: proposed,
-      value: drawJson(random),
-    }));
-    const promises = random.list(1, 5, (): PromiseReply => {
-      const slots = random.shuffle([1, 2, 10]).slice(0, random.int(4));
-      return {
-        type: "PromiseReply",
-        ballot: ballot(20),
-        accepted: slots.map((used) => ({ slot: used, ...random.pick(proposals) })),
-      };
-    });
+    const promises = drawPromises(random);
     const reported = promises.flatMap(({ accepted }) => accepted);
     const highest = findHighest(reported.filter((proposal) => proposal.slot === slot));
     const texts = reported.map(
       (proposal) =>
         `${formatValue(proposal.value)} for slot ${proposal.slot} in ballot ${formatBallot(proposal.ballot)}`,
     );
-    const argument = structuredClone(promises);
     assertEqual(
-      exercise.selectValue(slot, argument, ownValue),
+      exercise.selectValue(slot, structuredClone(promises), ownValue),
       highest ? highest.value : ownValue,
       highest ? anomalies.overwrittenValue : anomalies.inventedValue,
       `the promises report ${texts.join(", ") || "no proposals"}. selectValue for slot ${slot}, with ${formatValue(ownValue)} as the proposer's own value`,
     );
-    assertThat(
-      canonical(argument) === canonical(promises),
-      anomalies.modifiedInput,
-      "selectValue modified its promises argument",
-    );
   }));
+
+// # Costs and conventions
+
+test("selectValue doesn't modify its arguments", () =>
+  checkProperty(
+    (random) =>
+      assertInputsUnchanged("selectValue", exercise.selectValue, 1, drawPromises(random), drawJson(random)),
+    { runs: 60 },
+  ));

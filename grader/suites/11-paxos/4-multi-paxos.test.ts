@@ -50,7 +50,7 @@ test("a new leader recovers a long log with a long gap", () => {
   for (let slot = 1; slot <= 2 * length + 1; slot++) {
     const isGap = slot > length && slot < 2 * length;
     const isReported = !isGap && slot <= 2 * length;
-    const omission = slot > 2 * length ? anomalies.ignoredCommand : anomalies.logGap;
+    const omission = slot > 2 * length ? anomalies.ignoredCommand : anomalies.unfilledGap;
     assertEqual(
       proposed.get(slot),
       isGap ? noOp : getCommand(slot),

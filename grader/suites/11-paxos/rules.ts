@@ -66,7 +66,7 @@ export const { rules, anomalies } = defineRules({
       missingApply: "Missing Apply",
       missingCatchUp: "Missing CatchUp",
       missingRetry: "Missing retry",
-      logGap: "Gap in the log",
+      unfilledGap: "Unfilled gap",
       skippedGap: "CatchUp past a gap",
       stalledConsensus: "Stalled consensus",
     },
@@ -102,12 +102,11 @@ export const { rules, anomalies } = defineRules({
   },
   calculations: {
     class: "progress",
-    statement: "a function returns what its contract says, and leaves its arguments alone",
+    statement: "a function returns what its contract says",
     anomalies: {
       wrongOrder: "Wrong ballot order",
       wrongChosenList: "Wrong list of values",
       oversizedQuorum: "Oversized quorum",
-      modifiedInput: "Modified input",
     },
   },
   economy: {
@@ -118,6 +117,9 @@ export const { rules, anomalies } = defineRules({
       oversizedPromise: "Oversized promise",
       needlessRequest: "Needless request",
       oversizedCatchUp: "Oversized catch-up",
+    },
+    overrides: {
+      "Repeated reply": "It goes to a proposer, which must tolerate the network's duplicates anyway.",
     },
   },
   singleProposal: {

@@ -4,7 +4,7 @@ import { parse, type SqlRow, type Statement } from "#lib/sql";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Key, Rows } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
-import { assertEqual, type Choices, checkProperty } from "../../testkit/index.ts";
+import { assertEqual, assertInputsUnchanged, type Choices, checkProperty } from "../../testkit/index.ts";
 import { evaluate, SqlGenerator } from "./model/sql.ts";
 import { anomalies } from "./rules.ts";
 
@@ -39,11 +39,10 @@ function checkExecute(statement: Statement, rows: Rows): void {
   const input = JSON.parse(JSON.stringify(rows)) as Rows;
   const output = exercise.execute(statement, input);
   const actual = { result: output?.result, writes: output?.writes };
-  if (canonical([actual, input]) === canonical([expected, rows])) return;
+  if (canonical(actual) === canonical(expected)) return;
   const call = `execute(${formatValue(statement, 200)}, ${formatValue(rows, 200)})`;
   assertEqual(actual.result, expected.result, anomalies.wrongStatementResult, `the result of ${call}`);
   assertEqual(actual.writes, expected.writes, anomalies.wrongStatementWrites, `the writes of ${call}`);
-  assertEqual(input, rows, anomalies.modifiedInput, `the rows after ${call}`);
 }
 
 function checkKeys(gradesExtraKeys: boolean): void {
@@ -78,3 +77,8 @@ test("keysOf returns every key that a statement needs", () => checkKeys(false));
 
 // Every unnecessary key costs extra messages and an extra lock.
 test("keysOf returns no other keys", () => checkKeys(true));
+
+test("execute doesn't modify its arguments", () =>
+  checkStatements(["CreateTable", "Insert", "Update", "Select"], (statement, rows) =>
+    assertInputsUnchanged("execute", exercise.execute, statement, rows),
+  ));

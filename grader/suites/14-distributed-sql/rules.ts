@@ -78,7 +78,7 @@ export const { rules, anomalies } = defineRules({
       rejectedDuplicate: "Rejected duplicate",
       rejectedPrewrite: "Wrongly rejected Prewrite",
       unreportedOutcome: "Unreported outcome",
-      needlessRetry: "Needless retry",
+      needlessRestart: "Needless restart",
       needlessFailure: "Needless failure",
       staleRetry: "Stale retry",
       missingRetransmission: "Missing retransmission",
@@ -133,11 +133,6 @@ export const { rules, anomalies } = defineRules({
       wrongStatementResult: "Wrong statement result",
       wrongStatementWrites: "Wrong statement writes",
     },
-  },
-  pureStatements: {
-    class: "progress",
-    statement: "execute leaves the rows that it is given unchanged",
-    anomalies: { modifiedInput: "Modified input" },
   },
   stepLocks: {
     class: "progress",

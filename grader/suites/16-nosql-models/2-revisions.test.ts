@@ -5,6 +5,7 @@ import type { Exercise, Revision } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
 import {
   assertEqual,
+  assertInputsUnchanged,
   assertThat,
   type Choices,
   checkProperty,
@@ -42,7 +43,7 @@ function checkWinner(random: Choices, deleteProbability: number): void {
   const leaves = findLeaves(drawTree(random, random.pick([4, 4, 8, 30]), deleteProbability));
   for (const order of [leaves, random.shuffle(leaves), []]) {
     const context = `the winner among the leaves ${order.length > 0 ? formatLeaves(order) : "of an empty tree"}`;
-    const [actual, expected] = [exercise.winner(order), findWinner(order) ?? null];
+    const [actual, expected] = [exercise.winner([...order]), findWinner(order) ?? null];
     assertEqual(
       actual?.history?.[0] ?? actual,
       expected && getId(expected),
@@ -92,18 +93,12 @@ function checkMerges(revisions: readonly Revision[]): void {
   let leaves: Revision[] = [];
   for (const revision of revisions) {
     const expected = findLeaves([...leaves, revision]);
-    const before = JSON.stringify([leaves, revision]);
     const histories = formatValue(
       leaves.map(({ history }) => history),
       200,
     );
     const context = `${formatLeaves([revision])}, with the history ${formatValue(revision.history, 100)}, was merged into leaves with the histories ${histories}`;
-    const merged = exercise.merge(leaves, revision);
-    assertThat(
-      JSON.stringify([leaves, revision]) === before,
-      anomalies.modifiedInput,
-      `${context}. merge modified its input`,
-    );
+    const merged = exercise.merge(structuredClone(leaves), structuredClone(revision));
     assertThat(
       Array.isArray(merged),
       anomalies.malformedResult,
@@ -151,11 +146,23 @@ test("a tree may have any depth and any number of leaves", () => {
   checkMerges([root, deep, root]);
   const leaves = createMany((i) => createRevision([`1-${vary(`b${10_000 + i}`)}`]));
   const context = `a document has ${largeCount} leaves`;
-  assertEqual(exercise.winner(leaves), leaves.at(-1), anomalies.wrongWinner, `${context}. The winner`);
+  assertEqual(exercise.winner([...leaves]), leaves.at(-1), anomalies.wrongWinner, `${context}. The winner`);
   assertEqual(
-    exercise.merge(leaves, root)?.length,
+    exercise.merge([...leaves], root)?.length,
     largeCount + 1,
     anomalies.lostEdit,
     `${context}, and a concurrent revision was merged. The number of leaves`,
   );
 });
+
+// # Costs and conventions
+
+test("merge doesn't modify its arguments", () =>
+  checkProperty(
+    (random) => {
+      const revisions = random.shuffle(drawTree(random, 6, 0.3));
+      for (const [i, revision] of revisions.entries())
+        assertInputsUnchanged("merge", exercise.merge, findLeaves(revisions.slice(0, i)), revision);
+    },
+    { runs: 40 },
+  ));

@@ -5,7 +5,7 @@ import type { Cell, Exercise, Slice } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
 import {
   assertEqual,
-  assertThat,
+  assertInputsUnchanged,
   type Choices,
   checkProperty,
   createMany,
@@ -88,14 +88,11 @@ function checkSlices(features: readonly Feature[], runs: number): void {
   checkProperty(
     (random) => {
       const { cells, queries } = drawTable(random, features);
-      const before = JSON.stringify(cells);
       for (const query of queries) {
-        const [actual, expected] = [exercise.slice(cells, query), computeSlice(cells, query)];
-        assertThat(
-          JSON.stringify(cells) === before,
-          anomalies.modifiedInput,
-          "slice modified its input array",
-        );
+        const [actual, expected] = [
+          exercise.slice(structuredClone(cells), { ...query }),
+          computeSlice(cells, query),
+        ];
         if (canonical(actual) === canonical(expected)) continue;
         const table = formatValue(cells.map(formatCell), 500);
         const context = `the table holds ${table} (row/column@timestamp; † is a tombstone). The slice ${formatValue(query, 150)}`;
@@ -146,3 +143,15 @@ test("a slice may have any number of columns and versions", () => {
     `a row has one column with ${largeCount} versions, and ${largeCount} more columns. The slice ${formatValue(query, 150)}`,
   );
 });
+
+// # Costs and conventions
+
+test("slice doesn't modify the cells", () =>
+  checkProperty(
+    (random) => {
+      const { cells, queries } = drawTable(random, ["versions", "column tombstones", "family tombstones"]);
+      for (const query of queries)
+        assertInputsUnchanged("slice", (given: Cell[]) => exercise.slice(given, query), cells);
+    },
+    { runs: 40 },
+  ));

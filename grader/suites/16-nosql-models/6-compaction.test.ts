@@ -5,6 +5,7 @@ import type { Entry, Exercise, SSTable } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
 import {
   assertEqual,
+  assertInputsUnchanged,
   assertThat,
   type Choices,
   checkProperty,
@@ -39,29 +40,27 @@ function classifyOutput(output: SSTable, newest: SSTable, expected: SSTable): An
   return output.length > expected.length ? anomalies.spaceAmplification : anomalies.malformedResult;
 }
 
+function drawSSTables(random: Choices, keys: readonly string[]): SSTable[] {
+  const drawSSTable = (age: number) =>
+    keys
+      .filter(() => random.chance(0.5))
+      .map((key): Entry => [key, random.pick([`v${age}`, `v${age}`, null, ""])]);
+  return random.list(1, 12, drawSSTable, "logarithmic");
+}
+
 // # Merging
 
 test("compaction keeps only the newest entry for each key", () =>
   checkProperty(
     (random) => {
       const keys = drawKeys(random, random.size(1, 120), { allowUnusual: true }).sort();
-      const drawSSTable = (age: number) =>
-        keys
-          .filter(() => random.chance(0.5))
-          .map((key): Entry => [key, random.pick([`v${age}`, `v${age}`, null, ""])]);
-      const sstables = random.list(1, 12, drawSSTable, "logarithmic");
+      const sstables = drawSSTables(random, keys);
       const hasOlder = random.chance(0.5);
       const entries = sstables.flat();
       const newest = keys.flatMap((key) => entries.filter((entry) => entry[0] === key).slice(0, 1));
       const expected = hasOlder ? newest : newest.filter((entry) => entry[1] !== null);
-      const before = JSON.stringify(sstables);
       const context = `the SSTables ${formatValue(sstables, 300)}, newest first, were compacted with hasOlder = ${hasOlder}`;
-      const output = compact(sstables, hasOlder);
-      assertThat(
-        JSON.stringify(sstables) === before,
-        anomalies.modifiedInput,
-        `${context}. compact modified its input`,
-      );
+      const output = compact(structuredClone(sstables), hasOlder);
       assertEqual(output, expected, classifyOutput(output, newest, expected), `${context}. The output`);
     },
     { runs: 100 },
@@ -70,7 +69,7 @@ test("compaction keeps only the newest entry for each key", () =>
 test("compaction accepts any number of SSTables, of any size", () => {
   const entries = createMany((i): Entry => [vary(`k${10_000 + i}`), `v${i}`]);
   const check = (sstables: SSTable[], inputs: string) => {
-    const output = compact(sstables, false);
+    const output = compact(structuredClone(sstables), false);
     assertEqual(output, entries, classifyOutput(output, entries, entries), `the compaction of ${inputs}`);
   };
   check([entries], `one SSTable with ${largeCount} entries`);
@@ -210,3 +209,12 @@ test("a Get returns the latest write despite compactions and random crashes", as
 // # Costs and conventions
 
 test("recovery reads no SSTables", () => checkStore(drawSetup, "layout", 6, { gradesMinorRules: true }));
+
+test("compact doesn't modify its inputs", () =>
+  checkProperty(
+    (random) => {
+      const sstables = drawSSTables(random, drawKeys(random, random.size(1, 20)).sort());
+      assertInputsUnchanged("compact", compact, sstables, random.chance(0.5));
+    },
+    { runs: 40 },
+  ));

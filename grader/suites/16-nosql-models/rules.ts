@@ -127,7 +127,6 @@ export const { rules, anomalies } = defineRules({
       malformedMessage: "Malformed message",
       malformedResult: "Malformed result",
       wrongRevisionId: "Wrong revision ID",
-      modifiedInput: "Modified input",
     },
   },
   distinctIndexKeys: {

@@ -4,6 +4,7 @@ import type { Exercise } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
 import {
   assertEqual,
+  assertInputsUnchanged,
   type Choices,
   checkProperty,
   createMany,
@@ -31,18 +32,11 @@ function checkShortestTimeout(random: Choices, intervals: readonly number[]): vo
     (best, ms) => (ms < best && countAbove(intervals, ms) <= limit ? ms : best),
     Infinity,
   );
-  const argument = [...intervals];
   assertEqual(
-    exercise.shortestTimeout(argument, limit),
+    exercise.shortestTimeout([...intervals], limit),
     expected,
     anomalies.wrongTimeout,
     `the intervals are ${formatValue(intervals)}. The shortest timeout when maxFalsePositives is ${limit}`,
-  );
-  assertEqual(
-    argument,
-    intervals,
-    anomalies.modifiedInput,
-    "shortestTimeout must not modify its argument. The intervals afterward",
   );
 }
 
@@ -54,7 +48,7 @@ test("an interval longer than the timeout is a false positive", () =>
       const intervals = drawIntervals(random, 0, 300);
       const timeoutMs = random.pick([0, ...intervals]) + random.pick([0, 1]);
       assertEqual(
-        exercise.countFalsePositives(intervals, timeoutMs),
+        exercise.countFalsePositives([...intervals], timeoutMs),
         countAbove(intervals, timeoutMs),
         anomalies.wrongCount,
         `the intervals are ${formatValue(intervals)}. The number of false positives with a timeout of ${timeoutMs} ms`,
@@ -73,7 +67,7 @@ test("there may be any number of heartbeats, and an interval may be any length",
   );
   const situation = `there are ${largeCount} intervals, from ${intervals[0]} down to ${intervals.at(-1)} ms`;
   assertEqual(
-    exercise.countFalsePositives(intervals, 0),
+    exercise.countFalsePositives([...intervals], 0),
     largeCount,
     anomalies.wrongCount,
     `${situation}. The number of false positives with a timeout of 0 ms`,
@@ -86,3 +80,17 @@ test("there may be any number of heartbeats, and an interval may be any length",
       `${situation}. The shortest timeout when maxFalsePositives is ${limit}`,
     );
 });
+
+// # Costs and conventions
+
+test("shortestTimeout doesn't modify its argument", () =>
+  checkProperty(
+    (random) =>
+      assertInputsUnchanged(
+        "shortestTimeout",
+        exercise.shortestTimeout,
+        drawIntervals(random, 0, 12),
+        random.int(4),
+      ),
+    { runs: 40 },
+  ));

@@ -6,6 +6,7 @@ import type { ClusterState, Exercise, Placement, Transfer } from "#protocol/17-f
 import * as work from "#work/17-failures-and-rebalancing";
 import {
   assertEqual,
+  assertInputsUnchanged,
   assertThat,
   type Choices,
   checkModel,
@@ -192,3 +193,17 @@ function createClusterModel(random: Choices): ObjectModel {
 
 test("rebalancing is safe and completes while nodes join, die and come back", () =>
   checkModel(createClusterModel, { runs: 25, steps: 20 }));
+
+// # Costs and conventions
+
+test("targetPlacement doesn't modify the placement", () =>
+  checkProperty(
+    (random) => {
+      const nodes = drawNodeIds(random, random.between(2, 6));
+      const placement = random.list(1, 12, () => random.shuffle(nodes).slice(0, random.between(1, 4)));
+      const [live, factor] = [nodes.slice(random.int(2)), random.between(1, 3)];
+      const call = (given: Placement) => exercise.targetPlacement(given, live, factor);
+      assertInputsUnchanged("targetPlacement", call, placement);
+    },
+    { runs: 40 },
+  ));

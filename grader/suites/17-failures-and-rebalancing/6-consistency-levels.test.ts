@@ -3,7 +3,13 @@ import type { Anomaly } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { CountsByDc, Exercise, Operation } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import { assertEqual, type Choices, checkProperty, vary } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertInputsUnchanged,
+  type Choices,
+  checkProperty,
+  vary,
+} from "../../testkit/index.ts";
 import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;
@@ -75,14 +81,7 @@ test("an operation survives the loss of a data center only if enough replicas re
       const { dcs, replicas } = drawDeployment(random, 4, random.pick([2, 3, 7]));
       const [localDc, lost] = [random.pick(dcs), random.pick(dcs)];
       const acks = Object.fromEntries(dcs.map((dc) => [dc, dc === lost ? 0 : replicas[dc]!]));
-      const argument = { ...replicas };
-      const actual = levels.filter((level) => exercise.survives({ level, localDc }, lost, argument));
-      assertEqual(
-        argument,
-        replicas,
-        anomalies.modifiedInput,
-        "survives must not modify its argument. The replica counts afterward",
-      );
+      const actual = levels.filter((level) => exercise.survives({ level, localDc }, lost, { ...replicas }));
       assertEqual(
         actual,
         levels.filter((level) => isEnough({ level, localDc }, acks, replicas)),
@@ -115,4 +114,17 @@ test("`quorumsIntersect` finds every case in which a read can miss a write", () 
       }
     },
     { runs: 50 },
+  ));
+
+// # Costs and conventions
+
+test("survives doesn't modify the replica counts", () =>
+  checkProperty(
+    (random) => {
+      const { dcs, replicas } = drawDeployment(random, 4, 3);
+      const [localDc, lost] = [random.pick(dcs), random.pick(dcs)];
+      for (const level of levels)
+        assertInputsUnchanged("survives", exercise.survives, { level, localDc }, lost, replicas);
+    },
+    { runs: 20 },
   ));

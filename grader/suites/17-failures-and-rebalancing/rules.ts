@@ -150,13 +150,11 @@ export const { rules, anomalies } = defineRules({
   },
   wellFormed: {
     class: "progress",
-    statement:
-      "messages and results have the form that protocol.ts gives them, and arguments are left as they were",
+    statement: "messages and results have the form that protocol.ts gives them",
     anomalies: {
       malformedMessage: "Malformed message",
       misdirectedMessage: "Misdirected message",
       malformedResult: "Malformed result",
-      modifiedInput: "Modified input",
     },
   },
   shuffledRounds: {

@@ -82,7 +82,7 @@ export class ShardModel {
     }
     if (!call.versions.includes(version)) {
       fail(
-        anomalies.wrongVersion.of(call.key, call.client),
+        anomalies.wrongMapVersion.of(call.key, call.client),
         `WrongShard must echo the request's map version. For ${describeCall(call)}, expected ${call.versions.at(-1)}, got ${version}`,
       );
     }

@@ -97,7 +97,7 @@ export function assertCorrectResult(
     const dropped = query.orderBy?.find(({ column }) => !query.aggregates && !part.columns.includes(column));
     if (!dropped) throw error;
     fail(
-      anomalies.missingColumn.of(dropped.column),
+      anomalies.missingSortColumn.of(dropped.column),
       `${describePlan(query, part)} Their rows lack the sort column ${dropped.column}, and merging them failed: ${(error as Error).message}`,
     );
   }

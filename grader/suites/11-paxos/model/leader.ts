@@ -150,7 +150,7 @@ class LeaderModel implements NodeModel<LeaderMessage> {
     this.#node.expectWithin(
       0,
       () => !this.#rules.isActive(record) || findGap() === undefined,
-      anomalies.logGap.of("l1", formatBallot(record.ballot)),
+      anomalies.unfilledGap.of("l1", formatBallot(record.ballot)),
       () =>
         `l1 leads ballot ${formatBallot(record.ballot)}, and slot ${lastSlot} is in use. Expected a proposal for slot ${findGap()}, which blocks every later slot, but it sent none`,
     );

@@ -30,7 +30,7 @@ export class CommitRules {
     const previous = attempts.at(-1);
     if (previous?.isLive)
       fail(
-        anomalies.needlessRetry.of(requestId, previous.startTs, startTs),
+        anomalies.needlessRestart.of(requestId, previous.startTs, startTs),
         `${previous.name} got neither WriteConflict nor Aborted. Expected it to continue, but it started over at ${startTs}`,
       );
     if (previous && startTs < previous.startTs)

@@ -50,11 +50,6 @@ export function checkTarget(
   const target = work.targetPlacement(argument, [...nodes], factor);
   const describe = () =>
     `the live nodes are ${formatNodes(nodes)}, replicationFactor is ${factor}, and the placement is ${formatValue(placement)}.`;
-  if (JSON.stringify(argument) !== JSON.stringify(placement))
-    fail(
-      anomalies.modifiedInput,
-      `${describe()} targetPlacement changed it to ${formatValue(argument)}. Expected it not to modify its argument`,
-    );
   if (!Array.isArray(target) || target.length !== placement.length || !target.every(Array.isArray))
     fail(
       anomalies.malformedResult,
