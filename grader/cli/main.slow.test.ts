@@ -37,7 +37,8 @@ class CliProcess {
 
   constructor(root: string, ...args: string[]) {
     const { FORCE_COLOR: _, ...others } = process.env;
-    const env = { ...others, WORKBOOK_ROOT: root, NO_COLOR: "1" };
+    // Each test has a course of its own, and so starts without any saved results.
+    const env = { ...others, WORKBOOK_ROOT: root, NO_COLOR: "1", WORKBOOK_STATELESS: "" };
     this.child = spawn(process.execPath, [join(graderFolder, "cli.mjs"), ...args], { cwd: root, env });
     for (const stream of [this.child.stdout, this.child.stderr]) {
       stream?.on("data", (chunk) => {
@@ -72,7 +73,7 @@ test("the stubs are not started, exit with 1 and produce a report", async () => 
   expect(output).toContain("base seed 7, 200 runs per fuzz test");
   expect(output).toContain("npm run hint 90.1");
   expect(output.slice(output.indexOf("Next:"))).toBe(
-    "Next: read chapters/90-counter.md, section 90.1, and write\n      exercises/90-counter/add.ts.\n",
+    "Next: read chapters/90-counter.md, section 90.1, and write add, at\n      exercises/90-counter/add.ts:4.\n",
   );
   expect(output).not.toContain("\u001b");
   expect(status).toBe(1);
@@ -105,7 +106,7 @@ test("generate --check reports stale stubs without writing them", async () => {
   const root = copyFixture("generate");
   const path = join(root, "grader/suites/90-counter/stubs.json");
   writeFileSync(path, "{}");
-  writeFileSync(join(root, "exercises/90-counter/instances.ts"), '// todo("90.3")');
+  writeFileSync(join(root, "exercises/90-counter/instances.ts"), 'todo("90.3")');
   expect((await run(root, "generate", "stubs", "90", "--check")).status).toBe(1);
   expect(readFileSync(path, "utf8")).toBe("{}");
   expect((await run(root, "generate", "stubs")).status).toBe(0);
@@ -202,6 +203,36 @@ test("watch mode regrades on every save, starting with the changed part", async 
   );
   cli.child.kill("SIGTERM");
   expect((await cli.end()).status).toBe(143);
+});
+
+test("watch mode reports on the last failure first, and a save cancels the run", async () => {
+  const root = copyFixture("cancel");
+  const solution = readFileSync(join(root, "solutions/90-counter/add.ts"), "utf8");
+  const save = (text: string) => writeFileAtomic(join(root, "exercises/90-counter/add.ts"), text);
+  save(solution.replace("a + b", "a + b + 1"));
+  // So many runs raise the time limits, so that only canceling can end the hang below.
+  const cli = new CliProcess(root, "grade", "90.1", "--watch", "--runs=1000000");
+  await cli.until("waiting for a save");
+  save("export function add( {");
+  expect(await cli.until("waiting for a save")).not.toContain("last failure");
+  save(solution.replace("a + b", "a + b + 2"));
+  expect(await cli.until("waiting for a save")).toMatch(/^\s*Your last failure, .* still fails.\n.*got 6/);
+  save(solution.replace("return text", '/^(a+)+$/.test("a".repeat(60) + "b"); return text'));
+  await cli.until("Your last failure is fixed: “two and two are four”");
+  save(solution);
+  expect(await cli.until("waiting for a save")).toMatch(/canceled by a newer save.*Full marks/s);
+  cli.child.kill("SIGTERM");
+  await cli.end();
+});
+
+test("an unchanged part is reused, unless --fresh is given", async () => {
+  const root = copyFixture("reuse");
+  const grade = async (...flags: string[]) =>
+    (await run(root, "grade", "90.1", "--against=solutions", ...flags)).output;
+  const first = await grade();
+  expect(first).not.toContain("Reused");
+  expect(await grade()).toContain("Reused the results of 90.1");
+  expect(await grade("--fresh")).toBe(first);
 });
 
 test.each(["SIGINT", "SIGTERM", "SIGKILL"] as const)(

@@ -177,6 +177,11 @@ export function listStages(part: PartRubric): ChecklistSection[] {
   return sections.some(({ heading }) => getStageNumber(heading) !== unnumbered) ? sections : [];
 }
 
+/** Returns the titles of a staged part's tests, stage by stage. They run in this order, so that early stages report first. */
+export function listTestsByStage(part: PartRubric): string[] {
+  return listStages(part).flatMap(({ tests }) => tests);
+}
+
 function findTitles({ path, text }: TestSource): string[] {
   return [
     ...text.matchAll(

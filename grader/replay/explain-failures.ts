@@ -1,5 +1,5 @@
 import type { Overlay } from "../compiler/overlay.ts";
-import type { Grader } from "../runner/grader.ts";
+import type { Grader, WorkOptions } from "../runner/grader.ts";
 import { getDefaultLimits } from "../runner/limits.ts";
 import type { ChapterVerdict, PartVerdict } from "../runner/score.ts";
 import { sanitize } from "../runner/worker/sandbox-protocol.ts";
@@ -24,9 +24,12 @@ export async function runDiagnosis(
   grader: Grader,
   overlay: Overlay,
   request: DiagnosisRequest,
+  work: WorkOptions = {},
 ): Promise<Diagnosis | undefined> {
   const { isSandboxed } = grader;
   const options = {
+    ...work,
+    cacheName: `${request.part}-diagnosis`,
     chapter: request.slug,
     overlay,
     inputs: [request],
@@ -38,7 +41,7 @@ export async function runDiagnosis(
 }
 
 /** The options of {@link explainFailures}. */
-export interface ExplainOptions {
+export interface ExplainOptions extends WorkOptions {
   /** The verdict's base seed. */
   readonly seed?: number;
   /** The number of seeds that its fuzz tests tried. */
@@ -57,7 +60,7 @@ export async function explainFailures(
   grader: Grader,
   verdict: ChapterVerdict,
   overlay: Overlay,
-  { seed = defaultSeed, runs = defaultRuns, onExperiment, onNextPart }: ExplainOptions = {},
+  { seed = defaultSeed, runs = defaultRuns, onExperiment, onNextPart, cache, signal }: ExplainOptions = {},
 ): Promise<ChapterVerdict> {
   const parts: PartVerdict[] = [...verdict.parts];
   removeViewerFiles(
@@ -65,14 +68,22 @@ export async function explainFailures(
     parts.map(({ rubric }) => rubric.part),
   );
   const { chapter } = verdict.rubric;
-  const experiments = createLayerExperiments(grader, { chapter, overlay, seed, runs, onExperiment });
+  const experiments = createLayerExperiments(grader, {
+    chapter,
+    overlay,
+    seed,
+    runs,
+    onExperiment,
+    cache,
+    signal,
+  });
   for (const [i, graded] of verdict.parts.entries()) {
     const part = await blameLayers(chapter, graded, experiments);
     parts[i] = part;
     const request = planDiagnosis(chapter, part, seed);
     if (!request) continue;
     onNextPart?.({ ...verdict, parts }, request.part);
-    const diagnosis = await runDiagnosis(grader, overlay, request);
+    const diagnosis = await runDiagnosis(grader, overlay, request, { cache, signal });
     if (diagnosis) parts[i] = await attachViewer(grader.root, applyDiagnosis(part, diagnosis), diagnosis);
   }
   return { ...verdict, parts };

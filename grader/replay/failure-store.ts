@@ -3,9 +3,10 @@ import { resolve } from "node:path";
 import type { ChapterTarget } from "../compiler/targets.ts";
 import { statePath } from "../course/paths.ts";
 import { writeFileAtomic } from "../report/json.ts";
-import { type ChapterVerdict, findLeadFailure, type TestVerdict } from "../runner/score.ts";
+import { type ChapterVerdict, findLeadFailure, isLoadError, type TestVerdict } from "../runner/score.ts";
 import { formatWholeTestReplay } from "../runner/test-replay.ts";
 import type { RunRecording } from "../runner/worker/journal.ts";
+import { canRerun } from "./diagnosis/request.ts";
 
 /** The options with which a part was graded. */
 export interface GradingOptions {
@@ -26,10 +27,20 @@ export interface SavedFailure extends GradingOptions {
   readonly isResolved?: boolean;
 }
 
+/** The failure that led a part's last verdict, which the next grading reruns first. */
+export interface LastFailure extends GradingOptions {
+  readonly part: string;
+  /** The title of the test. */
+  readonly test: string;
+  readonly anomalyName?: string | undefined;
+}
+
 /** The contents of .workbook/failures.json. */
 export interface SavedFailures {
   /** The name of the first failure in the last verdict, if it had one. */
   readonly first?: string | undefined;
+  /** One entry per failing part, starting with the most recent verdict. */
+  readonly leads?: readonly LastFailure[];
   /** The latest failure of each test, by short name. */
   readonly byName: { readonly [name: string]: SavedFailure };
 }
@@ -52,17 +63,50 @@ export function saveFailures(
   verdicts: readonly ChapterVerdict[],
   options: GradingOptions,
 ): void {
-  const byName = { ...readFailures(root)?.byName };
+  const saved = readFailures(root);
+  const byName = { ...saved?.byName };
   const against = resolveAgainst(options.against);
-  const tests = verdicts.flatMap(({ parts }) => parts.flatMap((part) => part.tests));
+  const parts = verdicts.flatMap((verdict) => verdict.parts);
+  const tests = parts.flatMap((part) =>
+    part.tests.filter(({ isDeferred }) => !(part.isPartial && isDeferred)),
+  );
   for (const test of tests) {
     const previous = byName[test.id];
     if (test.status === "failed")
       byName[test.id] = { ...options, against, ...describeRun(test, options.seed) };
     else if (previous) byName[test.id] = { ...previous, against, trust: options.trust, isResolved: true };
   }
-  const [first] = verdicts.flatMap(({ parts }) => parts.flatMap((part) => findLeadFailure(part)?.id ?? []));
-  writeFileAtomic(getPath(root), JSON.stringify({ first, byName } satisfies SavedFailures));
+  const [first] = parts.flatMap((part) => findLeadFailure(part)?.id ?? []);
+  // A typo in the middle of a fix says nothing about the failure that is being fixed.
+  const tested = parts.filter((part) => !part.tests.some(isLoadError));
+  const leads = [
+    ...tested.flatMap((part) => {
+      const lead = findLeadFailure(part);
+      // Rerunning a test that hung would double the wait.
+      if (!lead || !canRerun(lead)) return [];
+      return {
+        ...options,
+        against,
+        part: part.rubric.part,
+        test: lead.name,
+        anomalyName: lead.outcome.anomaly?.name,
+      };
+    }),
+    ...listLeads(saved).filter(({ part }) => !tested.some(({ rubric }) => rubric.part === part)),
+  ];
+  writeFileAtomic(getPath(root), JSON.stringify({ first, leads, byName } satisfies SavedFailures));
+}
+
+function listLeads(saved: SavedFailures | undefined): readonly LastFailure[] {
+  return Array.isArray(saved?.leads) ? saved.leads.filter((lead) => typeof lead?.part === "string") : [];
+}
+
+/** Returns the last failure of each part that was graded with the same options, most recent first. */
+export function listLastFailures(root: string, options: GradingOptions): LastFailure[] {
+  return listLeads(readFailures(root)).filter(
+    ({ seed, runs, against }) =>
+      seed === options.seed && runs === options.runs && against === resolveAgainst(options.against),
+  );
 }
 
 /** Returns the name of the first test of a chapter, or of the given parts, that failed when it was last graded. */

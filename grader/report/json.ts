@@ -41,6 +41,8 @@ export interface PartReport {
   readonly cappedBy?: number | string;
   readonly stretch: boolean;
   readonly status: PartVerdict["status"];
+  /** Marks a result that an earlier run of the same code supplied. */
+  readonly isReused?: true;
   /** What is left to write, if anything. */
   readonly progress?: WritingProgress;
   readonly tests: readonly TestReport[];
@@ -94,6 +96,7 @@ export function buildPartReport({
   cappedBy,
   status,
   progress,
+  isReused,
   tests,
   layers,
 }: PartVerdict): PartReport {
@@ -107,6 +110,7 @@ export function buildPartReport({
     stretch,
     status,
     ...(progress && { progress }),
+    ...(isReused && { isReused }),
     tests: tests.map(buildTestReport),
     ...(layers && { layers }),
   };

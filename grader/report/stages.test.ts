@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { PartRubric } from "../course/rubric.ts";
 import { defineRules } from "../course/rules.ts";
-import { findLeadFailure, formatCap, scoreChapter, scorePart } from "../runner/score.ts";
+import { findLeadFailure, formatCap, scoreChapter, scoreCurrentStage, scorePart } from "../runner/score.ts";
 import { explainError } from "../runner/worker/explain-error.ts";
 import type { TestOutcome } from "../runner/worker/journal.ts";
 import { formatNextStep } from "./next-step.ts";
@@ -82,4 +82,22 @@ test("a cap says so if it comes from a stage whose failures aren't shown", () =>
     todos: [],
   });
   expect(formatCap(part)).toContain("because a later stage violates");
+});
+
+test("the current stage has a verdict as soon as its own tests have ended, but no points yet", () => {
+  const score = (outcomes: { readonly [test: string]: TestOutcome }) => {
+    const results = { output: [], omittedLines: 0, typeErrors: [], todos: [] };
+    return scoreCurrentStage(
+      { ...unstaged, headings },
+      { ...results, outcomes: new Map(Object.entries(outcomes)) },
+    );
+  };
+  expect(score({ digits: wrongDigit })).toBeUndefined();
+  expect(score({ digits: passed, zero: passed })).toBeUndefined();
+  const text = formatChapter(
+    scoreChapter(chapter, [score({ digits: wrongDigit, zero: passed })!], []),
+    context,
+  ).join("\n");
+  expect(text).toContain("a digit is wrong");
+  expect(text).not.toMatch(/points|Still running/);
 });

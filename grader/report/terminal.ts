@@ -45,7 +45,8 @@ export function formatChapter(
   pendingPart?: string,
 ): string[] {
   const { chapter, title } = verdict.rubric;
-  const lines = ["", ...justify("", `${chapter.slice(0, 2)} ${title}`, formatTotals(verdict)).map(bold), ""];
+  const totals = verdict.parts.some(({ isPartial }) => isPartial) ? "" : formatTotals(verdict);
+  const lines = ["", ...justify("", `${chapter.slice(0, 2)} ${title}`, totals).map(bold), ""];
   for (const notice of formatLayerNotices(verdict.parts[0])) lines.push(...wrapHanging("  ! ", notice), "");
   lines.push(...formatTypeErrors(listTypeErrors(verdict)));
   for (const [i, part] of verdict.parts.entries()) {
@@ -112,9 +113,11 @@ function formatInProgress(part: PartVerdict): string[] {
   const cap = formatCap(part);
   return [
     "",
-    ...justify(`  ${yellow("◐")} `, formatPartName(part), `in progress, ${formatPartScore(part)} points`).map(
-      bold,
-    ),
+    ...justify(
+      `  ${yellow("◐")} `,
+      formatPartName(part),
+      part.isPartial ? "in progress" : `in progress, ${formatPartScore(part)} points`,
+    ).map(bold),
     ...(cap ? wrap(cap, 4) : []),
     ...formatStages(part),
     ...formatUnwritten(part),
@@ -137,7 +140,7 @@ function formatFailedHeading(part: PartVerdict): string[] {
   const [cap, headline] = [formatCap(part), formatViolation(listFailures(part)[0]?.outcome.anomaly?.rule)];
   return [
     "",
-    ...justify(`  ${red("✗")} `, formatPartName(part), score).map(bold),
+    ...justify(`  ${red("✗")} `, formatPartName(part), part.isPartial ? "" : score).map(bold),
     ...formatLayerAdvice(part).flatMap((text) => ["", ...wrap(text, 4).map(yellow), ""]),
     ...(cap ? wrap(cap, 4) : []),
     ...(hasLoadError(part) ? [] : formatStages(part)),
@@ -182,6 +185,18 @@ function formatOutput({ output, omittedLines, tests }: PartVerdict): string[] {
   if (test && (omittedLines > 0 || output.some((line) => line.endsWith("…"))))
     more.push(...wrap(`To see what one test prints, if anything: npm run replay ${test.id}`, 6));
   return ["", `    ${dim("printed by your code")}`, ...wrapOutput(output, 6), ...more];
+}
+
+/** Says which results were reused. Parts that aren't started take no time either way, so they aren't mentioned. */
+export function formatReuse(verdicts: readonly ChapterVerdict[]): string[] {
+  const started = verdicts.flatMap(({ parts }) => parts).filter(({ status }) => status !== "not-started");
+  const reused = started.flatMap(({ isReused, rubric }) => (isReused ? rubric.part : []));
+  if (reused.length === 0) return [];
+  const subject = reused.length <= 4 ? reused.join(", ") : `${reused.length} parts`;
+  return wrap(
+    `Reused the results of ${subject}, whose code hasn't changed. To run the tests anyway, add: -- --fresh`,
+    0,
+  ).map(dim);
 }
 
 /** Formats a progress bar for the points earned, or for the stretch points if only stretch parts were graded. */

@@ -5,7 +5,7 @@ import type { ResourceLimits } from "./limits.ts";
 import type { Pool, TaskJob } from "./pool.ts";
 import type { SuiteRun } from "./suite-run.ts";
 import { Watchdog } from "./watchdog.ts";
-import { readJournals } from "./worker/journal.ts";
+import { readJournals, type WorkerJournal } from "./worker/journal.ts";
 import type { RunSettings } from "./worker/settings.ts";
 
 /** The options of a `ChapterRun`. */
@@ -20,9 +20,14 @@ export interface ChapterRunOptions {
   readonly folder: string;
   readonly limits: ResourceLimits;
   readonly settings: RunSettings;
+  /** Stops the run, which then rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+  /** Receives the journals of the running suites several times a second. */
+  readonly onJournal?: ((journal: WorkerJournal) => void) | undefined;
 }
 
 const maxAttempts = 5;
+const pollMs = 50;
 
 /**
  * Runs the suites of one chapter on one submission, under a watchdog. When a worker dies or is killed, another
@@ -68,7 +73,8 @@ export class ChapterRun {
   }
 
   async #runAttempt(suites: readonly SuiteRun[], testMs: number): Promise<void> {
-    const { pool, submission, task, limits } = this.#options;
+    const { pool, submission, task, limits, signal, onJournal } = this.#options;
+    signal?.throwIfAborted();
     const folder = mkdtempSync(join(this.#options.folder, "attempt-"));
     const watchdog = new Watchdog({
       folder,
@@ -89,7 +95,18 @@ export class ChapterRun {
     // Later parts have longer fuzz runs. Starting them first keeps both cores busy until the end.
     const names = suites.map(({ name }) => name).reverse();
     const job = { submission, suites: names, settings, task };
-    const result = await pool.run(job).finally(() => watchdog.stop());
+    // Killing once wouldn't be enough, since a worker that is still starting has no journal yet.
+    const poll = setInterval(() => {
+      if (signal?.aborted) {
+        void pool.cancel();
+        this.killWorkers();
+      } else if (onJournal) readJournals(folder).forEach(onJournal);
+    }, pollMs);
+    const result = await pool.run(job).finally(() => {
+      clearInterval(poll);
+      watchdog.stop();
+    });
+    signal?.throwIfAborted();
     const journals = readJournals(folder);
     const locations = listLocations(submission);
     const { kills, isPastDeadline } = watchdog;

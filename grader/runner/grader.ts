@@ -7,16 +7,24 @@ import { loadRubricWithTodos } from "../compiler/stub-todos.ts";
 import { type TypeDiagnostic, typeCheck } from "../compiler/type-check.ts";
 import { findPart, readPristineStubs, UsageError } from "../course/chapters.ts";
 import { chaptersRoot, exercisePath, statePath } from "../course/paths.ts";
-import { listPartFiles, type PartRubric, type Rubric } from "../course/rubric.ts";
+import { listPartFiles, listTestsByStage, type PartRubric, type Rubric } from "../course/rubric.ts";
 import { attributeErrors } from "./attribute-errors.ts";
 import { ChapterRun, type ChapterRunOptions } from "./chapter-run.ts";
 import { getDefaultLimits, type ResourceLimits } from "./limits.ts";
 import { type Pool, removeFolder, removeStaleRunFolders } from "./pool.ts";
+import { hashEnvironment, type ResultCache } from "./result-cache.ts";
 import { compileConfined } from "./sandbox/compile-confined.ts";
-import { type ChapterVerdict, mergeVerdicts, type PartVerdict, scoreChapter, scorePart } from "./score.ts";
+import {
+  type ChapterVerdict,
+  type PartVerdict,
+  scoreChapter,
+  scoreCurrentStage,
+  scorePart,
+} from "./score.ts";
 import type { SeedKey } from "./seed-key.ts";
-import { SuiteRun } from "./suite-run.ts";
+import { type SavedSuite, SuiteRun } from "./suite-run.ts";
 import type { TaskResult, WorkerTask } from "./task.ts";
+import type { WorkerJournal } from "./worker/journal.ts";
 import { defaultRuns, defaultSeed } from "./worker/settings.ts";
 import { readTaskOutput } from "./worker/task-output.ts";
 import { WorkerPool } from "./worker-pool.ts";
@@ -31,8 +39,16 @@ export interface GraderOptions {
   readonly onIncident?: (message: string) => void;
 }
 
+/** The options that let an interactive command avoid needless work. */
+export interface WorkOptions {
+  /** Supplies the results of identical earlier runs, and keeps the new ones. Without it, everything runs. */
+  readonly cache?: ResultCache | undefined;
+  /** Cancels the work. The call then rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+}
+
 /** The options of `Grader.grade`. */
-export interface GradeOptions {
+export interface GradeOptions extends WorkOptions {
   /** The slug of the chapter, such as "05-partitioning". */
   readonly chapter: string;
   /** The folders that make up the submission. Defaults to the chapter's exercise folder. */
@@ -54,12 +70,16 @@ export interface GradeOptions {
   readonly limits?: ResourceLimits;
   /** The result of `Grader.compile` for the same overlay, which saves compiling it again. */
   readonly compiled?: CompiledSubmission;
+  /** Called before any test runs, and so not at all if every result is reused. */
+  readonly onStart?: () => void;
+  /** Receives an early verdict on a part's first unfinished stage, once, if the later stages take a while. */
+  readonly onCurrentStage?: (verdict: PartVerdict) => void;
   /** Receives the exports that a part's tests used. It isn't called if they are unknown, as when a worker died. */
   readonly onUsedExports?: (part: string, names: readonly string[]) => void;
 }
 
 /** The options of `Grader.runTask`. */
-export interface RunTaskOptions<Input> {
+export interface RunTaskOptions<Input> extends WorkOptions {
   /** The slug of the chapter, such as "05-partitioning". */
   readonly chapter: string;
   /** The folders that make up the submission. */
@@ -70,6 +90,8 @@ export interface RunTaskOptions<Input> {
   readonly limits?: ResourceLimits;
   /** Whether each effect records the line that requested it. */
   readonly tracksLines?: boolean;
+  /** The name under which `cache` keeps the results. Defaults to that of the task. */
+  readonly cacheName?: string;
 }
 
 /** Grades submissions one at a time, reusing its worker processes between calls. */
@@ -156,8 +178,17 @@ export class Grader {
         runs,
         stopAtFirstFailure,
         onlyTest: options.onlyTest,
+        // The first failure is the first in the rubric, which has the order of the test file.
+        testOrder: stopAtFirstFailure
+          ? {}
+          : Object.fromEntries(parts.map((part) => [part.part, listTestsByStage(part)])),
       };
-      await this.#run({ pool, submission, suites, folder, settings, limits });
+      const { signal, onCurrentStage } = options;
+      const onJournal = onCurrentStage && createStageListener(parts, submission, onCurrentStage);
+      await this.#runUncached(
+        { pool, submission, suites, folder, settings, limits, signal, onJournal },
+        options,
+      );
       for (const suite of suites) {
         if (suite.machineFailure) throw new UsageError(suite.machineFailure);
         for (const message of suite.listIncidents()) this.#onIncident(message);
@@ -170,25 +201,35 @@ export class Grader {
     });
   }
 
-  /**
-   * Grades like `grade`, but starts with the parts that belong to `file` and passes their verdict to `onFirst`
-   * before it grades the rest. Watch mode uses this to report on the file that was just saved.
-   */
-  async gradeFileFirst(
-    options: GradeOptions,
-    file: string | undefined,
-    onFirst: (verdict: ChapterVerdict) => void,
-  ): Promise<ChapterVerdict> {
-    const rubric = await loadRubricWithTodos(this.root, options.chapter);
-    const names = options.parts ?? rubric.parts.map(({ part }) => part);
-    const first = names.filter(
-      (name) => file !== undefined && listPartFiles(findPart(rubric, name)).includes(file),
-    );
-    const others = names.filter((name) => !first.includes(name));
-    if (first.length === 0 || others.length === 0) return await this.grade(options);
-    const firstVerdict = await this.grade({ ...options, parts: first });
-    onFirst(firstVerdict);
-    return mergeVerdicts(rubric, [firstVerdict, await this.grade({ ...options, parts: others })]);
+  /** Restores the suites that the cache has, runs the others, and saves their results. */
+  async #runUncached(run: ChapterRunOptions, { cache, onStart }: GradeOptions): Promise<void> {
+    const { pool, submission, suites } = run;
+    const { seed, seedKey, runs, onlyTest, stopAtFirstFailure } = run.settings;
+    // A seed key means that a class's marks are at stake.
+    if (!cache || !pool.programs || seedKey !== undefined) {
+      onStart?.();
+      return await this.#run(run);
+    }
+    const hashCourse = () => hashEnvironment(this.root, submission.slug, pool.programs);
+    const environment = await hashCourse();
+    const whole = { submission, environment, settings: { seed, runs } };
+    const subset = { ...whole, settings: { seed, runs, onlyTest, stopAtFirstFailure } };
+    const inputs = onlyTest !== undefined || stopAtFirstFailure ? subset : whole;
+    for (const suite of suites) {
+      const saved =
+        cache.find<SavedSuite>(suite.name, whole) ??
+        (inputs === subset && cache.find<SavedSuite>(suite.name, subset));
+      if (saved) suite.restore(saved);
+    }
+    if (!suites.some(({ isUnfinished }) => isUnfinished)) return;
+    onStart?.();
+    await this.#run(run);
+    // An author may have edited a suite in the meantime.
+    if (environment !== (await hashCourse())) return;
+    for (const suite of suites) {
+      const saved = suite.save();
+      if (saved) cache.save(suite.name, inputs, saved, suite.usedExports);
+    }
   }
 
   /**
@@ -199,7 +240,16 @@ export class Grader {
    */
   async runTask<Input, Output>(
     task: WorkerTask<Input, Output>,
-    { chapter, overlay, inputs, limits, tracksLines }: RunTaskOptions<NoInfer<Input>>,
+    {
+      chapter,
+      overlay,
+      inputs,
+      limits,
+      tracksLines,
+      cache,
+      cacheName,
+      signal,
+    }: RunTaskOptions<NoInfer<Input>>,
   ): Promise<TaskResult<Output>[]> {
     const suite = new SuiteRun(basename(task.file, ".ts"));
     const lineTracking = tracksLines ? { stubs: readPristineStubs(this.root, chapter) } : undefined;
@@ -208,11 +258,16 @@ export class Grader {
       ? await compileConfined(chapter, overlay, { lineTracking })
       : compile(chapter, overlay, lineTracking);
     const bundle = await bundleTask(task.file);
-    return await this.#withRunFolder(async (folder) => {
+    const environment = cache ? await hashEnvironment(this.root, chapter, [pool.programs, bundle]) : "";
+    const [name, key] = [cacheName ?? suite.name, { submission, environment, settings: inputs }];
+    const saved = cache?.find<TaskResult<Output>[]>(name, key);
+    if (saved) return saved;
+    const results = await this.#withRunFolder(async (folder) => {
       await this.#run({
         pool,
         submission,
         suites: [suite],
+        signal,
         task: { bundle, inputs, outputFolder: folder },
         folder,
         settings: { seed: defaultSeed, runs: defaultRuns },
@@ -226,6 +281,8 @@ export class Grader {
         return { output, failure: outcome.status === "passed" ? undefined : outcome };
       });
     });
+    if (results.every(({ failure }) => !failure)) cache?.save(name, key, results);
+    return results;
   }
 
   /** Type-checks a submission without running it. */
@@ -259,6 +316,21 @@ export class Grader {
     }
     return await use(folder).finally(() => removeFolder(folder));
   }
+}
+
+function createStageListener(
+  parts: readonly PartRubric[],
+  { todos, layers }: CompiledSubmission,
+  onCurrentStage: (verdict: PartVerdict) => void,
+): (journal: WorkerJournal) => void {
+  const waiting = new Map(parts.map((part) => [part.part, part]));
+  return (journal) => {
+    const part = waiting.get(journal.suite);
+    const verdict = part && scoreCurrentStage(part, { ...journal, typeErrors: [], todos, layers });
+    if (!verdict) return;
+    waiting.delete(journal.suite);
+    onCurrentStage(verdict);
+  };
 }
 
 /** Scores the graded parts, where `suites[i]` holds the results of `parts[i]`. */

@@ -54,6 +54,8 @@ export interface PoolResult {
 export interface Pool {
   /** Whether the submission runs in sandboxes, which calls for longer time limits. */
   readonly isSandboxed?: boolean;
+  /** Identifies the programs that run the suites. The results of a pool without them are never cached. */
+  readonly programs?: unknown;
   /** Runs the job's suites, starting them in the given order. */
   run(job: PoolJob): Promise<PoolResult>;
   /** Stops starting new suites. Those that are already running continue. */

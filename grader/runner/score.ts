@@ -44,6 +44,10 @@ export interface PartVerdict {
   readonly omittedLines: number;
   /** The earlier chapters that the part ran on, if its chapter imports any. */
   readonly layers?: readonly LayerFinding[];
+  /** Marks a part whose tests didn't have to run, because nothing that they depend on has changed. */
+  readonly isReused?: true;
+  /** Marks an early verdict on the current stage. The later ones are still running, so the points aren't final. */
+  readonly isPartial?: true;
 }
 
 /** The scored result of a chapter, covering the parts that were graded. Points are in hundredths. */
@@ -70,6 +74,7 @@ export interface PartResults {
   /** The calls of `todo` that the compiler found in the submission. */
   readonly todos: readonly TodoCall[];
   readonly layers?: readonly LayerFinding[] | undefined;
+  readonly isReused?: true;
 }
 
 /** Scores a part. The rubric decides which tests count, so a test without an outcome earns nothing. */
@@ -100,7 +105,7 @@ export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict
   const violation = violations.find(({ isDeferred }) => !isDeferred) ?? violations[0];
   const rule = violation?.outcome.anomaly?.rule;
   const cappedBy = rule?.invariant?.number ?? rule?.statement;
-  const { output, omittedLines, typeErrors, layers } = results;
+  const { output, omittedLines, typeErrors, layers, isReused } = results;
   const open = tests.filter(({ status, isDeferred }) => status !== "passed" && !isDeferred);
   const waiting = open.filter(isWaiting).map(({ outcome }) => outcome);
   const progress =
@@ -120,7 +125,36 @@ export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict
     output,
     omittedLines,
     ...(layers && { layers }),
+    ...(isReused && { isReused }),
   };
+}
+
+/** Scores a part that is still running. Returns undefined until all the tests of a stage that doesn't pass have ended. */
+export function scoreCurrentStage(rubric: PartRubric, results: PartResults): PartVerdict | undefined {
+  const hasEnded = (test: string) => results.outcomes.has(test);
+  if (rubric.tests.every(hasEnded) || behavesLikeStubs(rubric, results.todos)) return undefined;
+  const verdict = scorePart(rubric, {
+    ...results,
+    missing: { message: "Still running.", isGraderError: false },
+  });
+  return findCurrentStage(verdict)?.tests.every(hasEnded) ? { ...verdict, isPartial: true } : undefined;
+}
+
+/** Returns whether a test would end the same way again. The machine may be to blame for one that hung or never ran. */
+export function isRepeatableOutcome({ status, kind = "Died" }: TestOutcome): boolean {
+  return status === "passed" || (status !== "error" && kind !== "Died");
+}
+
+/** Says whether a test that failed last time passes now, given the name of the anomaly that it had. */
+export function formatRecheck(
+  test: string,
+  { status, anomaly, kind }: TestOutcome,
+  before?: string,
+): string | undefined {
+  if (status === "passed") return `Your last failure is fixed: “${test}” passes now.`;
+  if (status === "not-started") return `Your last failure, “${test}”, now stops at a todo.`;
+  if (status !== "failed" || kind === "ModuleLoadError") return undefined;
+  return `Your last failure, “${test}”, ${anomaly?.name === before ? "still fails" : "now fails in a different way"}.`;
 }
 
 /** Returns the first stage with a test that didn't pass, or undefined if the part passed or has no stages. */

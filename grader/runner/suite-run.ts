@@ -1,6 +1,6 @@
 import { formatSeconds, type ResourceLimits } from "./limits.ts";
 import type { PoolResult, SuiteResult } from "./pool.ts";
-import type { PartResults } from "./score.ts";
+import { isRepeatableOutcome, type PartResults } from "./score.ts";
 import type { WorkerKill } from "./watchdog.ts";
 import { explainError } from "./worker/explain-error.ts";
 import { readHeartbeat } from "./worker/heartbeat-file.ts";
@@ -25,6 +25,11 @@ export interface AttemptRecord {
   readonly locations: readonly string[];
 }
 
+/** The results of a finished suite, as JSON data. */
+export interface SavedSuite extends Pick<PartResults, "output" | "omittedLines"> {
+  readonly outcomes: readonly (readonly [test: string, outcome: TestOutcome])[];
+}
+
 /** Accumulates the results of one suite over the attempts of a `ChapterRun`. */
 export class SuiteRun {
   /** The name of a part, such as "05.2", or of a task. */
@@ -45,6 +50,7 @@ export class SuiteRun {
   needsRerun = false;
   /** The reason why the suite can't be run on this machine. The submission must not be scored then. */
   machineFailure: string | undefined;
+  #isReused = false;
   #attempts = 0;
   #killCount = 0;
   #crashCount = 0;
@@ -73,7 +79,24 @@ export class SuiteRun {
       output: this.#output,
       omittedLines: this.#omittedLines,
       ...(missing ? { missing } : {}),
+      ...(this.#isReused && { isReused: true }),
     };
+  }
+
+  /** Returns the results for the cache, or undefined if the clock, the machine or the grader had any part in them. */
+  save(): SavedSuite | undefined {
+    const outcomes = [...this.#outcomes];
+    const isRepeatable = outcomes.every(([, outcome]) => isRepeatableOutcome(outcome));
+    if (!this.usedExports || this.#missing || !isRepeatable) return undefined;
+    return { outcomes, output: this.#output, omittedLines: this.#omittedLines };
+  }
+
+  /** Finishes the suite with the results of an earlier run. */
+  restore({ outcomes, output, omittedLines }: SavedSuite): void {
+    for (const [test, outcome] of outcomes) this.#outcomes.set(test, outcome);
+    [this.#output, this.#omittedLines] = [output, omittedLines];
+    this.#isReused = true;
+    this.isUnfinished = false;
   }
 
   /** Marks the suite as finished. Tests that still have no outcome will be reported with `message`. */

@@ -59,6 +59,10 @@ export class WorkerPool implements Pool {
     return this.#sandbox !== undefined;
   }
 
+  get programs(): unknown {
+    return [this.#program, this.#sandbox];
+  }
+
   /** Runs the suites in order on one worker, and adds a second worker if the job turns out to be long. */
   async run({ submission, suites, settings, task }: PoolJob): Promise<PoolResult> {
     const bundles = {

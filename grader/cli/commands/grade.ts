@@ -29,6 +29,7 @@ const options = {
     placeholder: "N",
     description: "the number of runs per fuzz test (default: 200)",
   },
+  fresh: { description: "run every test, instead of reusing the results of unchanged code" },
   json: { placeholder: "FILE", description: "also write the report to this file" },
 } as const;
 
@@ -37,7 +38,7 @@ export async function command(args: string[]): Promise<number> {
   const { positionals, values } = parseArguments("grade", args, options, 1);
   const request = await buildRequest(chaptersRoot, positionals[0], values);
   if (request.targets.every(({ slug }) => getSuiteMode(request.root, slug) === "none")) {
-    const [unsupported] = (["watch", "ui", "json", "seed", "runs"] as const).filter(
+    const [unsupported] = (["watch", "ui", "json", "seed", "runs", "fresh"] as const).filter(
       (name) => values[name] !== undefined,
     );
     if (unsupported)
@@ -90,7 +91,9 @@ async function buildRequest(
     seed: parseInteger("seed", values.seed, 0, defaultSeed),
     runs: parseInteger("runs", values.runs, 1, defaultRuns),
     json: values.json,
-  };
+    // The project's own tests and benchmarks set the variable, so that nothing depends on an earlier run.
+    memory: values.ui || process.env.WORKBOOK_STATELESS ? "none" : values.fresh ? "fresh" : "reuse",
+  } as const;
   if (request.targets.length === 0)
     throw new UsageError(`--against ${values.against}: the folder has no files for any chapter.`);
   if (values.json !== undefined) assertWritable(values.json);

@@ -3,7 +3,7 @@ import { findPart, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import type { PartRubric } from "../../course/rubric.ts";
 import { readFailures } from "../../replay/failure-store.ts";
-import { HintStore } from "../../report/hint-store.ts";
+import { ProgressStore } from "../../report/progress-store.ts";
 import { bold, styleCode } from "../../report/style.ts";
 import { wrap } from "../../report/wrap.ts";
 import { parseArguments } from "../args.ts";
@@ -22,7 +22,7 @@ export async function command(args: string[]): Promise<number> {
 export async function choosePart(root: string, { slug, parts }: ChapterTarget): Promise<PartRubric> {
   const rubric = await loadRubric(root, slug);
   const candidates = parts?.map((part) => findPart(rubric, part)) ?? rubric.parts;
-  const store = new HintStore(root);
+  const store = new ProgressStore(root);
   return (
     candidates.find(({ part }) => store.getStatus(part) === "failed") ??
     candidates.find(({ part }) => store.getStatus(part) === "in-progress") ??
@@ -36,7 +36,7 @@ export function revealNextHint(
   root: string,
   rubric: Pick<PartRubric, "part" | "title" | "hints" | "failureHints">,
 ): string[] {
-  const store = new HintStore(root);
+  const store = new ProgressStore(root);
   const earlier = store.list(rubric).filter(({ isRevealed }) => isRevealed);
   const next = store.revealNext(rubric);
   const hints = [...earlier, ...(next ? [next] : [])];

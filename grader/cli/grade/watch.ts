@@ -2,13 +2,16 @@ import { emitKeypressEvents } from "node:readline";
 import { getLayerOverlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import type { ChapterTarget } from "../../compiler/targets.ts";
+import { loadRubric } from "../../course/chapters.ts";
 import { listLayerSlugs } from "../../course/layers.ts";
+import { listPartFiles, type PartRubric } from "../../course/rubric.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
-import { withLayerCache } from "../../replay/layer-experiments.ts";
+import { formatNextStep } from "../../report/next-step.ts";
+import { ProgressStore } from "../../report/progress-store.ts";
 import { formatChapter } from "../../report/terminal.ts";
 import { wrap } from "../../report/wrap.ts";
 import type { Grader } from "../../runner/grader.ts";
-import type { ChapterVerdict } from "../../runner/score.ts";
+import { type ChapterVerdict, mergeVerdicts, scoreChapter } from "../../runner/score.ts";
 import { choosePart, revealNextHint } from "../commands/hint.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 import { openGrader } from "../trust.ts";
@@ -17,15 +20,19 @@ import {
   buildGradeOptions,
   createContextLookup,
   escapeIfUntrusted,
+  findLastFailures,
   finishGrading,
   type GradeRequest,
   getExitStatus,
   print,
+  recheckFailure,
+  recordVerdicts,
 } from "./run.ts";
 import { type FileChange, watchFolders } from "./watch-files.ts";
 
 /**
- * Regrades a chapter on every save, starting with the parts of the changed file. The workers stay warm between runs.
+ * Regrades a chapter on every save, starting with the last failure and the part that the learner is working on. The
+ * workers stay warm between runs.
  */
 export async function watchChapter(request: GradeRequest, target: ChapterTarget): Promise<number> {
   const session = new WatchSession(
@@ -41,7 +48,8 @@ class WatchSession {
   readonly #request: GradeRequest;
   readonly #target: ChapterTarget;
   #status = 1;
-  #isRunning = false;
+  /** Cancels the run that is in progress, if there is one. */
+  #running: AbortController | undefined;
   #pendingChange: FileChange | undefined;
   #finish: (status: number) => void = () => {};
 
@@ -72,60 +80,104 @@ class WatchSession {
     return status;
   }
 
-  /** Grades once. A change that arrives during a run is queued and graded afterward. */
+  /** Grades once. A change that arrives during a run cancels it, and is graded as soon as the workers have stopped. */
   async #grade(change: FileChange): Promise<void> {
-    if (this.#isRunning) {
+    if (this.#running) {
       this.#pendingChange = change;
-      return;
+      return this.#running.abort();
     }
-    this.#isRunning = true;
+    this.#running = new AbortController();
+    const { signal } = this.#running;
     clearScreen();
     if (isTerminal()) print(["", `grading ${this.#target.parts?.join(", ") ?? this.#target.slug} …`]);
     const startMs = performance.now();
     try {
-      this.#status = await this.#gradeAndPrint(change);
+      this.#status = await this.#gradeAndPrint(change, signal);
     } catch (error) {
-      console.error((error as Error).message);
+      if (!signal.aborted) console.error((error as Error).message);
     }
     const duration = `${((performance.now() - startMs) / 1000).toFixed(1)} s`;
     const keys = process.stdin.isTTY ? "\npress r to rerun, h for a hint, q to quit" : "";
-    print(["", ...wrap(`graded in ${duration}; waiting for a save${keys}`, 0)]);
-    this.#isRunning = false;
+    print([
+      "",
+      ...wrap(
+        signal.aborted ? "canceled by a newer save" : `graded in ${duration}; waiting for a save${keys}`,
+        0,
+      ),
+    ]);
+    this.#running = undefined;
     const next = this.#pendingChange;
     this.#pendingChange = undefined;
     if (next) await this.#grade(next);
   }
 
-  /**
-   * Shows results in up to three stages, each replacing the last: the changed parts, the whole chapter, and the shrunk
-   * failure traces. If the screen can't be cleared, as in a pipe, the whole chapter is printed only once.
-   */
-  async #gradeAndPrint({ file }: FileChange): Promise<number> {
-    const context = createContextLookup(this.#request)(this.#target.slug);
-    const options = buildGradeOptions(this.#request, this.#target);
-    const prepare = (result: ChapterVerdict) => escapeIfUntrusted(this.#request, result);
-    const verdict = await withLayerCache(this.#grader, options, () =>
-      this.#grader.gradeFileFirst(options, file, (first) => {
-        redraw([...formatChapter(prepare(first), context), "", "… grading the other parts"]);
-      }),
+  /** Returns the part that the learner is working on: one that the saved file may have fixed, or else is meant to finish. */
+  #findCurrentPart(parts: readonly PartRubric[], file: string | undefined): PartRubric | undefined {
+    const ofFile = parts.filter((part) => file !== undefined && listPartFiles(part).includes(file));
+    const failing = findLastFailures(this.#request).flatMap((last) =>
+      parts.filter(({ part }) => part === last.part),
     );
-    const initial = formatChapter(prepare(verdict), context);
-    let status = getExitStatus([verdict]);
-    if (isTerminal() || status !== 1 || this.#pendingChange) {
-      redraw(initial);
-      status = finishGrading(this.#request, [prepare(verdict)]);
+    const progress = new ProgressStore(this.#request.root);
+    return (
+      failing.find((part) => ofFile.includes(part) || ofFile.length === 0) ??
+      ofFile.find(({ part }) => progress.getStatus(part) !== "passed") ??
+      failing[0] ??
+      ofFile.at(-1)
+    );
+  }
+
+  /**
+   * Shows each result as soon as it is known: the last failure, the current stage, the current part, its diagnosis, and
+   * then the rest of the chapter. Each screen replaces the one before it, so a pipe gets only some of them.
+   */
+  async #gradeAndPrint({ file }: FileChange, signal: AbortSignal): Promise<number> {
+    const [grader, request, { slug, parts: names }] = [this.#grader, this.#request, this.#target];
+    const rubric = await loadRubric(request.root, slug);
+    const parts = rubric.parts.filter(({ part }) => names?.includes(part) ?? true);
+    const current = parts.length === 1 ? parts[0] : this.#findCurrentPart(parts, file);
+    const last = findLastFailures(request).find(({ part }) => part === current?.part);
+    const recheck = await recheckFailure(grader, request, last, signal);
+    if (recheck.length > 0) print(recheck);
+
+    const getContext = createContextLookup(request);
+    const finished: ChapterVerdict[] = [];
+    const show = (latest: ChapterVerdict[], activity?: string) => {
+      const verdict = escapeIfUntrusted(request, mergeVerdicts(rubric, [...finished, ...latest]));
+      clearScreen();
+      print([...(isTerminal() ? recheck : []), ...formatChapter(verdict, getContext(slug))]);
+      if (activity === undefined) return verdict;
+      // The next save may cancel the rest of this run.
+      recordVerdicts(request, [verdict]);
+      print([
+        ...(getExitStatus([verdict]) === 0 ? [] : ["", formatNextStep([verdict], getContext)]),
+        "",
+        `… ${activity}`,
+      ]);
+      return verdict;
+    };
+    const options = { ...buildGradeOptions(request, this.#target), signal };
+    for (const group of [
+      parts.filter((part) => part === current),
+      parts.filter((part) => part !== current),
+    ]) {
+      if (group.length === 0) continue;
+      if (finished.length > 0) show([], "grading the other parts");
+      const verdict = await grader.grade({
+        ...options,
+        parts: group.map(({ part }) => part),
+        onCurrentStage: (part) =>
+          finished.length === 0 && show([scoreChapter(rubric, [part], [])], "grading the later stages"),
+      });
+      if (isTerminal() && verdict.parts.some(({ status }) => status === "failed"))
+        show([verdict], "looking for the cause");
+      finished.push(
+        await explainFailures(grader, verdict, options.overlay, {
+          ...options,
+          onExperiment: announceLayerChecks(slug),
+        }),
+      );
     }
-    // Skip shrinking if a newer save is waiting, because its results matter more.
-    if (status !== 1 || this.#pendingChange) return status;
-    const explained = await explainFailures(this.#grader, verdict, options.overlay, {
-      seed: this.#request.seed,
-      runs: this.#request.runs,
-      onExperiment: announceLayerChecks(this.#target.slug),
-    });
-    const detailed = formatChapter(prepare(explained), context);
-    if (isTerminal() && detailed.join("\n") === initial.join("\n")) return status;
-    redraw(detailed);
-    return finishGrading(this.#request, [explained]);
+    return finishGrading(request, [show([])]);
   }
 
   #listenToKeys(): () => void {
@@ -138,7 +190,7 @@ class WatchSession {
       if (key.name === "q" || (key.ctrl && key.name === "c")) {
         this.#quit();
       } else if (key.name === "r") void this.#grade({});
-      else if (key.name === "h" && !this.#isRunning) void this.#printHint();
+      else if (key.name === "h" && !this.#running) void this.#printHint();
     });
     return () => {
       stdin.setRawMode(false);
@@ -148,7 +200,7 @@ class WatchSession {
 
   /** Quits. During a run it exits immediately, since the killed workers would otherwise be reported as failures. */
   #quit(): void {
-    if (this.#isRunning) {
+    if (this.#running) {
       this.#grader.killWorkers();
       process.stdin.setRawMode(false);
       process.exit(130);
@@ -164,11 +216,6 @@ class WatchSession {
 
 function isTerminal(): boolean {
   return process.stdout.isTTY === true;
-}
-
-function redraw(lines: readonly string[]): void {
-  clearScreen();
-  print(lines);
 }
 
 function clearScreen(): void {

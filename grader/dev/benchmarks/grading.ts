@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { listChapters } from "../../course/chapters.ts";
 import { folders, projectRoot } from "../../course/paths.ts";
-import type { BenchmarkResult } from "./result.ts";
+import { type BenchmarkResult, SideBySideResult } from "./result.ts";
 
 /** Measures the CPU time of `npm run grade` for every chapter, on both the stubs and the solutions. */
 export function* benchmarkGrading(): Generator<BenchmarkResult> {
@@ -20,14 +20,27 @@ export function* benchmarkGrading(): Generator<BenchmarkResult> {
   }
 }
 
-/**
- * Returns the CPU time of a Node process and its children. It takes the best of three, as the first may fill caches.
- */
-function measureCpuSeconds(command: readonly string[]): number {
-  const times = [1, 2, 3].map(() => {
+/** Compares grading unchanged code with running all of its tests. */
+export async function* benchmarkRegrading(): AsyncGenerator<BenchmarkResult> {
+  const env = { ...process.env, WORKBOOK_STATELESS: "" };
+  yield await SideBySideResult.measure({
+    name: "regrading: an unchanged chapter",
+    input: "solutions/12-raft",
+    unit: "s of CPU time",
+    data: [join(projectRoot, folders.grader, "cli.mjs"), "grade", "12", "--against=solutions"],
+    ours: [] as string[],
+    baseline: { name: "--fresh", implementation: ["--fresh"] },
+    measure: (flags, command) => measureCpuSeconds([...command, ...flags], env, 2),
+  });
+}
+
+/** Returns the CPU time of a Node process and its children. It takes the best of several, as the first may fill caches. */
+function measureCpuSeconds(command: readonly string[], env = process.env, repetitions = 3): number {
+  const times = Array.from({ length: repetitions }, () => {
     const script = '"$@" > /dev/null 2>&1; times';
     const { stdout } = spawnSync("sh", ["-c", script, "sh", process.execPath, ...command], {
       cwd: projectRoot,
+      env,
       encoding: "utf8",
     });
     // `times` prints the shell's own user and system time, then a line for its children, such as "0m1.250s 0m0.180s".

@@ -8,7 +8,7 @@ import { UsageError } from "../../course/chapters.ts";
 import { benchmarkBook } from "./book.ts";
 import { benchmarkDiagnosis, fitClueWeights } from "./diagnosis.ts";
 import { benchmarkModelChecker } from "./explore.ts";
-import { benchmarkGrading } from "./grading.ts";
+import { benchmarkGrading, benchmarkRegrading } from "./grading.ts";
 import { benchmarkLinearizability } from "./linearizability.ts";
 import { benchmarkRaft } from "./raft.ts";
 import { type BenchmarkResult, formatBenchmarkResult } from "./result.ts";
@@ -23,6 +23,7 @@ import { benchmarkWatchMode } from "./watch.ts";
 const groups: { readonly [name: string]: () => Iterable<BenchmarkResult> | AsyncIterable<BenchmarkResult> } =
   {
     grading: benchmarkGrading,
+    regrading: benchmarkRegrading,
     watch: benchmarkWatchMode,
     diagnosis: () => benchmarkDiagnosis(),
     "diagnosis-all": () => benchmarkDiagnosis(1),
@@ -47,6 +48,8 @@ export async function runBenchmarks(names: readonly string[]): Promise<void> {
   const unknown = names.find((name) => !Object.hasOwn(groups, name));
   if (unknown !== undefined)
     throw new UsageError(`Unknown benchmark "${unknown}". Choose from: ${Object.keys(groups).join(", ")}.`);
+  // Otherwise `npm run grade` would reuse its results.
+  process.env.WORKBOOK_STATELESS = "1";
   for (const [name, runGroup] of Object.entries(groups)) {
     if (names.length > 0 ? !names.includes(name) : namedOnly.includes(name)) continue;
     for await (const result of runGroup()) console.log(formatBenchmarkResult(result));

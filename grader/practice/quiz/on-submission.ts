@@ -1,14 +1,14 @@
 import { getSuiteMode } from "../../course/chapters.ts";
 import { exercisePath } from "../../course/paths.ts";
 import type { QuizQuestion } from "../../course/question.ts";
-import { readReport } from "../../report/json.ts";
+import { ProgressStore } from "../../report/progress-store.ts";
 import { Grader } from "../../runner/grader.ts";
 import { regenerateTask } from "./on-submission-task.ts";
 
-/** Returns the IDs of the parts that have full marks in the most recent report. */
+/** Returns the IDs of the parts that had full marks when they were last graded. */
 export function readPassedParts(root: string): ReadonlySet<string> {
-  const parts = (readReport(root)?.chapters ?? []).flatMap((chapter) => chapter.parts);
-  return new Set(parts.filter(({ points, maxPoints }) => points === maxPoints).map(({ part }) => part));
+  const scores = new ProgressStore(root).listScores();
+  return new Set(scores.flatMap(({ part, status }) => (status === "passed" ? part : [])));
 }
 
 /**

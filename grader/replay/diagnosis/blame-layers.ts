@@ -22,14 +22,8 @@ export interface LayerExperiments {
 }
 
 /** Summarizes a part of a layer by its first test that didn't pass, since the later ones may have been skipped. */
-export function summarizeLayerPart({ tests }: PartVerdict): {
-  status: PartVerdict["status"];
-  isCacheable: boolean;
-} {
-  const first = tests.find(({ status }) => status !== "passed");
-  // The machine may be to blame for a test that hung or never ran.
-  const isCacheable = !first || (first.status === "failed" && (first.outcome.kind ?? "Died") !== "Died");
-  return { status: first?.status ?? "passed", isCacheable };
+export function summarizeLayerPart({ tests }: PartVerdict): PartVerdict["status"] {
+  return tests.find(({ status }) => status !== "passed")?.status ?? "passed";
 }
 
 /**

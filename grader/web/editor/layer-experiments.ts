@@ -5,7 +5,7 @@ import type { SubmissionSource } from "../../compiler/compile-files.ts";
 import { findLayer } from "../../course/layers.ts";
 import type { PartRubric, Rubric } from "../../course/rubric.ts";
 import { type LayerExperiments, summarizeLayerPart } from "../../replay/diagnosis/blame-layers.ts";
-import type { PartVerdict } from "../../runner/score.ts";
+import { isRepeatableOutcome, type PartVerdict } from "../../runner/score.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { readStoredJson, writeStored } from "../client/storage.ts";
 import type { GradingRequest } from "./runner.ts";
@@ -35,8 +35,8 @@ function hashSource({ files, indexes }: SubmissionSource): number {
 
 /** Saves the status of a part of a layer, so that no diagnosis has to repeat it. Other chapters are ignored. */
 export function rememberLayerPart(source: SubmissionSource, verdict: PartVerdict): void {
-  const { status, isCacheable } = summarizeLayerPart(verdict);
-  if (isCacheable && findLayer(source.slug))
+  const status = summarizeLayerPart(verdict);
+  if (verdict.tests.every(({ outcome }) => isRepeatableOutcome(outcome)) && findLayer(source.slug))
     writeStored(`layer/${verdict.rubric.part}`, { hash: hashSource(source), status });
 }
 
@@ -59,7 +59,7 @@ export function createLayerExperiments(request: GradingRequest, probe: PartProbe
       if (cached?.hash === hashSource(source)) return cached.status;
       const verdict = await probe(rubric, { source, seed: defaultSeed, runs: defaultRuns });
       if (verdict) rememberLayerPart(source, verdict);
-      return verdict && summarizeLayerPart(verdict).status;
+      return verdict && summarizeLayerPart(verdict);
     },
   };
 }

@@ -15,4 +15,4 @@ jobs:
           cache: npm
       - run: npm ci
       # Exit status 1 only means that some points are missing, so it shouldn't fail the workflow.
-      - run: npm run grade || [ $? -eq 1 ]
+      - run: npm run grade -- --fresh || [ $? -eq 1 ]

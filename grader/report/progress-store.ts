@@ -1,29 +1,29 @@
 import { readFileSync } from "node:fs";
-import { type HintedFailure, listHints, type OfferedHint } from "../course/hints.ts";
+import { listHints, type OfferedHint } from "../course/hints.ts";
 import { statePath } from "../course/paths.ts";
 import type { PartRubric } from "../course/rubric.ts";
 import { findBlockingPart } from "../runner/layer-findings.ts";
 import { findLeadFailure, type PartVerdict } from "../runner/score.ts";
 import { writeFileAtomic } from "./json.ts";
+import type { PartSummary } from "./part-summary.ts";
 
-interface PartHintState {
-  readonly status?: PartVerdict["status"];
-  /** The failure that led the part's verdict when it was last graded. */
-  readonly lead?: HintedFailure;
-  readonly layers?: PartVerdict["layers"];
+interface PartState extends Partial<PartSummary> {
   /** The keys of the hints that the learner has seen. */
   readonly revealed?: readonly string[];
 }
 
 type HintedPart = Pick<PartRubric, "part" | "hints" | "failureHints">;
 
-/** Tracks each part's latest failure and the hints that the learner has seen, in `.workbook/hints.json`. */
-export class HintStore {
+/** Returns the path of the store's file, whose name dates from when it held only hints. */
+export const getProgressPath = (root: string) => statePath(root, "hints.json");
+
+/** Tracks the latest verdict on each part of the learner's own code, and the hints that they have seen. */
+export class ProgressStore {
   readonly #path: string;
-  readonly #parts: { [part: string]: PartHintState | undefined };
+  readonly #parts: { [part: string]: PartState | undefined };
 
   constructor(root: string) {
-    this.#path = statePath(root, "hints.json");
+    this.#path = getProgressPath(root);
     this.#parts = readState(this.#path);
   }
 
@@ -49,18 +49,18 @@ export class HintStore {
     return hints.filter(({ isRevealed }) => !isRevealed).length;
   }
 
-  /** Remembers how each of the parts failed, so that a later `npm run hint` can address that failure. */
-  recordFailures(verdicts: readonly PartVerdict[]): void {
-    for (const verdict of verdicts) {
-      const { part } = verdict.rubric;
-      const { anomaly, cause, suspects } = findLeadFailure(verdict)?.outcome ?? {};
-      this.#parts[part] = {
-        status: verdict.status,
-        layers: verdict.layers,
-        lead: { anomaly: anomaly && { name: anomaly.name }, cause, suspects },
-        revealed: this.#getRevealed(part),
-      };
-    }
+  /** Returns the status and the points of every part that has been graded. */
+  listScores(): { part: string; status: PartState["status"]; points: number | undefined }[] {
+    return Object.entries(this.#parts).map(([part, state]) => ({
+      part,
+      status: state?.status,
+      points: state?.points,
+    }));
+  }
+
+  /** Remembers the parts' scores, and their failures, so that a later `npm run hint` can address them. */
+  record(summaries: readonly PartSummary[]): void {
+    for (const summary of summaries) this.#parts[summary.part] = { ...this.#parts[summary.part], ...summary };
     this.#save();
   }
 
@@ -85,7 +85,7 @@ export class HintStore {
 }
 
 /** Treats a missing or unreadable file as empty. At worst, the learner has to ask for a hint again. */
-function readState(path: string): { [part: string]: PartHintState } {
+function readState(path: string): { [part: string]: PartState } {
   try {
     return { ...JSON.parse(readFileSync(path, "utf8")) };
   } catch {

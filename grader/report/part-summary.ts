@@ -1,0 +1,21 @@
+import type { HintedFailure } from "../course/hints.ts";
+import { findLeadFailure, type PartVerdict } from "../runner/score.ts";
+
+/** What is remembered about a part's latest verdict, whether the terminal or the book produced it. */
+export interface PartSummary {
+  readonly part: string;
+  readonly status: PartVerdict["status"];
+  /** The score in points. It is absent while later stages are still running. */
+  readonly points?: number;
+  /** The failure that led the verdict. */
+  readonly lead: HintedFailure;
+  readonly layers: PartVerdict["layers"];
+}
+
+/** Reduces a verdict to what progress bars and hints need. */
+export function summarizePart(verdict: PartVerdict): PartSummary {
+  const { rubric, status, points, layers, isPartial } = verdict;
+  const { anomaly, cause, suspects } = findLeadFailure(verdict)?.outcome ?? {};
+  const lead = { anomaly: anomaly && { name: anomaly.name }, cause, suspects };
+  return { part: rubric.part, status, ...(!isPartial && { points: points / 100 }), layers, lead };
+}

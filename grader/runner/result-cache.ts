@@ -1,0 +1,105 @@
+/*
+ * Remembers what the workers computed, by everything that it depends on, as `go test` does. Only raw outcomes are kept,
+ * so points always come from the current rubric.
+ */
+import { createHash } from "node:crypto";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { bundleProtocol } from "../build/bundle-cache.mjs";
+import { moveFile } from "../build/move-file.mjs";
+import type { CompiledSubmission } from "../compiler/compile-files.ts";
+import { serializeDependencies } from "../compiler/dependencies.ts";
+import { getSuitesScript } from "../course/chapters.ts";
+import { listLayerSlugs } from "../course/layers.ts";
+import { projectRoot, statePath } from "../course/paths.ts";
+
+/** What a result depends on. */
+export interface ResultInputs {
+  readonly submission: CompiledSubmission;
+  /** The result of {@link hashEnvironment}. */
+  readonly environment: string;
+  /** Everything else, such as the seed, as JSON data. */
+  readonly settings: unknown;
+}
+
+interface CacheEntry {
+  readonly key: string;
+  /** The exports that the run used. Without them, it depends on the whole submission. */
+  readonly usedExports?: readonly string[] | undefined;
+  readonly value: unknown;
+}
+
+/** Each file keeps its newest entries, so that undoing an edit costs nothing. A diagnosis can have a long trace. */
+const [maxEntries, maxFileLength] = [16, 2_000_000];
+
+const hash = (data: string | Buffer) => createHash("sha256").update(data).digest("hex");
+
+/**
+ * Hashes all the code that runs next to a submission: the chapter's suites and protocols, the pinned packages, Node, and
+ * the `programs`, which are bundles named after a hash of their sources. The worker's includes all of lib/.
+ */
+export async function hashEnvironment(root: string, slug: string, programs: unknown): Promise<string> {
+  const paths = [
+    await getSuitesScript(root, slug),
+    await bundleProtocol(root, slug, listLayerSlugs(slug)),
+    join(projectRoot, "package.json"),
+  ];
+  return hash(JSON.stringify([process.version, programs, paths.map((path) => hash(readFileSync(path)))]));
+}
+
+function computeKey(
+  { submission, environment, settings }: ResultInputs,
+  usedExports?: readonly string[],
+): string {
+  const code = usedExports ? serializeDependencies(submission, usedExports) : submission;
+  return hash(JSON.stringify([environment, settings, code]));
+}
+
+/** The results in .workbook/results. A file that is damaged, or can't be written, only costs time. */
+export class ResultCache {
+  readonly #folder: string;
+  /** The only keys that may be reused, if earlier processes aren't trusted. */
+  readonly #ownKeys: Set<string> | undefined;
+
+  /** @param isFresh Whether to ignore the results that are already there. New ones replace them. */
+  constructor(root: string, isFresh = false) {
+    this.#folder = statePath(root, "results");
+    this.#ownKeys = isFresh ? new Set() : undefined;
+  }
+
+  /** Returns the value that was saved under a name, such as "05.2", for inputs that differ only where it didn't look. */
+  find<Value>(name: string, inputs: ResultInputs): Value | undefined {
+    const entries = this.#read(name).filter(({ key }) => this.#ownKeys?.has(key) ?? true);
+    return entries.find(({ key, usedExports }) => key === computeKey(inputs, usedExports))?.value as
+      | Value
+      | undefined;
+  }
+
+  /** Saves a value, which must be JSON data. */
+  save(name: string, inputs: ResultInputs, value: unknown, usedExports?: readonly string[]): void {
+    const key = computeKey(inputs, usedExports);
+    const entries = [
+      { key, usedExports, value },
+      ...this.#read(name).filter((entry) => entry.key !== key),
+    ].slice(0, maxEntries);
+    while (entries.length > 1 && JSON.stringify(entries).length > maxFileLength) entries.pop();
+    const [text, path] = [JSON.stringify(entries), join(this.#folder, name)];
+    try {
+      mkdirSync(this.#folder, { recursive: true });
+      writeFileSync(`${path}.${process.pid}`, `${hash(name + text)}\n${text}`);
+      moveFile(`${path}.${process.pid}`, path);
+      this.#ownKeys?.add(key);
+    } catch {
+      // The verdict doesn't need the cache.
+    }
+  }
+
+  #read(name: string): CacheEntry[] {
+    try {
+      const [checksum, text = ""] = readFileSync(join(this.#folder, name), "utf8").split("\n");
+      return checksum === hash(name + text) ? JSON.parse(text) : [];
+    } catch {
+      return [];
+    }
+  }
+}
