@@ -14,7 +14,7 @@ export function onFileSaved(listener: (file: string) => void): () => void {
   return () => removeEventListener("workbook:saved", handleEvent);
 }
 
-/** Calls the listener whenever `npm run grade` writes a new report. */
+/** Calls the listener whenever the terminal or a page has recorded a verdict. */
 export function onReport(listener: () => void): void {
   addEventListener("workbook:report", listener);
 }

@@ -1,12 +1,10 @@
-/* The entry point of every page. The editor, the search and the figures are loaded on demand. */
-import type { ChapterVerdict } from "../../runner/score.ts";
 import { enableGlossaryPopups } from "./glossary-popups.ts";
 import { isLocalServer, onReport } from "./local-api.ts";
 import { enableOfflineUse } from "./offline.ts";
 import { openEditor, restoreEditor } from "./open-editor.ts";
 import { enablePaging } from "./paging.ts";
 import { enablePredictBoxes } from "./predict.ts";
-import { saveScores, showProgress } from "./progress.ts";
+import { showProgress, syncProgress } from "./progress.ts";
 import { addPropertyButtons } from "./property-buttons.ts";
 import { showQuizProgress, startQuiz } from "./quiz.ts";
 import { showReadingProgress, trackReading } from "./reading-progress.ts";
@@ -53,18 +51,9 @@ document.addEventListener("keydown", (event) => {
 enablePaging();
 enableGlossaryPopups();
 showProgress();
-addEventListener("scored", (event) => {
-  const { parts } = (event as CustomEvent<ChapterVerdict>).detail;
-  // Verdicts store points in hundredths.
-  saveScores(
-    "page",
-    parts.map(({ rubric: { part }, points }) => ({ part, points: points / 100 })),
-  );
-});
 if (isLocalServer) {
-  const readReport = async () => saveScores("terminal", await (await fetch("./report.json")).json());
-  onReport(readReport);
-  readReport();
+  onReport(() => syncProgress());
+  syncProgress();
 }
 // Reading online must work even if the cache doesn't.
 const offlineSetup = enableOfflineUse().catch(console.warn);

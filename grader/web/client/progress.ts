@@ -1,15 +1,14 @@
+import type { PartSummary } from "../../report/part-summary.ts";
 import type { CoursePart } from "../pages/course.ts";
+import { isLocalServer } from "./local-api.ts";
 import { findPartToContinue } from "./next-part.ts";
-import { readStored, readStoredJson, writeStored } from "./storage.ts";
+import { readStored, readStoredJson, removeStored, writeStored } from "./storage.ts";
 
 /** The points that a part earned when it was last graded. */
-export interface PartScore {
+interface PartScore {
   readonly part: string;
   readonly points: number;
 }
-
-/** The origin of a score: `npm run grade` in the terminal, or the editor in the page. */
-export type ScoreSource = "terminal" | "page";
 
 type Course = { readonly [chapter: string]: readonly CoursePart[] };
 
@@ -19,38 +18,68 @@ const allParts = Object.entries(course).flatMap(([chapter, parts]) =>
 );
 const findPart = (id: string) => allParts.find(({ part }) => part === id);
 const sum = (numbers: readonly number[]) => numbers.reduce((total, value) => total + value, 0);
-const getStorageKey = (source: ScoreSource) => `points/${source}`;
+/** Release 1.0 kept the terminal's scores under the second key, and showed the higher of the two. */
+const [scoresKey, legacyKey] = ["points/page", "points/terminal"];
 
-function readScores(source: ScoreSource): { [part: string]: number } {
-  return readStoredJson(getStorageKey(source)) ?? {};
+function readScores(): { [part: string]: number } {
+  const [scores = {}, legacy = {}] = [scoresKey, legacyKey].map(readStoredJson<{ [part: string]: number }>);
+  for (const [part, points] of Object.entries(legacy)) scores[part] = Math.max(scores[part] ?? 0, points);
+  return scores;
 }
 
-/** Saves scores to localStorage and refreshes the display. Parts that aren't listed keep their previous scores. */
-export function saveScores(source: ScoreSource, scores: readonly PartScore[]): void {
-  const saved = readScores(source);
+/** The requests to the local server go one at a time, so that an old score never replaces a newer one. */
+let lastRequest: Promise<unknown> = Promise.resolve();
+
+/** Sends any new verdicts to the local server, and shows the progress that it shares with the terminal and other tabs. */
+export function syncProgress(summaries?: readonly PartSummary[]): void {
+  const request = lastRequest
+    .then(async () => {
+      const response = await fetch(
+        "./progress.json",
+        summaries && { method: "POST", body: JSON.stringify(summaries), keepalive: true },
+      );
+      const scores = await response.json();
+      if (request === lastRequest) saveScores(scores);
+    })
+    // The editor already warns the reader if the server has stopped.
+    .catch(console.warn);
+  lastRequest = request;
+}
+
+/** Saves the verdicts of this page's editor. */
+export function recordProgress(summaries: readonly PartSummary[]): void {
+  saveScores(summaries);
+  if (isLocalServer) syncProgress(summaries);
+}
+
+/** Saves scores to localStorage and refreshes the display. Parts without points keep their previous scores. */
+function saveScores(listed: readonly Pick<PartSummary, "part" | "points" | "status">[]): void {
+  const scores = listed.filter(
+    (score): score is typeof score & PartScore => typeof score.points === "number",
+  );
+  const saved = readScores();
   const changed = scores.filter(({ part, points }) => saved[part] !== points);
   const isOpen = ({ part, points }: PartScore) => points < (findPart(part)?.points ?? 0);
   // Grading a whole chapter also scores the parts that the reader hasn't reached.
-  const latest = changed.findLast(({ points }) => points > 0) ?? changed.find(isOpen);
+  const latest =
+    changed.findLast(({ points }) => points > 0) ??
+    changed.find((score) => isOpen(score) && score.status !== "not-started");
   if (latest) writeStored("latest-part", latest.part);
   for (const { part, points } of scores) saved[part] = points;
-  writeStored(getStorageKey(source), saved);
+  if (writeStored(scoresKey, saved)) removeStored(legacyKey);
   showProgress();
 }
 
 /** Returns whether the part's latest score, from either the terminal or the page, is full marks. */
 export function hasFullMarks(chapter: string, part: string): boolean {
   const maxPoints = course[chapter]?.find((candidate) => candidate.part === part)?.points;
-  return (
-    maxPoints !== undefined &&
-    [readScores("terminal"), readScores("page")].some((points) => points[part] === maxPoints)
-  );
+  return maxPoints !== undefined && readScores()[part] === maxPoints;
 }
 
-/** Updates every progress indicator on the page, using the higher of each part's terminal and page scores. */
+/** Updates every progress indicator on the page. */
 export function showProgress(): void {
-  const [terminal, page] = [readScores("terminal"), readScores("page")];
-  const getPoints = ({ part }: CoursePart) => Math.max(terminal[part] ?? 0, page[part] ?? 0);
+  const scores = readScores();
+  const getPoints = ({ part }: CoursePart) => scores[part] ?? 0;
   for (const element of document.querySelectorAll<HTMLElement>(
     "[data-chapter].score, [data-chapter].scores",
   )) {

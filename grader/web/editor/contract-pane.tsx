@@ -78,12 +78,13 @@ export function ContractPane(props: ContractPaneProps) {
 }
 
 function formatScore(verdict: PartVerdict | undefined): string | undefined {
-  if (!verdict || verdict.status === "not-started") return undefined;
+  if (!verdict || verdict.isPartial || verdict.status === "not-started") return undefined;
   return `${formatPoints(verdict.points)} of ${formatPoints(verdict.maxPoints)} points`;
 }
 
 function ChecklistItem({
   title,
+  rubric: { chapter },
   selection,
   state,
   index,
@@ -91,14 +92,25 @@ function ChecklistItem({
 }: ContractPaneProps & { title: string }) {
   const { part, verdict, test } = selection;
   const progress =
-    state.kind === "running" ? state.parts.find(({ rubric }) => rubric.part === part.part) : undefined;
+    state.kind === "running" && !state.isStopped
+      ? state.parts.find(({ rubric }) => rubric.part === part.part)
+      : undefined;
   const result = verdict?.tests.find(({ name }) => name === title);
   const outcome = result?.outcome ?? progress?.outcomes.get(title);
   const isSkipped = outcome && result?.status !== "error" && !hasRun(outcome);
   const liveStatus = progress?.running === title ? "running" : (result ?? outcome)?.status;
   // Until the part has a verdict, any failure may turn out to be beyond the current stage.
   const isDeferred = result ? result.isDeferred : liveStatus === "failed" && listStages(part).length > 0;
-  const status = isSkipped ? "not-run" : isDeferred ? "" : liveStatus;
+  // The part may have passed in the terminal, or in another tab.
+  const savedStatus = !verdict && !progress && hasFullMarks(chapter, part.part) ? "passed" : undefined;
+  const status =
+    liveStatus === "running"
+      ? liveStatus
+      : isDeferred
+        ? ""
+        : isSkipped
+          ? "not-run"
+          : (liveStatus ?? savedStatus);
   const content = (
     <>
       <StatusMark status={status ?? ""} />

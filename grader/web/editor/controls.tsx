@@ -101,10 +101,12 @@ interface GradeBarProps {
   /** The verdict of the part whose contract is shown. */
   readonly verdict: PartVerdict | undefined;
   onGrade(wholeChapter: boolean): void;
+  onStop(): void;
 }
 
 /** Renders the number of tests that pass, the elapsed time, and the grading buttons. */
-export function GradeBar({ parts, state, verdict, onGrade }: GradeBarProps) {
+export function GradeBar({ parts, state, verdict, onGrade, onStop }: GradeBarProps) {
+  const isRunning = state.kind === "running" && !state.isStopped;
   const passed = verdict?.tests.filter(({ status }) => status === "passed");
   const isUntested = verdict?.tests.every(({ outcome }) => !hasRun(outcome));
   return (
@@ -120,12 +122,12 @@ export function GradeBar({ parts, state, verdict, onGrade }: GradeBarProps) {
           </span>
         )}{" "}
         <span class="time">
-          {state.kind === "running" && "running…"}
+          {state.kind === "running" && (isRunning ? "running…" : "stopped")}
           {state.kind === "done" && (state.isFinal ? `${(state.ms / 1000).toFixed(1)} s` : "replaying…")}
         </span>
       </span>
-      <button type="button" onClick={() => onGrade(true)}>
-        Whole chapter
+      <button type="button" onClick={() => (isRunning ? onStop() : onGrade(true))}>
+        {isRunning ? "Stop" : "Whole chapter"}
       </button>
       <button type="button" class="main" onClick={() => onGrade(false)}>
         Grade {listFormat.format(parts.map(({ part }) => part))} <kbd>{gradeShortcut}</kbd>

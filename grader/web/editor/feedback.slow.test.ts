@@ -45,6 +45,23 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
   });
   afterEach(() => page.close());
 
+  test("the last failure and the current stage are reported first, and grading can be stopped", async () => {
+    const solution = readSolution("12-raft/election.ts");
+    const open = (name: string, code: string, text = solution) =>
+      text.replace(new RegExp(`function ${name}\\([^{]*\\{`), `$& ${code};`);
+    await openChapter("12-raft", { "election.ts": open("isUpToDate", "return true") });
+    await grade("12.1");
+    // The first stage still fails, and the later ones would take a long time to give up on this.
+    const hang = '/^(a+)+$/.test("a".repeat(60) + "b")';
+    await page.locator(".cm-content").press("ControlOrMeta+a");
+    await page.keyboard.insertText(open("resetElectionTimer", hang, open("isUpToDate", "return true")));
+    await getButton("Whole chapter").click();
+    await page.locator(".recheck", { hasText: "still fails" }).waitFor();
+    await page.locator("#results:has(.grading-progress) article.failed").waitFor();
+    await getButton("Stop").click();
+    await page.getByText(/Stopped with \d of 7 parts graded/).waitFor();
+  });
+
   test("an editor that fails to load says so, and one that was left open waits to be used", async () => {
     const editorUrl = /\/assets\/workspace-[\w-]{8}\.js/;
     await page.route(editorUrl, (route) => route.abort());

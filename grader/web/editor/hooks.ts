@@ -2,6 +2,9 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { getFileLayer, toExercisePath } from "../../course/layers.ts";
 import type { PartRubric, Rubric } from "../../course/rubric.ts";
 import type { PassingRun } from "../../replay/passing-run.ts";
+import { summarizePart } from "../../report/part-summary.ts";
+import type { PartVerdict } from "../../runner/score.ts";
+import { recordProgress } from "../client/progress.ts";
 import { writeStored } from "../client/storage.ts";
 import { CodeEditor } from "./code-mirror.ts";
 import type { GradingResult } from "./explain-verdict.ts";
@@ -10,8 +13,15 @@ import { LanguageClient, type LanguageStatus } from "./language/client.ts";
 import type { EditorTypeError } from "./language/service.ts";
 import { rememberLayerPart } from "./layer-experiments.ts";
 import type { EditorNavigation } from "./navigation.ts";
-import { grade, type PartProgress, warmUp } from "./runner.ts";
-import { loadVerdict, rememberFailures, saveVerdict, snapshotCode } from "./saved-verdict.ts";
+import { grade, type PartProgress, stopGrading, warmUp } from "./runner.ts";
+import {
+  findLead,
+  loadVerdict,
+  rememberFailures,
+  rememberLead,
+  saveVerdict,
+  snapshotCode,
+} from "./saved-verdict.ts";
 import type { WorkspaceFiles } from "./workspace-files.ts";
 
 /** The file that defines a chapter's types. The editor shows it read-only. */
@@ -32,7 +42,7 @@ export interface FinishedGrading {
 /** The state of grading in the workbench. */
 export type GradingState =
   | { readonly kind: "idle" }
-  | { readonly kind: "running"; readonly parts: readonly PartProgress[] }
+  | { readonly kind: "running"; readonly parts: readonly PartProgress[]; readonly isStopped?: true }
   | FinishedGrading;
 
 /** A grading that a worker couldn't finish, which is no fault of the submission. */
@@ -49,18 +59,21 @@ export function useGrading(
   /** Whether the code comes from a shared link, in which case the reader's own saved verdict is left alone. */
   isShared: boolean,
 ) {
+  const [recheck, setRecheck] = useState<string>();
   const [failure, setFailure] = useState<GradingFailure>();
   const [state, setState] = useState<GradingState>(() => (isShared ? { kind: "idle" } : loadVerdict(rubric)));
   useLayoutEffect(() => {
     if (!isShared) saveVerdict(state);
   }, [state]);
-  const gradeParts = async (parts: readonly PartRubric[]) => {
+  const gradeParts = async (parts: readonly PartRubric[], current = parts[0] as PartRubric) => {
     const start = performance.now();
     const texts = snapshotCode(workspace);
     const source = workspace.toSource();
     let ms: number | undefined;
     setState({ kind: "running", parts: [] });
     setFailure(undefined);
+    setRecheck(undefined);
+    const record = isShared ? () => {} : createRecorder();
     onStart(parts);
     const result = await grade({
       source,
@@ -68,17 +81,22 @@ export function useGrading(
       lineTracking: workspace.lineTracking,
       rubric,
       parts,
-      onProgress: (progress) => setState({ kind: "running", parts: progress.map((part) => ({ ...part })) }),
+      current,
+      lastFailure: isShared ? undefined : findLead([current, ...parts]),
+      onRecheck: setRecheck,
+      onProgress: (progress) => {
+        record(progress.flatMap(({ verdict }) => verdict ?? []));
+        setState({ kind: "running", parts: progress.map((part) => ({ ...part })) });
+      },
       onResult: (result) => {
-        // The page saves the scores now, since the diagnosis may take a minute and never changes them.
-        if (ms === undefined) dispatchEvent(new CustomEvent("scored", { detail: result.verdict }));
+        record(result.verdict.parts);
         ms ??= performance.now() - start;
         if (!isShared) rememberFailures(result);
         const done = { kind: "done", result, ms, texts, isFinal: false } as const;
         setState((current) => (current.kind === "done" ? { ...current, ...done } : done));
       },
       onFailure: (message) => {
-        setFailure({ message, retry: () => gradeParts(parts) });
+        setFailure({ message, retry: () => gradeParts(parts, current) });
         setState((current) => (current.kind === "done" ? current : { kind: "idle" }));
       },
     });
@@ -94,7 +112,25 @@ export function useGrading(
         ? { ...current, passingRuns: { ...current.passingRuns, [part]: run } }
         : current,
     );
-  return { grading: state, failure, gradeParts, addPassingRun };
+  const stop = () => {
+    stopGrading();
+    setState((old) => (old.kind === "running" ? { ...old, isStopped: true } : old));
+  };
+  return { grading: state, failure, recheck, gradeParts, stop, addPassingRun };
+}
+
+/** Returns a function that saves whatever is new in some verdicts. It doesn't wait for the run to end, since it may be stopped. */
+function createRecorder(): (verdicts: readonly PartVerdict[]) => void {
+  const recorded = new Set<string>();
+  return (verdicts) => {
+    verdicts.forEach(rememberLead);
+    const summaries = verdicts
+      .filter(({ isPartial }) => !isPartial)
+      .map(summarizePart)
+      .filter((summary) => !recorded.has(JSON.stringify(summary)));
+    for (const summary of summaries) recorded.add(JSON.stringify(summary));
+    if (summaries.length > 0) recordProgress(summaries);
+  };
 }
 
 /** Returns the client of the chapter's language service, and rerenders the component when its status changes. */

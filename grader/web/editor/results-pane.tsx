@@ -16,6 +16,7 @@ import {
   formatTestMessage,
   isLoadError,
   type PartVerdict,
+  sum,
   type TestVerdict,
 } from "../../runner/score.ts";
 import { Drawing, Server } from "../../stage/cast.tsx";
@@ -46,7 +47,7 @@ interface ResultsPaneProps {
 export function ResultsPane({ state, selection, link, onMoveOn, onPassingRun }: ResultsPaneProps) {
   const [crashedTests] = useState(takeCrashedTests);
   const { part, verdict, test } = selection;
-  if (state.kind === "running") return <EmptyState title="Running the tests…" />;
+  if (state.kind === "running") return <RunningView {...{ state, selection, link }} />;
   if (state.kind === "idle" || !verdict)
     return (
       <EmptyState title={`Grade ${part.part} whenever you like`}>
@@ -100,6 +101,38 @@ export function ResultsPane({ state, selection, link, onMoveOn, onPassingRun }: 
   );
 }
 
+/** Shows how far grading is, and the selected part's failure or next step as soon as that is known. */
+function RunningView(
+  props: { state: GradingState & { kind: "running" } } & Pick<ResultsPaneProps, "selection" | "link">,
+) {
+  const { state, link, selection } = props;
+  const { verdict: part, test } = selection;
+  const ended = sum(state.parts.map(({ outcomes }) => outcomes.size));
+  const total = sum(state.parts.map(({ rubric }) => rubric.tests.length));
+  const graded = state.parts.filter(({ verdict }) => verdict && !verdict.isPartial).length;
+  const tally =
+    state.parts.length > 1
+      ? `${graded} of ${state.parts.length} parts graded`
+      : `${ended} of ${total} tests run`;
+  return (
+    <>
+      {total > 0 && (
+        <p class="grading-progress">
+          <progress value={ended} max={total} aria-label="Tests run" /> {state.isStopped && "Stopped with "}
+          {tally}
+        </p>
+      )}
+      {!part || !test ? (
+        <EmptyState title={state.isStopped ? "Grading stopped" : "Running the tests…"} />
+      ) : test.status === "not-started" ? (
+        <ProgressView {...{ part, test, link }} />
+      ) : (
+        <FailureView {...{ part, test, link }} />
+      )}
+    </>
+  );
+}
+
 function EmptyState({ title, children }: { title: string; children?: ComponentChildren }) {
   return (
     <section class="verdict empty">
@@ -113,7 +146,8 @@ function EmptyState({ title, children }: { title: string; children?: ComponentCh
 }
 
 interface FailureViewProps {
-  readonly state: FinishedGrading;
+  /** It is absent while other tests are still running. */
+  readonly state?: FinishedGrading;
   readonly part: PartVerdict;
   readonly test: TestVerdict;
   readonly link: RunLink;
@@ -150,8 +184,8 @@ function ProgressView({ part, test, link: { onGoTo } }: Omit<FailureViewProps, "
 
 function FailureView({ state, part, test, link }: FailureViewProps) {
   const { workspace, onGoTo } = link;
-  const report: FailureReport | undefined = state.result.reports[test.id];
-  const printed = state.result.printed[test.id] ?? [];
+  const report: FailureReport | undefined = state?.result.reports[test.id];
+  const printed = state?.result.printed[test.id] ?? [];
   const { plot, cause } = test.outcome;
   // Shrinking changes a run, and with it the message.
   const { message, anomaly, where, mismatch: compared } = report ?? test.outcome;
@@ -189,10 +223,10 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
           />
         </p>
       )}
-      {run && <RunView {...{ run, link, cause }} texts={state.texts} />}
+      {run && state && <RunView {...{ run, link, cause }} texts={state.texts} />}
       <div class="failure-details">
         {plot && <TradeoffChart tradeoff={plot} measured={plot.measured} />}
-        {!report && !state.isFinal && test.status === "failed" && (
+        {!report && state?.isFinal === false && test.status === "failed" && (
           <p>
             Looking for {part.layers && "the layer at fault, for "}the simplest run that fails, and for its
             cause…
@@ -202,7 +236,7 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
         {report && !run && <CallView calls={report.calls} mismatch={mismatch} />}
         <PrintedLines lines={printed} scope={test.outcome.replay ? "in this run" : "in this test"} />
         {printed.length === 0 && <PartOutput part={part} isOpen={!run} />}
-        {run && !isLocalServer && !isStale(state, workspace) && (
+        {run && state && !isLocalServer && !isStale(state, workspace) && (
           <ShareButton run={{ ...sharedRun, replay: report.replay, cause: report.cause }} />
         )}
       </div>

@@ -1,12 +1,14 @@
 import type { SubmissionSource } from "../../compiler/compile-files.ts";
-import type { PartRubric, Rubric } from "../../course/rubric.ts";
+import { listTestsByStage, type PartRubric, type Rubric } from "../../course/rubric.ts";
 import { planShrinking } from "../../replay/diagnosis/request.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
 import {
   type ChapterVerdict,
+  formatRecheck,
   type PartResults,
   type PartVerdict,
   scoreChapter,
+  scoreCurrentStage,
   scorePart,
 } from "../../runner/score.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
@@ -14,6 +16,7 @@ import { defaultRuns } from "../../runner/worker/settings.ts";
 import { recordRunningTests } from "./crash-marker.ts";
 import { explainVerdict, type GradingResult } from "./explain-verdict.ts";
 import { createLayerExperiments, type LayerSources } from "./layer-experiments.ts";
+import type { LeadFailure } from "./saved-verdict.ts";
 import { testTimeoutsMs, WorkerClient, WorkerFailure } from "./worker-client.ts";
 
 /** A part's results so far, while grading is in progress. */
@@ -21,8 +24,8 @@ export interface PartProgress {
   readonly rubric: PartRubric;
   readonly outcomes: ReadonlyMap<string, TestOutcome>;
   readonly running: string | undefined;
-  /** Set as soon as this part finishes, even if other parts are still running. */
-  readonly verdict?: PartVerdict;
+  /** Set as soon as a stage of this part fails or the part finishes, even if other tests are still running. */
+  readonly verdict?: PartVerdict | undefined;
 }
 
 /** The code and the parts to grade, with callbacks for intermediate results. */
@@ -37,6 +40,11 @@ export interface GradingRequest {
   readonly runs?: number;
   /** The title of the only test to run. */
   readonly onlyTest?: string;
+  /** The part that the reader is working on, which runs first. */
+  readonly current?: PartRubric | undefined;
+  /** A failure of one of the parts, to rerun before anything else. `onRecheck` gets a sentence about its outcome. */
+  readonly lastFailure?: LeadFailure | undefined;
+  onRecheck?(text: string): void;
   onProgress?(parts: readonly PartProgress[]): void;
   /** Called with the verdict as soon as it is known, and again after each failure has been explained. */
   onResult?(result: GradingResult): void;
@@ -87,6 +95,12 @@ export async function grade(request: GradingRequest): Promise<GradingResult | un
   return result;
 }
 
+/** Cancels the grading in progress, if any. */
+export function stopGrading(): void {
+  currentSession?.terminate();
+  warmUp();
+}
+
 function formatTimeout(subject: string, ms: number): string {
   return `${subject} timed out after ${ms / 1000} s. Is a regular expression or a built-in function running forever?`;
 }
@@ -98,7 +112,11 @@ interface PartState {
   omittedLines: number;
   running: string | undefined;
   missing?: NonNullable<PartResults["missing"]>;
-  verdict?: PartVerdict;
+  verdict?: PartVerdict | undefined;
+}
+
+function createPartState(rubric: PartRubric): PartState {
+  return { rubric, outcomes: new Map(), output: [], omittedLines: 0, running: undefined };
 }
 
 class GradingSession {
@@ -113,9 +131,7 @@ class GradingSession {
 
   constructor(request: GradingRequest) {
     this.#request = request;
-    this.#parts = request.parts.map((rubric) => {
-      return { rubric, outcomes: new Map(), output: [], omittedLines: 0, running: undefined };
-    });
+    this.#parts = request.parts.map(createPartState);
   }
 
   terminate(): void {
@@ -126,11 +142,15 @@ class GradingSession {
   }
 
   async run(): Promise<GradingResult | undefined> {
-    const queue = [...this.#parts];
+    const isCurrent = ({ rubric }: PartState) => Number(rubric === this.#request.current);
+    const queue = this.#parts.toSorted((a, b) => isCurrent(b) - isCurrent(a));
     const workerCount = Math.min(2, navigator.hardwareConcurrency || 1, queue.length);
     const { rubric, onFailure } = this.#request;
     try {
-      await Promise.all(Array.from({ length: workerCount }, () => this.#drainQueue(queue)));
+      const first = await this.#recheck();
+      await Promise.all(
+        Array.from({ length: workerCount }, (_, i) => this.#drainQueue(queue, i === 0 ? first : undefined)),
+      );
       if (this.#isTerminated) return undefined;
       const verdict = scoreChapter(rubric, this.#parts.map(this.#score), []);
       this.#publish({ verdict, reports: {}, printed: {} });
@@ -145,27 +165,43 @@ class GradingSession {
     return this.#isTerminated ? undefined : this.#result;
   }
 
-  readonly #score = (part: PartState): PartVerdict => {
-    const { todos, layers } = this.#compiled;
-    return scorePart(part.rubric, { ...part, typeErrors: [], todos, layers });
-  };
+  /** Reruns the last failure, if there is one. Returns the worker, unless it hung. */
+  async #recheck(): Promise<WorkerClient | undefined> {
+    const { parts, lastFailure: last, onRecheck } = this.#request;
+    const rubric = parts.find(({ part }) => part === last?.part);
+    if (!last || !rubric) return undefined;
+    const [worker, part] = [this.#startWorker(), createPartState(rubric)];
+    if (!(await this.#runPart(worker, part, Math.min(...testTimeoutsMs), last.test)))
+      return void worker.terminate();
+    const outcome = part.outcomes.get(last.test);
+    const text = outcome && formatRecheck(last.test, outcome, last.anomalyName);
+    if (text) onRecheck?.(text);
+    return worker;
+  }
+
+  #getResults(part: PartState): PartResults {
+    return { ...part, typeErrors: [], todos: this.#compiled.todos, layers: this.#compiled.layers };
+  }
+
+  readonly #score = (part: PartState): PartVerdict => scorePart(part.rubric, this.#getResults(part));
 
   #startWorker(name = "", lineTracking?: SubmissionSource["lineTracking"]): WorkerClient {
     const worker = name === "" && spareWorker?.hasFailed === false ? spareWorker : new WorkerClient(name);
     if (worker === spareWorker) spareWorker = undefined;
     this.#workers.add(worker);
-    const { source, seed = 0, runs = defaultRuns } = this.#request;
+    const { source, parts, seed = 0, runs = defaultRuns } = this.#request;
+    const testOrder = Object.fromEntries(parts.map((part) => [part.part, listTestsByStage(part)]));
     worker.send({
       type: "load",
       source: { ...source, lineTracking },
-      settings: { seed, runs, unloadableFiles: { ...this.#unloadableFiles } },
+      settings: { seed, runs, testOrder, unloadableFiles: { ...this.#unloadableFiles } },
     });
     return worker;
   }
 
   /** Grades parts from the queue one at a time, replacing the worker whenever it hangs. */
-  async #drainQueue(queue: PartState[]): Promise<void> {
-    let worker = this.#startWorker();
+  async #drainQueue(queue: PartState[], started?: WorkerClient): Promise<void> {
+    let worker = started ?? this.#startWorker();
     for (let part = queue.shift(); part && !this.#isTerminated; part = queue.shift()) {
       for (let hangs = 0; !(await this.#runPart(worker, part, testTimeoutsMs[hangs] ?? 0)); ) {
         worker.terminate();
@@ -187,7 +223,12 @@ class GradingSession {
   }
 
   /** Runs the part's remaining tests. Resolves to false if the worker hangs. */
-  #runPart(worker: WorkerClient, part: PartState, timeoutMs: number): Promise<boolean> {
+  #runPart(
+    worker: WorkerClient,
+    part: PartState,
+    timeoutMs: number,
+    onlyTest = this.#request.onlyTest,
+  ): Promise<boolean> {
     return worker.waitFor((resolve) => {
       let loading: string | undefined;
       worker.onTimeout = () => {
@@ -204,16 +245,17 @@ class GradingSession {
         else if (event.event === "end") {
           part.outcomes.set(event.test, event.outcome);
           part.running = undefined;
+          part.verdict = scoreCurrentStage(part.rubric, this.#getResults(part)) ?? part.verdict;
         } else if (event.event === "output") part.output.push(event.line);
         else if (event.event === "more-output") part.omittedLines += event.count;
         if (event.event === "start" || event.event === "end") {
-          recordRunningTests(this.#parts.flatMap(({ running }) => running ?? []));
+          recordRunningTests([...new Set([part, ...this.#parts])].flatMap(({ running }) => running ?? []));
           this.#request.onProgress?.(this.#parts);
         }
         if (event.event === "done") resolve(true);
       };
       worker.timeoutMs = timeoutMs;
-      const skipped = part.rubric.tests.filter((name) => name !== (this.#request.onlyTest ?? name));
+      const skipped = part.rubric.tests.filter((name) => name !== (onlyTest ?? name));
       worker.send({ type: "grade", part: part.rubric.part, finished: [...part.outcomes.keys(), ...skipped] });
     });
   }

@@ -3,11 +3,13 @@
  * so that a large trace can never take the room that the reader's code needs. Only the few bytes that repeat a part's
  * last failure are in localStorage, because the fix may come days later.
  */
-import type { Rubric } from "../../course/rubric.ts";
+
+import type { PartRubric, Rubric } from "../../course/rubric.ts";
 import { canRerun } from "../../replay/diagnosis/request.ts";
+import type { LastFailure } from "../../replay/failure-store.ts";
 import { describePastFailure, type PastFailure } from "../../replay/past-failure.ts";
-import { findLeadFailure } from "../../runner/score.ts";
-import { readStoredJson, writeStored } from "../client/storage.ts";
+import { findLeadFailure, isLoadError, type PartVerdict } from "../../runner/score.ts";
+import { readStoredJson, removeStored, writeStored } from "../client/storage.ts";
 import type { GradingResult } from "./explain-verdict.ts";
 import type { FileContents } from "./file-storage.ts";
 import type { FinishedGrading, GradingState } from "./hooks.ts";
@@ -72,4 +74,28 @@ export function rememberFailures({ verdict, reports }: GradingResult): void {
 export function readPastFailure(part: string): PastFailure | undefined {
   const past = readStoredJson<PastFailure>(`failure/${part}`);
   return typeof past?.replay === "string" ? past : undefined;
+}
+
+/** The test that led a part's latest verdict. Unlike a `PastFailure`, it is forgotten once it has been fixed. */
+export type LeadFailure = Pick<LastFailure, "part" | "test" | "anomalyName">;
+
+/** Saves the failure that the part's next grading reruns first. Code that doesn't load leaves the previous one. */
+export function rememberLead(verdict: PartVerdict): void {
+  if (verdict.tests.some(isLoadError)) return;
+  const [{ part }, lead] = [verdict.rubric, findLeadFailure(verdict)];
+  if (!lead || !canRerun(lead)) removeStored(`lead/${part}`);
+  else
+    writeStored(`lead/${part}`, {
+      part,
+      test: lead.name,
+      anomalyName: lead.outcome.anomaly?.name,
+    } satisfies LeadFailure);
+}
+
+/** Returns the saved failure of the first of these parts that has one. */
+export function findLead(parts: readonly PartRubric[]): LeadFailure | undefined {
+  return parts.flatMap(({ part, tests }) => {
+    const lead = readStoredJson<LeadFailure>(`lead/${part}`);
+    return lead && tests.includes(lead.test) ? lead : [];
+  })[0];
 }

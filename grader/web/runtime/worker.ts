@@ -17,7 +17,7 @@ import type { SerializedError } from "../../runner/worker/explain-error.ts";
 import type { JournalEntry } from "../../runner/worker/journal.ts";
 import { loadSubmission, setLoadingListener } from "../../runner/worker/module-loader.ts";
 import { setProgressListener } from "../../runner/worker/progress.ts";
-import { type RunSettings, setSettings } from "../../runner/worker/settings.ts";
+import { orderTests, type RunSettings, setSettings } from "../../runner/worker/settings.ts";
 import { beginTest, endTest } from "../../runner/worker/test-outcome.ts";
 import { importTests } from "./chapter-modules.ts";
 import { captureFailureOutput, type FailureToRerun } from "./failure-output.ts";
@@ -104,7 +104,7 @@ function toLibraryPath(name: string): string {
 }
 
 async function gradePart(part: string, finished: ReadonlySet<string>): Promise<void> {
-  for (const { name: title, run } of await importTests(slug, part, getSubmission())) {
+  for (const { name: title, run } of orderTests(part, await importTests(slug, part, getSubmission()))) {
     if (finished.has(title)) continue;
     post({ event: "start", test: title });
     beginTest();

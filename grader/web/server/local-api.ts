@@ -11,12 +11,14 @@ import { readTextFile } from "../../course/text-file.ts";
 import { regenerateOnSubmission } from "../../practice/quiz/on-submission.ts";
 import { QuizProgress } from "../../practice/quiz/progress-store.ts";
 import { formatDay } from "../../practice/quiz/spaced-repetition.ts";
-import { readReport, writeFileAtomic } from "../../report/json.ts";
+import { writeFileAtomic } from "../../report/json.ts";
+import type { PartSummary } from "../../report/part-summary.ts";
+import { getProgressPath, ProgressStore } from "../../report/progress-store.ts";
 import { buildVariantOverlay } from "../../variants/variants.ts";
 import { toProjectPath } from "../module-paths.ts";
 import { markSectionRead, type ReadingProgress, type ReadSection } from "./reading-progress.ts";
 
-/** The events forwarded to the page: a source file was saved, or `npm run grade` wrote a new report. */
+/** The events forwarded to the page: a source file was saved, or a verdict was recorded. */
 const events = ["saved", "report"].map((name) => `workbook:${name}`);
 
 /** A script that re-dispatches events from Vite's WebSocket as window events. */
@@ -42,7 +44,7 @@ export function localApiPlugin(root: string): Plugin {
       handler: (html) => ({ html: html.replace("<html ", "<html data-local "), tags: [bridgeScript] }),
     },
     configureServer(server) {
-      const report = statePath(root, "report.json");
+      const report = getProgressPath(root);
       server.watcher.add([exercisePath(root), report]);
       const onReport = (file: string) =>
         toProjectPath(root, file) === toProjectPath(root, report) && server.ws.send("workbook:report", {});
@@ -112,7 +114,7 @@ export const rejectCrossOrigin: Connect.NextHandleFunction = (request, response,
  * - `GET /exercises/SLUG.json` and `PUT /exercises/SLUG/FILE.ts` read and write exercises for the editor. The body of
  *   a PUT is `{ text, expected }`; see `compareAndWrite`.
  * - `GET /compiled/SLUG/TARGET.json` returns compiled code for the figures. See `findOverlay` for the targets.
- * - `GET /report.json` returns the points from the last `npm run grade`.
+ * - `GET /progress.json` returns each part's latest score, and `POST` first records a list of `PartSummary`.
  * - `GET` and `POST` on `/quiz-progress.json` and `/reading.json` read and update quiz and reading progress.
  */
 function serveFiles(root: string): Connect.NextHandleFunction {
@@ -123,7 +125,12 @@ function serveFiles(root: string): Connect.NextHandleFunction {
       response.end(JSON.stringify(value));
     };
     try {
-      if (url === "/report.json") return sendJson(readScores(root));
+      if (url === "/progress.json") {
+        const summaries = method === "POST" ? parseSummaries(await text(request)) : undefined;
+        const progress = new ProgressStore(root);
+        if (summaries) progress.record(summaries);
+        return sendJson(progress.listScores());
+      }
       if (url === "/quiz-progress.json") {
         const progress = new QuizProgress(root);
         if (method === "POST") {
@@ -219,7 +226,10 @@ function readReadingProgress(root: string): ReadingProgress {
   }
 }
 
-function readScores(root: string): object[] {
-  const chapters = readReport(root)?.chapters ?? [];
-  return chapters.flatMap(({ parts }) => parts.map(({ part, points }) => ({ part, points })));
+function parseSummaries(body: string): PartSummary[] {
+  const summaries = JSON.parse(body);
+  const isSummary = (item: Partial<PartSummary> | null) =>
+    /^\d\d\.\d+$/.test(item?.part ?? "") && typeof item?.points === "number";
+  if (Array.isArray(summaries) && summaries.every(isSummary)) return summaries;
+  throw new Error('A request to record progress must be a list of objects with a "part" and its "points".');
 }
