@@ -35,7 +35,7 @@ async function installOnFirstUse(name) {
 
 /** Returns `main`, and a function that imports the module of a command. */
 async function loadCli(command) {
-  const { bundled, preload } = commands[command] ?? {};
+  const { bundled } = commands[command] ?? {};
   try {
     if (bundled) {
       const { bundleCli } = await import("./build/bundle-cache.mjs");
@@ -43,7 +43,6 @@ async function loadCli(command) {
       const { main, files } = await import(pathToFileURL(bundle).href);
       return { main, load: files.command };
     }
-    if (preload) await import(preload);
     const { register } = await import("tsx/esm/api");
     // tsx applies the JSX settings only to files that the configuration includes. Handouts don't have this one.
     const tsconfig = join(import.meta.dirname, "tsconfig.json");

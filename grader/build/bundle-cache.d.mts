@@ -15,7 +15,9 @@ export declare function bundleProgram(
     | "tokenizer"
     | "find-submission"
     | "class-job"
-    | "book-server",
+    | "book-bundler"
+| "book-renderer"
+| "book-server",
 ): Promise<string>;
 /** Bundles the CLI together with one command, whose file is relative to the project root. */
 export declare function bundleCli(name: string, file: string): Promise<string>;
@@ -37,3 +39,10 @@ export declare function bundleProtocol(
 export declare function bundleRubric(root: string, slug: string): Promise<string>;
 /** Bundles TypeScript source code for a worker to load. Returns the bundled code, and doesn't cache it. */
 export declare function bundleText(text: string): Promise<string>;
+
+/** Returns a hash of the texts, as 16 hexadecimal digits. */
+export declare function hashTexts(texts: readonly (string | Uint8Array)[]): string;
+/** Returns a hash of a file's content, or "missing". It rereads the file only if that may have changed. */
+export declare function hashFile(path: string): string;
+/** Replaces a file in one step, without syncing it to the disk. */
+export declare function writeFileAtomic(path: string, content: string | Uint8Array): void;

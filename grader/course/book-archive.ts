@@ -1,5 +1,5 @@
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 
 /**
@@ -25,15 +25,6 @@ export function packArchive(folder: string): Buffer {
   // The recorded traces resemble each other, so a window that spans all of them compresses about 15 times.
   const params = { [constants.BROTLI_PARAM_QUALITY]: 6, [constants.BROTLI_PARAM_LGWIN]: 24 };
   return brotliCompressSync(Buffer.concat([length, index, ...contents]), { params });
-}
-
-/** Extracts an archive into a folder. */
-export function extractArchive(archive: Buffer, folder: string): void {
-  for (const [name, content] of readArchive(archive)) {
-    const path = join(folder, name);
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, content);
-  }
 }
 
 /** Returns the contents of an archive, keyed by relative path. */

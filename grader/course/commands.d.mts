@@ -8,8 +8,6 @@ export interface CommandSpec {
   readonly needsClone?: true;
   /** Runs the command from a cached bundle, which starts faster than loading its sources through tsx. */
   readonly bundled?: true;
-  /** A package to import before tsx is registered. */
-  readonly preload?: string;
   /** The positional arguments in the usage line. `NN` stands for a chapter and `NN.2` for a part. */
   readonly args: string;
   /** A one-line description for `--help`. */

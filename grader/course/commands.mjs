@@ -98,8 +98,6 @@ export const commands = {
   },
   "build:book": {
     audience: "instructor",
-    // Vite loads twice as fast before the TypeScript loader is registered.
-    preload: "vite",
     args: "",
     summary: "Builds the book as a static website.",
   },

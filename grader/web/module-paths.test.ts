@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { toProjectPath } from "./module-paths.ts";
-import { solutionGuardPlugin } from "./vite-plugin.ts";
+import { solutionGuardPlugin } from "./site/build-bundle.ts";
 
 test.each([
   ["/course", "/course/lib/a.ts?raw", "lib/a.ts"],

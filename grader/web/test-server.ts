@@ -2,28 +2,19 @@ import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { extname, join } from "node:path";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Page } from "playwright-core";
 import { inject, vi } from "vitest";
 import { projectRoot, statePath } from "../course/paths.ts";
 import { writeFileAtomic } from "../report/json.ts";
+import { getContentType } from "./server/pages.ts";
 
 /** The folder that `buildBook` writes. */
 export const builtBookFolder = statePath(projectRoot, "book");
 
 /** Matches the URL of the language worker. Tests that don't need it stall the request, which saves seconds per page. */
 export const languageWorkerUrl = /\/assets\/language-worker-/;
-
-const contentTypes: { readonly [extension: string]: string } = {
-  ".html": "text/html",
-  ".js": "text/javascript",
-  ".css": "text/css",
-  ".json": "application/json",
-  ".svg": "image/svg+xml",
-  ".woff2": "font/woff2",
-  ".wasm": "application/wasm",
-};
 
 /** A running HTTP server for a built book. */
 export interface BookServer {
@@ -50,7 +41,7 @@ export async function serveBook(folder: string): Promise<BookServer> {
         .slice(basePath.length),
     );
     const exists = url.startsWith(basePath) && existsSync(path);
-    const type = contentTypes[extname(path)] ?? "application/octet-stream";
+    const type = getContentType(path);
     if (exists) book.served.push(path);
     response.writeHead(exists ? 200 : 404, { "content-type": type });
     response.end(exists ? readFileSync(path) : undefined);

@@ -1,77 +1,67 @@
-import { realpathSync } from "node:fs";
-import { resolve } from "node:path";
-import { defineConfig } from "vite";
-import { folders, projectRoot as root, statePath } from "../course/paths.ts";
-import { languageServicePlugin } from "./editor/language/vite-plugin.ts";
-import { figuresPlugin } from "./figures/vite-plugin.ts";
-import { createOfflinePlugins } from "./offline-plugin.ts";
-import { browserRuntimePlugin } from "./runtime/vite-plugin.ts";
-import { localApiPlugin } from "./server/local-api.ts";
-import { bookPlugin, solutionGuardPlugin } from "./vite-plugin.ts";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { InlineConfig } from "vite";
+import { listChapters } from "../course/chapters.ts";
+import { chapterPath, projectRoot as root } from "../course/paths.ts";
+import { createPropertiesEndpoint } from "../practice/properties/endpoint.ts";
+import { toProjectPath } from "./module-paths.ts";
+import { createServerConfig } from "./server/pages.ts";
+import { BookSite } from "./site/site.ts";
+import { classifySource, sourceRoots } from "./site/sources.ts";
 
-const offline = createOfflinePlugins(root);
+/** A `git pull` changes many files in a row, and should cause only one reload. */
+const settleMs = 100;
 
-/** The Vite configuration that both serves the book (`npm start`) and builds it (`npm run build:book`). */
-export const bookConfig = defineConfig({
-  root: import.meta.dirname,
-  base: "./",
-  cacheDir: statePath(root, "vite"),
-  appType: "custom",
-  publicDir: false,
-  plugins: [
-    localApiPlugin(root),
-    bookPlugin(root),
-    browserRuntimePlugin(root),
-    figuresPlugin(root),
-    languageServicePlugin(root),
-    solutionGuardPlugin(root),
-    offline.recordChunks(),
-    offline.writeManifest,
-  ],
-  oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
-  worker: {
-    format: "es",
-    plugins: () => [
-      browserRuntimePlugin(root),
-      languageServicePlugin(root),
-      solutionGuardPlugin(root),
-      offline.recordChunks(),
-    ],
-    // The worker loads submissions with `eval` and imports modules of lib on demand, so both warnings are expected.
-    rolldownOptions: { checks: { eval: false, ineffectiveDynamicImport: false, bundlerTimings: false } },
-  },
-  // Skip dependency pre-bundling: the packages are ES modules already, and it would delay the first page.
-  optimizeDeps: { noDiscovery: true },
-  server: {
-    host: "127.0.0.1",
-    port: 4040,
-    cors: false,
-    fs: {
-      allow: [folders.chapters, folders.lib, folders.exercises, folders.grader, "node_modules"].map(
-        (folder) => realpathSync(resolve(root, folder)),
-      ),
-      // Solutions and variants are spoilers. The last three patterns stand in for Vite's default deny list.
-      deny: [
-        "**/solutions/**",
-        "**/wrong/**",
-        "**/right/**",
-        "**/grader/suites/*/{equivalent-mutants.md,properties.ts}",
-        "**/.*",
-        "**/.*/**",
-        "*.{crt,pem}",
-      ],
+/**
+ * Returns the configuration of `npm start` in a full clone, which builds each file of the book when it is first asked
+ * for. When a source of the book changes, it awaits `onChange`, and then reloads the open pages.
+ */
+export function createBookConfig(onChange: () => Promise<void>): InlineConfig {
+  const site = new BookSite(root);
+  let version = site.refresh();
+  let timer: NodeJS.Timeout | undefined;
+  let isClosed = false;
+  return createServerConfig(root, (path) => readBookFile(site, path), {
+    name: "workbook:book",
+    configureServer({ middlewares, watcher, ws }) {
+      middlewares.use(createPropertiesEndpoint(root));
+      const reload = async () => {
+        const previous = version;
+        version = site.refresh();
+        if (version === previous || isClosed) return;
+        await onChange();
+        ws.send({ type: "full-reload" });
+      };
+      let queue = Promise.resolve();
+      watcher.add(sourceRoots.map((name) => join(root, name))).on("all", (_, file) => {
+        if (!classifySource(toProjectPath(root, file) ?? "")) return;
+        clearTimeout(timer);
+        timer = setTimeout(() => {
+          queue = queue.then(reload).catch(({ message }) => console.error(message));
+        }, settleMs);
+      });
     },
-  },
-  build: {
-    outDir: statePath(root, "book"),
-    emptyOutDir: true,
-    target: "es2023",
-    // For older browsers, `light-dark()` would be resolved once for the whole page, and the cover has a dark band.
-    cssTarget: ["chrome123", "firefox125", "safari17.5"],
-    // The limit is in kB. The largest chunk is the editor, which is loaded on demand.
-    chunkSizeWarningLimit: 1000,
-    rolldownOptions: { checks: { bundlerTimings: false } },
-  },
-});
+    async closeBundle() {
+      isClosed = true;
+      await site.close();
+    },
+  });
+}
 
-export default bookConfig;
+async function readBookFile(site: BookSite, path: string): Promise<string | Uint8Array | undefined> {
+  if (path.startsWith("assets/")) return await site.findAsset(path);
+  if (path === "search.json") return await site.getSearchIndex();
+  if (path.endsWith(".html")) {
+    // A file watcher can be late or miss a change, and reloading must show the current sources even then.
+    site.refresh();
+    const name = path.slice(0, -".html".length);
+    // The page will need this next, and it is built in another process. That request reports any error.
+    site.getBundle("client/style.css").catch(() => {});
+    if (name !== "index" && !(await site.getCourse()).some((page) => page.name === name)) return undefined;
+    return (await site.getPage(name)).replace("<html ", "<html data-clone ");
+  }
+  const [, folder, number] = /^(traces|questions)\/(\d\d)-/.exec(path) ?? [];
+  const slug = number && listChapters(root).find((candidate) => candidate.startsWith(number));
+  if (slug) return (await site.getRecordings(folder as "traces" | "questions", slug)).get(path);
+  return site.listImages().includes(path) ? readFileSync(chapterPath(root, path)) : undefined;
+}

@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Page } from "playwright-core";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { bookArchiveFile, extractArchive } from "../../course/book-archive.ts";
+import { bookArchiveFile, readArchive } from "../../course/book-archive.ts";
 import { projectRoot } from "../../course/paths.ts";
 import type { QuizQuestion } from "../../course/question.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
@@ -29,9 +29,7 @@ beforeAll(async () => {
 });
 
 test("a book with one chapter links to no other chapter", () => {
-  const book = join(folder, "unpacked");
-  extractArchive(readFileSync(join(folder, bookArchiveFile)), book);
-  const cover = readFileSync(join(book, "index.html"), "utf8");
+  const cover = String(readArchive(readFileSync(join(folder, bookArchiveFile))).get("index.html"));
   expect(new Set(cover.match(/\b\d\d-[a-z-]+/g))).toEqual(new Set(["05-partitioning"]));
 });
 

@@ -1,9 +1,6 @@
-import { createHash } from "node:crypto";
 import {
-  existsSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -13,7 +10,7 @@ import { dirname, join } from "node:path";
 import { packArchive } from "../../course/book-archive.ts";
 import { listChapters, readPristineStubs } from "../../course/chapters.ts";
 import { folders, projectRoot, statePath } from "../../course/paths.ts";
-import { writeFileAtomic } from "../../report/json.ts";
+import { pathToFileURL } from "node:url";
 import type { HandoutOptions } from "./build.ts";
 import { isSolutionNote, listFiles } from "./leak-scan.ts";
 import { listOmittedLayers, readOmittedProtocols } from "./omitted-layers.ts";
@@ -24,8 +21,7 @@ import { removeDeadLinks } from "./strip-text.ts";
  * figures and editor run the suites.
  *
  * The site is built from a temporary copy of the course that has only the selected chapters, so that its navigation
- * and search index mention no others. The build takes about 30 s, so the latest result is cached by a hash of its
- * sources.
+ * and search index mention no others. It shares this checkout's cache, and prints its progress to stderr.
  */
 export async function buildBookArchive(
   root: string,
@@ -33,11 +29,7 @@ export async function buildBookArchive(
 ): Promise<Buffer | undefined> {
   if (suites === "none") return undefined;
   const sources = collectSources(root, chapters);
-  const hash = createHash("sha256");
-  for (const [path, content] of sources) hash.update(path).update("\0").update(content).update("\0");
-  const cachePath = statePath(projectRoot, "packed", hash.digest("hex").slice(0, 16));
-  if (existsSync(cachePath)) return readFileSync(cachePath);
-  mkdirSync(dirname(cachePath), { recursive: true });
+  mkdirSync(statePath(projectRoot), { recursive: true });
   const course = mkdtempSync(statePath(projectRoot, "course-"));
   try {
     for (const [path, content] of sources) {
@@ -45,18 +37,14 @@ export async function buildBookArchive(
       writeFileSync(join(course, path), content);
     }
     symlinkSync(join(projectRoot, "node_modules"), join(course, "node_modules"), "junction");
-    const { build } = await import("vite");
-    await build({
-      configFile: join(course, "grader/web/vite.config.ts"),
-      configLoader: "native",
-      logLevel: "warn",
-    });
-    const archive = packArchive(statePath(course, "book"));
-    for (const old of readdirSync(dirname(cachePath))) rmSync(join(dirname(cachePath), old), { force: true });
-    writeFileAtomic(cachePath, archive);
-    return archive;
+    // The copy may be of another commit, so it is built by its own code.
+    const { writeBook }: typeof import("../../web/site/write-book.ts") = await import(
+      /* @vite-ignore */ pathToFileURL(join(course, folders.web, "site/write-book.ts")).href
+    );
+    await writeBook(course, { cacheRoot: projectRoot, onProgress: console.error });
+    return packArchive(statePath(course, "book"));
   } finally {
-    rmSync(course, { recursive: true, force: true });
+    rmSync(course, { recursive: true, force: true, maxRetries: 5 });
   }
 }
 
@@ -74,7 +62,7 @@ function collectSources(root: string, chapters: readonly string[]): Map<string, 
     ...listOmittedLayers(chapters).map((slug) => `${folders.solutions}/${slug}`),
   ];
   const sources = new Map<string, string | Buffer>(readOmittedProtocols(root, chapters));
-  for (const path of ["package.json", "tsconfig.json", "README.md", ...paths]) {
+  for (const path of ["package.json", "package-lock.json", "tsconfig.json", "README.md", ...paths]) {
     if (path.endsWith(".test.ts") && !path.startsWith(`${folders.suites}/`)) continue;
     // The leak scan can't see inside the packed book, so its build never gets the notes.
     if (isSolutionNote(path)) continue;

@@ -1,9 +1,7 @@
-import { readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
 import { pluralize } from "#lib/trace";
 import { UsageError } from "../../course/chapters.ts";
 import { folders, projectRoot } from "../../course/paths.ts";
-import { linkPreviewPlugin } from "../../web/link-preview-plugin.ts";
+import { writeBook } from "../../web/site/write-book.ts";
 import { parseArguments } from "../args.ts";
 
 const folder = `${folders.state}/book`;
@@ -18,20 +16,10 @@ const options = {
 /** Builds the book as a static website. */
 export async function command(args: string[]): Promise<number> {
   const { values } = parseArguments("build:book", args, options, 0);
-  const plugins = values.url === undefined ? [] : [linkPreviewPlugin(parseBookUrl(values.url))];
-  const { build } = await import("vite");
-  await build({
-    configFile: join(projectRoot, "grader/web/vite.config.ts"),
-    configLoader: "native",
-    plugins,
-    logLevel: "warn",
-  });
-  const files = readdirSync(join(projectRoot, folder), { recursive: true, encoding: "utf8" });
-  const stats = files
-    .map((name) => statSync(join(projectRoot, folder, name)))
-    .filter((stat) => stat.isFile());
-  const size = (stats.reduce((sum, stat) => sum + stat.size, 0) / 1e6).toFixed(1);
-  const pages = pluralize(files.filter((name) => name.endsWith(".html")).length, "page");
+  const url = values.url === undefined ? undefined : parseBookUrl(values.url);
+  const files = await writeBook(projectRoot, { url, onProgress: console.error });
+  const size = ([...files.values()].reduce((sum, content) => sum + Buffer.byteLength(content), 0) / 1e6).toFixed(1);
+  const pages = pluralize([...files.keys()].filter((name) => name.endsWith(".html")).length, "page");
   console.log(`The book is in ${folder}: ${pages}, ${size} MB. Any web server can host it.`);
   return 0;
 }

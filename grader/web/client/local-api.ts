@@ -5,6 +5,9 @@
 export const isLocalServer =
   typeof document === "object" && document.documentElement.dataset.local !== undefined;
 
+/** Whether that server is in a full clone, which unlike a handout has the solutions and the variants. */
+export const isFullClone = isLocalServer && document.documentElement.dataset.clone !== undefined;
+
 /**
  * Calls the listener with the path of each saved file, relative to the project. Returns a function that unsubscribes.
  */

@@ -1,5 +1,5 @@
 import { enableGlossaryPopups } from "./glossary-popups.ts";
-import { isLocalServer, onReport } from "./local-api.ts";
+import { isFullClone, isLocalServer, onReport } from "./local-api.ts";
 import { enableOfflineUse } from "./offline.ts";
 import { openEditor, restoreEditor } from "./open-editor.ts";
 import { enablePaging } from "./paging.ts";
@@ -100,8 +100,8 @@ for (const code of document.querySelectorAll("article code")) {
   button.append(code);
 }
 
-// Checking properties requires the variants, which only the development server of a full clone has.
-if (import.meta.env.DEV && editorButton) addPropertyButtons(editorButton.dataset.chapter ?? "", openEditor);
+// Checking properties requires the variants, which only the server of a full clone has.
+if (isFullClone && editorButton) addPropertyButtons(editorButton.dataset.chapter ?? "", openEditor);
 
 /** Opens the editor at the file of the part that is being read. An editor that is open already keeps its file. */
 function openEditorHere(): void {

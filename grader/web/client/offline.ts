@@ -2,7 +2,7 @@
  * Decides what is kept for offline use: whatever the reader has loaded, what a chapter needs for grading once its editor
  * has been opened, and the whole book on request. service-worker.ts serves the files.
  */
-import type { OfflineManifest } from "../offline-plugin.ts";
+import type { OfflineManifest } from "../site/offline-manifest.ts";
 import { isLocalServer } from "./local-api.ts";
 import { readStored, writeStored } from "./storage.ts";
 

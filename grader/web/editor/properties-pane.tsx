@@ -3,12 +3,13 @@ import type { PartRubric } from "../../course/rubric.ts";
 import type { PropertyRequest, PropertyResponse } from "../../practice/properties/endpoint.ts";
 import type { CheckSummary, PropertySummary } from "../../practice/properties/summary.ts";
 import { formatTraceText } from "../../replay/trace-text.ts";
+import { isFullClone } from "../client/local-api.ts";
 import { gradeShortcut, type LineDiagnostic } from "./code-mirror.ts";
 import { LinkedText } from "./test-lists.tsx";
 import { TraceFigure } from "./trace-figure.tsx";
 
 /** Whether properties can be checked here. That takes the variants, which only a full clone's server has. */
-export const supportsProperties = import.meta.env.DEV;
+export const supportsProperties = isFullClone;
 /** The name of the file in which the learner writes properties. */
 export const propertiesFile = "properties.ts";
 

@@ -7,7 +7,8 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { readPristineStubs } from "../../course/chapters.ts";
 import { exercisePath, projectRoot } from "../../course/paths.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
-import { createBuiltBookConfig } from "../server/serve-archive.ts";
+import { createServerConfig } from "../server/pages.ts";
+import { readFile } from "node:fs/promises";
 import { type BookServer, buildAndServeBook, builtBookFolder, languageWorkerUrl } from "../test-server.ts";
 import { unpackTar } from "./tar.ts";
 
@@ -184,7 +185,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor never loses work
       root = mkdtempSync(join(tmpdir(), "workbook-"));
       cpSync(exercisePath(projectRoot, slug), exercisePath(root, slug), { recursive: true });
       symlinkSync(join(projectRoot, "node_modules"), join(root, "node_modules"), "junction");
-      const config = createBuiltBookConfig(root, builtBookFolder);
+      const config = createServerConfig(root, (path) => readFile(join(builtBookFolder, path)).catch(() => undefined));
       const options = { server: { ...config.server, port: 0 }, cacheDir: join(root, "cache") };
       server = await (await createServer({ ...config, ...options, logLevel: "silent" })).listen();
     });

@@ -1,5 +1,6 @@
 import { compile } from "../../compiler/compile-folder.ts";
 import { findOverlay } from "../server/local-api.ts";
+import type { BookFiles } from "../site/cache.ts";
 import { computeResult, instantiate } from "./compute.ts";
 import type { Figure } from "./frame.tsx";
 import { type FigureQuery, toFollowUpName, toRecordingKey } from "./worker-protocol.ts";
@@ -9,12 +10,6 @@ const chapters = import.meta.glob("./chapters/*.tsx") as {
 };
 
 type Results = { [request: string]: unknown };
-
-/** What the static book needs for its figures. */
-export interface PrecomputedFigures {
-  /** The JSON of each file of results, by its name. */
-  readonly files: readonly (readonly [name: string, json: string])[];
-}
 
 /** Returns a function that answers a chapter's queries with its solution or a wrong answer, and remembers the results. */
 export function createComputer(root: string, slug: string) {
@@ -31,15 +26,14 @@ export function createComputer(root: string, slug: string) {
 }
 
 /**
- * Runs every figure's queries and their follow-ups against the solutions. A figure's queries share a file, and each
+ * Runs a chapter's queries and their follow-ups against the solutions. A figure's queries share a file, and each
  * follow-up has its own, which is downloaded only if the reader asks for it.
  */
-export async function precomputeFigures(root: string): Promise<PrecomputedFigures> {
+export async function buildFiles(root: string, { slug }: { slug: string }): Promise<BookFiles> {
   const files: { [name: string]: Results } = {};
-  for (const [path, load] of Object.entries(chapters)) {
-    const slug = path.slice("./chapters/".length, -".tsx".length);
-    const compute = createComputer(root, slug);
-    for (const [name, definition] of Object.entries((await load()).figures)) {
+  const compute = createComputer(root, slug);
+  const { figures = {} } = (await chapters[`./chapters/${slug}.tsx`]?.()) ?? {};
+  for (const [name, definition] of Object.entries(figures)) {
       const figure = `${slug.slice(0, 2)}/${name}`;
       const record = async (query: FigureQuery, file: string) => {
         const value = await compute(figure, query);
@@ -51,7 +45,6 @@ export async function precomputeFigures(root: string): Promise<PrecomputedFigure
         for (const other of definition.listFollowUps?.(query, value) ?? [])
           await record(other, toFollowUpName(figure, other));
       }
-    }
-  }
-  return { files: Object.entries(files).map(([name, results]) => [name, JSON.stringify(results)]) };
+}
+return new Map(Object.entries(files).map(([name, results]) => [`figures/${name}.json`, JSON.stringify(results)]));
 }

@@ -1,5 +1,5 @@
-import { readdirSync, statSync } from "node:fs";
-import { listChapterFiles, readChapterText } from "../../course/chapter-text.ts";
+import { readdirSync } from "node:fs";
+import { readChapterText } from "../../course/chapter-text.ts";
 import { chapterPath } from "../../course/paths.ts";
 import { insertStills } from "../stills/still-file.ts";
 import { type CourseChapter, loadCourse } from "./course.ts";
@@ -19,18 +19,17 @@ const rank = (name: string) => pageOrder.indexOf(pageOrder.includes(name) ? name
 /** The cover shows this chapter's signature figure or, in a handout without it, that of the first chapter. */
 const coverChapter = "10-two-phase-commit";
 
-type CachedPage = { readonly mtimeMs: number; readonly page: RenderedPage };
-
-/** Renders the book's pages lazily from Markdown, and caches each until its file changes. */
+/** Renders the book's pages lazily from Markdown, and each at most once. */
 export class BookPages {
   readonly #root: string;
-  #cache = new Map<string, CachedPage>();
-  #cachedRenderer:
-    | { readonly mtimeMs: number; readonly render: ReturnType<typeof createRenderer> }
-    | undefined;
+  readonly #cache = new Map<string, RenderedPage>();
+  #course: readonly CourseChapter[] | undefined;
+  #renderer: ReturnType<typeof createRenderer> | undefined;
 
-  constructor(root: string) {
+  /** `course` is the result of `loadCourse`, if that is known already. */
+  constructor(root: string, course?: readonly CourseChapter[]) {
     this.#root = root;
+    this.#course = course;
   }
 
   /** Returns the page names in reading order, starting with "index". */
@@ -40,7 +39,7 @@ export class BookPages {
 
   /** Renders the page with this name as a complete HTML document. */
   async renderHtml(name: string): Promise<string> {
-    const course = await this.#loadCourse();
+    const course = await this.loadCourse();
     const chapter = course.find((candidate) => candidate.name === name);
     if (chapter) {
       const html = renderChapterPage(chapter, await this.#renderPage(name), course);
@@ -56,9 +55,9 @@ export class BookPages {
   }
 
   /** Returns the search index as JSON, with one entry per section. */
-  async buildSearchIndex(): Promise<string> {
+  async buildSearchIndex(names = this.#listChapters()): Promise<string> {
     const entries: object[] = [];
-    for (const name of this.#listChapters()) {
+    for (const name of names) {
       const { title, html } = await this.#renderPage(name);
       for (const section of html.split(/(?=<h[1-3] )/)) {
         if (!/^<h\d/.test(section)) continue;
@@ -81,33 +80,18 @@ export class BookPages {
       .sort((a, b) => rank(a) - rank(b) || (a < b ? -1 : 1));
   }
 
-  #loadCourse(): Promise<CourseChapter[]> {
-    return loadCourse(this.#root, this.#listChapters());
+  /** Returns the table of contents. */
+  async loadCourse(): Promise<readonly CourseChapter[]> {
+    this.#course ??= await loadCourse(this.#root, this.#listChapters());
+    return this.#course;
   }
 
   async #renderPage(name: string): Promise<RenderedPage> {
-    const render = await this.#getRenderer();
-    const files = listChapterFiles(this.#root, name);
-    const mtimeMs = Math.max(...files.map((file) => statSync(chapterPath(this.#root, file)).mtimeMs));
-    const cached = this.#cache.get(name);
-    if (cached?.mtimeMs === mtimeMs) return cached.page;
-    const page = render(readChapterText(this.#root, name), name === "glossary");
-    this.#cache.set(name, { mtimeMs, page });
+    this.#renderer ??= createRenderer(parseGlossary(readChapterText(this.#root, "glossary")));
+    const render = await this.#renderer;
+    const page = this.#cache.get(name) ?? render(readChapterText(this.#root, name), name === "glossary");
+    this.#cache.set(name, page);
     return page;
-  }
-
-  /** Returns the Markdown renderer. Pages embed glossary definitions, so a change to the glossary clears the cache. */
-  async #getRenderer(): ReturnType<typeof createRenderer> {
-    const path = chapterPath(this.#root, "glossary.md");
-    const { mtimeMs } = statSync(path);
-    if (this.#cachedRenderer?.mtimeMs !== mtimeMs) {
-      this.#cachedRenderer = {
-        mtimeMs,
-        render: createRenderer(parseGlossary(readChapterText(this.#root, "glossary"))),
-      };
-      this.#cache = new Map();
-    }
-    return await this.#cachedRenderer.render;
   }
 }
 

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import type { Connect, HtmlTagDescriptor, Plugin } from "vite";
+import type { Connect, Plugin } from "vite";
 import { compile } from "../../compiler/compile-folder.ts";
 import { isFolder, type Overlay } from "../../compiler/overlay.ts";
 import { listChapters } from "../../course/chapters.ts";
@@ -22,14 +22,14 @@ import { markSectionRead, type ReadingProgress, type ReadSection } from "./readi
 const events = ["saved", "report"].map((name) => `workbook:${name}`);
 
 /** A script that re-dispatches events from Vite's WebSocket as window events. */
-const bridgeScript: HtmlTagDescriptor = {
-  tag: "script",
-  attrs: { type: "module" },
-  children: `import { createHotContext } from "/@vite/client";
+const bridgeScript = `<script type="module">import { createHotContext } from "/@vite/client";
 const hot = createHotContext("/local-api");
-for (const name of ${JSON.stringify(events)}) hot.on(name, (detail) => dispatchEvent(new CustomEvent(name, { detail })));`,
-  injectTo: "head-prepend",
-};
+for (const name of ${JSON.stringify(events)}) hot.on(name, (detail) => dispatchEvent(new CustomEvent(name, { detail })));</script>`;
+
+/** Marks a page as served by `npm start`, and subscribes it to the server's events. */
+export function connectPage(html: string): string {
+  return html.replace("<html ", "<html data-local ").replace("<title>", `${bridgeScript}\n<title>`);
+}
 
 /**
  * Creates the plugin that connects the book to the learner's checkout. It lets pages read and write exercises/, run the
@@ -39,10 +39,6 @@ export function localApiPlugin(root: string): Plugin {
   return {
     name: "workbook:local-api",
     apply: "serve",
-    transformIndexHtml: {
-      order: "post",
-      handler: (html) => ({ html: html.replace("<html ", "<html data-local "), tags: [bridgeScript] }),
-    },
     configureServer(server) {
       const report = getProgressPath(root);
       server.watcher.add([exercisePath(root), report]);
@@ -53,22 +49,12 @@ export function localApiPlugin(root: string): Plugin {
       server.middlewares.use(serveFiles(root));
       server.middlewares.use(serveOwnQuestions(root));
     },
-    hotUpdate: {
-      // The page refetches the code as soon as it is notified, so other plugins must invalidate it first.
-      order: "post",
-      handler({ file, server }) {
-        if (this.environment.name === "client" && isSourceFile(root, file))
-          server.ws.send("workbook:saved", { file: toProjectPath(root, file) });
-      },
+    hotUpdate({ file, server }) {
+      const path = toProjectPath(root, file);
+      if (this.environment.name === "client" && path?.startsWith(`${folders.exercises}/`))
+        server.ws.send("workbook:saved", { file: path });
     },
   };
-}
-
-/** Returns whether a change to this file can affect the result of running a submission. */
-export function isSourceFile(root: string, file: string): boolean {
-  const { exercises, lib, solutions, grader } = folders;
-  const path = toProjectPath(root, file);
-  return [exercises, lib, solutions, grader].some((folder) => path?.startsWith(`${folder}/`));
 }
 
 /** Returns the host name under which GitHub Codespaces forwards a port, or undefined outside a codespace. */

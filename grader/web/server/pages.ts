@@ -1,71 +1,69 @@
-import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
-import type { Connect, ViteDevServer } from "vite";
-import { chapterPath, folders } from "../../course/paths.ts";
-import type { QuizQuestion } from "../../course/question.ts";
-import type { BookPages } from "../pages/pages.ts";
+import { mkdirSync, realpathSync } from "node:fs";
+import { extname, join } from "node:path";
+import type { Connect, InlineConfig, Plugin } from "vite";
+import { statePath } from "../../course/paths.ts";
+import { connectPage, localApiPlugin } from "./local-api.ts";
 
-/** Creates the development server's middleware for pages, the search index, quiz questions, traces and images. */
-export function servePages(
-  server: ViteDevServer,
-  pages: BookPages,
-  root: string,
-): Connect.NextHandleFunction {
-  const jsonRoutes = new Map<string, () => string | Promise<string>>([
-    ["search.json", () => pages.buildSearchIndex()],
-  ]);
-  for (const name of pages.listNames())
-    jsonRoutes.set(`questions/${name}.json`, async () => JSON.stringify(await loadQuestions(root, name)));
-  return async (request, response, next) => {
+type Content = string | Uint8Array | undefined;
+
+/** Returns the book's file at a path such as "index.html", or undefined if there is none. The path is untrusted. */
+export type BookReader = (path: string) => Content | Promise<Content>;
+
+const contentTypes: { readonly [extension: string]: string } = {
+  ".css": "text/css",
+  ".html": "text/html; charset=utf-8",
+  ".js": "text/javascript",
+  ".json": "application/json",
+  ".png": "image/png",
+  ".svg": "image/svg+xml",
+  ".txt": "text/plain; charset=utf-8",
+  ".wasm": "application/wasm",
+  ".woff2": "font/woff2",
+};
+
+/** Returns the media type of a file of the book. */
+export function getContentType(path: string): string {
+  return contentTypes[extname(path)] ?? "application/octet-stream";
+}
+
+/**
+ * Returns the configuration that serves a book with the local API for the checkout at `root`. Vite supplies the file
+ * watcher, the WebSocket and the display of errors. Its root is an empty folder, so it serves no source files.
+ */
+export function createServerConfig(root: string, read: BookReader, ...plugins: Plugin[]): InlineConfig {
+  const empty = statePath(root, "empty");
+  mkdirSync(empty, { recursive: true });
+  const pagesPlugin: Plugin = {
+    name: "workbook:pages",
+    configureServer: (server) => void server.middlewares.use(servePages(read)),
+  };
+  return {
+    configFile: false,
+    root: empty,
+    publicDir: false,
+    appType: "custom",
+    plugins: [localApiPlugin(root), ...plugins, pagesPlugin],
+    optimizeDeps: { noDiscovery: true },
+    server: { host: "127.0.0.1", cors: false, fs: { allow: [realpathSync(join(root, "node_modules/vite"))] } },
+  };
+}
+
+function servePages(read: BookReader): Connect.NextHandleFunction {
+  return async ({ url = "/" }, response, next) => {
     try {
-      const path = decodeURIComponent((request.url ?? "/").split(/[?#]/)[0] ?? "/").slice(1) || "index.html";
-      const name = path.endsWith(".html") ? path.slice(0, -".html".length) : undefined;
-      const route = jsonRoutes.get(path);
-      if (name !== undefined) {
-        const exists = pages.listNames().includes(name);
-        response.statusCode = exists ? 200 : 404;
-        response.setHeader("content-type", "text/html; charset=utf-8");
-        // A missing page is usually an unreleased chapter, so show the cover, which lists the available ones.
-        response.end(
-          await server.transformIndexHtml(`/${name}.html`, await pages.renderHtml(exists ? name : "index")),
-        );
-      } else if (route) {
-        response.setHeader("content-type", "application/json");
-        response.end(await route());
-      } else if (/^traces\/\d\d-\d+\.json$/.test(path)) {
-        const { listTraceFiles } = await importTypeScript<typeof import("../pages/trace-files.ts")>(
-          root,
-          "web/pages/trace-files.ts",
-        );
-        const record = listTraceFiles(root).get(path);
-        if (!record) return next();
-        response.setHeader("content-type", "application/json");
-        response.end(await record());
-      } else if (/^images\/\w[\w-]*\.\w+$/.test(path) && existsSync(chapterPath(root, path))) {
-        if (path.endsWith(".svg")) response.setHeader("content-type", "image/svg+xml");
-        response.end(readFileSync(chapterPath(root, path)));
-      } else next();
+      const path = decodeURIComponent(url.replace(/[?#].*/, "")).slice(1) || "index.html";
+      const isPage = /^[\w-]+\.html$/.test(path);
+      const found = await read(path);
+      // A missing page is usually an unreleased chapter, so show the cover, which lists the available ones.
+      const content = found ?? (isPage ? await read("index.html") : undefined);
+      if (content === undefined) return next();
+      response.statusCode = found === undefined ? 404 : 200;
+      response.setHeader("content-type", getContentType(path));
+      // An asset's name changes with its content, so a new worker can start without asking the server for anything.
+      response.setHeader("cache-control", path.startsWith("assets/") ? "max-age=31536000, immutable" : "no-cache");
+      response.end(isPage ? connectPage(String(content)) : content);
     } catch (error) {
       next(error);
     }
   };
-}
-
-async function loadQuestions(root: string, slug: string): Promise<QuizQuestion[]> {
-  const quiz = await importTypeScript<typeof import("../../practice/quiz/for-web.ts")>(
-    root,
-    "practice/quiz/for-web.ts",
-  );
-  return await quiz.generateWebQuestions(root, slug);
-}
-
-/**
- * Imports a module of the grader that loads suites. They are written in TypeScript, so this needs tsx, which is
- * imported lazily to keep startup fast.
- */
-async function importTypeScript<Module>(root: string, path: string): Promise<Module> {
-  const { register } = await import("tsx/esm/api");
-  register();
-  return await import(pathToFileURL(join(root, folders.grader, path)).href);
 }

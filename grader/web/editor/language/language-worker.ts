@@ -1,7 +1,4 @@
-/*
- * The Web Worker that runs the language service. The service worker recognizes its bundle by this file's name, and
- * leaves it out of the files that it downloads in advance (see ../../vite-plugin.ts).
- */
+/* The Web Worker that runs the language service. */
 
 import { projectFiles } from "virtual:project-files";
 import type { FileContents } from "../file-storage.ts";

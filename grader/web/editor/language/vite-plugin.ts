@@ -10,23 +10,15 @@ export function languageServicePlugin(root: string): Plugin {
   return {
     name: "workbook:language-service",
     enforce: "pre",
-    resolveId: (id) => (id === compilerId || id === filesId ? `\0${id}` : undefined),
+    resolveId: { filter: { id: new RegExp(`^(${compilerId}|${filesId})$`) }, handler: (id) => `\0${id}` },
     load(id) {
-      if (id !== `\0${compilerId}` && id !== `\0${filesId}`) return undefined;
-      const code =
-        id === `\0${compilerId}`
-          ? readCompilerAsModule()
-          : `export const projectFiles = ${JSON.stringify(readProjectFiles(root))};`;
-      // Without a source map, the development server would spend seconds on generating one.
-      return { code, map: { mappings: "" } };
+      if (id === `\0${compilerId}`) return readCompilerAsModule();
+      return id === `\0${filesId}` ? `export const projectFiles = ${JSON.stringify(readProjectFiles(root))};` : undefined;
     },
   };
 }
 
-/**
- * Converts the compiler, a script that declares `ts`, to an ES module. Vite's pre-bundling could do that too, but it
- * would delay `npm start` even for readers who never open the editor.
- */
+/** Converts the compiler, a script that declares `ts`, to an ES module. */
 function readCompilerAsModule(): string {
   const script = readFileSync(compilerPath, "utf8").replace(/^\/\/# sourceMappingURL=.*/m, "");
   // Shadowing these names keeps the bundler from following the compiler's optional imports of Node's modules.

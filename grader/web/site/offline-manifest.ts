@@ -1,10 +1,6 @@
 import { createHash } from "node:crypto";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join, relative } from "node:path";
-import type { Plugin } from "vite";
-import { listChapters } from "../course/chapters.ts";
-import { listLayerSlugs } from "../course/layers.ts";
-import { toProjectPath } from "./module-paths.ts";
+import { listLayerSlugs } from "../../course/layers.ts";
+import type { BookFiles } from "./cache.ts";
 
 /** The content of offline.json, which tells client/offline.ts what to save. Paths are relative to the book. */
 export interface OfflineManifest {
@@ -17,59 +13,26 @@ export interface OfflineManifest {
   readonly chapters: { readonly [slug: string]: readonly string[] };
 }
 
-interface ChunkInfo {
+/** A script in one of the book's bundles. */
+export interface BundleChunk {
   /** The project path of the module that the chunk is loaded for. It is undefined if only other chunks import it. */
   readonly entry: string | undefined;
   readonly imports: readonly string[];
 }
 
-/**
- * Creates the plugins that emit the service worker and the manifest. Vite bundles Web Workers separately, so their
- * builds need `recordChunks` as well.
- */
-export function createOfflinePlugins(root: string): { recordChunks(): Plugin; writeManifest: Plugin } {
-  const chunks = new Map<string, ChunkInfo>();
-  const recordChunks = (): Plugin => ({
-    name: "workbook:record-chunks",
-    apply: "build",
-    generateBundle(_, bundle) {
-      for (const chunk of Object.values(bundle)) {
-        if (chunk.type !== "chunk") continue;
-        const id = chunk.facadeModuleId ?? "";
-        const entry = chunk.isEntry || chunk.isDynamicEntry ? (toProjectPath(root, id) ?? id) : undefined;
-        chunks.set(chunk.fileName, { entry, imports: chunk.imports });
-      }
-    },
-  });
-  const writeManifest: Plugin = {
-    name: "workbook:offline",
-    apply: "build",
-    buildStart() {
-      const id = join(import.meta.dirname, "client/service-worker.ts");
-      this.emitFile({ type: "chunk", id, fileName: "offline.js" });
-    },
-    writeBundle({ dir = "" }) {
-      writeFileSync(
-        join(dir, "offline.json"),
-        JSON.stringify(buildManifest(dir, chunks, listChapters(root))),
-      );
-    },
-  };
-  return { recordChunks, writeManifest };
-}
-
-function buildManifest(
-  folder: string,
-  chunks: ReadonlyMap<string, ChunkInfo>,
+/** Works out which of the book's files each chapter needs offline. */
+export function buildManifest(
+ book: BookFiles,
+  chunks: ReadonlyMap<string, BundleChunk>,
   slugs: readonly string[],
 ): OfflineManifest {
-  const files = listFiles(folder).filter((file) => file !== "offline.js");
+  const files = [...book.keys()].sort().filter((file) => file !== "offline.js");
   const hash = createHash("sha256");
   const sizes: { [file: string]: number } = {};
   for (const file of files) {
-    const content = readFileSync(join(folder, file));
+    const content = book.get(file) ?? "";
     hash.update(file).update(content);
-    sizes[file] = content.length;
+    sizes[file] = Buffer.byteLength(content);
   }
   // A file belongs to a chapter if its path, or that of the module that it was built from, has the chapter's number.
   const findOwner = (file: string) => {
@@ -95,11 +58,4 @@ function buildManifest(
   };
   const chapters = Object.fromEntries(slugs.map((slug) => [slug, listOwn(slug)]));
   return { version: hash.digest("hex").slice(0, 12), sizes, shared, chapters };
-}
-
-function listFiles(folder: string): string[] {
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => relative(folder, join(entry.parentPath, entry.name)).replaceAll("\\", "/"))
-    .sort();
 }
