@@ -16,8 +16,8 @@ export declare function bundleProgram(
     | "find-submission"
     | "class-job"
     | "book-bundler"
-| "book-renderer"
-| "book-server",
+    | "book-renderer"
+    | "book-server",
 ): Promise<string>;
 /** Bundles the CLI together with one command, whose file is relative to the project root. */
 export declare function bundleCli(name: string, file: string): Promise<string>;

@@ -1,16 +1,9 @@
-import {
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { packArchive } from "../../course/book-archive.ts";
 import { listChapters, readPristineStubs } from "../../course/chapters.ts";
 import { folders, projectRoot, statePath } from "../../course/paths.ts";
-import { pathToFileURL } from "node:url";
 import type { HandoutOptions } from "./build.ts";
 import { isSolutionNote, listFiles } from "./leak-scan.ts";
 import { listOmittedLayers, readOmittedProtocols } from "./omitted-layers.ts";

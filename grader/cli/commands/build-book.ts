@@ -18,7 +18,9 @@ export async function command(args: string[]): Promise<number> {
   const { values } = parseArguments("build:book", args, options, 0);
   const url = values.url === undefined ? undefined : parseBookUrl(values.url);
   const files = await writeBook(projectRoot, { url, onProgress: console.error });
-  const size = ([...files.values()].reduce((sum, content) => sum + Buffer.byteLength(content), 0) / 1e6).toFixed(1);
+  const size = (
+    [...files.values()].reduce((sum, content) => sum + Buffer.byteLength(content), 0) / 1e6
+  ).toFixed(1);
   const pages = pluralize([...files.keys()].filter((name) => name.endsWith(".html")).length, "page");
   console.log(`The book is in ${folder}: ${pages}, ${size} MB. Any web server can host it.`);
   return 0;

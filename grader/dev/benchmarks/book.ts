@@ -1,11 +1,9 @@
-import { spawn, spawnSync } from "node:child_process";
-import { cpSync, existsSync, readdirSync, readFileSync, realpathSync, rmSync, symlinkSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { extname, join } from "node:path";
-import { createInterface } from "node:readline";
 import type { Browser } from "playwright-core";
 import { projectRoot, statePath } from "../../course/paths.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
-import { withTempFolder } from "../../runner/load-in-process.ts";
 import type { BenchmarkResult } from "./result.ts";
 
 const book = statePath(projectRoot, "book");
@@ -19,7 +17,6 @@ const contentTypes: { readonly [extension: string]: string } = {
 
 const maxPageBytes = 400_000;
 const maxPaintMs = 1_000;
-const maxStartMs = 2_000;
 
 /** Opens a page of the built book, serving its files from disk. `bytes` totals its downloads except images. */
 async function openPage(browser: Browser, name: string) {
@@ -48,46 +45,8 @@ async function openPage(browser: Browser, name: string) {
   return loaded;
 }
 
-/** Returns the CPU time, in milliseconds, that `npm start` needs to serve its first page with empty caches. */
-async function measureFirstPageMs(clone: string): Promise<number> {
-  rmSync(statePath(clone), { recursive: true, force: true });
-  const reportCpuUsage = `process.on("exit", () => console.log(JSON.stringify(process.cpuUsage())))`;
-  const args = [
-    "--import",
-    `data:text/javascript,${encodeURIComponent(reportCpuUsage)}`,
-    "grader/cli.mjs",
-    "start",
-  ];
-  const server = spawn(process.execPath, args, { cwd: clone, stdio: ["ignore", "pipe", "inherit"] });
-  const output = createInterface(server.stdout)[Symbol.asyncIterator]();
-  const address = /http:\S+/.exec((await output.next()).value)?.[0] ?? "";
-  await (await fetch(address)).text();
-  server.kill("SIGINT");
-  const { user, system } = JSON.parse((await output.next()).value);
-  return (user + system) / 1_000;
-}
-
-/** Measures the book's startup time, page size and first paint. */
+/** Measures the book's page size and first paint. */
 export async function* benchmarkBook(): AsyncGenerator<BenchmarkResult> {
-  yield await withTempFolder(async (clone) => {
-    for (const name of readdirSync(projectRoot).filter(
-      (entry) => !/^(node_modules|\.git|\.workbook)$/.test(entry),
-    ))
-      cpSync(join(projectRoot, name), join(clone, name), { recursive: true });
-    symlinkSync(realpathSync(join(projectRoot, "node_modules")), join(clone, "node_modules"), "junction");
-    const times = [
-      await measureFirstPageMs(clone),
-      await measureFirstPageMs(clone),
-      await measureFirstPageMs(clone),
-    ];
-    return {
-      name: "book: time until `npm start` serves its first page",
-      input: "a fresh clone",
-      value: Math.min(...times),
-      unit: "ms of CPU time",
-      budget: maxStartMs,
-    };
-  });
   if (missingBrowserReason !== undefined) {
     console.error(`Skipping the book's browser benchmarks: ${missingBrowserReason}`);
     return;

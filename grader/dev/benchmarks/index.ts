@@ -6,6 +6,7 @@
  */
 import { UsageError } from "../../course/chapters.ts";
 import { benchmarkBook } from "./book.ts";
+import { benchmarkHandout, benchmarkStart } from "./book-cache.ts";
 import { benchmarkDiagnosis, fitClueWeights } from "./diagnosis.ts";
 import { benchmarkModelChecker } from "./explore.ts";
 import { benchmarkGrading, benchmarkRegrading } from "./grading.ts";
@@ -36,6 +37,8 @@ const groups: { readonly [name: string]: () => Iterable<BenchmarkResult> | Async
     viewer: benchmarkViewer,
     stage: benchmarkStage,
     book: benchmarkBook,
+    start: benchmarkStart,
+    handout: benchmarkHandout,
     linearizability: benchmarkLinearizability,
     transactions: benchmarkTransactions,
   };

@@ -1,4 +1,5 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, BrowserContext, Page } from "playwright-core";
@@ -8,7 +9,6 @@ import { readPristineStubs } from "../../course/chapters.ts";
 import { exercisePath, projectRoot } from "../../course/paths.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
 import { createServerConfig } from "../server/pages.ts";
-import { readFile } from "node:fs/promises";
 import { type BookServer, buildAndServeBook, builtBookFolder, languageWorkerUrl } from "../test-server.ts";
 import { unpackTar } from "./tar.ts";
 
@@ -185,7 +185,9 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor never loses work
       root = mkdtempSync(join(tmpdir(), "workbook-"));
       cpSync(exercisePath(projectRoot, slug), exercisePath(root, slug), { recursive: true });
       symlinkSync(join(projectRoot, "node_modules"), join(root, "node_modules"), "junction");
-      const config = createServerConfig(root, (path) => readFile(join(builtBookFolder, path)).catch(() => undefined));
+      const config = createServerConfig(root, (path) =>
+        readFile(join(builtBookFolder, path)).catch(() => undefined),
+      );
       const options = { server: { ...config.server, port: 0 }, cacheDir: join(root, "cache") };
       server = await (await createServer({ ...config, ...options, logLevel: "silent" })).listen();
     });

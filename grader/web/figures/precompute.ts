@@ -34,17 +34,19 @@ export async function buildFiles(root: string, { slug }: { slug: string }): Prom
   const compute = createComputer(root, slug);
   const { figures = {} } = (await chapters[`./chapters/${slug}.tsx`]?.()) ?? {};
   for (const [name, definition] of Object.entries(figures)) {
-      const figure = `${slug.slice(0, 2)}/${name}`;
-      const record = async (query: FigureQuery, file: string) => {
-        const value = await compute(figure, query);
-        files[file] = { ...files[file], [toRecordingKey(query)]: value };
-        return value;
-      };
-      for (const query of definition.queries) {
-        const value = await record(query, figure);
-        for (const other of definition.listFollowUps?.(query, value) ?? [])
-          await record(other, toFollowUpName(figure, other));
-      }
-}
-return new Map(Object.entries(files).map(([name, results]) => [`figures/${name}.json`, JSON.stringify(results)]));
+    const figure = `${slug.slice(0, 2)}/${name}`;
+    const record = async (query: FigureQuery, file: string) => {
+      const value = await compute(figure, query);
+      files[file] = { ...files[file], [toRecordingKey(query)]: value };
+      return value;
+    };
+    for (const query of definition.queries) {
+      const value = await record(query, figure);
+      for (const other of definition.listFollowUps?.(query, value) ?? [])
+        await record(other, toFollowUpName(figure, other));
+    }
+  }
+  return new Map(
+    Object.entries(files).map(([name, results]) => [`figures/${name}.json`, JSON.stringify(results)]),
+  );
 }

@@ -44,7 +44,11 @@ export function createServerConfig(root: string, read: BookReader, ...plugins: P
     appType: "custom",
     plugins: [localApiPlugin(root), ...plugins, pagesPlugin],
     optimizeDeps: { noDiscovery: true },
-    server: { host: "127.0.0.1", cors: false, fs: { allow: [realpathSync(join(root, "node_modules/vite"))] } },
+    server: {
+      host: "127.0.0.1",
+      cors: false,
+      fs: { allow: [realpathSync(join(root, "node_modules/vite"))] },
+    },
   };
 }
 
@@ -60,7 +64,10 @@ function servePages(read: BookReader): Connect.NextHandleFunction {
       response.statusCode = found === undefined ? 404 : 200;
       response.setHeader("content-type", getContentType(path));
       // An asset's name changes with its content, so a new worker can start without asking the server for anything.
-      response.setHeader("cache-control", path.startsWith("assets/") ? "max-age=31536000, immutable" : "no-cache");
+      response.setHeader(
+        "cache-control",
+        path.startsWith("assets/") ? "max-age=31536000, immutable" : "no-cache",
+      );
       response.end(isPage ? connectPage(String(content)) : content);
     } catch (error) {
       next(error);

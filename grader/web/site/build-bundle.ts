@@ -30,7 +30,8 @@ export async function buildFiles(root: string, { source, entries }: Job): Promis
     resolveId: { filter: { id: /^importer$/ }, handler: () => "\0importer" },
     load: {
       filter: { id: /^.importer$/ },
-      handler: () => (isWorker ? `import url from "/${source}?worker&url"; fetch(url);` : `import "/${source}";`),
+      handler: () =>
+        isWorker ? `import url from "/${source}?worker&url"; fetch(url);` : `import "/${source}";`,
     },
   };
   const { output } = (await build({
@@ -71,7 +72,9 @@ export async function buildFiles(root: string, { source, entries }: Job): Promis
     if (file.type === "asset") files.set(isStyleSheet ? path : file.fileName, file.source);
     else if (needsImporter) continue;
     else if (file.isEntry && file.viteMetadata?.importedCss.size)
-      throw new Error("Pages link to only one style sheet. Import CSS in client/style.css, or in a lazy module.");
+      throw new Error(
+        "Pages link to only one style sheet. Import CSS in client/style.css, or in a lazy module.",
+      );
     else files.set(file.fileName, file.code);
   }
   return files;

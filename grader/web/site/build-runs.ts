@@ -14,6 +14,9 @@ export async function buildFiles(
     return files.set(`questions/${slug}.json`, JSON.stringify(await generateWebQuestions(root, slug)));
   for (const fence of parseMarkdown(readChapterText(root, slug)).fences)
     if (fence.attributes.has("trace"))
-      files.set(`traces/${slug.slice(0, 2)}-${files.size + 1}.json`, JSON.stringify(await recordTraceSnippet(fence)));
+      files.set(
+        `traces/${slug.slice(0, 2)}-${files.size + 1}.json`,
+        JSON.stringify(await recordTraceSnippet(fence)),
+      );
   return files;
 }

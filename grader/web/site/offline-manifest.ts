@@ -22,7 +22,7 @@ export interface BundleChunk {
 
 /** Works out which of the book's files each chapter needs offline. */
 export function buildManifest(
- book: BookFiles,
+  book: BookFiles,
   chunks: ReadonlyMap<string, BundleChunk>,
   slugs: readonly string[],
 ): OfflineManifest {

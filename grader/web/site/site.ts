@@ -45,7 +45,8 @@ export class BookSite {
   refresh(): string {
     const latest = new BookSources(this.#root);
     if (latest.version !== this.#sources.version) this.#sources = latest;
-    for (const builder of this.#builders.values()) if (builder.version !== this.#codeVersion) builder.retire();
+    for (const builder of this.#builders.values())
+      if (builder.version !== this.#codeVersion) builder.retire();
     return latest.version;
   }
 
@@ -56,7 +57,11 @@ export class BookSite {
    */
   listEntries(): { [source: string]: string } {
     const workers = this.#sources.list(/^grader\/web\/.*worker\.ts$/);
-    const sources = ["client/style.css", "client/main.ts", ...workers.map((path) => posix.relative(folders.web, path))];
+    const sources = [
+      "client/style.css",
+      "client/main.ts",
+      ...workers.map((path) => posix.relative(folders.web, path)),
+    ];
     const getPath = (source: string) => {
       const { name, ext } = posix.parse(source);
       const hash = hashTexts([source, this.#sources.hash(["code"])]).slice(0, 8);
@@ -68,7 +73,12 @@ export class BookSite {
 
   /** Returns the files of one bundle, and "chunks.json", which has the `BundleChunk` of each script. */
   getBundle(source: string): Promise<BookFiles> {
-    return this.#get(() => ({ label: source, builder: "bundle", job: { source, entries: this.listEntries() }, reads: ["code"] }));
+    return this.#get(() => ({
+      label: source,
+      builder: "bundle",
+      job: { source, entries: this.listEntries() },
+      reads: ["code"],
+    }));
   }
 
   /** Returns a file of whichever bundle has it, or undefined if none does. */
@@ -109,7 +119,8 @@ export class BookSite {
   getRecordings(folder: "traces" | "questions" | "figures", slug: string): Promise<BookFiles> {
     return this.#get(() => {
       // Traces depend on the opening lines of their blocks, but not on the rest of the text.
-      const fences = (folder === "traces" && readChapterText(this.#root, slug).match(/^.*\btrace=.*/gm)) || [];
+      const fences =
+        (folder === "traces" && readChapterText(this.#root, slug).match(/^.*\btrace=.*/gm)) || [];
       const traced = fences.flatMap((line) => line.match(/(?<=trace=\W?)\d\d/) ?? []);
       return {
         label: `the ${folder} of ${slug}`,
@@ -123,7 +134,9 @@ export class BookSite {
 
   /** Lists the chapters' images. The others belong to the README, and one of those shows part of a solution. */
   listImages(): string[] {
-    return this.#sources.list(/^chapters\/images\/\d\d-/).map((path) => posix.relative(folders.chapters, path));
+    return this.#sources
+      .list(/^chapters\/images\/\d\d-/)
+      .map((path) => posix.relative(folders.chapters, path));
   }
 
   /** Stops the builder processes. Builds that are in progress fail. */
@@ -140,7 +153,13 @@ export class BookSite {
     const job = { name, course: await this.getCourse() };
     // The cover and the reference pages may quote any chapter.
     const chapters = /^\d\d-/.test(name) ? [name.slice(0, 2)] : undefined;
-    return await this.#get(() => ({ label: `${name}.html`, builder: "text", job, reads: ["text", "code"], chapters }));
+    return await this.#get(() => ({
+      label: `${name}.html`,
+      builder: "text",
+      job,
+      reads: ["text", "code"],
+      chapters,
+    }));
   }
 
   #getKey({ builder, job, reads, chapters }: Target): string {

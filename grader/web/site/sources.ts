@@ -47,7 +47,8 @@ export class BookSources {
 
   constructor(root: string) {
     const add = (path: string, kind = classifySource(path)) =>
-      kind && this.#files.push({ path, kind, chapter: findOwningChapter(path), hash: hashFile(`${root}/${path}`) });
+      kind &&
+      this.#files.push({ path, kind, chapter: findOwningChapter(path), hash: hashFile(`${root}/${path}`) });
     const visit = (folder: string) => {
       for (const entry of listEntries(join(root, folder))) {
         if (!entry.isDirectory()) add(`${folder}/${entry.name}`);

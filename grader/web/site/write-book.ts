@@ -57,7 +57,10 @@ async function collectFiles(root: string, site: BookSite, { url, onProgress }: W
   const addChapters = async () => {
     for (const slug of slugs) {
       const kinds = ["figures", "traces", "questions"] as const;
-      await Promise.all([site.getPage(slug), ...kinds.map((kind) => site.getRecordings(kind, slug).then(add))]);
+      await Promise.all([
+        site.getPage(slug),
+        ...kinds.map((kind) => site.getRecordings(kind, slug).then(add)),
+      ]);
     }
   };
   const announced = new Set<string>();
@@ -76,7 +79,10 @@ async function collectFiles(root: string, site: BookSite, { url, onProgress }: W
   files.set("font-licenses.txt", readFontLicenses(root));
   for (const path of site.listImages()) files.set(path, readFileSync(chapterPath(root, path)));
   if (url) files.set("preview.png", readFileSync(join(root, folders.web, "client/preview.png")));
-  return files.set("offline.json", JSON.stringify(buildManifest(files, new Map(Object.entries(chunks)), slugs)));
+  return files.set(
+    "offline.json",
+    JSON.stringify(buildManifest(files, new Map(Object.entries(chunks)), slugs)),
+  );
 }
 
 function addLinkPreview(html: string, name: string, url: URL): string {

@@ -13,7 +13,9 @@ export function languageServicePlugin(root: string): Plugin {
     resolveId: { filter: { id: new RegExp(`^(${compilerId}|${filesId})$`) }, handler: (id) => `\0${id}` },
     load(id) {
       if (id === `\0${compilerId}`) return readCompilerAsModule();
-      return id === `\0${filesId}` ? `export const projectFiles = ${JSON.stringify(readProjectFiles(root))};` : undefined;
+      return id === `\0${filesId}`
+        ? `export const projectFiles = ${JSON.stringify(readProjectFiles(root))};`
+        : undefined;
     },
   };
 }
