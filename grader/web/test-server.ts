@@ -60,7 +60,7 @@ export async function serveBook(folder: string): Promise<BookServer> {
 }
 
 /**
- * Runs `npm run build:book`, and returns what it printed. The build takes half a minute, so the first test file to ask
+ * Runs `npm run build:book`, and returns what it printed. A first build takes minutes, so the first test file to ask
  * runs it, and the others wait for its result.
  */
 export async function buildBook(): Promise<string> {

@@ -12,13 +12,18 @@ import { copyProject, gradeCode, openUntilLive, startBook } from "../../web/serv
 import { type BenchmarkResult, SideBySideResult } from "./result.ts";
 
 const unit = "ms of CPU time";
-const missingProcReason = existsSync("/proc/self/stat") ? undefined : "it reads CPU times from Linux's /proc.";
+const missingProcReason = existsSync("/proc/self/stat")
+  ? undefined
+  : "it reads CPU times from Linux's /proc.";
 
 /** Returns the CPU time so far of this process and all its descendants, including those that have exited. */
 function readCpuMs(): number {
   const processes = readdirSync("/proc").flatMap((pid) => {
     try {
-      const fields = readFileSync(`/proc/${Number(pid)}/stat`, "utf8").replace(/.*\) /s, "").split(" ").map(Number);
+      const fields = readFileSync(`/proc/${Number(pid)}/stat`, "utf8")
+        .replace(/.*\) /s, "")
+        .split(" ")
+        .map(Number);
       return { pid: Number(pid), parent: fields[1], ms: 10 * fields.slice(11, 15).reduce((a, b) => a + b) };
     } catch {
       return [];
@@ -84,11 +89,18 @@ export async function* benchmarkStart(): AsyncGenerator<BenchmarkResult> {
     try {
       await withPage(browser, (page) => openUntilLive(page, server.base));
       const results: BenchmarkResult[] = [
-        { name: "start: until the cover's figure has run", input: "a fresh clone", value: readCpuMs() - start, unit },
+        {
+          name: "start: until the cover's figure has run",
+          input: "a fresh clone",
+          value: readCpuMs() - start,
+          unit,
+        },
       ];
       for (const slug of ["01-first-node", "12-raft", "17-failures-and-rebalancing", "19-your-database"])
         results.push(
-          await compare("opening a chapter", slug, (page, base) => measureWarmMs(() => openUntilLive(page, `${base}${slug}.html`))),
+          await compare("opening a chapter", slug, (page, base) =>
+            measureWarmMs(() => openUntilLive(page, `${base}${slug}.html`)),
+          ),
         );
       return [...results, await compare("grading in the tab", "the solution of 01.1", measureGradingMs)];
     } finally {
@@ -103,7 +115,11 @@ export async function* benchmarkHandout(): AsyncGenerator<BenchmarkResult> {
   yield await withTempFolder(async (clone) => {
     copyProject(clone);
     const build = (out: string) =>
-      measureCpuMs(() => execFileSync(process.execPath, ["grader/cli.mjs", "handout", "--out", join(clone, out)], { cwd: clone }));
+      measureCpuMs(() =>
+        execFileSync(process.execPath, ["grader/cli.mjs", "handout", "--out", join(clone, out)], {
+          cwd: clone,
+        }),
+      );
     const firstMs = await build("first");
     const chapter = chapterPath(clone, "12-raft.md");
     writeFileSync(chapter, readFileSync(chapter, "utf8").replace(" the ", " that "));

@@ -1,16 +1,17 @@
 /* Interactions with figures. That every figure renders, fits a phone and is accessible is checked in pages/. */
 
-import { execFile, spawn } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { execFile } from "node:child_process";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from "vitest";
 import type { Recording } from "#lib/trace";
 import { compile } from "../../compiler/compile-folder.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
+import { copyProject, startBook } from "../server/test-checkout.ts";
 import { buildAndServeBook } from "../test-server.ts";
 import { computeResult, instantiate } from "./compute.ts";
 import type { FigureRequest } from "./worker-protocol.ts";
@@ -31,33 +32,28 @@ const waitForCaption = (container: Locator, text: string) =>
 describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", () => {
   /** The tests write to exercises/, so they run in a copy of the project. */
   const copy = mkdtempSync(join(tmpdir(), "workbook-figures-"));
-  let server: ReturnType<typeof spawn>;
+  let server: Awaited<ReturnType<typeof startBook>>;
   let browser: Browser;
   let page: Page;
   let base = "";
   let problems: string[] = [];
 
   beforeAll(async () => {
-    const excluded = /^(node_modules|\.git|\.workbook)($|\/)/;
-    cpSync(root, copy, { recursive: true, filter: (path) => !excluded.test(relative(root, path)) });
-    symlinkSync(realpathSync(join(root, "node_modules")), join(copy, "node_modules"));
-    server = spawn("node", ["grader/cli.mjs", "start"], { cwd: copy, stdio: ["ignore", "pipe", "inherit"] });
-    const output = await new Promise<string>((done) =>
-      server.stdout?.once("data", (data) => done(String(data))),
-    );
-    base = /http:\S+/.exec(output)?.[0] ?? output;
+    copyProject(copy);
+    server = await startBook(copy);
+    base = server.base;
     browser = await openBrowser();
   });
   afterAll(async () => {
     await browser?.close();
-    server?.kill();
+    await server?.stop();
     rmSync(copy, { recursive: true, force: true });
   });
 
   async function open(
     slug: string,
     options: Parameters<Browser["newPage"]>[0] = {},
-    site = `${base}/`,
+    site = base,
   ): Promise<void> {
     page = await browser.newPage({
       viewport: { width: 1280, height: 900 },
@@ -379,14 +375,18 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
       ["12-raft", "12/five:1"],
       ["12-raft", "12/figure-8:1"],
     ];
-    await open("glossary");
+    await open("01-first-node");
+    await figure("01/lost-message");
     for (const [slug, replay] of runs) {
       const request: FigureRequest = { slug, figure: "", name: "record", input: { replay, untilMs: 4_000 } };
       const submission = await instantiate(compile(slug, [join(root, "solutions", slug)]));
       const inNode = (await computeResult(submission, request)) as Recording;
-      const script = `import("/figures/worker-client.ts")
-        .then(({ requestFigure }) => requestFigure(${JSON.stringify(request)}))
-        .then(({ result }) => JSON.stringify(result.value))`;
+      const message = { ...request, id: 1, baseUrl: base, isLocalServer: true };
+      const script = `new Promise((resolve, reject) => {
+        window.worker ??= new Worker("${page.workers()[0]?.url()}", { type: "module" });
+        worker.onmessage = ({ data }) => data.result ? resolve(JSON.stringify(data.result.value)) : data.error && reject(data.error);
+        worker.postMessage(${JSON.stringify(message)});
+      })`;
       expect(JSON.parse((await page.evaluate(script)) as string), replay).toEqual(inNode);
       expect(inNode.events.length).toBeGreaterThan(50);
     }

@@ -85,8 +85,6 @@ const timeoutMessage = `The code timed out after ${timeoutMs / 1000} s. Is a reg
 const failureMessage = "The figure didn't run.";
 const codeChangedMessage = "The code has changed.";
 const client = new FigureWorkerClient();
-/** Sends one request to the shared worker. */
-export const requestFigure = (request: FigureRequest): Promise<Reply> => client.send(request);
 
 /** Reruns the page's figures in a new worker. The old one would remember the downloads that have failed. */
 export function retryFigures(): void {
@@ -137,7 +135,7 @@ export function useFigureResult<Value>(request: FigureRequest): {
     const next = async () => {
       isBusy.current = true;
       const sentKey = latest.current;
-      const response = await requestFigure(JSON.parse(sentKey));
+      const response = await client.send(JSON.parse(sentKey));
       isBusy.current = false;
       if (sentKey !== latest.current || response.error === codeChangedMessage) return void next();
       // On an error, keep showing the last successful result.

@@ -47,9 +47,9 @@ export class BookPages {
     }
     const graded = course.filter(({ parts }) => parts.length > 0).map((candidate) => candidate.name);
     const slug = graded.includes(coverChapter) ? coverChapter : (graded[0] ?? "preface");
-    const { html } = await this.#renderPage(slug);
+    const { html } = await this.#renderForCover(slug);
     const [figure = ""] = /<figure [^>]*data-live=.*?<\/figure>/s.exec(html) ?? [];
-    const preface = await this.#renderPage("preface");
+    const preface = await this.#renderForCover("preface");
     const [map = ""] = /<figure [^>]*database-map.*?<\/figure>/s.exec(preface.html) ?? [];
     return renderCover(course, insertStills(this.#root, slug, figure), linkDatabaseMap(map, course));
   }
@@ -86,10 +86,19 @@ export class BookPages {
     return this.#course;
   }
 
-  async #renderPage(name: string): Promise<RenderedPage> {
+  /** The cover shows no code, and it is the first page of a first start, so it skips the slow syntax highlighter. */
+  #renderForCover(name: string): Promise<RenderedPage> {
+    return this.#render(readChapterText(this.#root, name).replace(/```ts\b/g, "```text"));
+  }
+
+  async #render(text: string, isGlossary = false): Promise<RenderedPage> {
     this.#renderer ??= createRenderer(parseGlossary(readChapterText(this.#root, "glossary")));
-    const render = await this.#renderer;
-    const page = this.#cache.get(name) ?? render(readChapterText(this.#root, name), name === "glossary");
+    return (await this.#renderer)(text, isGlossary);
+  }
+
+  async #renderPage(name: string): Promise<RenderedPage> {
+    const page =
+      this.#cache.get(name) ?? (await this.#render(readChapterText(this.#root, name), name === "glossary"));
     this.#cache.set(name, page);
     return page;
   }

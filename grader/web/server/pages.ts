@@ -53,7 +53,7 @@ export function createServerConfig(root: string, read: BookReader, ...plugins: P
 }
 
 function servePages(read: BookReader): Connect.NextHandleFunction {
-  return async ({ url = "/" }, response, next) => {
+  return async ({ url = "/", socket }, response, next) => {
     try {
       const path = decodeURIComponent(url.replace(/[?#].*/, "")).slice(1) || "index.html";
       const isPage = /^[\w-]+\.html$/.test(path);
@@ -70,7 +70,8 @@ function servePages(read: BookReader): Connect.NextHandleFunction {
       );
       response.end(isPage ? connectPage(String(content)) : content);
     } catch (error) {
-      next(error);
+      // Stopping the server closes its connections and fails the builds in progress, which is no news to anyone.
+      if (!socket.destroyed) next(error);
     }
   };
 }

@@ -11,13 +11,19 @@ import { projectRoot } from "../../course/paths.ts";
 export function copyProject(folder: string): void {
   for (const name of readdirSync(projectRoot))
     if (!/^(node_modules|\.git|\.workbook)$/.test(name))
-      cpSync(join(projectRoot, name), join(folder, name), { recursive: true, filter: (path) => !path.endsWith("node_modules") });
+      cpSync(join(projectRoot, name), join(folder, name), {
+        recursive: true,
+        filter: (path) => !path.endsWith("node_modules"),
+      });
   symlinkSync(realpathSync(join(projectRoot, "node_modules")), join(folder, "node_modules"), "junction");
 }
 
 /** Runs `npm start` in a folder. `base` is the book's address, with a final slash. */
 export async function startBook(cwd: string): Promise<{ base: string; stop(): Promise<unknown> }> {
-  const server = spawn(process.execPath, ["grader/cli.mjs", "start"], { cwd, stdio: ["ignore", "pipe", "inherit"] });
+  const server = spawn(process.execPath, ["grader/cli.mjs", "start"], {
+    cwd,
+    stdio: ["ignore", "pipe", "inherit"],
+  });
   const exited = once(server, "exit");
   const [line] = await Promise.race([once(createInterface(server.stdout), "line"), exited]);
   const [address] = /http:\S+/.exec(line) ?? [];
@@ -35,7 +41,9 @@ export async function openUntilLive(page: Page, url: string): Promise<void> {
 export async function gradeCode(page: Page, code: string): Promise<void> {
   await page.locator(".cm-content").press("ControlOrMeta+a");
   await page.keyboard.insertText(code);
-  await page.evaluate(`window.isGraded = false; addEventListener("graded", () => { window.isGraded = true; })`);
+  await page.evaluate(
+    `window.isGraded = false; addEventListener("graded", () => { window.isGraded = true; })`,
+  );
   await page.keyboard.press("ControlOrMeta+Enter");
   await page.waitForFunction("window.isGraded", undefined, { polling: 100 });
 }

@@ -11,6 +11,25 @@ import { classifySource } from "./sources.ts";
 /** An entry point relative to web/, and the result of `BookSite.listEntries`. */
 type Job = { readonly source: string; readonly entries: { readonly [source: string]: string } };
 
+/** Nearly every figure and suite needs most of these modules, which would otherwise arrive in a dozen small files. */
+const simulatorChunk = {
+  name: "simulator",
+  test: /[\\/]lib[\\/](check|exercise|history|nemesis|random|sim|trace)[\\/]index\.ts$/,
+};
+const stageChunk = { name: "stage", test: /[\\/]grader[\\/]stage[\\/](stage|event-list)\.tsx?$/ };
+
+/** Vite bundles a worker or a style sheet only on behalf of a script. This plugin provides that script as "importer". */
+function importerPlugin(source: string): Plugin {
+  const code = source.endsWith(".css")
+    ? `import "/${source}";`
+    : `import url from "/${source}?worker&url"; fetch(url);`;
+  return {
+    name: "workbook:importer",
+    resolveId: (id) => (id === "importer" ? "\0importer" : undefined),
+    load: (id) => (id === "\0importer" ? code : undefined),
+  };
+}
+
 /** Bundles the style sheet, the pages' script or a worker, with its lazy chunks and its binary assets. */
 export async function buildFiles(root: string, { source, entries }: Job): Promise<BookFiles> {
   const path = entries[source] as string;
@@ -22,31 +41,20 @@ export async function buildFiles(root: string, { source, entries }: Job): Promis
     languageServicePlugin(root),
     recordChunksPlugin(root, chunks),
   ];
-  // Vite bundles a worker or a style sheet only on behalf of a script, so these get one, which is then dropped.
-  const isWorker = source.endsWith("worker.ts");
-  const needsImporter = isWorker || source.endsWith(".css");
-  const importer: Plugin = {
-    name: "workbook:importer",
-    resolveId: { filter: { id: /^importer$/ }, handler: () => "\0importer" },
-    load: {
-      filter: { id: /^.importer$/ },
-      handler: () =>
-        isWorker ? `import url from "/${source}?worker&url"; fetch(url);` : `import "/${source}";`,
-    },
-  };
+  const needsImporter = /(worker\.ts|\.css)$/.test(source);
   const { output } = (await build({
     configFile: false,
     root: join(root, folders.web),
     base: "./",
     publicDir: false,
     logLevel: "warn",
-    plugins: needsImporter ? [importer] : createPlugins(),
+    plugins: needsImporter ? [importerPlugin(source)] : createPlugins(),
     oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
     worker: {
       format: "es",
       plugins: createPlugins,
       rolldownOptions: {
-        output: { entryFileNames: path },
+        output: { entryFileNames: path, codeSplitting: { groups: [simulatorChunk] } },
         // A worker loads submissions with `eval` and imports modules of lib on demand, so both warnings are expected.
         checks: { eval: false, ineffectiveDynamicImport: false, bundlerTimings: false },
       },
@@ -61,7 +69,10 @@ export async function buildFiles(root: string, { source, entries }: Job): Promis
       reportCompressedSize: false,
       rolldownOptions: {
         input: needsImporter ? "importer" : `/${source}`,
-        output: { entryFileNames: needsImporter ? "importer.js" : path },
+        output: {
+          entryFileNames: needsImporter ? "importer.js" : path,
+          codeSplitting: { groups: [stageChunk] },
+        },
         checks: { bundlerTimings: false },
       },
     },

@@ -29,6 +29,8 @@ const loaders = {
 };
 
 let loaded;
+// Ctrl+C reaches this process too, but it is up to the parent to end it.
+process.on("SIGINT", () => {});
 process.on("disconnect", () => process.exit());
 process.on("message", async ({ id, job }) => {
   // If the parent has exited, there is nobody to tell.

@@ -10,7 +10,7 @@ export type BuilderName = "bundle" | "text" | "runs" | "figures";
 
 type Reply = { readonly files: BookFiles } | { readonly error: string };
 
-/** A builder can take hundreds of megabytes, and most sessions need it only at first. */
+/** A builder can take hundreds of megabytes, and a reader needs it only now and then. */
 const maxIdleMs = 60_000;
 
 /** A child process that builds files with one version of the code. A process can't unload modules, so it is replaced. */

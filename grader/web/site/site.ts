@@ -90,7 +90,7 @@ export class BookSite {
     const find = async (source: string) => (await this.getBundle(source)).get(path) ?? Promise.reject();
     const inUse = sources.filter((source) => this.#loaded.has(source));
     let content = await Promise.any(inUse.map(find)).catch(() => undefined);
-    // The browser may have kept the entry point from an earlier session.
+    // The browser may have kept the entry point since the last time that the server ran.
     for (const source of sources) content ??= (await this.getBundle(source)).get(path);
     return content;
   }

@@ -35,7 +35,7 @@ export function classifySource(path: string): SourceKind | undefined {
 
 /** Returns the number of the chapter that a file belongs to, such as "05", or undefined if any chapter may use it. */
 export function findOwningChapter(path: string): string | undefined {
-  return /^(?:chapters\/(?:stretch-|images\/)?|solutions\/|grader\/(?:suites|web\/figures\/chapters)\/)(\d\d)[-/]/.exec(
+  return /^(?:chapters\/(?:stretch-|(?:[a-z]+\/)*)|solutions\/|grader\/(?:suites|web\/figures\/chapters)\/)(\d\d)[-/]/.exec(
     path,
   )?.[1];
 }

@@ -1,0 +1,98 @@
+import { once } from "node:events";
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pipeline } from "node:stream";
+import type { Browser, Page } from "playwright-core";
+import { beforeAll, beforeEach, describe, expect, inject, onTestFinished, test } from "vitest";
+import { listChapters } from "../../course/chapters.ts";
+import { projectRoot, solutionPath, statePath } from "../../course/paths.ts";
+import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
+import { copyProject, gradeCode, openUntilLive, startBook } from "./test-checkout.ts";
+
+const isFull = inject("tier") === "full";
+
+describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)("under npm start", () => {
+  let copy: string;
+  let base: string;
+  let browser: Browser;
+  let page: Page;
+
+  beforeAll(async () => {
+    copy = mkdtempSync(join(tmpdir(), "workbook-start-"));
+    copyProject(copy);
+    // Reuse what other tests have built, except for the temporary files that they are writing.
+    const cache = statePath(projectRoot, "book-cache");
+    if (existsSync(cache))
+      cpSync(cache, statePath(copy, "book-cache"), {
+        recursive: true,
+        filter: (path) => !/\.\d+$/.test(path),
+      });
+    browser = await openBrowser();
+    const server = await startBook(copy);
+    base = server.base;
+    return async () => {
+      await browser.close();
+      await server.stop();
+      rmSync(copy, { recursive: true, force: true, maxRetries: 5 });
+    };
+  });
+  beforeEach(async () => {
+    page = await browser.newPage();
+    page.setDefaultTimeout(300_000);
+    return () => page.close();
+  });
+
+  function edit(path: string, from: string | RegExp, to: string): void {
+    const text = readFileSync(join(copy, path), "utf8");
+    expect(text).toMatch(from);
+    writeFileSync(join(copy, path), text.replace(from, to));
+  }
+
+  // The last chapter makes the most requests.
+  const names = ["index", ...listChapters(projectRoot).slice(isFull ? 0 : -1)];
+  test.each(names)("%s takes at most 50 requests with an empty browser cache", async (name) => {
+    const requests: string[] = [];
+    page.on("request", (request) => requests.push(request.url()));
+    await openUntilLive(page, `${base}${name}.html`);
+    expect(requests.length, requests.join("\n")).toBeLessThanOrEqual(50);
+  });
+
+  test("a regrade sends at most 10 requests to the server", async () => {
+    // The browser also reports the requests that its cache answers, so a proxy does the counting.
+    const requests: string[] = [];
+    const proxy = createServer((socket) => {
+      socket.on("data", (data) => requests.push(...(String(data).match(/^\w+ \S+(?= HTTP)/) ?? [])));
+      pipeline(socket, connect(Number(new URL(base).port), "127.0.0.1"), socket, () => {});
+    }).listen(0, "127.0.0.1");
+    onTestFinished(() => void proxy.close());
+    await once(proxy, "listening");
+    await openUntilLive(page, `http://127.0.0.1:${(proxy.address() as AddressInfo).port}/01-first-node.html`);
+    await page.locator('.your-turn[data-editor="01.1"]').dispatchEvent("click");
+    const solution = readFileSync(solutionPath(projectRoot, "01-first-node", "server.ts"), "utf8");
+    const unsynced = solution.replace(/.*\.sync\(\).*/g, "");
+    await gradeCode(page, unsynced);
+    requests.length = 0;
+    await gradeCode(page, `${unsynced}// Edited.\n`);
+    await expect
+      .poll(() => requests, { timeout: 300_000 })
+      .toContain("PUT /exercises/01-first-node/server.ts");
+    expect(requests.length, requests.join("\n")).toBeLessThanOrEqual(10);
+  });
+
+  test.runIf(isFull)(
+    "an open page follows edits to its text, its script, its renderer and the server",
+    async () => {
+      await openUntilLive(page, `${base}05-partitioning.html`);
+      edit("chapters/05-partitioning.md", "# 05 ", "# 05 Edited ");
+      await page.getByRole("heading", { name: "Edited" }).waitFor();
+      edit("grader/web/client/main.ts", /$/, "document.body.id = ;");
+      await page.locator("vite-error-overlay").getByText("Could not build client/main.ts").first().waitFor();
+      edit("grader/web/client/main.ts", "id = ;", 'id = "script";');
+      edit("grader/web/pages/document.ts", "<body", "<body data-renderer");
+      edit("grader/web/server/local-api.ts", "<html data-local", "<html data-server data-local");
+      await page.locator("[data-server] #script[data-renderer]").waitFor();
+    },
+  );
+});
