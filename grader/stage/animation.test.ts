@@ -84,7 +84,7 @@ describe("steps", () => {
       "n2 sends `Ping` to n1.",
       "n1 sends `Pong` to n2.",
       "n3 sends `Ping` to n1.",
-      "n1 sends `Pong` to n3.",
+      "{fault:✕ The run fails here.} n1 sends `Pong` to n3.",
       "{fault:The test fails.} Expected one Pong.",
     ]);
   });

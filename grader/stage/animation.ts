@@ -9,7 +9,7 @@ import { clamp, lerp } from "./geometry.ts";
 import { groupMoments, type Moment } from "./moments.ts";
 import { attempt, cleanFace, cleanPill } from "./safe-scene.ts";
 import type { ActorFace, ActorState, GaugeReading, Scene, SceneEvent } from "./scene.ts";
-import { type AnimationStep, listSteps, scheduleMoments } from "./steps.ts";
+import { type AnimationStep, listSteps, markViolatingStep, scheduleMoments } from "./steps.ts";
 import { summarizeMessage } from "./summarize.ts";
 
 /** One trip of a message. A message that the network duplicates has two. */
@@ -84,7 +84,8 @@ export class RunAnimation {
     this.actors = this.#listActors(flights);
     const ids = new Set(this.actors.map(({ id }) => id));
     this.flights = flights.filter(({ from, to }) => ids.has(from) && ids.has(to));
-    this.steps = this.isByEvent ? listEventSteps(this, leads) : listSteps(this, isDetailed);
+    const steps = this.isByEvent ? listEventSteps(this, leads) : listSteps(this, isDetailed);
+    this.steps = markViolatingStep(this, steps);
     if (!this.isByEvent) scheduleMoments(this.moments, this.steps, this.flights);
     this.duration = (this.moments.at(-1) as Moment).time;
     this.outages = this.#listOutages();
@@ -144,7 +145,10 @@ export class RunAnimation {
   }
 
   readGauge(time: number): GaugeReading | undefined {
-    return attempt(() => this.scene.gauge?.((id) => this.getState(id, time), this.recording.actors));
+    const gauge = attempt(() => this.scene.gauge?.((id) => this.getState(id, time), this.recording.actors));
+    // A gauge watches only one invariant, so its check mark would contradict the violation of another.
+    const hasFailed = this.getMs(time) >= (this.recording.failure?.ms ?? Infinity);
+    return gauge && hasFailed ? { ...gauge, value: String(gauge.value).replace(" ✓", "") } : gauge;
   }
 
   /** Returns the virtual time at a time in the playback. */

@@ -88,7 +88,8 @@ export interface Scene {
   pill?(send: SceneEvent): Partial<Chip> | null | undefined;
   /**
    * Returns a caption in the markup of `Prose`, which makes the event a step, or false if it deserves none. Faults and
-   * violations always get a step. Derive captions from the event, so that they stay true for the reader's code.
+   * violations always get a step. The code may be wrong, so say what a node does or claims, and give a reason only after
+   * checking it against the run.
    */
   say?(event: SceneEvent): string | false | undefined;
   /** Checks an invariant, which stays in sight above the drawing. */

@@ -112,3 +112,19 @@ test("a failing run rests on its violation, and marks the actors that it concern
   expect(render({ recording }).match(/class="culprit"/g)).toHaveLength(2);
   expect(render({ recording, event: 1 })).not.toContain("culprit");
 });
+
+test.each([
+  ["n1", 0, 1],
+  ["n1", 50, 0],
+  ["n2", 0, 0],
+])("a failure of %s, %i ms after n1's reply, marks %i steps", (culprit, delayMs, count) => {
+  const run = recordSampleRun({ serverCount: 1 });
+  const events = run.events.slice(0, run.events.findLastIndex(({ kind }) => kind === "send") + 1);
+  const ms = events.at(-1)!.ms + delayMs;
+  const { steps } = new RunAnimation({
+    ...run,
+    events: [...events, { kind: "violation", ms, actor: "" }],
+    failure: { message: "", ms, actors: [culprit] },
+  });
+  expect(steps.filter(({ caption }) => caption.includes("fails here"))).toHaveLength(count);
+});

@@ -46,6 +46,31 @@ export function listSteps(animation: RunAnimation, isDetailed: boolean): Animati
   return steps;
 }
 
+/**
+ * Marks the step at which the run was caught, so that it doesn't read as routine. A failure that is found later, as by a
+ * timeout or by a check of the whole history, has no such step.
+ */
+export function markViolatingStep(
+  { recording, events }: RunAnimation,
+  steps: AnimationStep[],
+): AnimationStep[] {
+  const { failure, operations } = recording;
+  const index = steps.findLastIndex(({ lead }) => lead?.kind === "violation") - 1;
+  const step = steps[index];
+  if (!failure || !step?.lead || isTurningPoint(step.lead) || step.lead.kind === "lost") return steps;
+  const { lead } = step;
+  const [isActor, isPeer] = [lead.actor, lead.peer].map((id = "") => failure.actors.includes(id));
+  const isByServer = lead.now.kind === "server" || lead.kind === "message";
+  const isLastHandler = !events
+    .slice(lead.index + 1)
+    .some(({ kind, now }) => now.kind === "server" && (kind === "message" || kind === "timer"));
+  const witnesses = operations.filter(({ isWitness }) => isWitness);
+  const isCaught = witnesses.length === 0 || witnesses.some(({ returnedMs }) => returnedMs === failure.ms);
+  const isInvolved = lead.ms === failure.ms ? isActor || isPeer : isActor && isPeer;
+  if (!isByServer || !isLastHandler || !isCaught || !isInvolved) return steps;
+  return steps.with(index, { ...step, caption: `{fault:✕ The run fails here.} ${step.caption}` });
+}
+
 class Narrator {
   readonly #animation: RunAnimation;
   readonly #isDetailed: boolean;

@@ -110,7 +110,7 @@ export const scene: Scene = {
     if (type === "Read" || type === "Get") return `${actor} asks ${peer} for \`${key}\`.`;
     if (type !== "ReadReply" && type !== "GetReply") return undefined;
     return behind
-      ? `${actor} is too far behind to answer.`
+      ? `${actor} replies that it is too far behind to answer.`
       : `${actor} returns \`${value}\`, as of LSN ${lsn}.`;
   },
 };

@@ -73,7 +73,7 @@ export const scene: Scene = {
       return `A client asks ${peer} to ${type === "Get" ? "read" : "delete"} \`${key}\`.`;
     if (type === "ReplicaWrite") return `${actor} replicates ${formatRow(message)}.`;
     if (type === "ReplicaReadReply")
-      return row ? `${actor} responds with ${formatRow(row)}.` : `${actor} has no row for \`${key}\`.`;
+      return row ? `${actor} responds with ${formatRow(row)}.` : `${actor} reports no row for \`${key}\`.`;
     if (type === "ReadReply" && outcome === "ok")
       return `${actor} returns {${tone}:${value ?? "nothing"}} to its client.`;
     return outcome && `${actor} reports the outcome \`${outcome}\` to its client.`;

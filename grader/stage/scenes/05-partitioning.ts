@@ -85,10 +85,10 @@ export const scene: Scene = {
       return `${actor} sends {${getTone(map.version ?? 1)}:version ${map.version}} of the shard map to ${peer}.`;
     if (op) return `${actor} asks ${peer} to ${op} \`${key}\`.`;
     const captions: { readonly [type: string]: string } = {
-      WrongShard: `${actor} doesn’t serve that shard, and rejects the request.`,
+      WrongShard: `${actor} replies that it doesn’t serve that shard.`,
       BeginMove: `${actor} tells ${peer} to start copying ${shard} to ${to}.`,
       Rows: `${actor} copies some of ${shard}’s rows to ${peer}.`,
-      Handover: `${actor} hands ${shard}’s sessions over to ${peer}.`,
+      Handover: `${actor} hands ${shard} over to ${peer}.`,
       Activate: `${actor} tells ${peer} to start serving ${shard}.`,
       Drop: `${actor} tells ${peer} to delete ${shard}.`,
     };

@@ -87,7 +87,7 @@ function describeSend({ actor, peer, message }: SceneEvent): string | false | un
     case "Propose":
       return `A client asks ${peer} to get ${value} chosen.`;
     case "BecomeLeader":
-      return `${peer} suspects that there is no leader, and tries to take over.`;
+      return `${peer} is told to try to take over as the leader.`;
     case "Prepare":
       return `Phase 1: ${actor} asks the acceptors to promise ballot ${ballot}.`;
     case "PromiseReply": {
@@ -99,7 +99,7 @@ function describeSend({ actor, peer, message }: SceneEvent): string | false | un
     case "Accepted":
       return `${actor} accepts the proposal of ballot ${ballot}${forSlot}.`;
     case "Nack":
-      return `${actor} rejects ballot ${ballot}, because it has promised ${formatBallot(message.promised)}.`;
+      return `${actor} rejects ballot ${ballot}, and reports a promise for ${formatBallot(message.promised)}.`;
     case "Chosen":
       return `${actor} announces that ${value} is chosen${forSlot}.`;
     case "Apply":

@@ -11,7 +11,7 @@ interface Fields {
   readonly role?: string;
   readonly term?: number;
   readonly commitIndex?: number;
-  readonly matchIndex?: { readonly [id: string]: number };
+  readonly config?: { readonly members?: readonly string[] };
 }
 interface Message extends Entry {
   readonly type?: string;
@@ -49,51 +49,69 @@ function showLog(state: ActorState): Chip[] {
   return [...entries, ...slots];
 }
 
-function describeElection({
-  kind,
-  actor,
-  message,
-  before,
-  now,
-  peer = "",
-  getState,
-}: SceneEvent): string | undefined {
+/** Returns whether a request has an entry whose term differs from that of the log's entry at the same index. */
+function hasConflict({ log, logStart }: ActorState, request: Message = {}, onlyIndex?: number): boolean {
+  const { entries = [], prevLogIndex = 0 } = request;
+  return entries.some((entry, i) => {
+    const index = prevLogIndex + 1 + i;
+    return index === (onlyIndex ?? index) && (log[index - logStart] ?? entry).term !== entry.term;
+  });
+}
+
+/** Returns whether the run shows that a majority has the leader's entry on disk. It doesn't trust the leader's own count. */
+function isOnMajority({ now, getState }: SceneEvent, index: number): boolean {
+  const { term, config: { members = [] } = {} } = now.memory as Fields;
+  // The members may have changed.
+  if (now.logStart > 1 || now.log.some((entry) => "members" in entry)) return false;
+  const holders = members
+    .map(getState)
+    .filter(({ kind, sent, log, logStart, durableLogLength }) =>
+      kind === "peer"
+        ? sent.some((reply) => reply.success && reply.term === term && Number(reply.matchIndex) >= index)
+        : index - logStart < durableLogLength && log[index - logStart]?.term === term,
+    );
+  return 2 * holders.length > members.length;
+}
+
+function describeElection(event: SceneEvent): string | undefined {
+  const { kind, actor, peer = "", trigger, message, before, now, getState } = event;
   const { type, voteGranted, term: sentTerm } = message as Message;
   const [{ role, term }, previous] = [now.memory as Fields, before.memory as Fields];
   if (kind === "send" && type === "RequestVote")
-    return `${actor}’s election timer runs out, so it requests votes for ${nameTerm(sentTerm)}.`;
+    return `${actor} ${trigger === "timer" ? "times out, and " : ""}requests votes for ${nameTerm(sentTerm)}.`;
   if (
     kind === "send" &&
     type === "RequestVoteReply" &&
     voteGranted &&
     getState(peer).memory.role === "candidate"
   )
-    return `The servers that hear from ${peer} grant it their votes.`;
-  if (role === "leader" && previous.role !== role)
-    return `${actor} wins the election, and leads ${nameTerm(term)}.`;
+    return `${actor} votes for ${peer}.`;
+  if (role === "leader" && previous.role !== role) return `${actor} starts to lead ${nameTerm(term)}.`;
   if (previous.role !== "leader" || role !== "follower") return undefined;
-  if (term === previous.term) return `${actor} has lost touch with the majority, and steps down.`;
-  const { entries = [], prevLogIndex = 0 } = message as Message;
-  const hasConflict = entries.some((entry, i) => {
-    const own = now.log[prevLogIndex + 1 + i - now.logStart];
-    return own !== undefined && own.term !== entry.term;
-  });
-  return `${actor} sees ${nameTerm(term)} and steps down.${hasConflict ? " The new leader’s log overwrites its own." : ""}`;
+  if (term === previous.term || term !== sentTerm) return `${actor} steps down.`;
+  return `${actor} sees ${nameTerm(term)} and steps down.${hasConflict(now, message) ? " Its log conflicts with the new leader’s." : ""}`;
 }
 
-function describeReplication({ kind, actor, trigger, message, before, now }: SceneEvent): string | undefined {
+function describeReplication(event: SceneEvent): string | undefined {
+  const { kind, actor, trigger, message, before, now } = event;
   const { role, term = 0, commitIndex = 0 } = now.memory as Fields;
-  const nameEntry = (index: number) =>
-    `{${getTone((now.log[index - now.logStart] as Entry | undefined)?.term ?? term)}:entry ${index}}`;
+  const getTerm = (index: number) => (now.log[index - now.logStart] as Entry | undefined)?.term ?? term;
+  const nameEntry = (index: number) => `{${getTone(getTerm(index))}:entry ${index}}`;
+  const request: Message = (trigger === "message" && now.received.at(-1)) || {};
   if (kind === "write" && message.write === "truncate")
-    return `${actor}’s log conflicts with the leader’s, so it discards everything from entry ${message.index} on.`;
+    return request.term === term && hasConflict(before, request, Number(message.index))
+      ? `${actor}’s entry ${message.index} conflicts with the leader’s, so it discards its log from there on.`
+      : `${actor} discards its log from entry ${message.index} on.`;
   if (role !== "leader") return undefined;
-  const isProposal = kind === "send" && trigger === "message" && now.received.at(-1)?.type === "Propose";
-  if (isProposal && message.type === "AppendEntries")
+  const isAppended = request.type === "Propose" && now.log.at(-1)?.command === request.command;
+  if (kind === "send" && isAppended && (message as Message).entries?.length)
     return `${actor} appends a client’s command to its log as ${nameEntry(getLastIndex(now))}, and replicates it.`;
-  if (commitIndex > ((before.memory as Fields).commitIndex ?? 0))
-    return `A majority has stored ${nameEntry(commitIndex)}, so ${actor} commits it.`;
-  return undefined;
+  if (commitIndex <= ((before.memory as Fields).commitIndex ?? 0)) return undefined;
+  if (getTerm(commitIndex) !== term)
+    return `${actor} commits ${nameEntry(commitIndex)}, although that entry is from ${nameTerm(getTerm(commitIndex))}, and it leads ${nameTerm(term)}.`;
+  return isOnMajority(event, commitIndex)
+    ? `A majority has stored ${nameEntry(commitIndex)}, which is from the current term, so ${actor} commits it.`
+    : `${actor} commits ${nameEntry(commitIndex)}.`;
 }
 
 /** Shows each server's role, term, election timer and log. An entry is labeled with its term, and is solid once committed. */

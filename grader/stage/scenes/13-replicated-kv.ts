@@ -78,19 +78,19 @@ function describeSend({ actor, peer, message, before }: SceneEvent): string | fa
         return `${actor} answers ${peer} with ${formatChip(toValueChip(message.result))}.`;
       const { operation } = asData(before.received.at(-1)?.entry);
       return operation
-        ? `${actor} applies ${formatChip(toOperationChip(operation))} from its log, and replies to ${peer}.`
+        ? `${actor} gets ${formatChip(toOperationChip(operation))} from its log, and replies to ${peer}.`
         : `${actor} replies to ${peer}.`;
     }
     case "NotLeader":
       return `${actor} tells ${peer} that it isn’t the leader.`;
     case "WrongGroup":
-      return `${actor} isn’t serving that shard, and turns ${peer} away.`;
+      return `${actor} tells ${peer} that it isn’t serving that shard.`;
     case "ReadIndex":
       return `${actor} asks its log to confirm that it is still the leader.`;
     case "Handover":
-      return `${actor} hands the frozen shard over to the other group.`;
+      return `${actor} hands the shard over to the other group.`;
     case "Changes":
-      return `${actor} tells ${peer} about the changes that it is watching.`;
+      return `${actor} reports changes to its watcher ${peer}.`;
     case "Propose":
     case "Apply":
     case "LeaderChanged":
@@ -107,7 +107,7 @@ function describeDelivery({ actor, message }: SceneEvent): string | false {
     return message.leader === actor && `${actor} becomes the leader of term ${message.term}.`;
   // The reply to a command says more than its entry does.
   if (message.type !== "Apply" || asData(message.entry).type === "Command") return false;
-  return `${actor} applies ${formatChip(toEntryChip(message.entry))} from its log.`;
+  return `${actor} gets ${formatChip(toEntryChip(message.entry))} from its log.`;
 }
 
 /** Shows each server's values and the end of its log, and each client's latest request. */

@@ -77,18 +77,18 @@ function describeSend({ actor, peer, message, before }: SceneEvent): string | fa
     case "Execute":
       return `A client asks ${peer} to run ${/UPDATE|INSERT/.test(String(message.sql)) ? "a transaction" : "a query"}.`;
     case "Value":
-      return !isCatalog(key) && `${peer} reads ${formatRow(key, row)} from its snapshot at ${startTs}.`;
+      return !isCatalog(key) && `${actor} returns ${formatRow(key, row)} for ${peer}’s read at ${startTs}.`;
     case "Prewritten":
-      return `${actor} locks ${name} for ${peer}, and stores the {v2:write intent}.`;
+      return `${actor} tells ${peer} that it has {v2:locked} ${name}.`;
     case "Locked":
-      return `${peer} finds ${name} locked by the transaction that started at ${asData(message.intent).startTs}.`;
+      return `${actor} tells ${peer} that ${name} is locked by the transaction that started at ${asData(message.intent).startTs}.`;
     case "WriteConflict":
-      return `${name} has changed since ${peer}’s snapshot at ${startTs}, so ${actor} reports a write conflict.`;
+      return `${actor} reports a write conflict on ${name} to ${peer}, whose snapshot is at ${startTs}.`;
     case "Rollback":
       return `${actor} tries to roll back the transaction that started at ${startTs}, at ${name}.`;
     case "Committed":
       return before.received.at(-1)?.type === "Commit"
-        ? `${actor} {v2:commits} ${name} at timestamp ${commitTs}, and releases the lock.`
+        ? `${actor} reports that ${name} is {v2:committed} at timestamp ${commitTs}.`
         : `${actor} replies that the transaction has already {v2:committed} at ${name}.`;
     case "Aborted":
       return `${actor} reports that the transaction is aborted at ${name}.`;

@@ -65,10 +65,10 @@ const membershipScene: Scene = {
   say({ kind, actor, message: { type, node, target } }) {
     if (kind === "lost" || kind === "message") return false;
     if (kind !== "send") return undefined;
-    if (type === "PingReq") return `${actor} has no Ack from ${target}, and asks others to probe it.`;
-    if (type === "ProbeFailed") return `${actor}’s probe of ${node} {v2:goes unanswered} for a whole period.`;
+    if (type === "PingReq") return `${actor} asks for an indirect probe of ${target}.`;
+    if (type === "ProbeFailed") return `${actor} reports that its probe of ${node} has {v2:failed}.`;
     if (type === "Down") return `${actor} declares ${node} {v1:dead}.`;
-    return type === "Up" && `${actor} learns that ${node} is alive after all.`;
+    return type === "Up" && `${actor} reports that ${node} is alive after all.`;
   },
 };
 

@@ -69,7 +69,7 @@ function showNode(state: ActorState): ActorFace {
 function describeClientMessage({ actor, peer, message, now }: SceneEvent): string | false {
   const { type, group, term, client, seq } = message;
   const { kind, chip } = read(message);
-  if (type === "Elected") return `${actor} wins term ${term}, and now leads ${nameGroup(String(group))}.`;
+  if (type === "Elected") return `${actor} starts to lead ${nameGroup(String(group))} in term ${term}.`;
   if (type === "Execute") return `A client asks ${peer} to run a transaction.`;
   if (type === "Transact") return `Client ${client} asks ${peer} to run its transaction ${seq}.`;
   if (type === "Transacted") return `${actor} tells client ${client} that transaction ${seq} has committed.`;

@@ -194,8 +194,8 @@ function describeReply(from: string, to: string, { type, key, ts }: SceneData, t
   const name = nameKey(key).replace(/^(catalog|row)$/, "the $1");
   const news: SceneData = {
     TimestampReply: `issues timestamp ${ts}`,
-    Prewritten: `has locked ${name}`,
-    Locked: `finds ${name} locked by another transaction`,
+    Prewritten: `reports that it has locked ${name}`,
+    Locked: `reports that ${name} is locked by another transaction`,
     WriteConflict: `reports a write conflict at ${name}`,
     Committed: `reports that ${name} is committed`,
     Aborted: `reports that the transaction is aborted at ${name}`,
@@ -217,9 +217,9 @@ export function describeMessage(from: string, to: string, reading: MessageReadin
     case "snapshot":
       return `${from} sends ${to} a snapshot of ${group}.`;
     case "ack":
-      return `${from} has the entry of ${group} on its disk, and tells ${to}.`;
+      return `${from} acknowledges the entry of ${group} to ${to}.`;
     case "campaign":
-      return `${from} hears from no leader of ${group}, and calls an election.`;
+      return `${from} calls an election in ${group}.`;
     case "vote":
       return `${from} answers ${to}’s request for a vote in ${group}: ${chip.text.toLowerCase()}.`;
     default:

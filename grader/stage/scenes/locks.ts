@@ -70,7 +70,7 @@ function describeSend({ actor, peer, message: { type, key, token, items, item, h
     case "Granted":
       return `The service grants ${peer} the lock, with ${formatToken(token)}.`;
     case "Busy":
-      return `The lock is taken, so ${peer} has to wait.`;
+      return `The service tells ${peer} that the lock is taken.`;
     case "Read":
       return `${actor} reads ${key} with ${formatToken(token)}.`;
     case "ReadOk":
@@ -80,7 +80,7 @@ function describeSend({ actor, peer, message: { type, key, token, items, item, h
     case "WriteOk":
       return `The store accepts ${peer}’s write with ${formatToken(token)}.`;
     case "Fenced":
-      return `The store has seen ${formatToken(highest)}, so it refuses ${formatToken(token)}.`;
+      return `The store refuses ${formatToken(token)}, and reports that it has seen ${formatToken(highest)}.`;
     case "Appended":
       return `${actor} reports that \`${item}\` is in the list.`;
   }
@@ -106,7 +106,7 @@ export const lockScene = {
     const { type, key } = event.message;
     const isExpiry = event.kind === "timer" && type === "LeaseExpiry";
     return isExpiry && findLatest(event.before.received, "Acquire", "Release")?.type !== "Release"
-      ? `The lease on ${key} expires. Nobody tells its holder.`
+      ? `The service’s timer for the lease on ${key} fires.`
       : false;
   },
 } satisfies Scene;

@@ -35,7 +35,7 @@ function describeSend({ actor, message }: SceneEvent): string | false {
     PutConflict: `The store refuses, because ${segment} exists.`,
     Opened: `${actor} reports that it has recovered the log.`,
     Appended: `${actor} acknowledges the record at offset ${message.offset}.`,
-    Fenced: `${actor} has been fenced, and refuses the record.`,
+    Fenced: `${actor} replies that it has been fenced.`,
   };
   return captions[String(message.type)] ?? false;
 }

@@ -5,6 +5,8 @@ import { compile } from "../../compiler/compile-folder.ts";
 import { readChapterText } from "../../course/chapter-text.ts";
 import { listChapters } from "../../course/chapters.ts";
 import { listLiveFigures } from "../../course/live-figures.ts";
+import { RunAnimation } from "../../stage/animation.ts";
+import { findScene } from "../../stage/find-scene.ts";
 import { findOverlay } from "../server/local-api.ts";
 import type { ClientViewState } from "./chapters/19/client-view-run.ts";
 import { computeResult, instantiate } from "./compute.ts";
@@ -46,6 +48,21 @@ describe.each(listChapters(root))("%s", async (slug) => {
     }
   });
 });
+
+test.each([
+  [undefined, /A majority has stored.*conflicts with the leader’s, so/s, /although|fails here/],
+  ["commits-old-terms-by-counting", /commits \S+ 2}, although/, /majority has stored {v1:entry 2/],
+])(
+  "Raft's captions give only the reasons that hold with the wrong answer %s",
+  async (wrong, said, unsaid) => {
+    const input = { replay: "12/figure-8:1:no-faults", untilMs: 900 };
+    const recording = await compute({ slug: "12-raft", figure: "", name: "record", input, wrong });
+    const { steps } = new RunAnimation(recording as Recording, await findScene("12"));
+    const captions = steps.map(({ caption }) => caption).join("\n");
+    expect(captions).toMatch(said);
+    expect(captions).not.toMatch(unsaid);
+  },
+);
 
 /** Each figure's lesson: under the same faults, the wrong answer violates an invariant and the solution doesn't. */
 test.each([

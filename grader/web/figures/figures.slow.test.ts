@@ -11,6 +11,7 @@ import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } f
 import type { Recording } from "#lib/trace";
 import { compile } from "../../compiler/compile-folder.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
+import { buildVariantOverlay } from "../../variants/variants.ts";
 import { copyProject, startBook } from "../server/test-checkout.ts";
 import { buildAndServeBook } from "../test-server.ts";
 import { computeResult, instantiate } from "./compute.ts";
@@ -80,7 +81,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
   test("a run opens on its poster, plays on request, and can be stepped through with the keyboard", async () => {
     await open("10-two-phase-commit", { reducedMotion: "no-preference" });
     const container = await figure("10/crash");
-    await waitForCaption(container, "A participant in doubt");
+    await waitForCaption(container, "crashes in the middle of the transfer");
     await container.getByRole("button", { name: "Play" }).click();
     await waitForCaption(container, "The coordinator restarts");
     await container.getByRole("button", { name: "Pause" }).click();
@@ -140,9 +141,11 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
   test("faults can be combined and undone, and the terminal replays the result", async () => {
     await open("10-two-phase-commit");
     const container = await figure("10/crash");
+    await container.getByRole("button", { name: "Next step" }).click();
+    await waitForCaption(container, "A participant in doubt");
     await container.getByRole("button", { name: "Inject a fault" }).press("Enter");
     await container.getByRole("button", { name: "Drop Inquire from p1 to c" }).press("Enter");
-    await waitForCaption(container, "Inquire from p1 to c is lost");
+    await waitForCaption(container, "Outcome? from p1 to c is lost");
     await container.locator('[data-edit="Crash p2"]').click();
     await waitForCaption(container, "p2 crashes");
     const replay = "10/transfer:1:crash.c.3=3+down.c.0=300+drop.p1-to-c.1+stop.p2.217=300";
@@ -286,6 +289,25 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
       await closePage();
     },
   );
+
+  test("the cover plays our solution and fits a laptop, while the chapter shows the reader's bug", async () => {
+    const folder = join(copy, "exercises/10-two-phase-commit");
+    for (const layer of buildVariantOverlay(root, "10-two-phase-commit", "decision-not-synced").toReversed())
+      cpSync(layer, folder, { recursive: true });
+    onTestFinished(() => cpSync(join(root, "exercises/10-two-phase-commit"), folder, { recursive: true }));
+    await open("index", { viewport: { width: 1280, height: 720 } });
+    const cover = await figure("10/crash");
+    await waitForCaption(cover, "its decision is on disk");
+    for (const selector of [".card-title", ".gauge", ".stage-timeline", ".card-footer"]) {
+      const box = await cover.locator(selector).boundingBox();
+      expect(box && box.y + box.height + (await page.evaluate(() => scrollY)), selector).toBeLessThan(720);
+    }
+    await page.goto(`${base}/10-two-phase-commit.html`);
+    const opener = await figure("10/crash");
+    await waitForCaption(opener, "Invariant");
+    expect(await opener.innerText()).not.toContain("✓");
+    await closePage();
+  });
 
   test("a figure reruns when its exercise is saved", async () => {
     await open("01-first-node");

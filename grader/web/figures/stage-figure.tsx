@@ -106,6 +106,8 @@ function RunFigureView({ options, slug, figure }: FigureProps & { options: Stage
       createEditing(options, presets.current[i] ?? presets.current.find(Boolean), controls),
     );
   }, [history, ...presets.current]);
+  // A figure's captions tell the story of its own runs, and the reader's code may fail in any other way.
+  const silentScene = useMemo(() => ({ ...scene, say: () => undefined }), []);
   const error = replies.find((reply) => reply.error)?.error ?? "";
   if (replies.some(({ result }) => !result))
     return (
@@ -115,12 +117,13 @@ function RunFigureView({ options, slug, figure }: FigureProps & { options: Stage
     );
   const stages = replies.map(({ result }, i) => {
     const run = runs[i] as FigureRun;
+    const hasBug = result?.source === "yours" && result.value.failure !== undefined;
     return (
       result && (
         <Stage
           key={i}
           recording={result.value}
-          scene={scene}
+          scene={hasBug ? silentScene : scene}
           title={run.title ?? title}
           header={
             <CodeSource
@@ -129,7 +132,7 @@ function RunFigureView({ options, slug, figure }: FigureProps & { options: Stage
               replay={result.value.replay}
             />
           }
-          poster={run.poster ?? options.poster ?? -1}
+          poster={hasBug ? -1 : (run.poster ?? options.poster ?? -1)}
           editing={editings[i]}
         />
       )

@@ -32,7 +32,9 @@ class FigureWorkerClient {
   #stopListening: (() => void) | undefined;
 
   async send(request: FigureRequest): Promise<Reply> {
-    const editorSource = await readEditorSource(request.slug);
+    // The cover shows what the course builds, whatever state the reader's code is in.
+    const usesSolution = document.querySelector("main.cover") !== null;
+    const editorSource = usesSolution ? undefined : await readEditorSource(request.slug);
     const id = ++this.#lastId;
     this.#worker ??= this.#startWorker();
     this.#worker.postMessage({
@@ -40,6 +42,7 @@ class FigureWorkerClient {
       id,
       baseUrl: document.baseURI,
       isLocalServer,
+      usesSolution,
       editorSource,
     } satisfies FigureWorkerRequest);
     if (this.#pending.size === 0) this.#expectMessage();

@@ -7,6 +7,8 @@ export type FigureWorkerRequest = FigureRequest & {
   readonly id: number;
   readonly baseUrl: string;
   readonly isLocalServer: boolean;
+  /** Whether to skip the reader's code. */
+  readonly usesSolution: boolean;
   readonly editorSource?: SubmissionSource | undefined;
 };
 /**
@@ -39,7 +41,8 @@ const submissions = new Map<string, Promise<object | undefined>>();
 async function handleRequest(request: FigureWorkerRequest): Promise<FigureResult> {
   const { id, figure, wrong } = request;
   let fallbackReason = "";
-  for (const target of wrong === undefined ? ["exercises", "solutions"] : [`wrong/${wrong}`]) {
+  const targets = request.usesSolution ? ["solutions"] : ["exercises", "solutions"];
+  for (const target of wrong === undefined ? targets : [`wrong/${wrong}`]) {
     const submission = await getSubmission(request, target);
     if (!submission) continue;
     try {

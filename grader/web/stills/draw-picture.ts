@@ -5,8 +5,12 @@
 
 const inherited = `fill fill-opacity stroke stroke-width stroke-opacity stroke-dasharray stroke-dashoffset
   stroke-linecap stroke-linejoin paint-order font-family font-size font-weight font-style letter-spacing text-anchor
-  text-transform dominant-baseline white-space`.split(/\s+/);
-const defaults: { readonly [property: string]: string } = { opacity: "1", "text-decoration-line": "none" };
+  text-transform white-space`.split(/\s+/);
+const defaults: { readonly [property: string]: string } = {
+  opacity: "1",
+  "dominant-baseline": "auto",
+  "text-decoration-line": "none",
+};
 const geometry = /^(d|points|pathLength|[cdr]?[xy]|[xy][12]|r|width|height)$/;
 
 const round = (value: number) => Math.round(value * 100) / 100;
@@ -133,8 +137,10 @@ function drawElement(element: Element): string {
   return drawBox(element, style) + content.join("");
 }
 
-/** Returns an SVG file of an element at the page's top left corner. It follows the color scheme of whatever shows it. */
-export function drawPicture(card: Element): string {
+/** Returns an SVG file of a card at the page's top left corner. It follows the color scheme of whatever shows it. */
+export function drawPicture(narrow: Element, wide: Element): string {
+  // The narrow layout is about as wide as GitHub's column, but some figures stack their parts in it.
+  const card = narrow.clientHeight > 1.25 * wide.clientHeight ? wide : narrow;
   let shapes = "";
   const [light = [], dark = []] = ["light", "dark"].map((theme) => {
     document.documentElement.dataset.theme = theme;

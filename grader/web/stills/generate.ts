@@ -107,5 +107,5 @@ async function openDrawingPage(root: string, browser: Browser): Promise<Page> {
 
 function draw(page: Page, frames: string, css: string): Promise<string> {
   return page.evaluate(`document.body.innerHTML = ${JSON.stringify(`<style>${css}</style>${frames}`)};
-    drawPicture(document.querySelector(".for-laptop"))`);
+    drawPicture(...document.querySelectorAll(".for-laptop, .for-desktop"))`);
 }

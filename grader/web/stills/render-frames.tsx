@@ -40,7 +40,7 @@ export async function renderFrames(
   let stills = renderAll();
   while (missing.size > 0) {
     for (const [key, query] of missing)
-      results.set(key, { value: await compute(query), source: "recording", fallbackReason: "" });
+      results.set(key, { value: await compute(query), source: "solution", fallbackReason: "" });
     missing.clear();
     stills = renderAll();
   }

@@ -4,15 +4,15 @@ import type { Figure } from "../frame.tsx";
 import { createRunFigure } from "../stage-figure.tsx";
 import { InDoubtChart } from "./10/in-doubt-chart.tsx";
 import { outbox } from "./10/outbox.tsx";
-import { transferScene } from "./10/transfer-scene.ts";
+import { openingScene, transferScene } from "./10/transfer-scene.ts";
 import { downtimeMs, type InDoubtPeriod } from "./10-two-phase-commit-compute.ts";
 
 const crash = createRunFigure({
-  title: "A transfer survives a coordinator crash",
+  title: "Does a $60 transfer survive a crash?",
   runs: [{ replay: "10/transfer:1:crash.c.3=3+down.c.0=300" }],
   untilMs: 800,
-  scene: transferScene,
-  poster: ({ kind, message }) => kind === "send" && message.type === "Inquire",
+  scene: openingScene,
+  poster: ({ kind }) => kind === "crash",
   faults: { kinds: ["crash", "drop", "cut"], nodes: ["c", "p1", "p2"] },
   maxFollowUps: 90,
   action: { label: "Crash the coordinator", matches: ({ label }) => label === "Crash c" },

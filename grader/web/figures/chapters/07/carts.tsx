@@ -107,6 +107,9 @@ export function CartsPanel({
 
 export function describeCarts(outcome: CartOutcome, cable: CableState): string {
   if (!isAvailable(outcome)) {
+    if (cable !== "cut" && cable !== "repaired")
+      return "A write is {fault:refused}, although the network works.";
+    if (!hasOneCart(outcome)) return "A write is {fault:refused}, and the servers {fault:disagree} anyway.";
     return cable === "repaired"
       ? "There is nothing to merge, but both shoppers were {fault:turned away}."
       : "Neither server can reach the other, so they {fault:refuse} rather than disagree.";
@@ -114,5 +117,5 @@ export function describeCarts(outcome: CartOutcome, cable: CableState): string {
   if (hasOneCart(outcome)) return "Both writes succeed, and both servers hold the same cart.";
   return cable === "cut"
     ? "Both writes succeed, but the two servers now {fault:disagree} about the cart."
-    : "No write is lost, but there are now {fault:two carts} for the application to merge.";
+    : "The servers can talk, but there are now {fault:two carts} for the application to merge.";
 }

@@ -123,8 +123,7 @@ export function PhoneCallPanel({ call, width, timeMs, lastMs }: PhoneCallProps) 
 export function describePhoneCall(call: PhoneCall, timeMs: number): string {
   const { writeMs, ackMs, readMs, writeTimestamp, readTimestamp } = call;
   if (timeMs < writeMs) return "Alice’s server has a fast clock, and Bob’s has a slow one.";
-  if (timeMs < ackMs)
-    return `Alice’s server holds its reply until {v2:${writeTimestamp}} is surely in the past.`;
+  if (timeMs < ackMs) return `Alice’s server holds its reply, and waits for {v2:${writeTimestamp}} to pass.`;
   if (timeMs < readMs) return "The write is acknowledged, and Alice calls Bob.";
   if (readTimestamp < writeTimestamp)
     return "{fault:Stale read.} By the timestamps, Bob’s read came before the write that he was told about.";

@@ -101,6 +101,6 @@ export function LastWriterPanel({
 
 export function describeWrites({ draft, final, kept }: TwoWrites): string {
   return kept === "final"
-    ? `{v2:${final}} is greater than {v1:${draft}}, so Bob’s final text wins.`
+    ? `Bob’s final text, stamped {v2:${final}}, wins over the draft, stamped {v1:${draft}}.`
     : `{fault:Lost write.} Bob wrote last, but {v2:${final}} doesn’t beat {v1:${draft}}, so the draft stays.`;
 }

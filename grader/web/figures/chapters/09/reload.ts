@@ -27,8 +27,8 @@ function describeSend({
       );
     case "GetReply":
       return value === null
-        ? `${actor} has no comment, and says so at once.`
-        : `${actor} has the comment, so it replies.`;
+        ? `${actor} replies that it has no comment.`
+        : `${actor} replies with the comment.`;
   }
   return false;
 }

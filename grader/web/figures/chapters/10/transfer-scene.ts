@@ -28,21 +28,27 @@ function describeCoordinator({
   before,
   now,
   trigger,
+  getState,
 }: SceneEvent): string | false | undefined {
+  const haveBothSent = (isWanted: (sent: SceneData) => boolean) =>
+    Object.keys(accounts).every((id) => getState(id).sent.some(isWanted)) &&
+    now.received.filter(isWanted).length >= 2;
+  const isUnanimous = haveBothSent(({ type, yes }) => type === "Vote" && yes === true);
+  const isAcknowledged = haveBothSent(({ type }) => type === "Ack");
   const record = hasCommitRecord(now.disk) ? "the {v2:commit record}" : "no commit record";
   if (kind === "restart") return `The coordinator restarts, and finds ${record} on its disk.`;
   if (kind === "crash") {
-    const rest = hasCommitRecord(now.disk)
-      ? `but ${record} survives`
-      : hasCommitRecord(before.unsynced)
-        ? "and so is the unsynced record"
-        : "and its disk has no commit record";
-    return `The coordinator {fault:crashes}. Its memory is gone, ${rest}.`;
+    if (hasCommitRecord(now.disk))
+      return "The coordinator {fault:crashes} in the middle of the transfer. Its memory is gone, but its {v2:decision} is on disk.";
+    const rest = hasCommitRecord(before.unsynced)
+      ? "so is the unsynced record"
+      : "its disk has no commit record";
+    return `The coordinator {fault:crashes}. Its memory is gone, and ${rest}.`;
   }
   if (kind === "write" && message.write === "delete")
-    return "Both participants have acknowledged, so the coordinator forgets T1.";
+    return `${isAcknowledged ? "Both participants have acknowledged, so the" : "The"} coordinator forgets the transfer.`;
   if (kind === "write" && hasCommitRecord(now.unsynced))
-    return "The vote is unanimous. The coordinator writes a commit record, but it isn’t durable yet.";
+    return `${isUnanimous ? "The vote is unanimous. " : ""}The coordinator writes a commit record, but it isn’t durable yet.`;
   if (kind === "sync" && hasCommitRecord(before.unsynced))
     return "The fsync returns. This is the {v2:commit point}.";
   if (kind !== "send") return false;
@@ -50,10 +56,12 @@ function describeCoordinator({
   if (message.type === "Commit" && !hasCommitRecord(now.disk))
     return "The coordinator announces the {v2:commit}, although its disk has no record of it.";
   if (message.type === "Commit")
-    return trigger === "timer"
+    return trigger === "timer" && !isAcknowledged
       ? "An acknowledgment is missing, so the coordinator resends `Commit`."
       : "Phase two: the coordinator tells the participants to {v2:commit}.";
   if (message.type !== "Abort") return false;
+  const isJustified = trigger === "timer" ? !isUnanimous : now.received.at(-1)?.type === "Inquire";
+  if (!isJustified || hasCommitRecord(now.disk)) return "The coordinator sends `Abort`.";
   return trigger === "timer"
     ? "A vote is missing, so the coordinator times out and aborts."
     : "No record means no commit, so the coordinator answers `Abort`. This is presumed abort.";
@@ -64,10 +72,12 @@ function describeParticipant({ kind, message, before, now }: SceneEvent): string
   const synced = kind === "sync" ? findRecord(before.unsynced)?.state : undefined;
   if (synced === "prepared")
     return "To prepare, a participant locks its account and makes a {v2:prepare record} durable.";
-  if (synced === "committed") return "`Commit` applies the {v2:new balance} and releases the lock.";
-  if (kind === "write" && findRecord(now.unsynced)?.state === "aborted")
+  if (synced === "committed" && getBalance(now) !== openingBalance)
+    return "`Commit` applies the {v2:new balance} and releases the lock.";
+  if (kind === "write" && findRecord(now.unsynced)?.state === "aborted" && getBalance(now) === openingBalance)
     return "`Abort` releases the lock, and the {v1:old balance} stands.";
   if (kind !== "send") return false;
+  if (findRecord(now.disk)?.state !== "prepared") return message.yes === true && "A participant votes yes.";
   if (message.type === "Inquire")
     return "A participant in doubt can’t decide alone. It times out, and asks for the outcome.";
   return (
@@ -78,14 +88,15 @@ function describeParticipant({ kind, message, before, now }: SceneEvent): string
 }
 
 function place(width: number): StageLayout {
-  if (width >= 900) {
+  if (width >= 700) {
+    const [inset, serverWidth] = width >= 900 ? [140, 196] : [98, 160];
     const at = {
-      p1: [140, 240],
+      p1: [inset, 240],
       c: [width / 2, 240],
-      p2: [width - 140, 240],
+      p2: [width - inset, 240],
       "c's app": [width / 2 - 240, 36],
     } as const;
-    return { height: 372, size: { width: 196, memory: 86, disk: 98 }, at };
+    return { height: 372, size: { width: serverWidth, memory: 86, disk: 98 }, at };
   }
   const [margin, isPhone] = [Math.max(90, width * 0.19), width < 480];
   return {
@@ -160,4 +171,26 @@ export const transferScene: Scene = {
   },
 
   place,
+};
+
+const toPlainWords = (chip: Chip): Chip => ({
+  ...chip,
+  text: chip.text
+    .replace("in doubt", "waiting")
+    .replace("prepared", "pending")
+    .replace(/^T1 commit$/, "decided: pay")
+    .replace("T1 ", ""),
+});
+
+/** The same story for the cover and the chapter's first screen, whose readers don't know the protocol's terms yet. */
+export const openingScene: Scene = {
+  ...transferScene,
+  show(state) {
+    const face = transferScene.show?.(state);
+    const [memory, disk] = [face?.memory, face?.disk].map((rows) =>
+      rows?.map((row) => row.map(toPlainWords)),
+    );
+    return face && { ...face, memory, disk };
+  },
+  pill: (send) => (send.message.type === "Inquire" ? { text: "Outcome?" } : transferScene.pill?.(send)),
 };

@@ -94,8 +94,9 @@ function deliver(rules: PaxosRules, state: DuelState, proposer: number, acceptor
     const reason = before.promised > request.ballot ? `has promised ballot ${before.promised}, so it ` : "";
     return `${name} ${reason}rejects ballot ${request.ballot}.`;
   }
+  const breach = before.promised > request.ballot ? "{fault:breaks its promise}, and " : "";
   if (request.value !== undefined) {
-    const accepts = `${name} accepts ${formatValue(request.value)} in ballot ${request.ballot}`;
+    const accepts = `${name} ${breach}accepts ${formatValue(request.value)} in ballot ${request.ballot}`;
     if (answers.filter(Boolean).length < quorum) return `${accepts}. One of three is not a majority.`;
     if (state.chosen.has(request.value)) return `${accepts}, which only confirms the choice.`;
     state.chosen.add(request.value);
@@ -106,7 +107,7 @@ function deliver(rules: PaxosRules, state: DuelState, proposer: number, acceptor
   reports.push({ acceptor, vote: before.vote });
   if (reports.length >= quorum) return startPhase2(rules, state, proposer);
   const report = before.vote ? formatValue(before.vote.value) : "nothing";
-  return `${name} promises to reject ballots below ${request.ballot}, and reports that it has accepted ${report}.`;
+  return `${name} ${breach}promises to reject ballots below ${request.ballot}, and reports that it has accepted ${report}.`;
 }
 
 function startPhase2(rules: PaxosRules, state: DuelState, proposer: number): string {
@@ -115,6 +116,9 @@ function startPhase2(rules: PaxosRules, state: DuelState, proposer: number): str
   const value = rules.selections[toRuleKey([reports.map(({ vote }) => vote), own])] ?? own;
   state.proposers[proposer] = { request: { ballot: request.ballot, value }, answers: [], reports };
   const witness = reports.find(({ vote }) => vote?.value === value);
+  const highest = Math.max(...reports.map(({ vote }) => vote?.ballot ?? 0));
+  if (highest > 0 && !reports.some(({ vote }) => vote?.ballot === highest && vote.value === value))
+    return `${name} proposes ${formatValue(value)}, and {fault:ignores the value} that was accepted in ballot ${highest}.`;
   if (!witness || value === own)
     return `A majority has promised, and ${name} proposes ${formatValue(value)}.`;
   return `${name} wants ${formatValue(own)}, but ${acceptors[witness.acceptor]} has already accepted ${formatValue(value)}, so ${name} must propose ${formatValue(value)} too.`;

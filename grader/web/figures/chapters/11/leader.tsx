@@ -62,6 +62,14 @@ const legend = [
   [<ChipView chip={{ text: "1", tone: "v1" }} />, "command decided"],
 ] as const;
 
+function describeLeader({ decidedMs }: CommandRun): string {
+  const [firstMs] = decidedMs;
+  if (firstMs === undefined) return "The leader {fault:decides no command}.";
+  return decidedMs.every((ms, i) => ms === firstMs * (1 + i / 2))
+    ? "The leader runs phase 1 once, so each later command takes one round trip instead of two."
+    : `The leader decides ${pluralize(decidedMs.length, "command")} in ${decidedMs.at(-1)} ms.`;
+}
+
 function LeaderView(props: FigureProps) {
   const { ref, width } = useViewport();
   const [commandCount, setCommandCount] = useState(4);
@@ -77,7 +85,7 @@ function LeaderView(props: FigureProps) {
       cardRef={ref}
       title="What does a stable leader save?"
       header={<Legend items={legend} />}
-      caption="The leader runs phase 1 once, so each later command takes one round trip instead of two."
+      caption={runs && describeLeader(runs.multiPaxos)}
       footer={
         <Slider label="Commands" value={commandCount} values={commandCounts} onChange={setCommandCount} />
       }

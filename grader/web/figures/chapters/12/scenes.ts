@@ -60,7 +60,12 @@ export function isStaleAppend(event: SceneEvent): boolean {
 function describeStaleLeader(event: SceneEvent): string | undefined {
   const { kind, actor, peer = "", message, trigger, before, now } = event;
   const rival = findRival(event);
-  if (rival && now.memory.role === "leader" && before.memory.role !== "leader") {
+  if (
+    rival &&
+    Number(rival.memory.term) < Number(now.memory.term) &&
+    now.memory.role === "leader" &&
+    before.memory.role !== "leader"
+  ) {
     const term = Number(now.memory.term);
     return `${actor} wins {${getTone(term)}:term ${term}}. ${rival.id} has no way of knowing, so there are two leaders.`;
   }
@@ -136,7 +141,10 @@ export const figure8Scene: Scene = {
     const { kind, actor } = event;
     if (kind === "violation")
       return "{fault:A committed entry is doomed:} n1 applied entry 2, but the new leader has a different one.";
-    if (isOverwrite(event))
+    if (
+      isOverwrite(event) &&
+      !five.some((id) => event.getState(id).sent.some(({ type, index }) => type === "Apply" && index === 2))
+    )
       return `The new leader overwrites ${actor}’s {v1:entry 2}. Nobody considered it committed, so no harm is done.`;
     return scene.say?.(event);
   },

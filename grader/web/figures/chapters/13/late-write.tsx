@@ -142,6 +142,8 @@ function describe({ requests }: FencingState): string {
   const erased = listErased(requests);
   if (erased.length > 0)
     return `The store let w1’s late write in after w2 had read x, so ${worker}’s write {fault:erases ${erased.join(" and ")}}.`;
+  if (isRefused && highest <= token)
+    return `The store refuses ${formatToken(token)}, although it has seen no higher one.`;
   if (isRefused) return `The store has seen ${formatToken(highest)}, so it refuses ${worker}’s late write.`;
   const wasRefused = requests.some((other) => other.worker === worker && other.isRefused);
   if (wasRefused)

@@ -29,7 +29,7 @@ function describe({ answers, hasLease, ms }: PanelProps): string {
   if (ms >= writeMs)
     return "{fault:Stale read.} n1 answers {v1:a}, although n2 has already committed {v2:b}.";
   return hasLease
-    ? "n1 answers {v1:a} from memory. No rival can be elected while its lease lasts."
+    ? "n1 answers {v1:a} from memory, and relies on its lease to rule out a rival."
     : "n1 answers {v1:a} from memory, which happens to be right so far.";
 }
 

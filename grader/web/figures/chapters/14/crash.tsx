@@ -132,6 +132,10 @@ function describeAudit(transfer: GatewayOutcome, audit: GatewayOutcome): string 
   if (audit.result === null) return "g2 {fault:never finishes} its read.";
   if (audit.result !== 200)
     return `{fault:Atomicity is violated.} The bank should hold $200, but g2 counts $${audit.result}.`;
+  if (hasCommitted(audit) !== hasCommitted(transfer))
+    return hasCommitted(audit)
+      ? "g2 {fault:commits the transfer}, although its primary hadn’t committed."
+      : "g2 {fault:undoes the transfer}, although it had committed.";
   if (countLocks(transfer) === 0) return "g2 finds no locks, and reads the {v2:new versions}.";
   return hasCommitted(audit)
     ? "g2 finds that the primary has committed, so it {v2:finishes the transfer}. No money is lost."

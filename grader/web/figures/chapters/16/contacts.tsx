@@ -70,6 +70,8 @@ function describeContacts({ isSynced, devices }: DeviceLeaves): string {
   const isOnBoth = (text: string) => devices.every((contacts) => JSON.stringify(contacts).includes(text));
   if (!isOnBoth("777")) return "{fault:Lost edit.} The {v2:new phone number} didn’t survive the sync.";
   if (!isOnBoth("bob@new")) return "{fault:Lost edit.} The {v1:new email} didn’t survive the sync.";
+  if (new Set(devices.map(([winner]) => JSON.stringify(winner))).size > 1)
+    return "Both edits survive, but the devices pick {fault:different winners}.";
   return "Both devices pick the same winner, and keep the other edit for the application to merge.";
 }
 

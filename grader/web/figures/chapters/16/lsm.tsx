@@ -33,7 +33,7 @@ function describeFlush({ before, after, entry }: TreeStep): string {
     return "The memtable is full, so it is flushed to disk as a sorted, immutable SSTable.";
   const inputCount = countEntries(before) + replayWal([...before.wal, entry]).length;
   const dropped = pluralize(inputCount - countEntries(after), "entry", "entries");
-  return `There is no room for another SSTable, so compaction merges them and drops ${dropped} that no read needs.`;
+  return `There is no room for another SSTable, so compaction merges them and drops ${dropped}.`;
 }
 
 function describeRead({ after, reads }: TreeStep, key: string): string {

@@ -104,6 +104,11 @@ function RebalanceView(props: FigureProps) {
   const [nodeCount, setNodeCount] = useState(4);
   const reply = useFigureResult<Placements>({ ...props, ...toQuery(nodeCount) });
   const { nodes = [], before = [], joined = [], died = [] } = reply.result?.value ?? {};
+  const share = Math.ceil(before.flat().length / nodes.length);
+  const counts = [joined, died].map((after) => listTransfers(before, after).length);
+  const caption = counts.every((count) => count >= share / 2 && count <= 1.5 * share)
+    ? "Either way, about {v2:one node’s share} is copied, and the rest stays where it is."
+    : `One node’s share is about ${share} replicas, but these plans copy {fault:${counts.join(" and ")}}.`;
   const common = { before, width: getColumnWidth(width) };
   return (
     <FigureFrame
@@ -111,7 +116,7 @@ function RebalanceView(props: FigureProps) {
       cardRef={ref}
       title="How much data has to move?"
       header={<Legend items={legend} />}
-      caption="Either way, about {v2:one node’s share} is copied, and the rest stays where it is."
+      caption={reply.result && caption}
       footer={
         <Slider label="Nodes at the start" value={nodeCount} values={nodeCounts} onChange={setNodeCount} />
       }

@@ -49,8 +49,7 @@ const steps = [
     phase: "reads new",
     old: "still gets every write",
     new: "reads and writes",
-    caption:
-      "Every row is there, so reads move to the new database. The old one stays current, for a rollback.",
+    caption: "After the backfill, reads move to the new database. The old one stays current, for a rollback.",
   },
 ];
 
@@ -274,7 +273,11 @@ function MigrationView(props: FigureProps) {
       cardRef={ref}
       title="Moving to a new database without downtime"
       header={header}
-      caption={steps[step]?.caption}
+      caption={
+        staleCount > 0
+          ? "{fault:Stale read.} A client has missed a write that was acknowledged."
+          : steps[step]?.caption
+      }
       isPlaying={playhead.isPlaying}
       footer={footer}
     >

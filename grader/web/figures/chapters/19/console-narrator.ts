@@ -66,7 +66,7 @@ export class ConsoleNarrator {
       const sends = this.sends.filter((send) => send.kind === kind);
       if (kind === "ack" && sends.length > 1) {
         const groups = [...new Set(sends.map(({ group }) => nameGroup(group)))].sort().join(" and ");
-        return `The followers in ${groups} write the entry to their disks, and acknowledge it.`;
+        return `The followers in ${groups} acknowledge the entry.`;
       }
       return sends.map((send) =>
         describeMessage(kind === "request" ? `${send.from}’s gateway` : send.from, send.to, send),
