@@ -10,11 +10,19 @@ import {
   runScenario,
 } from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
-import { checkScript, checkServer } from "./model/server.ts";
-import { fiveMembers } from "./model/setup.ts";
+import * as situations from "./model/election-situations.ts";
+import { checkScript, checkServer, type RaftServerModel } from "./model/server.ts";
+import { fiveMembers, self } from "./model/setup.ts";
 import { changeRoles, collectVotes } from "./model/situations.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
+
+function checkSituation(
+  script: (model: RaftServerModel) => void,
+  { members = fiveMembers, runs = 3 } = {},
+): void {
+  checkScript(work, { through: "election", config: { members, ...situations.slowTiming } }, runs, script);
+}
 
 // # Stage 1: Building blocks
 
@@ -55,7 +63,22 @@ test("logs are compared by last term first, and then by length (§5.4.1)", () =>
     );
   }));
 
-// # Stage 2: Roles
+// # Stage 2: The follower
+
+test("a follower votes for the first candidate of each term, unless the term is stale (§5.1, §5.2)", () => {
+  checkSituation(situations.competeForVote);
+  checkSituation(situations.askInStaleTerm);
+});
+
+test("a follower's vote lasts for the whole term (§5.2)", () => checkSituation(situations.askAfterHeartbeat));
+
+test("a follower waits for as long as it grants votes or hears from a leader (§5.2)", () =>
+  checkSituation(situations.postponeElection));
+
+test("a duplicate RequestVote gets the same answer as the original (§5.2)", () =>
+  checkSituation(situations.duplicateRequests));
+
+// # Stage 3: The candidate
 
 test("the election timeout is randomized on every reset (§5.2)", () =>
   checkScript(
@@ -83,27 +106,54 @@ test("the election timeout is randomized on every reset (§5.2)", () =>
     },
   ));
 
-test("a follower votes once per term, and waits for as long as it has a leader (§5.2)", () =>
-  checkServer(work, { through: "election", role: "follower" }, 20));
-
-test("a candidate wins with a majority of its own term's votes, and otherwise concedes or retries (§5.2)", () =>
-  checkServer(work, { through: "election", role: "candidate" }, 40));
-
-test("a leader sends heartbeats until it sees a higher term (§5.1, §5.2)", () =>
-  checkServer(work, { through: "election", role: "leader" }, 20));
-
-test("in every role, a server handles higher and stale terms, and resets its timer only when it should (§5.1)", () =>
-  checkScript(work, { through: "election" }, 100, changeRoles));
-
-test("a candidate becomes the leader as soon as it has a majority, in whatever order the votes arrive (§5.2)", () =>
-  checkScript(work, { through: "election", config: { members: fiveMembers } }, 30, collectVotes));
-
 test("an isolated server keeps starting elections, however many it loses (§5.2)", () =>
   checkScript(work, { through: "election", config: { members: threeServers } }, 1, ({ state }) =>
     state.node.runOutage(largeCount * state.config.electionMaxMs),
   ));
 
-// # Stage 3: In a cluster
+test("an election starts on time, whatever other servers ask in the meantime (§5.2)", () =>
+  checkSituation(situations.repeatRejectedRequests));
+
+test("a server whose configuration is empty votes, but starts no election (thesis §4.4)", () =>
+  checkSituation(situations.askAfterSilence, { members: [] }));
+
+test("a candidate becomes the leader as soon as it has a majority, in whatever order the votes arrive (§5.2)", () =>
+  checkSituation(collectVotes, { runs: 30 }));
+
+test("a candidate counts only its own term's votes, and concedes to a leader or a higher term (§5.1, §5.2)", () => {
+  checkSituation(situations.sendWorthlessVotes);
+  checkSituation(situations.defeatCandidate);
+});
+
+test("a cluster's only member elects itself (§5.2)", () =>
+  checkSituation(({ actions }) => actions.timeOut(), { members: [self] }));
+
+// # Stage 4: The leader
+
+test("a leader sends every other member a heartbeat every heartbeatMs (§5.2)", () =>
+  checkSituation((model) => situations.leadFor(model, 2.5 * model.state.config.heartbeatMs)));
+
+test("a leader stays in office for as long as it sees no higher term (§5.2)", () =>
+  checkSituation((model) => situations.leadFor(model, 2 * model.state.config.electionMaxMs)));
+
+test("a leader that sees a higher term becomes an ordinary follower (§5.1)", () => {
+  checkSituation((model) => situations.deposeLeader(model, "request"));
+  checkSituation((model) => situations.deposeLeader(model, "reply"));
+});
+
+// # Stage 5: All roles together
+
+test("a server plays every role correctly in random runs with many rivals (§5.2)", () =>
+  checkServer(work, { through: "election", role: "follower" }, 20));
+
+test("a server plays every role correctly in random runs with many timeouts (§5.2)", () =>
+  checkServer(work, { through: "election", role: "candidate" }, 40));
+
+test("a server plays every role correctly in random runs with many victories (§5.2)", () =>
+  checkServer(work, { through: "election", role: "leader" }, 20));
+
+test("in every role, a server handles higher and stale terms, and resets its timer only when it should (§5.1)", () =>
+  checkScript(work, { through: "election" }, 100, changeRoles));
 
 test("a leader that can reach every follower remains the leader (§5.2)", () => {
   runScenario(scenarios.initialElection, work);

@@ -7,8 +7,8 @@ export const election: Hints = [
   "A vote belongs to a term. Only a higher term clears it, and a candidate counts it only in the term in which it was requested. See “One vote per term”.",
   steps(
     "Start with `stepDown`. Become a follower, clear the vote only if the term is higher, and start the election timer if you were the leader.",
-    "On an election timeout, reset the timer, increment the term, vote for yourself, start a new list of votes and send RequestVote.",
     "On RequestVote, adopt a higher term first. Grant the vote if the term is current, you haven't voted for anyone else, and `isUpToDate` holds. Reply either way, but reset the timer only if you granted it.",
+    "On an election timeout, reset the timer, increment the term, vote for yourself, start a new list of votes and send RequestVote.",
     "On a reply, check the term and your role, and add the sender to the list if it granted its vote.",
     "When `isQuorum` holds, which may be right after your own vote, cancel the election timer, send `BecameLeader`, send heartbeats and set the heartbeat timer.",
   ),

@@ -86,9 +86,12 @@ export const stagePlans: { readonly [part: string]: { readonly [file: string]: S
   "12.1": {
     "election.ts": {
       1: ["isQuorum", "isUpToDate"],
-      2: ["*"],
+      2: ["lastEntry", "resetElectionTimer", "stepDown", "onRequestVote"],
+      3: ["*"],
+      4: [/sendToAll/, /ctx.cancelTimer/],
       later: [/save\(/, /if \(.*\) save\(/, /if \(raft.config.preVote/],
     },
+    "replication.ts": { 4: ["onHeartbeatTimeout", "sendToAll"] },
   },
   "12.2": {
     "replication.ts": {

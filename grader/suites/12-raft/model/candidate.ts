@@ -70,6 +70,12 @@ export class CandidateRules {
     const { atMs, cause } = this.#latestReset;
     const elapsedMs = state.node.nowMs - atMs;
     if (elapsedMs <= electionMaxMs + lagMs + maxBatchMs || !this.#mustCampaign()) return;
+    // A sole member asks nobody for a vote, so its elections can't be seen unless it wins one.
+    if (cause === "started" && !state.setup.has.replication && state.members.length === 1)
+      fail(
+        anomalies.missedQuorum.of(self),
+        `${self} is the cluster's only member, so its own vote is a majority. Expected it to send BecameLeader within electionMaxMs = ${electionMaxMs} ms, got none in ${elapsedMs} ms`,
+      );
     fail(
       anomalies.missedTimeout.of(self),
       `${self} ${cause} at ${atMs} ms, and has had no reason to reset its election timer since. Expected a new ${state.config.preVote ? "round of PreVote" : "election"} within electionMaxMs = ${electionMaxMs} ms, got none in ${elapsedMs} ms`,

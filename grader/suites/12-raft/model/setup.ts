@@ -71,7 +71,7 @@ const timings = [
 export function drawSetup(random: Choices, options: RaftModelOptions): RaftSetup {
   const flags = features.map((feature, i) => [feature, i <= features.indexOf(options.through)]);
   const has = Object.fromEntries(flags) as RaftSetup["has"];
-  const size = options.config?.members?.length ?? random.pick([3, 3, 3, 5, 5, 4, 4, 2, 2, 1, 7]);
+  const size = options.config?.members?.length || random.pick([3, 3, 3, 5, 5, 4, 4, 2, 2, 1, 7]);
   const ids = options.config?.members ? otherIds : random.shuffle(otherIds);
   const mayJoin = (has.membership || !has.replication) && !options.config?.members;
   const isJoining = mayJoin && random.chance(options.role === "follower" ? 0.25 : 0.06);
