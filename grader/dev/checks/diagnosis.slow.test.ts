@@ -71,7 +71,7 @@ test("a timer that would only hide the bug by polling isn't blamed", async () =>
 });
 
 test("a bug that leaves no proof gets a suspect with a reason, and the same one every time", async () => {
-  const bug = getWrongAnswer("12.1", "timer-reset-by-denied-vote");
+  const bug = getWrongAnswer("12.1", "duplicate-request-denied");
   const [first, second] = [await measureDiagnosis(grader, bug), await measureDiagnosis(grader, bug)];
   expect(first.outcome?.suspects?.[0]).toMatchObject({ file: "election.ts", function: "onRequestVote" });
   expect(first.outcome?.suspects?.[0]?.reason).toMatch(

@@ -43,7 +43,7 @@ function checkProxy(options: ProxyModelOptions, runs: number, gradesMinorRules =
   });
 }
 
-// # Deadlines
+// # Stage 1: Deadlines
 
 test("a Request is forwarded with its budget, and the response is relayed", () => {
   const { f1, request, sent } = startRequest();
@@ -91,13 +91,11 @@ test("the proxy responds unknown when the budget runs out", () => {
 test("concurrent requests each keep their own deadline and response", () =>
   checkProxy({ hasFaults: false }, 40));
 
-// # Under faults
+// # Stage 2: Faults and scale
 
 test("deadlines hold despite retries, clock jumps and crashes", () => {
   checkProxy({ hasFaults: true }, 150);
 });
-
-// # At scale
 
 test("hundreds of pending requests don't interfere with each other", () => {
   checkProxy({ hasFaults: false, maxBurst: 400 }, 2);
@@ -125,7 +123,7 @@ test("any number of requests may be pending", () => {
   }
 });
 
-// # Under faults
+// # Stage 3: In a cluster
 
 test("every Request gets a correct response on time, under random faults", async () => {
   await fuzz(scenarios.chain, exercise);

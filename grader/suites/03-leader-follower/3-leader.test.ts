@@ -14,7 +14,7 @@ function checkLeader(options: LeaderModelOptions, runs: number, gradesMinorRules
   });
 }
 
-// # Shipping
+// # Stage 1: Shipping
 
 test("writes are shipped in order, and acknowledged once enough followers have them", () => {
   checkLeader({ faultWeights: noFaults, compacts: false }, 15);
@@ -24,27 +24,29 @@ test("lost, delayed and duplicate messages cause no stalls", () => {
   checkLeader({ faultWeights: noCrashes, compacts: false }, 20);
 });
 
+// # Stage 3: Crashes and scale
+
 test("an entry is durable before any other node learns of it", () => {
   checkLeader({ faultWeights: manyCrashes, compacts: false }, 30);
 });
 
-// # Compaction
+// # Stage 2: Compaction
 
 test("compaction bounds the log, and a follower that needs older entries gets a snapshot", () => {
   checkLeader({ faultWeights: noCrashes, compacts: true, checksLogSize: true }, 25);
 });
 
+// # Stage 3: Crashes and scale
+
 test("compaction loses no rows in a crash", () => {
   checkLeader({ faultWeights: manyCrashes, compacts: true }, 45);
 });
-
-// # Shipping
 
 test("hundreds of writes can be pending at once", () => {
   checkLeader({ faultWeights: {}, compacts: true, isLarge: true }, 5);
 });
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("two clients write under random faults", async () => {
   await fuzz(scenarios.leader, work, { minCompleted: 40 });

@@ -13,7 +13,7 @@ function checkFollower(options: FollowerModelOptions, runs: number): void {
   });
 }
 
-// # Following
+// # Stage 1: Following
 
 test("entries are applied exactly once and in order, and reads report the LSN", () => {
   checkFollower({ faultWeights: noFaults, hasSnapshots: false }, 15);
@@ -23,11 +23,13 @@ test("a follower retransmits StartReplication until it makes progress", () => {
   checkFollower({ faultWeights: { ...noCrashes, outage: 5 }, hasSnapshots: false }, 20);
 });
 
+// # Stage 2: Snapshots
+
 test("a newer snapshot replaces the whole table", () => {
   checkFollower({ faultWeights: noCrashes, hasSnapshots: true }, 30);
 });
 
-// # Crashes and scale
+// # Stage 3: Crashes and scale
 
 test("acknowledged entries survive a crash or a failover, and the rows always match the LSN", () => {
   checkFollower({ faultWeights: manyCrashes, hasSnapshots: true }, 50);
@@ -37,7 +39,7 @@ test("a follower handles large batches and snapshots", () => {
   checkFollower({ faultWeights: manyCrashes, hasSnapshots: true, isLarge: true }, 5);
 });
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("two followers replicate a leader in a fault-free run", () => {
   runScenario(scenarios.faultFreeFollower, work, { minCompleted: 150 });

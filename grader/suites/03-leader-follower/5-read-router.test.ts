@@ -14,7 +14,7 @@ function checkRouter(options: RouterModelOptions, runs: number, gradesMinorRules
   });
 }
 
-// # Routing
+// # Stage 1: Sessions and retries
 
 test("the reads of a session are monotonic", () => {
   checkRouter({ faultWeights: noFaults, hasWrites: false, hasMaxLag: false }, 15);
@@ -28,6 +28,8 @@ test("each request is retried until it is answered, and is answered once", () =>
   checkRouter({ faultWeights: noCrashes, hasWrites: true, hasMaxLag: false }, 20);
 });
 
+// # Stage 2: Staleness and scale
+
 test("minLsn enforces the staleness bound", () => {
   checkRouter({ faultWeights: { crash: 2, crashInHandler: 2 }, hasWrites: true, hasMaxLag: true }, 45);
 });
@@ -39,7 +41,7 @@ test("a hundred requests can be pending at once", () => {
   );
 });
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("in a fault-free run, followers serve most reads", () => {
   runScenario(scenarios.faultFreeRouter, work, { minCompleted: 150 });

@@ -17,7 +17,7 @@ import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
-// # Repairs
+// # Stage 1: Repairs
 
 /** Calls `planRepairs` on random responses. */
 function drawPlan(random: Choices) {
@@ -56,13 +56,15 @@ test("planRepairs sends the newest row, unchanged, to every stale replica", () =
 test("a read repairs the stale replicas that it finds, even after replying", () =>
   checkReplica(exercise, { role: "coordinator", faults: "none", readRepair: 1 }));
 
+// # Stage 2: Under faults
+
 test("read repair copes with lost, duplicated and delayed messages", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", readRepair: 0.85 }, 50));
 
 test("read repair copes with crashes at any point", () =>
   checkReplica(exercise, { role: "coordinator", faults: "all", readRepair: 0.85 }));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("a read brings a replica that missed a write up to date", () => {
   runScenario(scenarios.missed, exercise, { minCompleted: 3 });

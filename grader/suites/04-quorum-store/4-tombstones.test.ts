@@ -12,7 +12,7 @@ import { ReplicaHarness } from "./unit/replica-harness.ts";
 const exercise: Exercise = work;
 const { Replica } = exercise;
 
-// # Deletes and purges
+// # Stage 1: Deletes and purges
 
 test("a purge removes only a tombstone, and does so even if graceMs is 0", () => {
   const [live, deletedKey] = [makeRow(vary("x"), 9, "n2", "v2"), vary("y")];
@@ -38,12 +38,16 @@ test("a purge removes only a tombstone, and does so even if graceMs is 0", () =>
 test("a delete writes a tombstone, and retries until every replica has it", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", deletes: 1 }, 20));
 
+// # Stage 2: Crashes
+
 test("a replica keeps a tombstone for its whole grace period, and then purges it", () =>
   checkReplica(
     exercise,
     { role: "replica", faults: "all", deletes: 1, purging: 0.9, gradesPurges: true },
     60,
   ));
+
+// # Stage 1: Deletes and purges
 
 test("a delete orders a purge once every replica has acknowledged it, and no sooner", () =>
   checkReplica(exercise, {
@@ -54,7 +58,7 @@ test("a delete orders a purge once every replica has acknowledged it, and no soo
     gradesPurges: true,
   }));
 
-// # Crashes
+// # Stage 2: Crashes
 
 test("a tombstone's counter survives its purge, and a crash at any point", () =>
   checkReplica(
@@ -70,7 +74,7 @@ test("deletes and purges cope with read repair and with crashes at any point", (
     70,
   ));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("a replica that missed the delete doesn't resurrect the value", () => {
   runScenario(scenarios.resurrection, exercise, { minCompleted: 5 });

@@ -22,7 +22,7 @@ import { ReplicaHarness } from "./unit/replica-harness.ts";
 const exercise: Exercise = work;
 const config = { ...baseConfig, fallbacks: ["n4"], sloppy: true };
 
-// # Fallback node
+// # Stage 1: The fallback node
 
 test("a fallback node serves and hands off each of hundreds of hints, whatever its key", () => {
   const n4 = new ReplicaHarness(exercise.Replica, config, "n4");
@@ -51,6 +51,8 @@ test("a fallback node serves and hands off each of hundreds of hints, whatever i
     );
   }
 });
+
+// # Stage 3: Crashes
 
 test("an acknowledged hint survives a crash at any point, an older hint, and another replica's ack", () => {
   const [older, row] = [makeRow(vary("x"), 4, "n2", "v1"), makeRow(vary("x"), 5, "n2", "v1")];
@@ -88,6 +90,8 @@ test("an acknowledged hint survives a crash at any point, an older hint, and ano
   }
 });
 
+// # Stage 1: The fallback node
+
 test("a fallback node never gives up on a hint", () => {
   const n4 = new ReplicaHarness(exercise.Replica, config, "n4");
   n4.receive("n1", { type: "Hint", ...makeRow(vary("x"), 4, "n1", "v1"), intendedReplica: "n3" });
@@ -102,7 +106,7 @@ test("a fallback node never gives up on a hint", () => {
   );
 });
 
-// # Coordinator
+// # Stage 2: The coordinator
 
 // n6 coordinates, with W = 3. The only fallback node, n4, stands in first for one replica and then for another.
 test("a fallback node counts once toward a sloppy quorum, even with hints for two replicas", () => {
@@ -151,18 +155,20 @@ test("each unresponsive replica gets its own fallback node, until there are none
     );
   }));
 
-// # Fallback node
+// # Stage 3: Crashes
 
 test("a fallback node keeps each hint until its replica acknowledges it, even across crashes", () =>
   checkReplica(exercise, { role: "fallback", faults: "all", hints: 1, sloppy: 0.7, deletes: 0.7 }, 60));
 
-// # Coordinator
+// # Stage 2: The coordinator
 
 test("a put leaves hints for unresponsive replicas, which don't count toward a strict quorum", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", hints: 1 }, 20));
 
 test("a sloppy quorum counts distinct nodes of either kind", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", hints: 1, sloppy: 1 }));
+
+// # Stage 3: Crashes
 
 test("hints cope with read repair, deletes and crashes", () =>
   checkReplica(exercise, {
@@ -175,7 +181,7 @@ test("hints cope with read repair, deletes and crashes", () =>
     purging: 0.7,
   }));
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("a sloppy write succeeds with two of three replicas partitioned, and reaches them afterward", () => {
   runScenario(scenarios.twoPartitioned, exercise, { minCompleted: 4 });

@@ -45,7 +45,7 @@ function listSimilarRows(key: string): Row[] {
   ];
 }
 
-// # Merkle trees
+// # Stage 1: Merkle trees
 
 test("any difference between two sets of rows changes the root hash", () => {
   for (const [sharedCount, variantCount] of [
@@ -94,7 +94,7 @@ test("a row affects only the hashes on its path to the root, and the order of th
     { runs: 16 },
   ));
 
-// # Rounds
+// # Stage 2: Rounds
 
 test("anti-entropy traffic grows with the difference, not with the data", () => {
   for (const [count, differing] of [
@@ -118,6 +118,8 @@ test("anti-entropy traffic grows with the difference, not with the data", () => 
     );
   }
 });
+
+// # Stage 3: Crashes
 
 test("a replica keeps starting rounds with every other replica", () => {
   const antiEntropyMs = 100;
@@ -159,6 +161,8 @@ test("a replica keeps starting rounds with every other replica", () => {
 test("two replicas converge, durably, once each has started a round", () =>
   checkModel((random) => createPairModel(exercise, random), { runs: 40, steps: 8 }));
 
+// # Stage 2: Rounds
+
 test("anti-entropy transfers rows of any size", () => {
   const rows = [
     makeRow(vary("x"), 1, "n1", "a".repeat(70_000)),
@@ -178,6 +182,8 @@ test("anti-entropy transfers rows of any size", () => {
   }
 });
 
+// # Stage 3: Crashes
+
 test("a replica keeps invariants 1 to 10 during anti-entropy, deletes and purges", () =>
   checkReplica(exercise, {
     role: "coordinator",
@@ -188,7 +194,7 @@ test("a replica keeps invariants 1 to 10 during anti-entropy, deletes and purges
     purging: 0.9,
   }));
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("without faults, all replicas converge", () => {
   runScenario(scenarios.faultFreeAntiEntropy, exercise, { minCompleted: 15 });

@@ -10,7 +10,7 @@ import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
-// # Write-back
+// # Stage 1: Write-back
 
 /** Checks `rowToWriteBack` on random responses, in which the newest row either has a write quorum or lacks one. */
 function checkRowToWriteBack(random: Choices, hasQuorum: boolean): void {
@@ -39,6 +39,8 @@ test("a write-back retries, counts only its own acks, and respects the read's ti
 test("each read of a key completes its own write-back, whatever earlier reads found", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", writeBack: 1, focus: "sequence" }));
 
+// # Stage 2: Crashes
+
 test("write-back copes with read repair, deletes and crashes", () =>
   checkReplica(
     exercise,
@@ -46,7 +48,7 @@ test("write-back copes with read repair, deletes and crashes", () =>
     60,
   ));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("write-back prevents a new/old inversion", () => {
   runScenario(scenarios.writtenBack, exercise, { minCompleted: 3 });

@@ -32,7 +32,7 @@ function checkResults(features: QueryFeatures, runs: number): void {
   );
 }
 
-// # Merging
+// # Stage 1: Merging
 
 test("rows from several shards are merged in sort order", () => checkResults({}, 60));
 
@@ -64,13 +64,15 @@ test("deep pages of a large table are correct", () =>
     { runs: 1 },
   ));
 
-// # Router
+// # Stage 2: The router
 
 test("the router replies once every shard has replied", () =>
   checkNode<RouterMessage>((random, node) => new RouterModel(exercise, random, node, { maxPage: 4 }), {
     runs: 10,
     steps: 25,
   }));
+
+// # Stage 3: Faults and scale
 
 test("the router retries silent shards, and fails a query at its deadline", () =>
   checkNode<RouterMessage>(
@@ -116,6 +118,8 @@ test("the router handles any number of queries, shards and retries", () => {
   check([largeCount], shards.length, 0);
   check([largeCount + 1], 1, largeCount);
 });
+
+// # Stage 4: In a cluster
 
 test("results are never partial under random faults", async () => {
   await fuzz(scenarios.scatter, work, { minCompleted: 15 });

@@ -13,21 +13,21 @@ function checkRegister(features: CpFeatures, runs: number, gradesMinorRules = fa
   });
 }
 
-// # Requests
+// # Stage 1: Requests
 
 test("a request needs a majority, is retransmitted, and ends by its deadline", () => checkRegister({}, 60));
 
 test("a read writes back the newest value in its quorum, and a write supersedes it", () =>
   checkRegister({ otherCoordinators: true }, 150));
 
-// # Crashes
+// # Stage 2: Crashes
 
 test("versions and opIds are never reused after a crash", () => checkRegister({ crashes: true }, 50));
 
 test("a replica keeps the newest version that it has acknowledged, even through a crash", () =>
   checkRegister({ otherCoordinators: true, crashes: true }, 120));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("no request succeeds while no side of a partition has a majority", () => {
   runScenario(scenarios.islands, work, { minCompleted: 10 });

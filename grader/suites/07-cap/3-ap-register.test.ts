@@ -4,7 +4,7 @@ import { checkModel, fuzz, runScenario } from "../../testkit/index.ts";
 import { ApRegisterModel } from "./model/ap-register.ts";
 import { scenarios } from "./scenarios.ts";
 
-// # Updates
+// # Stage 1: Updates
 
 test("an update gets a new dot, and replaces only the siblings that its client has seen", () =>
   checkModel((random, trace) => new ApRegisterModel(work, random, trace, "none"), { runs: 30 }));
@@ -15,7 +15,7 @@ test("an update can replace a few of many siblings", () =>
     steps: 12,
   }));
 
-// # Gossip and crashes
+// # Stage 2: Gossip
 
 test("replicas converge although gossip is lost, duplicated and reordered", () =>
   checkModel((random, trace) => new ApRegisterModel(work, random, trace, "network"), { runs: 40 }));
@@ -25,6 +25,8 @@ test("replicas converge however long a partition has lasted", () =>
     runs: 1,
     steps: 4,
   }));
+
+// # Stage 3: Crashes
 
 test("an acknowledged update survives a crash", () =>
   checkModel((random, trace) => new ApRegisterModel(work, random, trace, "crashes"), {
@@ -41,7 +43,7 @@ test("an update replaces exactly what its client lists, even if the node has cra
     );
 });
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("writes on both sides of a partition survive it", () => {
   runScenario(scenarios.cupAndTea, work, { minCompleted: 4 });

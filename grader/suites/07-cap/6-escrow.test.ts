@@ -27,7 +27,7 @@ function assertSold({ ok, office, id }: Customer, setup: string): void {
   );
 }
 
-// # Sales and transfers
+// # Stage 1: Sales and transfers
 
 test("an office sells its own tickets immediately, even when isolated", () => {
   const offices = createOffices({ n1: 2, n2: 1 });
@@ -111,15 +111,17 @@ test("an office that has passed its tickets on gets more", () => {
   );
 });
 
-// # Under faults
+// # Stage 2: An unreliable network
 
 test("lost, duplicated and reordered messages never cause overselling", () =>
   checkTicketOffices(work, false, 50));
 
+// # Stage 3: Crashes
+
 test("a crash during a sale or a transfer never causes overselling", () =>
   checkTicketOffices(work, true, 80));
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("the last ticket can be sold at any office", () => {
   runScenario(scenarios.lastTicket, work, { minCompleted: 5 });

@@ -96,7 +96,7 @@ function checkStore(features: StoreFeatures, runs: number): void {
   checkNode<StoreMessage>((random, node) => new StoreModel(work, random, node, features), { runs });
 }
 
-// # Siblings
+// # Stage 1: Siblings
 
 test("two writes at one replica become siblings if neither client had read the other's", () => {
   const [milk, bread] = [vary("milk"), vary("bread")];
@@ -158,7 +158,7 @@ test("a key may have any number of siblings, from any number of replicas", () =>
   checkWrite(crowded, "n1", vary("v1"), {});
 });
 
-// # Replica
+// # Stage 2: The replica
 
 test("a replica answers every Get and Put, and keeps concurrent writes as siblings", () =>
   checkStore({}, 60));
@@ -171,17 +171,23 @@ test("a replica merges gossip, and sends every key to every peer in every period
   checkStore({ hasPeers: true }, 80);
 });
 
+// # Stage 3: Crashes and scale
+
 test("a crash never loses an acknowledged write or leads to a reused dot", () =>
   checkStore({ hasPeers: true, hasCrashes: true }, 150));
 
+// # Stage 2: The replica
+
 test("writing the same value again creates a new version, which is stored and gossiped like any other", () =>
   checkStore({ hasPeers: true, repeatsValues: true }, 20));
+
+// # Stage 3: Crashes and scale
 
 test("a replica handles a long outage, and any number of keys and siblings", () => {
   for (const many of ["siblings", "keys"] as const) checkStore({ hasPeers: true, hasCrashes: true, many }, 1);
 });
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("two clients can update one cart concurrently and resolve the conflict", () => {
   runScenario(scenarios.cart, work, { minCompleted: 7 });

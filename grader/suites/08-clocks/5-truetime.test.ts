@@ -28,7 +28,7 @@ function checkServer(features: ServerFeatures, runs: number, gradesMinorRules = 
 
 const retries = { hasConflicts: true, hasDuplicates: true };
 
-// # Transactions
+// # Stage 1: Transactions
 
 test("transactions on disjoint keys each wait out their own timestamp", () => checkServer({}, 20));
 
@@ -37,7 +37,7 @@ test("transactions on shared keys read each other's writes in timestamp order", 
 
 test("a duplicate Transact gets the original reply", () => checkServer(retries, 30));
 
-// # Clocks and crashes
+// # Stage 2: Clocks and crashes
 
 test("timestamps and commit wait stay correct when the clock's interval moves", () =>
   checkServer({ ...retries, hasClockChanges: true }, 80));
@@ -48,12 +48,10 @@ test("transactions are atomic and durable, and a crash doesn't shorten commit wa
 test("timestamps stay in order when the server crashes and its clock moves", () =>
   checkServer({ ...retries, hasClockChanges: true, hasCrashes: true }, 150));
 
-// # Transactions
-
 test("a transaction that leaves its keys unchanged commits like any other", () =>
   checkServer({ ...retries, hasCrashes: true, repeatsValues: true }, 25));
 
-// # At scale
+// # Stage 3: At scale
 
 test("a duplicate is recognized after a thousand other transactions", () =>
   checkServer({ ...retries, isLarge: true }, 1));
@@ -107,7 +105,7 @@ test("any number of transactions may queue for a key, and one may write any numb
   );
 });
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("a transaction that starts after another is acknowledged gets a larger timestamp, on any server", () => {
   runScenario(scenarios.phone, work, { minCompleted: 2 });

@@ -39,7 +39,7 @@ function checkSession(random: Choices, enabled: readonly Guarantee[]): void {
 
 const options = { runs: 20 };
 
-// # The four guarantees
+// # Stage 1: The four guarantees
 
 test("read your writes: a read waits for the session's write set", () =>
   checkProperty((random) => checkSession(random, ["read your writes"]), options));
@@ -53,7 +53,7 @@ test("monotonic writes: a write waits for the session's write set", () =>
 test("writes follow reads: a write waits for the session's read set", () =>
   checkProperty((random) => checkSession(random, ["writes follow reads"]), options));
 
-// # Gateway
+// # Stage 3: Crashes
 
 // The IDs g1 and g11, with counters up to 12, catch parts that are concatenated without a separator.
 test("opIds are unique across gateways and crashes", () => {
@@ -85,17 +85,23 @@ test("opIds are unique across gateways and crashes", () => {
   }
 });
 
+// # Stage 2: Retries and deadlines
+
 test("concurrent sessions have independent tokens, retries and deadlines", () =>
   checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, false), {
     runs: 80,
     steps: 50,
   }));
 
+// # Stage 3: Crashes
+
 test("a gateway keeps the guarantees across crashes", () =>
   checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, true), {
     runs: 80,
     steps: 50,
   }));
+
+// # Stage 2: Retries and deadlines
 
 test("any number of requests may be in flight at once", () => {
   const gateway = startGateway(work, createConfig(guarantees), "g1");
@@ -126,7 +132,7 @@ test("any number of requests may be in flight at once", () => {
   );
 });
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("a user who reloads the page sees her own comment", () => {
   runScenario(scenarios.reload, work, { minCompleted: 10 });

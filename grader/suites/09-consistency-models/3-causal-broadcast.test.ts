@@ -24,7 +24,7 @@ function checkReplica(features: ReplicaFeatures, runs: number, gradesMinorRules 
   });
 }
 
-// # Delivery
+// # Stage 1: Delivery
 
 test("a replica serves its own users, and gossips their posts until they are acknowledged", () =>
   checkReplica({}, 25));
@@ -65,7 +65,7 @@ test("the highest timestamp wins among three concurrent posts, whatever their or
 test("posts are delivered in causal order, and have the same winner in any order of arrival", () =>
   checkReplica({ peerPosts: true }, 100));
 
-// # Recovery
+// # Stage 2: Recovery
 
 test("a replica's own posts survive a crash at any point", () => checkReplica({ crashes: true }, 40));
 
@@ -91,7 +91,7 @@ test("a replica catches up after a long partition", () => {
   );
 });
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("a conversation stays causally consistent under random faults", async () => {
   await fuzz(scenarios.conversation, work, { minCompleted: 50 });

@@ -11,7 +11,7 @@ import {
 import { anomalies } from "./rules.ts";
 import { CoordinatorHarness, peers, timeouts } from "./unit/coordinator-harness.ts";
 
-// # Begin
+// # Stage 3: Crashes
 
 // Every incarnation sees the same clock readings and random numbers. Many transactions, many incarnations and a node
 // name that ends in a digit expose IDs whose components run together.
@@ -38,7 +38,7 @@ test("transaction IDs are unique across coordinators and crashes", () => {
   }
 });
 
-// # Decide
+// # Stage 1: Deciding
 
 test("a transaction commits as soon as every participant has voted yes, and no sooner", () =>
   checkUnanimity(work));
@@ -46,8 +46,12 @@ test("a transaction commits as soon as every participant has voted yes, and no s
 test("the coordinator counts votes and times out correctly without faults", () =>
   checkCoordinator(work, { faults: "none", hasInquiries: false }, 20));
 
+// # Stage 2: An unreliable network
+
 test("the coordinator tolerates lost, delayed and duplicate messages", () =>
   checkCoordinator(work, { faults: "network", hasInquiries: false }, 50));
+
+// # Stage 3: Crashes
 
 test("a commit that anyone has learned of survives a crash at any point", () =>
   checkCommitPoint(work, false));
@@ -55,10 +59,10 @@ test("a commit that anyone has learned of survives a crash at any point", () =>
 test("decisions stay correct across crashes", () =>
   checkCoordinator(work, { faults: "crashes", hasInquiries: false }, 60));
 
-// # Finish
-
 test("every Commit is retransmitted until it is acknowledged, however many there are", () =>
   checkManyTransactions(work, false));
+
+// # Stage 2: An unreliable network
 
 test("a Commit is retransmitted for as long as it takes", () => checkLongOutage(work));
 

@@ -14,7 +14,7 @@ const createDeposit = ([account]: readonly string[]): Work => [
   { op: "add", account: account as string, amount: 1, ref: "r" },
 ];
 
-// # Asking and answering
+// # Stage 2: Crashes
 
 test("a participant that has answered Abort never votes yes, even after a crash", () =>
   checkParticipant(work, withCrashes, 60, (p1, random, node) => {
@@ -43,6 +43,8 @@ test("an answer of Abort is remembered forever", () =>
     for (let i = 0; i < 1100; i++) p1.inquire(p1.create(createDeposit(p1.accounts), others));
   }));
 
+// # Stage 1: Asking and answering
+
 test("an in-doubt participant never decides unilaterally, however long it waits", () =>
   checkParticipant(work, { ...withCrashes, faults: "network" }, 1, (p1, _, node) => {
     p1.prepare(p1.create(createDeposit(p1.accounts), others));
@@ -52,9 +54,11 @@ test("an in-doubt participant never decides unilaterally, however long it waits"
 test("participants ask and answer each other over an unreliable network", () =>
   checkParticipant(work, { ...withCrashes, faults: "network" }, 20));
 
+// # Stage 2: Crashes
+
 test("participants ask and answer each other across crashes", () => checkParticipant(work, withCrashes, 60));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("if one participant knows the outcome, the others finish without the coordinator", () => {
   runScenario(scenarios.oneKnows, work, { minCompleted: 3 });

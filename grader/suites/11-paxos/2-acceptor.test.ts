@@ -10,7 +10,7 @@ import { getCommand, listSlots } from "./unit/long-log.ts";
 
 const { Acceptor }: Exercise = work;
 
-// # Promises
+// # Stage 1: Promises
 
 // An Accept may reach an acceptor that never saw its Prepare.
 test("accepting a proposal also promises its ballot", () => {
@@ -44,7 +44,7 @@ test("accepting a proposal also promises its ballot", () => {
 test("an acceptor keeps its promises and reports its proposals", () =>
   checkNode<AcceptorMessage>((random, node) => new AcceptorModel(work, random, node, "none"), { runs: 60 }));
 
-// # Crashes and scale
+// # Stage 2: Crashes and scale
 
 test("promises and acceptances survive a crash", () =>
   checkNode<AcceptorMessage>((random, node) => new AcceptorModel(work, random, node, "between handlers"), {

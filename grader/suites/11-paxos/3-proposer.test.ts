@@ -27,14 +27,18 @@ function checkProposer(features: ModelFeatures, runs: number): void {
   });
 }
 
-// # Proposer
+// # Stage 1: Proposing
 
 test("a proposer gets its value chosen by a quorum, over an unreliable network", () => checkProposer({}, 60));
 
 test("a proposer adopts a rival's value, and counts a reply only toward its own ballot", () =>
   checkProposer({ rivals: true }, 200));
 
+// # Stage 2: Crashes
+
 test("a ballot is never reused after a crash", () => checkProposer({ rivals: true, crashes: true }, 100));
+
+// # Stage 1: Proposing
 
 test("a promise that arrives after phase 1 doesn't change the ballot's value", () => {
   const acceptors = ["a1", "a2", "a3"];
@@ -107,7 +111,7 @@ test("a proposer backs off for a random time after each Nack", () => {
   );
 });
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("two proposers learn the same value in a fault-free run", () => {
   runScenario(scenarios.faultFree, work, { minCompleted: 2 });

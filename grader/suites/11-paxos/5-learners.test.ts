@@ -6,13 +6,15 @@ import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { getCommand, listSlots, startLeader } from "./unit/long-log.ts";
 
-// # Learner
+// # Stage 1: Learning
 
 test("a chosen command is applied in order, and announced to the other leaders", () =>
   checkLeader(work, { learning: true }, 30));
 
 test("a learner catches up on the slots that other leaders have filled", () =>
   checkLeader(work, { learning: true, rivals: true }, 90));
+
+// # Stage 2: Crashes and scale
 
 test("after a crash, the log is applied again from slot 1", () =>
   checkLeader(work, { learning: true, rivals: true, crashes: true }, 50));
@@ -40,7 +42,7 @@ test("a learner applies a long log, and passes all of it on", () => {
   );
 });
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("all learners apply the same log under random faults", async () => {
   await fuzz(scenarios.log, work, { minCompleted: 8 });

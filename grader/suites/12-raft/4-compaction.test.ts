@@ -15,7 +15,7 @@ import {
 } from "./model/situations.ts";
 import { scenarios } from "./scenarios.ts";
 
-// # Installing a snapshot
+// # Stage 2: Crashes
 
 test("a restarted server restores its snapshot before it applies anything (§7)", () => {
   const options = { through: "compaction", config: { members: threeServers } } as const;
@@ -32,7 +32,7 @@ test("InstallSnapshot and its reply affect the term, the vote and the role as Ap
   checkScript(work, { through: "compaction" }, 20, ({ actions }) => actions.loseElection());
 });
 
-// # Sending a snapshot
+// # Stage 1: Snapshots
 
 test("a leader retransmits its snapshot to a follower that has fallen behind, and then resumes with entries (§7)", () =>
   checkScript(work, { through: "compaction", config: { members: threeServers } }, 10, (model) => {
@@ -49,19 +49,15 @@ test("a leader retransmits its snapshot for as long as it takes (§7)", () =>
     leadThroughLongOutage(model);
   }));
 
-// # Installing a snapshot
-
 test("a follower compacts its log, and installs only snapshots that move it forward (Figure 13)", () => {
   checkScript(work, { through: "compaction", config: { members: threeServers } }, 2, sendObsoleteSnapshot);
   checkServer(work, { through: "compaction", role: "follower", withoutCrashes: true }, 20);
 });
 
-// # Sending a snapshot
-
 test("a leader sends its snapshot to the followers that need it (§7)", () =>
   checkServer(work, { through: "compaction", role: "leader", withoutCrashes: true }, 25));
 
-// # Crashes
+// # Stage 2: Crashes
 
 test("a crash during compaction or InstallSnapshot neither loses nor repeats an entry (§7)", () =>
   checkServer(work, { through: "compaction", role: "follower" }, 40));
@@ -69,7 +65,7 @@ test("a crash during compaction or InstallSnapshot neither loses nor repeats an 
 test("a server that changes roles and crashes keeps its snapshot and its log consistent (§7)", () =>
   checkServer(work, { through: "compaction" }, 25));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("a cluster keeps working after compaction, even across crashes (§7)", () => {
   runScenario(scenarios.snapshotBasic, work);

@@ -22,7 +22,7 @@ import { addMemberBack, leaveBehind, overwriteEntries, planCrash, removeLeader }
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
-// # The current configuration
+// # Stage 1: The latest configuration
 
 test("latestMembers returns the last configuration in the log (thesis §4.1)", () =>
   checkProperty(
@@ -48,6 +48,8 @@ test("latestMembers returns the last configuration in the log (thesis §4.1)", (
     { runs: 100 },
   ));
 
+// # Stage 3: Crashes
+
 test("a new configuration applies however it arrives, and survives compaction and crashes (thesis §4.1)", () =>
   checkNewConfigurations(work));
 
@@ -72,7 +74,7 @@ test("a new server uses whatever configuration survives a crash during its first
     model.actions.pollMinority();
   }));
 
-// # Leading a change
+// # Stage 2: Leading a change
 
 test("a leader that was once removed, and has been added back, stays in office (thesis §4.2.2)", () =>
   checkScript(
@@ -95,8 +97,6 @@ test("a member that is added back gets no credit for what it acknowledged in an 
   checkLateReplies(work, "membership");
 });
 
-// # The current configuration
-
 test("a snapshot records the configuration as of its last entry (§7)", () =>
   checkScript(work, { through: "membership", config: { members: threeServers } }, 30, (model) => {
     const { actions, random } = model;
@@ -112,15 +112,13 @@ test("a snapshot records the configuration as of its last entry (§7)", () =>
     actions.catchUp();
   }));
 
-// # Leading a change
-
 test("a leader that removes itself carries on, without counting itself, until the change commits (thesis §4.2.2)", () =>
   checkScript(work, { through: "membership" }, 50, removeLeader));
 
 test("a leader changes one member at a time, counts only the latest configuration, and can remove itself (thesis §4.1, §4.2.2)", () =>
   checkServer(work, { through: "membership", role: "leader", withoutCrashes: true }, 50));
 
-// # The current configuration
+// # Stage 3: Crashes
 
 test("a follower takes its configuration from its log and its snapshot, even after a crash (thesis §4.1)", () =>
   checkServer(work, { through: "membership", role: "follower" }, 40));
@@ -140,7 +138,7 @@ test("a configuration stays in effect however many entries follow it (thesis §4
   checkScript(work, { through: "membership", config: { members: threeServers } }, 1, inheritLongLog);
 });
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("a cluster grows from one server to five, and shrinks again (thesis §4.1)", () => {
   runScenario(scenarios.grow, work);

@@ -9,7 +9,7 @@ import { changeRoles, collectVotes, hearFromSome } from "./model/situations.ts";
 
 const preVoteWithThree = { through: "preVote", config: { members: threeServers } } as const;
 
-// # PreVote
+// # Stage 1: PreVote and CheckQuorum
 
 test("hearing from a leader cancels a round of PreVote, however late the grants arrive (thesis §9.6)", () =>
   checkScript(work, preVoteWithThree, 16, ({ actions, rivals, state, random }) => {
@@ -20,8 +20,6 @@ test("hearing from a leader cancels a round of PreVote, however late the grants 
     state.node.advance(random.pick([20, state.config.electionMinMs + 1]));
     for (const id of state.members) actions.exchange(id);
   }));
-
-// # CheckQuorum
 
 test("a leader that has stepped down keeps its vote, and can win again like any follower (thesis §6.2)", () =>
   checkScript(work, preVoteWithThree, 24, ({ actions, contract, rivals, state, random }) => {
@@ -44,25 +42,25 @@ test("a leader steps down unless a majority of its configuration keeps replying 
   checkScript(work, { through: "preVote", config: { members: fiveMembers } }, 25, hearFromSome);
 });
 
-// # PreVote
+// # Stage 2: In every role
 
 test("in every role, a server handles PreVote, its replies and higher terms (thesis §9.6)", () =>
   checkScript(work, { through: "preVote" }, 90, changeRoles));
+
+// # Stage 1: PreVote and CheckQuorum
 
 test("every election is preceded by its own round of PreVote, which a majority must grant (thesis §9.6)", () => {
   checkServer(work, { through: "preVote", role: "candidate", withoutCrashes: true }, 30);
   checkScript(work, { through: "preVote", config: { members: fiveMembers } }, 25, collectVotes);
 });
 
+// # Stage 2: In every role
+
 test("a follower grants pre-votes and handles RequestVote only while it has no live leader (thesis §4.2.3, §9.6)", () =>
   checkServer(work, { through: "preVote", role: "follower" }, 30));
 
-// # CheckQuorum
-
 test("a leader ignores candidates, and stays in office for as long as a majority replies (thesis §6.2)", () =>
   checkServer(work, { through: "preVote", role: "leader" }, 30));
-
-// # PreVote
 
 test("PreVote, leader stickiness and CheckQuorum are disabled when preVote is false", () => {
   checkServer(work, { through: "preVote", config: { preVote: false } }, 10);
@@ -76,6 +74,8 @@ test("PreVote, leader stickiness and CheckQuorum are disabled when preVote is fa
     },
   );
 });
+
+// # Stage 1: PreVote and CheckQuorum
 
 test("contact with a leader expires even if the server learns of a higher term (thesis §4.2.3)", () =>
   checkScript(work, preVoteWithThree, 16, ({ rivals, state }) => {
@@ -91,7 +91,7 @@ test("an isolated server keeps asking for pre-votes, however many rounds it lose
     state.node.runOutage(largeCount * state.config.electionMaxMs),
   ));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("a server that rejoins after a partition doesn't disrupt the leader", () => {
   runScenario(preVoteScenarios.cameBack, work);

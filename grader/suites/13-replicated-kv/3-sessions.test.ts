@@ -6,7 +6,7 @@ import { StoreModel } from "./model/store.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
-// # Sessions
+// # Stage 1: Sessions
 
 // Catches IDs and numbers treated as strings: c1's request 11 isn't c11's request 1, and 11 follows 9.
 test("each client has its own session", () => {
@@ -27,6 +27,8 @@ test("each client has its own session", () => {
 test("a duplicate command changes nothing and returns the original result", () =>
   checkModel((random) => new StoreModel(work, random, { duplicates: true }), { runs: 35 }));
 
+// # Stage 2: Snapshots
+
 test("a snapshot includes the sessions", () =>
   checkModel((random) => new StoreModel(work, random, { duplicates: true, snapshots: true }), {
     runs: 50,
@@ -35,7 +37,7 @@ test("a snapshot includes the sessions", () =>
 
 test("a server answers retries across leader changes and snapshots", () => checkServer(work, allFaults, 20));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("a retry doesn't undo a later write", () => {
   runScenario(scenarios.lostReply, work, { minCompleted: 7 });

@@ -5,15 +5,19 @@ import { allFaults, checkServer } from "./model/server.ts";
 import { StoreModel } from "./model/store.ts";
 import { scenarios } from "./scenarios.ts";
 
-// # Watches and TTLs
+// # Stage 1: Revisions
 
 test("every change gets the next revision, and an Expire deletes only the one that it names", () =>
   checkModel((random) => new StoreModel(work, random, { history: true, duplicates: true, snapshots: true }), {
     runs: 50,
   }));
 
+// # Stage 2: Watches
+
 test("any server sends a watcher each change under its prefix, once and in order", () =>
   checkServer(work, { watches: true, ...allFaults }, 35));
+
+// # Stage 3: TTLs
 
 test("the leader expires values on time, and so does its successor", () =>
   checkServer(work, { ttls: true, ...allFaults }, 45));
@@ -21,7 +25,7 @@ test("the leader expires values on time, and so does its successor", () =>
 test("watches and TTLs work together with ReadIndex and leases", () =>
   checkServer(work, { reads: ["index", "lease"], watches: true, ttls: true, ...allFaults }, 60));
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("watchers miss nothing and no value expires early under random faults", async () => {
   await fuzz(scenarios.watch, work, { minCompleted: 20 });

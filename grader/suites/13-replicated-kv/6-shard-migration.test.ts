@@ -8,9 +8,11 @@ function checkShards(features: ShardFeatures, runs: number, steps = 45): void {
   checkModel((random, trace) => new ShardsModel(work, random, trace, features), { runs, steps });
 }
 
-// # Moving a shard
+// # Stage 1: Serving
 
 test("a group serves only its own shards", () => checkShards({}, 5));
+
+// # Stage 2: Moving a shard
 
 test("a shard moves with its values, and leaves the other shards behind", () =>
   checkShards({ moves: true }, 8));
@@ -18,7 +20,7 @@ test("a shard moves with its values, and leaves the other shards behind", () =>
 test("duplicate requests and entries change nothing, even after a move", () =>
   checkShards({ moves: true, duplicates: true }, 30));
 
-// # Recovery
+// # Stage 3: Recovery
 
 test("a new leader resumes a move", () =>
   checkShards({ moves: true, duplicates: true, failovers: true }, 10));
@@ -28,7 +30,7 @@ test("a snapshot includes the shards and the state of their moves", () => {
   checkShards({ moves: true, duplicates: true, failovers: true, snapshots: true }, 40);
 });
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("a retry at the target group gets the source group's result", () => {
   runScenario(scenarios.moveThenRetry, work, { minCompleted: 2 });

@@ -8,18 +8,22 @@ import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
-// # Expired locks
+// # Stage 1: Expiry
 
 test("an older transaction's lock expires after the TTL, and no sooner", () =>
   checkMayAbort(exercise, false));
 
+// # Stage 2: Resolving locks
+
 test("an expired lock is rolled forward or back to match its primary", () =>
   checkGateway(exercise, { conflicts: true, locks: "ttl" }, 20));
+
+// # Stage 3: Under faults
 
 test("locks are resolved despite lost, duplicate and stale messages", () =>
   checkGateway(exercise, { conflicts: true, faults: true, locks: "ttl" }, 30, 70));
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("if a gateway dies after the commit point, the next reader rolls the transaction forward", () => {
   runScenario(scenarios.deadAfterCommit, work);

@@ -27,7 +27,7 @@ function checkHistories(hasScans: boolean): void {
   );
 }
 
-// # Steps
+// # Stage 1: Steps
 
 test("a step runs at its transaction's snapshot, and takes no locks unless it writes", () =>
   checkGateway(exercise, { levels: ["serializable"] }, 8, 40));
@@ -41,6 +41,8 @@ test("a delayed Get's WriteConflict doesn't fail a step that has committed", () 
 test("at snapshot isolation, a step locks only what it writes", () =>
   checkGateway(exercise, { levels: ["snapshot"], conflicts: true }, 12));
 
+// # Stage 2: Under faults
+
 test("steps keep their priority, and survive locks, crashes and stale messages", () =>
   checkGateway(
     exercise,
@@ -49,7 +51,7 @@ test("steps keep their priority, and survive locks, crashes and stale messages",
     70,
   ));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("snapshot isolation lets both halves of a write skew commit", () => {
   runScenario(scenarios.writeSkew, work, { minCompleted: 2 });
@@ -63,7 +65,7 @@ test("snapshot transactions have no lost updates or read skew under random fault
   await fuzz(scenarios.snapshotIsolation, work, { minCompleted: 2 });
 });
 
-// # Anomalies
+// # Stage 4: Anomalies
 
 test("classifyHistory recognizes lost updates, read skew and write skew", () => checkHistories(false));
 

@@ -15,12 +15,14 @@ function checkOracle(features: { bursts?: boolean; crashes?: boolean }, runs: nu
   });
 }
 
-// # Timestamps
+// # Stage 1: Timestamps
 
 test("a timestamp is revealed only once every other clock can follow it", () => checkOracle({}, 20));
 
 test("concurrent and retransmitted requests get unique timestamps in time", () =>
   checkOracle({ bursts: true }, 30));
+
+// # Stage 2: Crashes and clock skew
 
 test("timestamps stay unique across crashes and clock steps", () =>
   checkOracle({ bursts: true, crashes: true }, 30));
@@ -44,7 +46,7 @@ test("the shard keeps snapshots stable and fresh under clock skew", () => {
   );
 });
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("Bob sees Ann's transfer after her phone call", () => {
   runScenario(scenarios.phone, work, { minCompleted: 2 });

@@ -17,14 +17,14 @@ function checkReader(features: ReaderFeatures, runs: number, steps = 40): void {
   });
 }
 
-// # Queries
+// # Stage 1: Queries
 
 test("a query for the row store needs no ReadIndex", () => checkReader({ engines: ["rows"] }, 10));
 
 test("a query for a column store waits for a read index that was requested after it arrived", () =>
   checkReader({ engines: ["columns"] }, 30, 50));
 
-// # Faults and scale
+// # Stage 2: Faults and scale
 
 test("each query gets exactly one result, despite late replies and crashes", () =>
   checkReader({ engines: ["columns", "rows"], crashes: true }, 40, 50));
@@ -53,7 +53,7 @@ test("any number of queries may be pending", () => {
   r1.takeResults(seqs, "QueryResult", situation, anomalies.stalledQuery);
 });
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("reads from either engine are never stale, despite crashes and network faults", async () => {
   await fuzz(scenarios.fresh, work, { minCompleted: 18 });

@@ -49,7 +49,7 @@ function checkPatch(random: Choices, gradesSize = false): void {
   assertEqual(returned, different, anomalies.rewrittenColumn, label);
 }
 
-// # Merging
+// # Stage 1: Patching
 
 test("patch returns exactly the columns in which a cell changed", () =>
   checkProperty((random) => checkPatch(random), { runs: 100 }));
@@ -75,6 +75,8 @@ function checkOneUpdate(): StoreHarness {
   );
 }
 
+// # Stage 2: Merging
+
 test("a column-wise merge applies every change and updates the zone maps", () => {
   checkStore(exercise, { merges: true, crashes: true, byColumn: true }, 30);
   checkLargeStore(exercise, true);
@@ -87,7 +89,7 @@ test("a column-wise merge writes only the columns that changed, and frees the me
   checkOneUpdate();
 });
 
-// # Under faults
+// # Stage 3: Under faults
 
 test("a crash at any point of a column-wise merge loses nothing", () => {
   checkProperty((random) => checkMergeCrashes(exercise, random, { byColumn: true }), { runs: 5 });

@@ -25,7 +25,7 @@ function drawSetup(random: Choices, isLarge = false): StoreSetup {
   };
 }
 
-// # Reads and writes
+// # Stage 1: Reads and writes
 
 test("the memtable is flushed only when it is full", () => {
   const n1 = new StoreHarness(LsmStore, { memtableSize: 4, maxSSTables });
@@ -41,16 +41,16 @@ test("the memtable is flushed only when it is full", () => {
 test("a Get returns the latest write, and a tombstone hides older values", () =>
   checkStore(drawSetup, "replies", 20));
 
-test("each value is written twice, and survives a restart", () => checkStore(drawSetup, "layout", 20));
+// # Stage 2: Crashes
 
-// # Crashes
+test("each value is written twice, and survives a restart", () => checkStore(drawSetup, "layout", 20));
 
 test("an acknowledged write survives a crash at any point", () => {
   checkProperty((random) => sweepCrashes(random, drawSetup(random)), { runs: 4 });
   checkStore(drawSetup, "crashes", 30);
 });
 
-// # At scale
+// # Stage 3: At scale
 
 test("a store with hundreds of SSTables recovers them in order", () =>
   checkStore(drawSetup, "layout", 3, { isLarge: true }));
@@ -61,7 +61,7 @@ test("a store may have any number of SSTables, of any size", () => {
   checkManyKeys(LsmStore, { memtableSize: largeCount, maxSSTables }, 2 * largeCount - 1);
 });
 
-// # Crashes
+// # Stage 2: Crashes
 
 test("a Get returns the latest write despite random crashes", async () => {
   await fuzz(scenarios.sstables, work, { minCompleted: 30 });

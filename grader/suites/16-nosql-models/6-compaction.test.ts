@@ -48,7 +48,7 @@ function drawSSTables(random: Choices, keys: readonly string[]): SSTable[] {
   return random.list(1, 12, drawSSTable, "logarithmic");
 }
 
-// # Merging
+// # Stage 1: Merging
 
 test("compaction keeps only the newest entry for each key", () =>
   checkProperty(
@@ -90,12 +90,14 @@ function drawSetup(random: Choices, isLarge = false): StoreSetup {
   };
 }
 
+// # Stage 2: Compaction
+
 test("compaction limits the number of SSTables", () => checkStore(drawSetup, "layout", 40));
 
 test("large SSTables keep their tombstones and their order", () =>
   checkStore(drawSetup, "layout", 2, { isLarge: true }));
 
-// # Crashes
+// # Stage 4: Crashes
 
 test("a crash during compaction loses nothing", () => {
   checkProperty((random) => sweepCrashes(random, drawSetup(random)), { runs: 25 });
@@ -122,7 +124,7 @@ function expectPurged(n1: StoreHarness, text: string): void {
     );
 }
 
-// # Merging
+// # Stage 2: Compaction
 
 // With a limit of one SSTable, every flush is a major compaction, which must leave no garbage.
 test("a major compaction leaves no trace of a deleted key", () => {
@@ -164,12 +166,12 @@ function expectLowWriteAmplification(n1: StoreHarness, text: string): void {
   );
 }
 
-// # Cost
-
 test("write amplification is bounded", () => {
   expectLowWriteAmplification(fillStore(LsmStore), "");
   expectLowWriteAmplification(fillStore(LsmStore, 40), ", restarting after every 40 keys");
 });
+
+// # Stage 3: Bloom filters
 
 test("a Get skips SSTables that can't contain the key", () => {
   const n1 = fillStore(LsmStore);
@@ -200,7 +202,7 @@ test("a Get skips SSTables that can't contain the key", () => {
   }
 });
 
-// # Crashes
+// # Stage 4: Crashes
 
 test("a Get returns the latest write despite compactions and random crashes", async () => {
   await fuzz(scenarios.compaction, work, { minCompleted: 35 });

@@ -38,7 +38,7 @@ function drawSetup(random: Choices, isLarge = false): StoreSetup {
   };
 }
 
-// # Levels
+// # Stage 1: Levels
 
 test("the leveled store handles writes, deletes and restarts, with small SSTables", () => {
   checkStore(drawSetup, "layout", 18);
@@ -54,14 +54,14 @@ test("the memtable and the SSTables may be any size", () =>
     2 * largeCount - 1,
   ));
 
-// # Crashes
+// # Stage 3: Crashes
 
 test("a crash during leveled compaction loses nothing", () => {
   checkProperty((random) => sweepCrashes(random, drawSetup(random)), { runs: 10 });
   checkStore(drawSetup, "crashes", 15);
 });
 
-// # Cost
+// # Stage 2: Cost
 
 // Every memtable spans all earlier keys, so a flush rewrites all of level 1. What it leaves alone must be deeper.
 test("level 1 doesn't outgrow its capacity", () => {
@@ -175,7 +175,7 @@ test("most deleted keys are purged from the disk", () => {
   );
 });
 
-// # Crashes
+// # Stage 3: Crashes
 
 test("a Get returns the latest write despite leveled compactions and random crashes", async () => {
   await fuzz(scenarios.leveled, work, { minCompleted: 35 });

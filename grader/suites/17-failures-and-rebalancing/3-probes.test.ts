@@ -20,20 +20,22 @@ import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
-// # Probing
+// # Stage 1: Probing
 
 test("a member probes one peer per period, indirectly if need be, and reports the failures", () =>
   checkMember(exercise, {}, 20));
 
+// # Stage 2: Relaying
+
 test("a member relays probes, and doesn't confuse them with its own", () =>
   checkMember(exercise, { relaying: true }, 40));
+
+// # Stage 3: Crashes and scale
 
 test("a late Ack doesn't complete a later probe, even after a crash", () =>
   checkMember(exercise, { relaying: true, crashes: true }, 30));
 
 test("relays are chosen at random, and no sequence number is reused", () => checkLongOutage(exercise, false));
-
-// # At scale
 
 test("a member keeps probing through an outage of any length, in a cluster of any size", () =>
   checkManyProbes(exercise, {}));
@@ -63,7 +65,7 @@ test("a member relays any number of probes at once", () => {
   );
 });
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("one broken link causes no failed probes", () => {
   runScenario(scenarios.oneLink, exercise, { minCompleted: 50 });

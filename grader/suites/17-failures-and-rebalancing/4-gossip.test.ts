@@ -19,7 +19,7 @@ import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
-// # The membership list
+// # Stage 1: The membership list
 
 test("the higher incarnation wins, and on a tie the worse status does", () =>
   checkProperty((random) => {
@@ -50,10 +50,12 @@ test("a list may have any number of members, pending updates and retransmissions
     );
 });
 
-// # Member
+// # Stage 2: Suspicion
 
 test("a member gives each suspect time to refute, and reports Down and Up", () =>
   checkMember(exercise, { gossip: true }, 40));
+
+// # Stage 3: Crashes and scale
 
 test("every message carries gossip, and members that are listed as dead are still probed", () =>
   checkMember(exercise, { gossip: true, relaying: true, crashes: true }, 40));
@@ -61,7 +63,7 @@ test("every message carries gossip, and members that are listed as dead are stil
 test("a member keeps probing and gossiping through an outage of any length, in a cluster of any size", () =>
   checkManyProbes(exercise, { gossip: true }));
 
-// # In a cluster
+// # Stage 4: In a cluster
 
 test("a member that was declared dead during a pause rejoins", () => {
   runScenario(scenarios.obituary, exercise, { minCompleted: 20 });

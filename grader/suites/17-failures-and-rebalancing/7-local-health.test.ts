@@ -8,13 +8,15 @@ import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
-// # Health checks
+// # Stage 1: Health checks
 
 test("a member reports a failed probe if and only if its health check was acked", () =>
   checkMember(exercise, { localHealth: true, relaying: true }, 35));
 
 test("an unhealthy member suspects no one, and health checks carry gossip", () =>
   checkMember(exercise, { localHealth: true, gossip: true }, 20));
+
+// # Stage 2: Crashes and scale
 
 test("health checks work together with relaying, gossip and crashes", () =>
   checkMember(exercise, { localHealth: true, relaying: true, gossip: true, crashes: true }, 30));
@@ -24,7 +26,7 @@ test("health checks go to random peers, and reuse no sequence number", () => che
 test("health checks continue through an outage of any length, in a cluster of any size", () =>
   checkManyProbes(exercise, { localHealth: true }));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("an isolated member doesn't accuse the others", () => {
   runScenario(scenarios.cutOff, exercise, { minCompleted: 20 });

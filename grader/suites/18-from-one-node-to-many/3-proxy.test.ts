@@ -14,7 +14,7 @@ function sendPuts(harness: GatewayHarness, boot: number): SentRequest[] {
   return harness.takeRequests();
 }
 
-// # Gateway
+// # Stage 2: Crashes
 
 test("request IDs are unique across gateways and crashes", () => {
   const firstUses = new Map<
@@ -66,6 +66,8 @@ function checkLongOutage(): void {
   }
 }
 
+// # Stage 1: Requests
+
 test("each request goes to the old store, and completes with its own reply", () => {
   checkGateway(work, {}, 12);
   const harness = new GatewayHarness(work);
@@ -78,10 +80,12 @@ test("a request is retransmitted until it gets a reply, and duplicates are ignor
   checkLongOutage();
 });
 
+// # Stage 2: Crashes
+
 test("nothing from before a crash is mistaken for a new request or its reply", () =>
   checkGateway(work, { faults: true, crashes: true }, 30));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("the gateways are linearizable despite crashes and message loss", async () => {
   await fuzz(scenarios.oneStore, work, { minCompleted: 40 });

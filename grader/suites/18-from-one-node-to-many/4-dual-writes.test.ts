@@ -5,7 +5,7 @@ import { checkGateway } from "./model/gateway.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkCrashPoints, checkSlowDrain } from "./unit/gateway-harness.ts";
 
-// # Phases
+// # Stage 1: Phases
 
 test("each request follows the rules of its phase, and drains before the next", () =>
   checkGateway(work, { phases: true }, 40));
@@ -16,7 +16,7 @@ test("phases change safely despite lost and duplicated messages", () => {
   checkSlowDrain(work, "Get", ["dualWrite", "new"]);
 });
 
-// # Crashes
+// # Stage 2: Crashes
 
 test("an acknowledged phase survives a crash at any point", () => {
   const phases = ["dualWrite", "new", "dualWrite", "old"] as const;
@@ -26,7 +26,7 @@ test("an acknowledged phase survives a crash at any point", () => {
 test("phases change safely despite crashes and stale steps", () =>
   checkGateway(work, { phases: true, faults: true, crashes: true }, 40));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("the gateways stay linearizable while they change phases", async () => {
   await fuzz(scenarios.phases, work, { minCompleted: 40 });

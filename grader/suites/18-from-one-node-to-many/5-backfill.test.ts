@@ -41,7 +41,7 @@ function runBackfill(harness: GatewayHarness): SentRequest[] {
   );
 }
 
-// # Copying
+// # Stage 1: Copying
 
 test("every row is copied unchanged", () => {
   for (const count of [...smallCounts, largeCount]) {
@@ -68,13 +68,15 @@ test("every row is copied unchanged", () => {
 test("each backfill is acknowledged once the new store has every row, while clients carry on", () =>
   checkGateway(work, { backfill: true }, 20));
 
+// # Stage 2: Under faults
+
 test("backfills survive lost messages, stale steps and crashes", () =>
   checkGateway(work, { backfill: true, faults: true, crashes: true }, 20));
 
 test("a backfill works in every phase", () =>
   checkGateway(work, { backfill: true, phases: true, faults: true }, 10));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("a live migration is invisible to clients", async () => {
   await fuzz(scenarios.backfill, work, { minCompleted: 40 });

@@ -22,13 +22,15 @@ function checkLongFreeze(): void {
   harness.finishRequests(`${largeCount} Puts waited an hour for newOnly`);
 }
 
-// # Cutover
+// # Stage 1: Cutover
 
 test("Puts drain, wait out the freeze, and then go to the new store", () => {
   checkGateway(work, { phases: true, cutover: true, faults: true }, 35);
   checkSlowDrain(work, "Put", ["dualWrite", "new", "freeze"]);
   checkLongFreeze();
 });
+
+// # Stage 2: Crashes
 
 test("an acknowledged stage survives a crash at any point", () => {
   checkCrashPoints(work, ["dualWrite", "new", "freeze"]);
@@ -38,7 +40,7 @@ test("an acknowledged stage survives a crash at any point", () => {
 test("a whole migration is safe despite crashes and stale steps", () =>
   checkGateway(work, { phases: true, backfill: true, cutover: true, faults: true, crashes: true }, 25));
 
-// # In a cluster
+// # Stage 3: In a cluster
 
 test("clients notice nothing of the cutover but a delay", async () => {
   await fuzz(scenarios.cutover, work, { minCompleted: 20 });

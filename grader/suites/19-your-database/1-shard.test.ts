@@ -6,17 +6,19 @@ import { scenarios } from "./scenarios.ts";
 import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
-// # Replication
+// # Stage 1: Replication
 
 test("three replicas answer calls as one shard would", () => {
   runSeeds(scenarios.shard, work, 1);
 });
 
+// # Stage 2: Failover
+
 test("calls are linearizable when the leader crashes or is cut off", () => {
   runSeeds(scenarios.shardFailover, work, 3);
 });
 
-// # Snapshots
+// # Stage 3: Snapshots
 
 test("a shard's whole state survives a restart of every node", () => {
   runSeeds(scenarios.shardRestart, work, 3);
@@ -31,7 +33,7 @@ test("requests that change nothing don't fill the disk", () => {
   runSeeds(scenarios.shardStorage, work, 1);
 });
 
-// # Random faults
+// # Stage 4: Random faults
 
 test("calls are linearizable under random faults", async () => {
   await fuzz(scenarios.shardFaults, work, { runs: 16 });

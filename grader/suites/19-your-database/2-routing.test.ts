@@ -7,17 +7,19 @@ import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { checkPlacement } from "./unit/placement.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
-// # Placement
+// # Stage 1: Placement
 
 test("replicas are spread evenly, and move only to a node that joins", () => {
   checkPlacement(work);
 });
 
-// # Routing
+// # Stage 2: Routing
 
 test("every node answers calls for every group", () => {
   runSeeds(scenarios.routing, work, 1);
 });
+
+// # Stage 3: Failover
 
 test("a group without a majority doesn't hold up the others", () => {
   runSeeds(scenarios.lostGroup, work, 1);
@@ -33,6 +35,8 @@ test("requests find a group's new leader", () => {
 test("a reply from before a restart answers no later request", () => {
   runSeeds(scenarios.lateReplies, work, 3);
 });
+
+// # Stage 4: Random faults
 
 test("several groups stay linearizable under random faults", async () => {
   await fuzz(scenarios.routingFaults, work, { runs: 16 });

@@ -6,13 +6,13 @@ import { scenarios } from "./scenarios.ts";
 import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
-// # Timestamps
+// # Stage 1: Timestamps
 
 test("every node serves timestamps while the oracle's group has a majority", () => {
   runSeeds(scenarios.oracle, work, 1);
 });
 
-// # Failover
+// # Stage 2: Failover
 
 test("timestamps keep increasing when the leader changes", () => {
   runSeeds(scenarios.deposedOracle, work, 2);
@@ -28,6 +28,8 @@ test("timestamps keep increasing when every node restarts", () => {
 test("delayed messages cause no stale timestamps", () => {
   runSeeds(scenarios.oracleDelays, work, 2);
 });
+
+// # Stage 3: Random faults
 
 test("timestamps are unique and increasing under random faults", async () => {
   await fuzz(scenarios.oracleFaults, work, { runs: 20 });

@@ -6,17 +6,17 @@ import { scenarios } from "./scenarios.ts";
 import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
-// # Statements
+// # Stage 1: Without faults
 
 test("every kind of statement works, alongside calls and timestamps", () => {
   runSeeds(scenarios.statements, work, 1);
 });
 
-// # The bank
-
 test("transfers between groups conserve money", () => {
   runSeeds(scenarios.bank, work, 1);
 });
+
+// # Stage 2: The bank under faults
 
 test("the bank is strictly serializable when leaders fail", () => {
   runSeeds(scenarios.bankFailover, work, 2);
@@ -40,7 +40,7 @@ test("the bank works in any layout of groups", () => {
   checkGeneratedClusters(work, [createBankWorkload]);
 });
 
-// # List-append
+// # Stage 3: List-append
 
 test("interactive transactions get the isolation level that they ask for", () => {
   runSeeds(scenarios.lists, work, 2);

@@ -6,7 +6,7 @@ import { scenarios } from "./scenarios.ts";
 import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
-// # Without faults
+// # Stage 1: Without faults
 
 test("conflicting transactions all commit, and return their results", () => {
   runSeeds(scenarios.sessions, work, 1);
@@ -16,7 +16,7 @@ test("transactions are strictly serializable", () => {
   runSeeds(scenarios.sessionIsolation, work, 1);
 });
 
-// # Retries
+// # Stage 2: Retries
 
 test("a transaction runs once if its node crashes", () => {
   runSeeds(scenarios.retriedTransfer, work, 1);
@@ -33,6 +33,8 @@ test("concurrent and late duplicates have no effect", () => {
 test("replies from before a restart don't affect a new transaction", () => {
   runSeeds(scenarios.sessionRestart, work, 2);
 });
+
+// # Stage 3: Random faults
 
 test("every transaction runs exactly once under random faults", async () => {
   await fuzz(scenarios.sessionFaults, work, { runs: 10 });

@@ -6,12 +6,14 @@ import { scenarios } from "./scenarios.ts";
 import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
-// # Moving
+// # Stage 1: Moving
 
 test("replacing a dead node restores a group's fault tolerance", () => {
   runSeeds(scenarios.deadNode, work, 3);
   runSeeds(scenarios.drain, work, 1);
 });
+
+// # Stage 3: Under faults
 
 test("every replica can move under load, despite crashes", () => {
   runSeeds(scenarios.allNodes, work, 3);
@@ -27,7 +29,7 @@ test("a replica can move in any layout of groups", () => {
   checkGeneratedClusters(work, [createShardWorkload], { hasMove: true });
 });
 
-// # After the move
+// # Stage 2: After the move
 
 test("a removed replica causes no elections", () => {
   runSeeds(scenarios.oldReplicas, work, 2);

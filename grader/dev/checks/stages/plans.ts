@@ -3,7 +3,13 @@ import type { StagePlan } from "./partial-solution.ts";
 /** The order in which a learner writes the reference solution of each staged part, by file. */
 export const stagePlans: { readonly [part: string]: { readonly [file: string]: StagePlan } } = {
   "01.2": { "client.ts": { given: ["constructor"], 1: ["*"], 3: [/this.lastRequestId = /, /ctx.disk/] } },
+  "01.5": { "proxy.ts": { 1: ["*"] } },
   "02.7": { "budgeted-client.ts": { 1: ["*"] }, "shedding-server.ts": { 2: ["*"] } },
+  "03.3": {
+    "leader.ts": { given: ["onMessage", "#onRead", "tableAt"], 1: ["*"], 2: [/this.#compact/, "#compact"] },
+  },
+  "03.4": { "follower.ts": { 1: ["*"], 2: ["#onSnapshot"], 3: [/ctx.disk.sync/] } },
+  "03.5": { "read-router.ts": { 1: ["*"], 2: [/this.#logEnd = /] } },
   "03.7": {
     "failover.ts": {
       given: ["constructor", "#enter", "#sendRequests"],
@@ -51,6 +57,11 @@ export const stagePlans: { readonly [part: string]: { readonly [file: string]: S
       ],
     },
   },
+  "04.3": { "read-repair.ts": { 1: ["*"] } },
+  "04.4": { "tombstones.ts": { 1: ["*"] } },
+  "04.5": { "hints.ts": { 1: ["*"], 2: ["assignFallbacks"] } },
+  "04.6": { "anti-entropy.ts": { 1: ["leafOf", "merkleTree"], 2: ["*"] } },
+  "04.7": { "write-back.ts": { 1: ["*"] } },
   "05.4": { "directory.ts": { 1: ["Directory"], 2: ["Router"] } },
   "05.5": {
     "server.ts": {
@@ -72,9 +83,25 @@ export const stagePlans: { readonly [part: string]: { readonly [file: string]: S
     },
     "controller.ts": { given: ["constructor", "onMessage"], 4: ["*"] },
   },
+  "06.2": { "rows.ts": { 1: ["*"] }, "router.ts": { 2: ["*"] } },
   "06.4": {
     "indexer.ts": { 1: ["*"], 2: ["#continueFind"], 3: [/ctx.setTimer/, /ctx.cancelTimer/, "onTimer"] },
   },
+  "07.2": {
+    "cp-register.ts": { given: ["constructor", "onStart", "onMessage"], 1: ["*"], 2: [/ctx.disk.sync/] },
+  },
+  "07.3": { "ap-register.ts": { 1: ["*"], 3: [/ctx.disk.sync/] } },
+  "07.6": { "escrow.ts": { 1: ["*"], 3: [/ctx.disk.sync/] } },
+  "08.3": { "siblings.ts": { 1: ["*"], 2: ["Store", "loadSiblings"], 3: [/ctx.disk.sync/] } },
+  "08.5": { "truetime.ts": { 1: ["*"], 2: [/ctx.disk.sync/] } },
+  "09.2": {
+    "gateway.ts": {
+      given: ["constructor", "onStart"],
+      1: ["*"],
+      2: ["onTimer", /ctx.setTimer/, /pending.replicaIndex =/, /if \(!pending/],
+    },
+  },
+  "09.3": { "replica.ts": { 1: ["*"], 2: [/ctx.disk/, /const \{ log/, /for \(let index/] } },
   "10.2": {
     "participant.ts": {
       given: ["constructor", "onMessage", "onTimer"],
@@ -83,6 +110,34 @@ export const stagePlans: { readonly [part: string]: { readonly [file: string]: S
       later: ["#queryCoordinator", "#queryPeers", "#onInquire"],
     },
   },
+  "10.3": {
+    "coordinator.ts": {
+      given: ["constructor", "onMessage"],
+      1: ["*"],
+      3: [/ctx.disk/, /this.#incarnation =/, /for \(const key/],
+      later: ["#onInquire"],
+    },
+  },
+  "10.5": { "participant.ts": { 1: ["#queryPeers", "#onInquire"] } },
+  "10.7": {
+    "service.ts": {
+      given: ["constructor"],
+      1: ["*"],
+      2: [/if \(event.seq . lastApplied \+/],
+      3: [/ctx.disk.sync/],
+    },
+  },
+  "11.2": { "acceptor.ts": { 1: ["*"], 2: [/ctx.disk.sync/] } },
+  "11.3": { "proposer.ts": { 1: ["*"], 2: [/ctx.disk.sync/] } },
+  "11.4": {
+    "leader.ts": {
+      given: ["constructor", "onStart", "onMessage", "#learn", "#listPeers", "#requestCatchUp", "#onCatchUp"],
+      1: ["*"],
+      2: ["#recoverSlots", /this.#recoverSlots/],
+      3: [/ctx.disk.sync/],
+    },
+  },
+  "11.5": { "leader.ts": { 1: ["#learn", "#listPeers", "#requestCatchUp", "#onCatchUp"] } },
   "12.1": {
     "election.ts": {
       1: ["isQuorum", "isUpToDate"],
@@ -112,7 +167,33 @@ export const stagePlans: { readonly [part: string]: { readonly [file: string]: S
       ],
     },
   },
+  "12.4": {
+    "snapshots.ts": { 1: ["*"] },
+    "storage.ts": { 1: ["compactLog"], 2: [/if \(lastIncludedIndex/] },
+  },
+  "12.5": { "membership.ts": { 1: ["latestMembers"], 2: ["*"] }, "storage.ts": { 3: [/refreshMembers/] } },
   "12.6": { "flow.ts": { 1: ["*"] } },
+  "12.7": { "pre-vote.ts": { 1: ["*"] } },
+  "13.3": { "sessions.ts": { 1: ["*"], 2: ["snapshot", "restore"] } },
+  "13.4": {
+    "server.ts": {
+      1: ["#onReadState", "#serveReads", "#replyToGet"],
+      2: [/if \(this.#config.reads === "lease/],
+    },
+  },
+  "13.5": {
+    "store.ts": { 1: ["apply", "changesFrom", "#change", "#append"] },
+    "server.ts": {
+      2: ["#onWatch", "#sendChanges"],
+      3: ["#onTtlElapsed", "#startTtlTimers", /this.#startTtlTimers/],
+    },
+  },
+  "13.6": {
+    "shard-server.ts": {
+      1: ["constructor", "#applyCommand", "#snapshot", "#restore", "restoreStore"],
+      2: ["#applyFreeze", "#applyInstall", "#applyDrop", "#getVersion"],
+    },
+  },
   "13.7": {
     "fenced-store.ts": { 1: ["*"] },
     "lock-service.ts": { 2: ["*"] },
@@ -131,10 +212,33 @@ export const stagePlans: { readonly [part: string]: { readonly [file: string]: S
       ],
     },
   },
+  "14.5": { "wound-wait.ts": { 1: ["*"] }, "gateway.ts": { 2: ["#onLocked", "#resolveLocks"] } },
+  "14.7": { "gateway.ts": { 1: ["#startStep"] }, "anomalies.ts": { 4: ["*"] } },
+  "14.8": { "clock-oracle.ts": { 1: ["*"] } },
   "15.3": {
     "store.ts": { 1: ["*"], 2: [/const \{ mergeThreshold/, /const mergeAll/, /if \(disk.log.end - /] },
     "row-groups.ts": { 1: ["*"], 2: ["merge", "readRowGroup"] },
   },
+  "15.4": { "reader.ts": { 1: ["*"] } },
+  "15.6": { "patch.ts": { 1: ["patch"], 2: ["*"] } },
+  "16.3": { "replica.ts": { given: ["constructor", "onMessage"], 1: ["*"], 2: [/ctx.disk.sync/] } },
+  "16.5": { "store.ts": { 1: ["*"], 2: [/const metas/, /this.#sstables = metas/, /for \(let i = disk/] } },
+  "16.6": {
+    "compaction.ts": { 1: ["*"], 2: ["countToMerge"] },
+    "bloom-filter.ts": { 3: ["mayContain"] },
+    "store.ts": { 3: [/if \(!mayContain/] },
+  },
+  "16.7": { "levels.ts": { given: ["constructor", "onStart", "onMessage", "#put", "#get"], 1: ["*"] } },
+  "17.3": { "member.ts": { 1: ["#startPeriod", "#onAck", "#probeIndirectly"], 2: ["#relayProbe"] } },
+  "17.4": { "membership-list.ts": { 1: ["*"] }, "member.ts": { 2: ["#onStateChange"] } },
+  "17.7": { "member.ts": { 1: ["#checkHealth", "#isHealthy"] } },
+  "18.3": {
+    "rpc.ts": { 1: ["*"], 2: [/this.#bootCount =/, /ctx.disk/] },
+    "gateway.ts": { 1: ["#get", "#put"] },
+  },
+  "18.4": { "gateway.ts": { 1: ["#setPhase", "#replicate"], 2: [/ctx.disk/, /if \(saved/] } },
+  "18.5": { "gateway.ts": { 1: ["#backfill", "#copyAfter", "#finishBackfill"] } },
+  "18.6": { "gateway.ts": { 1: ["#cutover", "#putDuringCutover"], 2: [/this.#stage = ctx/] } },
   "18.7": {
     "log-writer.ts": {
       given: ["toSegmentKey", "constructor"],
@@ -153,16 +257,34 @@ export const stagePlans: { readonly [part: string]: { readonly [file: string]: S
         /for \(const \[i,/,
         /if \(timer === "interval/,
         /this.#nextOffset/,
-      ],
-      3: [
-        /this.#status = "fenced/,
-        /this.#pending.clear/,
-        /for \(const \{ seq \} of/,
         /const request = this.#pending.get\(timer/,
         /if \(request\) this/,
         /ctx.setTimer\(request/,
         /ctx.cancelTimer/,
       ],
+      3: [/this.#status = "fenced/, /this.#pending.clear/, /for \(const \{ seq \} of/],
     },
+  },
+  "19.1": {
+    "replica.ts": {
+      1: ["*"],
+      3: ["#compact", "#onRestore", /this.#compact/],
+      later: [
+        "#advanceMove",
+        /if \(this.#membership/,
+        /if \(isProposer && this/,
+        /if \(\w+.type === "(GetTimestamp|ApplyConf)/,
+      ],
+    },
+    "shard-state.ts": { 1: ["*"], 3: ["takeSnapshot", /if \(type !== "Get/] },
+    "database.ts": { 1: ["onStart", "onTimer", "#onClientRequest", "#onPeerMessage"] },
+  },
+  "19.2": { "router.ts": { 1: ["placeGroups"], 2: ["*"] } },
+  "19.3": { "oracle.ts": { 1: ["*"] } },
+  "19.4": { "transactions.ts": { 1: ["*"] } },
+  "19.5": { "sessions.ts": { 1: ["*"] } },
+  "19.6": {
+    "moves.ts": { 1: ["*"] },
+    "replica.ts": { 1: ["#advanceMove"], 2: [/if \(this.#membership.removed/] },
   },
 };

@@ -5,8 +5,7 @@ import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { listChapters, loadRubric } from "../../../course/chapters.ts";
 import { projectRoot, solutionPath, statePath } from "../../../course/paths.ts";
 import { listStages, minorTestsHeading } from "../../../course/rubric.ts";
-import { Grader } from "../../../runner/grader.ts";
-import { findCurrentStage } from "../../../runner/score.ts";
+import { type GradeOptions, Grader } from "../../../runner/grader.ts";
 import { countAddedLines, cutBackTo } from "./partial-solution.ts";
 import { stagePlans } from "./plans.ts";
 
@@ -26,6 +25,20 @@ beforeAll(async () => {
 });
 afterAll(() => grader.close());
 
+/** Describes the first of `tests` that doesn't pass. Each gets all its runs, since a rare one may need later code. */
+async function findFailure(
+  options: GradeOptions & { readonly overlay: readonly string[] },
+  tests: readonly string[],
+): Promise<string | undefined> {
+  const compiled = await grader.compile(options.chapter, options.overlay);
+  for (const onlyTest of tests) {
+    const { parts } = await grader.grade({ ...options, compiled, onlyTest });
+    const { status, outcome } = parts[0]!.tests.find(({ name }) => name === onlyTest)!;
+    if (status !== "passed") return `${onlyTest}: ${outcome.message} ${outcome.where ?? ""}`;
+  }
+  return undefined;
+}
+
 test("every staged part has a plan", () => {
   expect(Object.keys(stagePlans)).toEqual(stagedParts.map(({ part }) => part));
 });
@@ -44,26 +57,29 @@ test.each(stagedParts)(
       .toBeLessThanOrEqual(maxLinesPerStage);
     // A stage without code of its own tests the earlier code harder, so it passes along with the one before it.
     for (const stage of lineCounts.flatMap((count, i) => (count > 0 ? [i + 1] : []))) {
+      const next = stages.find((_, i) => i >= stage && lineCounts[i]! > 0);
+      // With nothing cut, this would be the whole solution, which other checks grade.
+      if (!next && files.every(({ plan }) => !plan.later)) continue;
       const folder = statePath(projectRoot, "stages", `${part}-${stage}`);
       mkdirSync(folder, { recursive: true });
       for (const { file, text, plan } of files)
         writeFileSync(join(folder, file), cutBackTo(text, plan, part, stage));
       const overlay = [folder, solutionPath(projectRoot, chapter)];
-      const { parts } = await grader.grade({
-        chapter,
-        overlay,
-        parts: [part],
-        seed: inject("baseSeed"),
-        runs: 10,
-      });
-      const next = stages.find((_, i) => i >= stage && lineCounts[i]! > 0);
-      const failures = parts[0]!.tests.filter(({ status, isDeferred }) => status !== "passed" && !isDeferred);
-      const details = failures
-        .map(({ name, outcome }) => `${name}: ${outcome.message} ${outcome.where}`)
-        .join("\n");
+      const options = { chapter, overlay, parts: [part], seed: inject("baseSeed") };
+      const reached = next ? stages.slice(0, stages.indexOf(next)) : stages;
       expect
-        .soft(findCurrentStage(parts[0]!)?.heading, `after stage ${stage}\n${details}`)
-        .toBe(next?.heading);
+        .soft(
+          await findFailure(
+            options,
+            reached.flatMap(({ tests }) => tests),
+          ),
+          `after stage ${stage}`,
+        )
+        .toBeUndefined();
+      if (next)
+        expect
+          .soft(await findFailure(options, next.tests), `"${next.heading}" passes without its code`)
+          .toBeDefined();
     }
   },
 );
