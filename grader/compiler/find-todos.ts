@@ -42,7 +42,10 @@ export function insertTodoLocations(code: MagicString, tree: AstNode, path: stri
     const where = `${path}:${getLineNumber(code.original, node.start)}`;
     const [argument, ...others] = getChildren(node, "arguments") as [AstNode];
     // Parentheses around the argument aren't in the tree, and would turn the list into a comma expression.
-    const isParenthesized = code.original.slice(argument.end, node.end - 1).includes(")");
+    const isParenthesized = code.original
+      .slice(argument.end, node.end - 1)
+      .replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, "")
+      .includes(")");
     if (others.length === 0 && !isParenthesized) code.appendLeft(argument.end, `,${JSON.stringify(where)}`);
   });
 }
@@ -74,7 +77,8 @@ function enterScope(outer: NodeScope, node: AstNode, parent: AstNode | undefined
   if (!name) return outer;
   const isTopLevel =
     outer.owner === "" && (node.type.endsWith("Declaration") || parent?.type === "VariableDeclarator");
-  const owner = isTopLevel || name.startsWith("#") ? name : outer.owner;
+  const owner =
+    isTopLevel || name.startsWith("#") || parent?.accessibility === "private" ? name : outer.owner;
   if (isClass) return { owner, className: name, function: name };
   return {
     owner,

@@ -56,6 +56,13 @@ test.each<[Texts, string[]]>([
   [{ "log.ts": 'export function unused() { todo("12.4"); }' }, []],
   [{ "log.ts": 'export const log = () => used(); function used() { todo("12.4"); }' }, ["12.4"]],
   [{ "log.ts": 'import { todo as later } from "#lib/exercise"; later(\n`12.4`,\n);' }, ["12.4"]],
+  [{ "log.ts": 'export function log(a) { switch (a) { case 1: default: return; } todo("12.4"); }' }, []],
+  [
+    { "log.ts": 'export function log(a) { switch (a) { case 1: break; default: return; } todo("12.4"); }' },
+    ["12.4"],
+  ],
+  [{ "log.ts": 'export function log(a) { while (true) if (a()) return; todo("12.4"); }' }, []],
+  [{ "log.ts": 'export class log { private old() { todo("12.4"); } }' }, []],
   [{ "abandoned.ts": 'todo("12.4");' }, []],
 ])("with %j, the unfinished parts are %j", (changes, unfinishedParts) => {
   const isSubstitute = unfinishedParts.length > 0;

@@ -13,12 +13,37 @@ function evaluateCondition(condition: AstNode | undefined): boolean | undefined 
   return operand === undefined ? undefined : !operand;
 }
 
+function hasBreak(root: AstNode): boolean {
+  let isFound = false;
+  walk(root, ({ type }) => {
+    isFound ||= type === "BreakStatement";
+  });
+  return isFound;
+}
+
 function alwaysExits(node: AstNode | undefined, isExit: ExitTest): boolean {
   if (!node) return false;
   if (node.type === "BlockStatement")
     return getChildren(node, "body").some((item) => alwaysExits(item, isExit));
   if (node.type === "IfStatement")
     return ["consequent", "alternate"].every((field) => alwaysExits(getChild(node, field), isExit));
+  if (node.type === "TryStatement") {
+    const handler = getChild(node, "handler");
+    return (
+      alwaysExits(getChild(node, "block"), isExit) &&
+      (!handler || alwaysExits(getChild(handler, "body"), isExit))
+    );
+  }
+  if (node.type === "SwitchStatement") {
+    // Without a `break`, every case either leaves or falls through to the last one.
+    const cases = getChildren(node, "cases");
+    const last = cases.slice(-1).flatMap((item) => getChildren(item, "consequent"));
+    return (
+      cases.some(({ test }) => !test) && last.some((item) => alwaysExits(item, isExit)) && !hasBreak(node)
+    );
+  }
+  if (node.type === "WhileStatement" || node.type === "ForStatement")
+    return (!node.test || evaluateCondition(getChild(node, "test")) === true) && !hasBreak(node);
   return /^(Return|Throw|Break|Continue)Statement$/.test(node.type) || isExit(node);
 }
 
@@ -38,22 +63,25 @@ function listDeadChildren(node: AstNode, isExit: ExitTest): (AstNode | undefined
   return exit < 0 ? [] : statements.slice(exit + 1).filter(({ type }) => type !== "FunctionDeclaration");
 }
 
+/** Returns whether an expression only builds a value from literals and variables. */
+function isPure(expression: AstNode | undefined): boolean {
+  const node = unwrapExpression(expression);
+  if (!node || /^(Literal|Identifier)$|FunctionExpression$/.test(node.type)) return true;
+  if (!/^(TemplateLiteral|Property|(Array|Object|Unary|Binary)Expression)$/.test(node.type)) return false;
+  const operands = ["argument", "left", "right", "key", "value"].map((field) => getChild(node, field));
+  const items = ["expressions", "elements", "properties"].flatMap((field) => getChildren(node, field));
+  return [...operands, ...items].every(isPure);
+}
+
 /** Returns whether a statement does nothing, given how often its file mentions each variable. */
 function isIdle(node: AstNode, mentions: ReadonlyMap<unknown, number>): boolean {
   const isUnused = (declaration: AstNode) => mentions.get(getChild(declaration, "id")?.name) === 1;
-  const isConstant = (wrapped: AstNode | undefined) => {
-    const value = unwrapExpression(wrapped);
-    return (
-      !value ||
-      (/Literal$|FunctionExpression$/.test(value.type) && getChildren(value, "expressions").length === 0)
-    );
-  };
   switch (node.type) {
     case "ExpressionStatement":
-      return isConstant(getChild(node, "expression"));
+      return isPure(getChild(node, "expression"));
     case "VariableDeclaration":
       return getChildren(node, "declarations").every(
-        (item) => isUnused(item) && isConstant(getChild(item, "init")),
+        (item) => isUnused(item) && isPure(getChild(item, "init")),
       );
     case "FunctionDeclaration":
       return isUnused(node);

@@ -25,6 +25,7 @@ export interface WritingProgress {
 }
 
 const isSameFunction = (a: TodoCall, b: TodoCall) => a.file === b.file && a.function === b.function;
+const shorten = ({ function: name }: TodoCall) => name.slice(name.indexOf(".") + 1);
 const locate = ({ path, line }: TodoCall) => `${path}:${line}`;
 
 function keepOnePerFunction(calls: readonly TodoCall[]): TodoCall[] {
@@ -34,8 +35,17 @@ function keepOnePerFunction(calls: readonly TodoCall[]): TodoCall[] {
 /** Returns a part's calls of `todo`. One in an unused function counts only if the stubs ask for that function. */
 function listOwnTodos(rubric: PartRubric, todos: readonly TodoCall[]): TodoCall[] {
   const isAssigned = (call: TodoCall) => rubric.todos?.some((stub) => isSameFunction(stub, call));
-  const own = todos.filter((call) => call.part === rubric.part && (call.isReachable || isAssigned(call)));
-  return sortTodos(rubric, own);
+  const calls = todos.filter(({ part }) => part === rubric.part);
+  const vacant = rubric.todos?.filter((stub) => !calls.some((call) => isSameFunction(stub, call))) ?? [];
+  // Renaming a class doesn't write its methods.
+  const own = calls.map((call) => {
+    const stub = vacant.find((other) => other.file === call.file && shorten(other) === shorten(call));
+    return stub && call.isReachable && !isAssigned(call) ? { ...call, function: stub.function } : call;
+  });
+  return sortTodos(
+    rubric,
+    own.filter((call) => call.isReachable || isAssigned(call)),
+  );
 }
 
 /** In a function that several parts share, the code around a `todo` changes with the work on the other parts. */
@@ -50,7 +60,6 @@ export function behavesLikeStubs(rubric: PartRubric, todos: readonly TodoCall[])
 }
 
 function describeFunction({ todos: stubs = [] }: PartRubric, call: TodoCall): UnwrittenFunction {
-  const shorten = ({ function: name }: TodoCall) => name.slice(name.indexOf(".") + 1);
   const isAmbiguous =
     shorten(call) === "constructor" ||
     stubs.some((other) => shorten(other) === shorten(call) && other.function !== call.function);
@@ -101,7 +110,7 @@ export function formatWritten({ written, remaining }: WritingProgress): string {
 
 /** Formats the instruction that follows "Next:" in a verdict on `part`, such as "write #commit, at PATH:96." */
 export function formatNextFunction(part: string, { name, where, state, ...next }: UnwrittenFunction): string {
-  if (state === "leftover") return `delete the leftover todo in ${name}, at ${where}.`;
+  if (state === "leftover") return `once ${name} is complete, delete its leftover todo, at ${where}.`;
   const reason = next.part === part ? "" : ` It belongs to ${next.part}, and the tests of ${part} need it.`;
   return `${state === "partial" ? "finish" : "write"} ${name}, at ${where}.${reason}`;
 }
@@ -114,7 +123,7 @@ export function formatRemaining({ remaining }: WritingProgress): string[] {
       .filter(({ state }) => state === "leftover")
       .map(
         ({ name, where }) =>
-          `${name} has your code, but still calls todo at ${where}. That stops every test that reaches it, so delete the line to see how your code does.`,
+          `${name} has your code, but still calls todo at ${where}. Every test that reaches that line stops there.`,
       ),
     ...(unwritten.length > 0 ? [`Still to write: ${unwritten.join(", ")}.`] : []),
   ];

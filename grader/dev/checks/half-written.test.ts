@@ -60,6 +60,7 @@ test.each<[string, (body: string) => string, string?]>([
   ["a comment", (body) => `/* ${stub} */ ${body}`],
   ["formatting", (body) => body.replace('("08.1")', "( '08.1', ) as never")],
   ["an unused string", (body) => `const note = '${stub}'; ${body}`, `export const other = '${stub}';`],
+  ["an unused value", (body) => `void 0; const unused = [-1, { a: "b" }]; ${body}`],
   ["a dead branch", (body) => `if (false) { ${stub} } ${body}`],
   ["an unused function", (body) => body, `function unused() { ${stub} }`],
 ])("%s changes no verdict", async (_, decorate, rest) => {
@@ -73,9 +74,9 @@ test.each([
   [
     `const order = a.time - b.time; ${stub}`,
     "in-progress",
-    "Next: delete the leftover todo in compareTimestamps, at lamport.ts:2.",
+    "Next: once compareTimestamps is complete, delete its leftover todo, at lamport.ts:2.",
   ],
-  [`${stub} ${compare}`, "in-progress", "Next: delete the leftover todo in compareTimestamps"],
+  [`${stub} ${compare}`, "in-progress", "Next: once compareTimestamps is complete, delete its leftover todo"],
   [
     `if (a.time === b.time) ${stub} ${compare}`,
     "in-progress",

@@ -147,10 +147,8 @@ class GradingSession {
     const workerCount = Math.min(2, navigator.hardwareConcurrency || 1, queue.length);
     const { rubric, onFailure } = this.#request;
     try {
-      const first = await this.#recheck();
-      await Promise.all(
-        Array.from({ length: workerCount }, (_, i) => this.#drainQueue(queue, i === 0 ? first : undefined)),
-      );
+      await this.#recheck();
+      await Promise.all(Array.from({ length: workerCount }, () => this.#drainQueue(queue)));
       if (this.#isTerminated) return undefined;
       const verdict = scoreChapter(rubric, this.#parts.map(this.#score), []);
       this.#publish({ verdict, reports: {}, printed: {} });
@@ -165,18 +163,18 @@ class GradingSession {
     return this.#isTerminated ? undefined : this.#result;
   }
 
-  /** Reruns the last failure, if there is one. Returns the worker, unless it hung. */
-  async #recheck(): Promise<WorkerClient | undefined> {
+  /** Reruns the last failure, if there is one. It gets a worker of its own, so that it can't affect the verdict. */
+  async #recheck(): Promise<void> {
     const { parts, lastFailure: last, onRecheck } = this.#request;
     const rubric = parts.find(({ part }) => part === last?.part);
-    if (!last || !rubric) return undefined;
+    if (!last || !rubric) return;
     const [worker, part] = [this.#startWorker(), createPartState(rubric)];
-    if (!(await this.#runPart(worker, part, Math.min(...testTimeoutsMs), last.test)))
-      return void worker.terminate();
+    warmUp();
+    await this.#runPart(worker, part, Math.min(...testTimeoutsMs), last.test);
+    worker.terminate();
     const outcome = part.outcomes.get(last.test);
     const text = outcome && formatRecheck(last.test, outcome, last.anomalyName);
     if (text) onRecheck?.(text);
-    return worker;
   }
 
   #getResults(part: PartState): PartResults {
@@ -200,8 +198,8 @@ class GradingSession {
   }
 
   /** Grades parts from the queue one at a time, replacing the worker whenever it hangs. */
-  async #drainQueue(queue: PartState[], started?: WorkerClient): Promise<void> {
-    let worker = started ?? this.#startWorker();
+  async #drainQueue(queue: PartState[]): Promise<void> {
+    let worker = this.#startWorker();
     for (let part = queue.shift(); part && !this.#isTerminated; part = queue.shift()) {
       for (let hangs = 0; !(await this.#runPart(worker, part, testTimeoutsMs[hangs] ?? 0)); ) {
         worker.terminate();
