@@ -2,22 +2,28 @@
 export const maxSlowdown = 8;
 
 /** The time for one round of the benchmark on the machine for which the limits were chosen. */
-const referenceRoundMs = 0.35;
+const referenceRoundMs = 0.4;
 
 /** Several ticks of the coarsest clock, which is that of CPU time on Windows. */
 const sampleMs = 80;
 
 /**
  * Returns how many times slower than the reference this machine is right now, from 1 to {@link maxSlowdown}. It blocks
- * for 80 ms, so call it only when a time limit is about to expire.
+ * for a quarter of a second, so call it only when a time limit is about to expire.
  *
  * @param readMs Reads the clock that the limit is measured with: CPU time in Node, and wall-clock time in a browser.
  */
 export function measureSlowdown(readMs: () => number): number {
+  // The first sample may run before the benchmark has been optimized, and any of them may include a garbage collection.
+  const roundMs = Math.min(...[1, 2, 3].map(() => measureRoundMs(readMs)));
+  return Math.min(maxSlowdown, Math.max(1, roundMs / referenceRoundMs));
+}
+
+function measureRoundMs(readMs: () => number): number {
   const startMs = readMs();
   let [rounds, elapsedMs] = [0, 0];
   for (; elapsedMs < sampleMs; elapsedMs = readMs() - startMs) runRound(rounds++);
-  return Math.min(maxSlowdown, Math.max(1, elapsedMs / rounds / referenceRoundMs));
+  return elapsedMs / rounds;
 }
 
 /** Does what a simulation mostly does: it allocates small objects, looks them up and hashes them. */

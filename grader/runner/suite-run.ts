@@ -191,7 +191,8 @@ export class SuiteRun {
       return;
     }
     this.hasHung = true;
-    const message = describeDeath(attempt, kill, where, "The test", attempt.testMs, journal.progress);
+    const { testMs } = kill ?? attempt;
+    const message = describeDeath(attempt, kill, where, "The test", testMs, journal.progress);
     this.#outcomes.set(journal.running, { status: "failed", kind: "Died", message });
     if (kill?.reason === "part-timeout" || kill?.reason === "chapter-timeout")
       this.giveUp(describeNotRun(attempt, kill.reason));

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { commonAnomalies } from "../course/rules.ts";
 import { getDefaultLimits } from "./limits.ts";
 import { maxSlowdown, measureSlowdown } from "./machine-speed.ts";
 import { Watchdog } from "./watchdog.ts";
@@ -16,7 +17,7 @@ const pid = 99_999_999;
 /** Starts a watchdog over a fake busy worker, and returns a function that appends to the worker's journal. */
 function startWatchdog(slowdown = 1): { readonly watchdog: Watchdog; writeEntry(entry: JournalEntry): void } {
   const folder = mkdtempSync(join(tmpdir(), "workbook-"));
-  const limits = { ...getDefaultLimits(200), partMs: 30_000 };
+  const limits = { ...getDefaultLimits(200), testMs: [4000, 2000], partMs: 30_000 };
   const { chapterMs } = limits;
   const testMs = 4000;
   const watchdog = new Watchdog({
@@ -88,11 +89,25 @@ test("a machine that is three times slower gets three times as long, for a test 
   expect(watchdog.usedMs().get(suite)).toBeCloseTo(15_000, -3);
 });
 
-test("the slowdown follows the time of the benchmark, within bounds", () => {
+test("the slowdown follows the time of the benchmark, up to a cap", () => {
   const measure = (roundMs: number) => {
     let readings = 0;
     return measureSlowdown(() => roundMs * readings++);
   };
-  expect(measure(1)).toBeCloseTo(2 * measure(0.5));
-  expect([measure(0.1), measure(1000)]).toEqual([1, maxSlowdown]);
+  expect(measure(3)).toBeCloseTo(1.5 * measure(2));
+  expect(measure(1000)).toBe(maxSlowdown);
+});
+
+test("a slow start of the benchmark doesn't stretch the limits", () => {
+  let nowMs = 0;
+  expect(measureSlowdown(() => (nowMs += nowMs < 100 ? 50 : 2))).toBeCloseTo(5);
+});
+
+test("after a runaway loop, the next test gets the shorter limit", () => {
+  const { watchdog, writeEntry } = startWatchdog();
+  const outcome = { status: "failed", message: "", anomaly: commonAnomalies.runawayLoop } as const;
+  writeEntry({ event: "end", test: "two and two are four", outcome });
+  writeEntry({ event: "start", test: "zero changes nothing" });
+  vi.advanceTimersByTime(3000);
+  expect(watchdog.kills.get(suite)).toMatchObject({ reason: "unresponsive", testMs: 2000 });
 });

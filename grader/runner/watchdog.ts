@@ -1,3 +1,4 @@
+import { commonAnomalies } from "../course/rules.ts";
 import type { ResourceLimits } from "./limits.ts";
 import { measureSlowdown } from "./machine-speed.ts";
 import { computeChargedMs, type Heartbeat, readHeartbeat } from "./worker/heartbeat-file.ts";
@@ -14,6 +15,8 @@ export interface WorkerKill {
   readonly reason: KillReason;
   /** The worker's resident memory when it was killed. */
   readonly residentBytes: number;
+  /** The time for which its test was allowed to make no progress. */
+  readonly testMs: number;
 }
 
 /** The options of a `Watchdog`. */
@@ -139,12 +142,22 @@ export class Watchdog {
   }
 
   #checkLimits(journal: WorkerJournal, worker: WatchedWorker): KillReason | undefined {
-    const { testMs, limits, usedMs } = this.#options;
+    const { limits, usedMs } = this.#options;
     const isLoading = journal.running === undefined && journal.loading !== undefined;
-    if (this.#exceeds(worker.activityMs, isLoading ? limits.loadMs : testMs)) return "unresponsive";
+    if (this.#exceeds(worker.activityMs, isLoading ? limits.loadMs : this.#getTestMs(journal)))
+      return "unresponsive";
     if (this.#exceeds(worker.totalMs, limits.partMs - (usedMs.get(worker.suite) ?? 0))) return "part-timeout";
     if ((worker.heartbeat?.residentBytes ?? 0) > limits.residentBytes) return "memory";
     return undefined;
+  }
+
+  /** After an endless loop, the next test probably runs into it too, so it gets as little time as after a hang. */
+  #getTestMs({ outcomes }: WorkerJournal): number {
+    const { testMs, limits } = this.#options;
+    const hasLooped = [...outcomes.values()].some(
+      ({ anomaly }) => anomaly?.name === commonAnomalies.runawayLoop.name,
+    );
+    return hasLooped ? Math.min(testMs, limits.testMs[1] ?? testMs) : testMs;
   }
 
   /** Measures the machine only when a limit is at stake, so that other runs don't pay for it and the result is current. */
@@ -158,9 +171,10 @@ export class Watchdog {
     return ms / (this.#slowdown ?? 1);
   }
 
-  #kill({ pid, suite }: WorkerJournal, reason: KillReason): void {
+  #kill(journal: WorkerJournal, reason: KillReason): void {
+    const { pid, suite } = journal;
     const { residentBytes = 0 } = readHeartbeat(this.#options.folder, pid) ?? {};
-    this.kills.set(suite, { reason, residentBytes });
+    this.kills.set(suite, { reason, residentBytes, testMs: this.#getTestMs(journal) });
     try {
       process.kill(pid, "SIGKILL");
     } catch {

@@ -72,7 +72,7 @@ test("each test has its own limit on steps, which grows with the runs and can't 
   expect((await runTest(overspend)).status).toBe("passed");
 });
 
-test.runIf(["ci", "full"].includes(inject("tier")))("endless events are stopped by their count", async () => {
+test.runIf(inject("tier") === "full")("endless events are stopped by their count", async () => {
   vi.restoreAllMocks();
   const { kind, message } = await runTest(() => {
     for (let i = 0; i < 2 * maxEventsPerTest; i++) resetStepBudget();

@@ -18,7 +18,7 @@ export const maxStepsPerTest = 5_000_000_000;
 /** The number of events that count as progress. One isn't enough, or every handler could take seconds. */
 const eventsPerCheckpoint = 20;
 
-const minReportIntervalMs = 100;
+const minReportIntervalMs = 250;
 
 /** A test that took this long to reach a counted limit is one that nobody wants to wait for a second time. */
 const longWaitMs = 4000;

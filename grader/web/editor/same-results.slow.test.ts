@@ -275,6 +275,20 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
     expect((await expectSameVerdict("05-partitioning", "05.1", { "hash.ts": text })).text).toContain(message);
   });
 
+  test.runIf(inject("tier") === "full")(
+    "a regular expression that backtracks forever is stopped and located",
+    async () => {
+      const texts = readFiles([solutionPath(projectRoot, "02-why-distribute")]);
+      const hang = '/^(a+)+$/.test("a".repeat(60) + "b"); $&';
+      const queueing = texts["queueing.ts"]?.replace("return (requestsPerS * serviceMs)", hang) ?? "";
+      const page = await gradeInPage("02-why-distribute", "02.1", { "queueing.ts": queueing });
+      const { parts } = await page.evaluate<ChapterVerdict>("window.verdict");
+      expect(parts[0]?.tests.filter(({ status }) => status !== "passed")).toMatchObject([
+        { outcome: { kind: "Died", message: expect.stringMatching(/timed out.*queueing\.ts:\d+/) } },
+      ]);
+    },
+  );
+
   test("a cost test counts the same steps, including those of built-ins", async () => {
     const checker = `export function findLinearization(operations: readonly unknown[]) {
       const numbers = Array.from({ length: operations.length === 11 ? 2000 : 0 }, (_, i) => (i * 7919) % 2003);
