@@ -38,7 +38,7 @@ function checkPruning(
         columns: ["id"],
         ...((where.length > 0 || random.chance(0.5)) && { where }),
       };
-      const actual = exercise.pruneShards(query, table, shards);
+      const actual = exercise.pruneShards(query, table, [...shards]);
       const reject = (anomaly: Anomaly, reason: string) =>
         fail(
           anomaly,

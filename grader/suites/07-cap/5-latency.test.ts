@@ -116,7 +116,12 @@ test("the best leader minimizes total write latency", () =>
           0,
         );
       });
-      const actual = exercise.bestLeader(replicas, roundTrips, syncFollowers, Object.fromEntries(writes));
+      const actual = exercise.bestLeader(
+        [...replicas],
+        roundTrips,
+        syncFollowers,
+        Object.fromEntries(writes),
+      );
       const expected = replicas[totals.indexOf(Math.min(...totals))];
       assertEqual(
         actual,

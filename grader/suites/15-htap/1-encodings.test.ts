@@ -27,7 +27,7 @@ function assertDecodes(column: Column, cells: readonly Cell[]): void {
 }
 
 function encodeLosslessly(cells: readonly Cell[]): Column {
-  const column = exercise.encode(cells);
+  const column = exercise.encode([...cells]);
   const actual = expandColumn(column);
   if (canonical(actual) === canonical(cells)) return column;
   return fail(

@@ -27,7 +27,7 @@ import { anomalies } from "./rules.ts";
 const exercise: Exercise = work;
 
 function checkZoneMap(cells: readonly Cell[], expected: ZoneMap): void {
-  const actual = exercise.buildZoneMap(cells);
+  const actual = exercise.buildZoneMap([...cells]);
   const { min = null, max = null } = actual ?? {};
   // A bound of null says that the column has no values, so nothing would match.
   const isSound =
@@ -47,7 +47,7 @@ function assertOnlyScan(
   index: number,
   label: string,
 ): void {
-  const scanned = sortList(exercise.pruneRowGroups([where], rowGroups), "pruneRowGroups");
+  const scanned = sortList(exercise.pruneRowGroups([where], [...rowGroups]), "pruneRowGroups");
   assertEqual(
     scanned,
     [index],
@@ -90,7 +90,7 @@ function checkPruning(random: Choices, minConditions: number, maxConditions: num
   const domains = drawDomains(random);
   const where: Condition[] = random.list(minConditions, maxConditions, () => drawCondition(random, domains));
   const rowGroups = random.list(0, 12, () => drawRowGroup(random, domains));
-  const scanned = sortList(exercise.pruneRowGroups(where, rowGroups), "pruneRowGroups");
+  const scanned = sortList(exercise.pruneRowGroups([...where], [...rowGroups]), "pruneRowGroups");
   const sql = toSql({ from: "orders", columns: ["id"], where });
   // Check the skipped row groups first, because a wrongly skipped one is the worse mistake.
   const entries = [...rowGroups.entries()].sort(
