@@ -121,6 +121,15 @@ export default rubric({
       teaches: ["retryBudget", "usefulWork"],
       file: "budgeted-client.ts",
       also: ["shedding-server.ts"],
+      order: [
+        "BudgetedClient.#onCall",
+        "BudgetedClient.#onReply",
+        "BudgetedClient.#onFailure",
+        "BudgetedClient.onTimer",
+        "SheddingServer.#enqueue",
+        "SheddingServer.#schedule",
+        "SheddingServer.#onExecuted",
+      ],
       hints: [
         "The worker comes back from a one-second stall. How many of the attempts in your queue still have a client waiting for them, and how many retries are on their way?",
         "Only successes pay for retries, so retries stop when successes do. At the server, an attempt's prospects change while it waits, so check them whenever you are about to execute or reject one. See “Retry budgets” and “Shedding load”.",

@@ -65,6 +65,13 @@ export default rubric({
       points: 14,
       effort: { minutes: 60, difficulty: "medium" },
       file: "follower.ts",
+      order: [
+        "Follower.onStart",
+        "Follower.onTimer",
+        "Follower.#onEntries",
+        "Follower.#onRead",
+        "Follower.#onSnapshot",
+      ],
       hints: [
         "The power fails after the rows of entry 7 reach the disk, but before the new LSN does. What does the follower tell a reader after it restarts?",
         "The rows and their LSN must change atomically, and one call to `disk.set` is atomic however many keys it writes. See “Update the rows and the LSN atomically”.",
@@ -84,6 +91,13 @@ export default rubric({
       effort: { minutes: 60, difficulty: "medium" },
       file: "read-router.ts",
       teaches: ["cost"],
+      order: [
+        "ReadRouter.#onWrite",
+        "ReadRouter.#onWriteAck",
+        "ReadRouter.#onGet",
+        "ReadRouter.#onReadReply",
+        "ReadRouter.onTimer",
+      ],
       hints: [
         "An application reads a new price from n3, and then reads the same key from n2, which lags behind n3. What would n2 need to know in order to refuse?",
         "The whole session fits in one number, the highest LSN that the application has seen. Reads raise it as well as writes. See “Read-your-writes and monotonic reads”.",

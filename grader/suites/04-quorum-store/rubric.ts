@@ -31,6 +31,16 @@ export default rubric({
       effort: { minutes: 210, difficulty: "hard" },
       file: "replica.ts",
       also: ["storage.ts"],
+      order: [
+        "storeIfNewer",
+        "Replica.#onReplicaRead",
+        "Replica.#onReplicaWrite",
+        "Replica.#onRequest",
+        "Replica.#onReadReply",
+        "Replica.#onAck",
+        "Replica.#onRetry",
+        "Replica.#onTimeout",
+      ],
       hints: [
         "A response reaches your coordinator. What does it prove, and about which replica? Is that still true if it is a second old, or a duplicate?",
         "Track sets of replicas rather than counts, and never reuse an operation ID or a version. See “Count replicas, not messages”, “Operation IDs”, “Unique versions” and “Timeouts and unknown outcomes”.",
@@ -90,6 +100,7 @@ export default rubric({
       stretch: true,
       file: "hints.ts",
       also: ["replica.ts"],
+      order: ["storeHint", "newestHint", "handOffHints", "deleteHint", "assignFallbacks"],
       hints: [
         "A fallback node has just sent a hinted row to its intended replica. What does it know now, and when may it delete the hint?",
         "A hint stays until its intended replica acknowledges it, and a fallback node is only one disk, however many hints it holds. See “Hinted handoff and sloppy quorums”.",

@@ -47,6 +47,13 @@ export default rubric({
       points: 22,
       effort: { minutes: 120, difficulty: "hard" },
       file: "coordinator.ts",
+      order: [
+        "Coordinator.onStart",
+        "Coordinator.#begin",
+        "Coordinator.#onVote",
+        "Coordinator.#onAck",
+        "Coordinator.onTimer",
+      ],
       hints: [
         "The last yes has just arrived. Imagine a crash after each effect of your handler in turn. Could anyone learn of a commit that the coordinator then forgets?",
         "Force the commit record before announcing the decision, and never reuse an ID, even after a restart. See “The commit point” and “Unique transaction IDs”.",

@@ -46,6 +46,7 @@ export default rubric({
       points: 26,
       effort: { minutes: 120, difficulty: "hard" },
       file: "proposer.ts",
+      order: ["Proposer.#onPropose", "Proposer.#onReply", "Proposer.onTimer"],
       hints: [
         "A reply arrives from an acceptor. How do you know that it belongs to the ballot in progress?",
         "Promises, acceptances and the proposed value all belong to one ballot, so reset them whenever you start another. See “Stale and duplicate replies”.",
@@ -64,6 +65,14 @@ export default rubric({
       points: 24,
       effort: { minutes: 120, difficulty: "hard" },
       file: "leader.ts",
+      order: [
+        "Leader.#onBecomeLeader",
+        "Leader.#onPromise",
+        "Leader.#onPropose",
+        "Leader.#onAccepted",
+        "Leader.#onNack",
+        "Leader.onTimer",
+      ],
       hints: [
         "Your leader has just finished phase 1, and the promises mention slots 1, 2 and 4. What should happen to slot 3?",
         "Run phase 1 once for the whole log, then a separate phase 2 for each slot, all in the same ballot. See “Recovering the log”.",

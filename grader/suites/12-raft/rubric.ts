@@ -14,6 +14,16 @@ export default rubric({
       effort: { minutes: 180, difficulty: "hard" },
       file: "election.ts",
       also: ["replication.ts"],
+      order: [
+        "isQuorum",
+        "isUpToDate",
+        "resetElectionTimer",
+        "stepDown",
+        "onRequestVote",
+        "onElectionTimeout",
+        "onRequestVoteReply",
+        "onHeartbeatTimeout",
+      ],
       hints: hints.election,
     },
     {
@@ -23,6 +33,7 @@ export default rubric({
       effort: { minutes: 270, difficulty: "hard" },
       file: "replication.ts",
       spreads: true,
+      order: ["majorityIndex", "onAppendEntries", "onPropose", "onAppendEntriesReply"],
       hints: hints.replication,
     },
     {

@@ -85,6 +85,7 @@ export default rubric({
       effort: { minutes: 105, difficulty: "medium" },
       file: "server.ts",
       also: ["store.ts"],
+      order: ["KeyValueStore.apply", "KeyValueStore.changesFrom", "Server.#onWatch", "Server.#onTtlElapsed"],
       hints: [
         "A client has seen revision 7 when its server crashes. What does it send to the next server, and where does that server find the response?",
         "The store keeps a history of changes. A watch is a cursor into that history, and an Expire names one revision in it. See “Watches and TTLs”.",
@@ -104,6 +105,15 @@ export default rubric({
       effort: { minutes: 120, difficulty: "hard" },
       stretch: true,
       file: "shard-server.ts",
+      order: [
+        "ShardServer.constructor",
+        "ShardServer.#applyCommand",
+        "ShardServer.#snapshot",
+        "ShardServer.#restore",
+        "ShardServer.#applyFreeze",
+        "ShardServer.#applyInstall",
+        "ShardServer.#applyDrop",
+      ],
       hints: [
         "A shard has moved from group A to B and back, and now B applies a duplicate of the first Install. How can B tell that it is stale?",
         "Give each shard its own store, and remember a shard's version even after it has left. See “Versions fence off stale moves”.",

@@ -64,6 +64,14 @@ export default rubric({
       effort: { minutes: 180, difficulty: "hard" },
       file: "gateway.ts",
       spreads: true,
+      order: [
+        "commandFor",
+        "Gateway.#onTimestamp",
+        "Gateway.#read",
+        "Gateway.#onReply",
+        "Gateway.#advance",
+        "Gateway.#retry",
+      ],
       hints: [
         "Every key is locked. Which single message commits the transaction, and what has to wait for its reply?",
         "The gateway is a state machine with six phases, and a phase ends when no key is pending. See “Percolator's two-phase commit”.",
@@ -85,6 +93,7 @@ export default rubric({
       file: "gateway.ts",
       also: ["wound-wait.ts"],
       spreads: true,
+      order: ["mayAbort", "Gateway.#onLocked", "Gateway.#resolveLocks"],
       hints: [
         "C is locked, and the gateway that locked it has stopped responding. Which node knows whether that transaction committed?",
         "A Rollback at the primary both forces an outcome and reports it. Apply the same outcome to the lock in your way. See “Resolving abandoned locks”.",

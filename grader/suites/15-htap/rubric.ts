@@ -13,6 +13,7 @@ export default rubric({
       effort: { minutes: 50, difficulty: "easy" },
       file: "columns.ts",
       teaches: ["minimalEncoding"],
+      order: ["decode", "encode"],
       hints: [
         "A column holds Bern 25 times, followed by Oslo 15 times. How would you dictate it over the phone?",
         "There's no need to predict the winner. Build every encoding that applies, and measure them. See “Column encodings”.",

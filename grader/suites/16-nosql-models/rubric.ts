@@ -46,6 +46,16 @@ export default rubric({
       points: 22,
       effort: { minutes: 120, difficulty: "hard" },
       file: "replica.ts",
+      order: [
+        "Replica.onStart",
+        "Replica.#onEdit",
+        "Replica.#onGetDoc",
+        "Replica.onTimer",
+        "Replica.#onChanges",
+        "Replica.#onRevsDiff",
+        "Replica.#onBulkDocs",
+        "Replica.#onCheckpoint",
+      ],
       hints: [
         "The laptop has been offline for a week. How does the desktop know which documents to offer it?",
         "Give every change a sequence number, keep a checkpoint per peer, and keep offering whatever lies beyond it. See “The changes feed”.",

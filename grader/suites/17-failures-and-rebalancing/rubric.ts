@@ -47,6 +47,7 @@ export default rubric({
       effort: { minutes: 60, difficulty: "medium" },
       teaches: ["constantLoad"],
       file: "member.ts",
+      order: ["Member.#startPeriod", "Member.#onAck", "Member.#probeIndirectly", "Member.#relayProbe"],
       hints: [
         "n1's Ping to n3 gets no Ack. How can n1 tell whether the trouble is with n3 or only with the link between them?",
         "A Ping carries its `seq` and `origin`, and the Ack echoes both, so a relay needs no state. See “SWIM: indirect probes”.",

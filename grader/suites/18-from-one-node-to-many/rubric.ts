@@ -123,6 +123,7 @@ export default rubric({
       effort: { minutes: 180, difficulty: "hard" },
       stretch: true,
       file: "log-writer.ts",
+      order: ["LogWriter.#open", "LogWriter.#onReply", "LogWriter.#append", "LogWriter.onTimer"],
       hints: [
         "Your put of segment 5 gets no reply, so you retry it, and the store answers PutConflict. Who could have written segment 5?",
         "Only the segment itself can tell you. Read it, and compare its epoch with yours: it may be lower, equal or higher. See “Fencing with conditional writes” and “Retrying a conditional write”.",

@@ -2,7 +2,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { listChapters, loadRubric } from "../../../course/chapters.ts";
+import { loadRubricWithTodos } from "../../../compiler/stub-todos.ts";
+import { listChapters } from "../../../course/chapters.ts";
 import { projectRoot, solutionPath, statePath } from "../../../course/paths.ts";
 import { listStages, minorTestsHeading } from "../../../course/rubric.ts";
 import { type GradeOptions, Grader } from "../../../runner/grader.ts";
@@ -11,11 +12,13 @@ import { stagePlans } from "./plans.ts";
 
 const maxLinesPerStage = 50;
 
-const rubrics = await Promise.all(listChapters(projectRoot).map((slug) => loadRubric(projectRoot, slug)));
+const rubrics = await Promise.all(
+  listChapters(projectRoot).map((slug) => loadRubricWithTodos(projectRoot, slug)),
+);
 const stagedParts = rubrics.flatMap(({ chapter, parts }) =>
   parts.flatMap((rubric) => {
     const stages = listStages(rubric).filter(({ heading }) => heading !== minorTestsHeading);
-    return stages.length > 0 ? [{ chapter, part: rubric.part, stages }] : [];
+    return stages.length > 0 ? [{ chapter, part: rubric.part, stages, todos: rubric.todos ?? [] }] : [];
   }),
 );
 let grader: Grader;
@@ -41,6 +44,21 @@ async function findFailure(
 
 test("every staged part has a plan", () => {
   expect(Object.keys(stagePlans)).toEqual(stagedParts.map(({ part }) => part));
+});
+
+test.each(stagedParts)("$part asks for its functions in the order of its stages", ({ part, todos }) => {
+  const planned = todos.flatMap(({ file, function: name }) => {
+    const plan = Object.entries(stagePlans[part]?.[file] ?? {});
+    // A method's own name takes precedence over its class, and that over "*".
+    const [match] = [...name.split(".").reverse(), "*"].flatMap((selector) =>
+      plan.filter(([, selectors]) => selectors.includes(selector)),
+    );
+    const stage = Number(match?.[0]);
+    return Number.isNaN(stage) ? [] : [{ name, stage }];
+  });
+  expect(planned, "set the part's `order` in rubric.ts").toEqual(
+    planned.toSorted((a, b) => a.stage - b.stage),
+  );
 });
 
 test.each(stagedParts)(
