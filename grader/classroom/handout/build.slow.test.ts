@@ -174,6 +174,9 @@ test("a handout of selected chapters doesn't mention the others", async () => {
     .flatMap((path) => /\d\d-[a-z-]+/.exec(path) ?? []);
   expect(new Set(slugs)).toEqual(new Set(["", "-handover", "-ring"].map((end) => `05-partitioning${end}`)));
   expect(String(tree.get("README.md"))).toContain("npm run grade 05");
+  const opener = "chapters/images/stills/05-partitioning.machines.svg";
+  expect(String(tree.get("README.md"))).toContain(`](${opener})`);
+  expect(tree.has(opener)).toBe(true);
   expect(String(tree.get("README.md"))).not.toContain("01-first-node");
   expect(() => selectChapters(projectRoot, "01,77")).toThrow("There is no chapter 77.");
 });

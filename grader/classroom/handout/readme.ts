@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { stillsFolder } from "../../course/live-figures.ts";
 import type { HandoutOptions } from "./build.ts";
 
 const gradingNotes = {
@@ -20,9 +21,15 @@ export function renderReadme(root: string, { chapters, suites }: HandoutOptions)
     read("README.md")
       .split("\n")
       .find((line) => line.startsWith(`| ${number} |`)) ?? `| ${number} | | |`;
+  const firstText = `chapters/${chapters[0]}.md`;
+  const opener =
+    read(firstText)
+      .split("\n")
+      .find((line) => line.includes(stillsFolder)) ?? "";
   const placeholders: { readonly [name: string]: string } = {
     first: numbers[0] ?? "01",
-    firstText: `chapters/${chapters[0]}.md`,
+    firstText,
+    opener: opener.replace(stillsFolder, `chapters/${stillsFolder}`),
     chapters: numbers.map(findChapterRow).join("\n"),
     graded: gradingNotes[suites],
   };

@@ -302,7 +302,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
       const box = await cover.locator(selector).boundingBox();
       expect(box && box.y + box.height + (await page.evaluate(() => scrollY)), selector).toBeLessThan(720);
     }
-    await page.goto(`${base}/10-two-phase-commit.html`);
+    await page.goto(`${base}10-two-phase-commit.html`);
     const opener = await figure("10/crash");
     await waitForCaption(opener, "Invariant");
     expect(await opener.innerText()).not.toContain("✓");
