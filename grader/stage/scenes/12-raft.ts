@@ -53,7 +53,7 @@ function showLog(state: ActorState): Chip[] {
 function hasConflict({ log, logStart }: ActorState, request: Message = {}, onlyIndex?: number): boolean {
   const { entries = [], prevLogIndex = 0 } = request;
   return entries.some((entry, i) => {
-    const index = prevLogIndex + 1 + i;
+    const index = i + 1 + prevLogIndex;
     return index === (onlyIndex ?? index) && (log[index - logStart] ?? entry).term !== entry.term;
   });
 }
