@@ -21,6 +21,9 @@ import { describeTimer } from "./runaway-messages.ts";
 /** Ends a test that keeps answering a node that never stops asking. */
 const maxMessages = 500_000;
 
+/** Ends a run in which retry timers multiply. Timers that only poll aren't counted. */
+const maxSendingTimers = 1_000_000;
+
 const noEffects: readonly Effect[] = [];
 
 /**
@@ -64,6 +67,7 @@ export class NodeHarness<Message, Timer = never> {
   #ctx: RecordingContext | undefined;
   #incarnationCount = 0;
   #messageCount = 0;
+  #sendingTimerCount = 0;
   #monotonicOriginMs = 0;
 
   /** Creates a harness with an empty disk and calls the node's `onStart`, unless `startsDown` is set. */
@@ -151,7 +155,13 @@ export class NodeHarness<Message, Timer = never> {
 
   /** Calls `onTimer` immediately, whether or not the timer is pending. A pending timer stays pending. */
   fire(timer: Timer): SentMessage<Message>[] {
-    return this.#run({ kind: "timer", node: this.self, timer });
+    const sent = this.#run({ kind: "timer", node: this.self, timer });
+    if (sent.length > 0 && ++this.#sendingTimerCount > maxSendingTimers) {
+      throw new MisuseError(
+        `${this.self} sent messages from 1,000,000 timers in one run, most recently from ${describeTimer(timer)}: check for timers that multiply`,
+      );
+    }
+    return sent;
   }
 
   /**
