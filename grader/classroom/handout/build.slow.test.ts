@@ -46,6 +46,7 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
         "LICENSE",
         "chapters/glossary.md",
         "chapters/how-a-node-works.md",
+        "chapters/typescript.md",
         "package-lock.json",
         "lib/sim/index.ts",
         "grader/cli.mjs",
