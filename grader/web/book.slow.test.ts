@@ -114,9 +114,8 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
   };
 
   test("turns pages, follows links to other pages and back, and tracks reading progress", async () => {
-    const page = await open("");
+    const page = await open("01-first-node.html");
     const heading = page.locator(".page:not([hidden]) :is(h1, h2)").first();
-    await page.getByRole("link", { name: "Write your first server" }).click();
     await page.getByRole("link", { name: /^Next/ }).click();
     expect([await heading.innerText(), await page.evaluate("scrollY")]).toEqual([
       expect.stringMatching(/^01\.1 /),
@@ -191,8 +190,11 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
   test("searches the chapters", async () => {
     const page = await open("01-first-node.html");
     await page.keyboard.press("/");
-    await page.keyboard.type("tombstone");
-    await page.locator("#search-dialog li a").first().waitFor();
+    await page.keyboard.type("sql console");
+    const first = page.locator("#search-dialog li a").first();
+    expect(await first.getAttribute("href")).toMatch(/^19-/);
+    expect(await first.locator("mark").allInnerTexts()).toEqual(["SQL", "console"]);
+    await page.getByRole("searchbox").fill("tombstone");
     await page.keyboard.press("ArrowDown");
     await page.keyboard.press("Enter");
     await page.waitForURL(/\.html#/);
@@ -216,6 +218,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
     const page = await open("05-partitioning.html#051-hash-partitioning");
     await page.route(languageWorkerUrl, () => {});
     await page.getByRole("button", { name: "exercises/05-partitioning/hash.ts" }).click();
+    await page.getByRole("button", { name: "Hide the text" }).click();
     await page.locator(".cm-content").click();
     await page.keyboard.press("Control+a");
     await page.keyboard.insertText(readFileSync(join(root, "solutions/05-partitioning/hash.ts"), "utf8"));
@@ -262,6 +265,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
     const page = await open("01-first-node.html#012-timeouts-retries-and-backoff");
     await page.route(languageWorkerUrl, () => {});
     await page.getByRole("button", { name: "exercises/01-first-node/client.ts" }).click();
+    await page.getByRole("button", { name: "Hide the text" }).click();
     await page.locator(".cm-content").click();
     await page.keyboard.press("Control+a");
     const solution = readFileSync(join(root, "solutions/01-first-node/client.ts"), "utf8");
@@ -314,7 +318,6 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
     while ((await focused()) !== "Write your first server") await page.keyboard.press("Tab");
     await page.keyboard.press("Enter");
     await page.waitForURL(/01-/);
-    await page.keyboard.press("e");
     await page.locator(".cm-content:focus").waitFor();
     // Tab indents inside the editor, unless it follows Escape.
     await page.keyboard.press("Escape");

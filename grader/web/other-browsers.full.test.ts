@@ -38,6 +38,8 @@ async function checkBook({ goto, evaluate }: BrowserTab): Promise<void> {
     // WebKit's driver returns before the page's scripts have run.
     await poll("document.readyState").toBe("complete");
     await evaluate(`document.querySelector(".your-turn").click()`);
+    await readText(".expand").toBe("Hide the text");
+    await evaluate(`document.querySelector(".expand").click()`);
   };
   const solution = readFileSync(join(projectRoot, "solutions/01-first-node/server.ts"), "utf8");
   await grade(solution.replace("ctx.disk.sync();", ""));

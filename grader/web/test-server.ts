@@ -90,10 +90,11 @@ export async function buildAndServeBook(): Promise<BookServer> {
   return await serveBook(builtBookFolder);
 }
 
-/** Turns to a part's page, and follows the link at its end, which opens the editor and grades the part. */
+/** Turns to a part's page, and follows the link at its end, which opens the editor and grades the part. Hides the text. */
 export async function gradePart(page: Page, part: string): Promise<void> {
   const link = page.locator(`.your-turn[data-editor="${part}"]`);
   // The link is clicked by script, because on a narrow screen an open editor covers the text.
   await page.locator("#page-tabs a", { hasText: part }).dispatchEvent("click");
   await link.dispatchEvent("click");
+  await page.getByText("Hide the text", { exact: true }).dispatchEvent("click");
 }

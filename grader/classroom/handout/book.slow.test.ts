@@ -72,7 +72,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the book of a handout, in a
       .toBe(`// Written in the page.\n${solution}`);
     await page.getByText("No type errors").waitFor({ timeout: 120_000 });
     await page.keyboard.press("Control+Enter");
-    await page.getByText("14 of 14 points").first().waitFor({ timeout: 300_000 });
+    await page.locator(".summary-bar").getByText("14 of 14 points").waitFor({ timeout: 300_000 });
     await expectQuizOnOwnCode(page, hash);
   });
 });

@@ -51,6 +51,7 @@ document.addEventListener("keydown", (event) => {
 enablePaging();
 enableGlossaryPopups();
 showProgress();
+addEventListener("storage", ({ key }) => key?.startsWith("points/") && showProgress());
 if (isLocalServer) {
   onReport(() => syncProgress());
   syncProgress();

@@ -40,11 +40,14 @@ function showFailure(): void {
   document.body.append(notice);
 }
 
-/** Opens the editor if the page's address is a shared run, or if the reader left it open. */
+/** Opens the editor if the page's address is a shared run or has "?editor", or if the reader left it open. */
 export function restoreEditor(): void {
   const [entry] = performance.getEntriesByType("navigation") as PerformanceNavigationTiming[];
   // On a narrow screen the editor replaces the text, which is what someone who opens a chapter wants to see.
   const hidesNewText = matchMedia("(max-width: 60rem)").matches && entry?.type !== "reload";
-  if (location.hash.startsWith("#run=")) openEditor();
+  const isRequested = location.search === "?editor";
+  // Otherwise, a reload would reopen an editor that the reader has closed.
+  if (isRequested) history.replaceState(history.state, "", location.pathname + location.hash);
+  if (location.hash.startsWith("#run=") || (isRequested && !hidesNewText)) openEditor();
   else if (readStored("workspace") === "open" && !hidesNewText) openEditor(undefined, true);
 }

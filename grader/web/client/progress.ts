@@ -97,6 +97,8 @@ export function showProgress(): void {
   for (const part of allParts) showPart(part, getPoints(part));
   fillDatabaseMap(new Set(allParts.filter((part) => getPoints(part) >= part.points).map(({ part }) => part)));
   if (allParts.some((part) => getPoints(part) > 0)) showCourseProgress(getPoints);
+  // The workbench listens for this event to tick off its contract.
+  dispatchEvent(new Event("workbook:progress"));
 }
 
 /** Fills in the map of the database. A block stands for the parts that it lists, and a circle for a whole chapter. */

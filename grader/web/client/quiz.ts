@@ -139,6 +139,7 @@ function showQuestion(
         nextButton,
       );
       nextButton.focus({ preventScroll: true });
+      verdict.scrollIntoView({ block: "center" });
       onAnswer(isRight);
     });
     button.append(
@@ -155,13 +156,12 @@ function showQuestion(
   });
   const prompt = createParagraph(question.question);
   prompt.className = "prompt";
-  box.replaceChildren(
-    createParagraph(question.setting),
-    renderText(question.run, question.runRecording),
-    prompt,
-    choices,
-    feedback,
-  );
+  const [run, ask] = [document.createElement("div"), document.createElement("div")];
+  run.append(renderText(question.run, question.runRecording));
+  ask.append(prompt, choices);
+  const columns = Object.assign(document.createElement("div"), { className: "quiz-columns" });
+  columns.append(run, ask);
+  box.replaceChildren(createParagraph(question.setting), columns, feedback);
 }
 
 /** Renders the explanation of the answer, with a link to the relevant section of the chapter. */

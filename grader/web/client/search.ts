@@ -4,7 +4,10 @@ interface Entry {
   readonly id: string;
   readonly chapter: string;
   readonly title: string;
+  /** The section's prose, the captions of its live figures, and its code blocks and tables. */
   readonly text: string;
+  readonly figures: string;
+  readonly code: string;
 }
 
 let index: Promise<MiniSearch<Entry>> | undefined;
@@ -12,13 +15,53 @@ const entries = new Map<string, Entry>();
 
 async function loadIndex(): Promise<MiniSearch<Entry>> {
   const search = new MiniSearch<Entry>({
-    fields: ["title", "text"],
-    searchOptions: { boost: { title: 4 }, prefix: true, fuzzy: 0.15, combineWith: "AND" },
+    fields: ["title", "text", "figures", "code"],
+    searchOptions: {
+      boost: { title: 4, figures: 1.5, code: 0.2 },
+      prefix: true,
+      fuzzy: 0.15,
+      combineWith: "AND",
+    },
   });
   const all = (await (await fetch("./search.json")).json()) as Entry[];
   for (const entry of all) entries.set(entry.id, entry);
   search.addAll(all);
   return search;
+}
+
+/** Splits text where MiniSearch does, but keeps the separators. */
+const splitTerms = (text: string) => text.split(/([\p{Z}\p{P}]+)/u);
+
+function highlight(text: string, terms: readonly string[]): (string | HTMLElement)[] {
+  return splitTerms(text).map((piece) =>
+    terms.includes(piece.toLowerCase())
+      ? Object.assign(document.createElement("mark"), { textContent: piece })
+      : piece,
+  );
+}
+
+const excerptWords = 26;
+
+/** Quotes whole words from the sentence with the phrase, or with the most terms. Code is a last resort. */
+function chooseExcerpt(
+  { title, text, figures, code }: Entry,
+  terms: readonly string[],
+  phrase: string,
+): string {
+  const countTerms = (passage: string) =>
+    new Set(splitTerms(passage.toLowerCase()).filter((piece) => terms.includes(piece))).size;
+  const prose = `${text} ${figures}`.trim();
+  const sentences = (countTerms(`${title} ${prose}`) > 0 ? prose : code).split(/(?<=[.?!]) /);
+  const counts = sentences.map((sentence) =>
+    sentence.toLowerCase().includes(phrase) ? Infinity : countTerms(sentence),
+  );
+  const words = sentences
+    .slice(counts.indexOf(Math.max(...counts)))
+    .join(" ")
+    .split(" ");
+  const start = Math.max(0, words.findIndex((word) => countTerms(word) > 0) - excerptWords / 2);
+  const end = start + excerptWords;
+  return `${start > 0 ? "… " : ""}${words.slice(start, end).join(" ")}${end < words.length ? " …" : ""}`;
 }
 
 /** Loads the search index if necessary, and connects it to the dialog's input and result list. */
@@ -31,18 +74,22 @@ export async function attachSearch(dialog: HTMLDialogElement): Promise<void> {
     if (target === dialog) dialog.close();
   };
   const showResults = () => {
+    const phrase = input.value.trim().toLowerCase();
+    const hasPhrase = ({ title, text, figures }: Entry) =>
+      `${title} ${text} ${figures}`.toLowerCase().includes(phrase);
+    const exact = new Set([...entries.values()].filter(hasPhrase).map(({ id }) => id));
     list.replaceChildren(
       ...search
-        .search(input.value)
+        .search(phrase, { boostDocument: (id) => (exact.has(id) ? 4 : 1) })
         .slice(0, 12)
         .map(({ id, terms }) => {
-          const { chapter, title, text } = entries.get(id) as Entry;
-          const start = Math.max(0, text.toLowerCase().indexOf(terms[0] ?? "") - 50);
+          const entry = entries.get(id) as Entry;
+          const { chapter, title } = entry;
           const link = Object.assign(document.createElement("a"), { href: id });
           const excerpt = document.createElement("span");
-          excerpt.textContent = `${start > 0 ? "…" : ""}${text.slice(start, start + 150)}…`;
+          excerpt.append(...highlight(chooseExcerpt(entry, terms, phrase), terms));
           const heading = document.createElement("b");
-          heading.textContent = title === chapter ? title : `${chapter} › ${title}`;
+          heading.append(title === chapter ? "" : `${chapter} › `, ...highlight(title, terms));
           link.append(heading, excerpt);
           link.onclick = () => dialog.close();
           const item = document.createElement("li");

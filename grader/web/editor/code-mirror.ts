@@ -106,6 +106,7 @@ export class CodeEditor {
   constructor(parent: HTMLElement, options: CodeEditorOptions) {
     this.#options = options;
     this.#view = new EditorView({ parent });
+    this.#keepCursorInView(parent);
   }
 
   /** The name of the open file. */
@@ -178,6 +179,16 @@ export class CodeEditor {
     });
   }
 
+  /** Puts the cursor at the start of a line's code. With `selects`, typing replaces that code. */
+  startAt(line: number, selects: boolean): void {
+    const { from, to, text } = this.#view.state.doc.line(line);
+    const head = from + text.search(/\S|$/);
+    this.#view.dispatch({
+      selection: { anchor: selects ? to : head, head },
+      effects: EditorView.scrollIntoView(head, { y: "center" }),
+    });
+  }
+
   goToNextError(): void {
     this.focus();
     nextDiagnostic(this.#view);
@@ -189,6 +200,18 @@ export class CodeEditor {
 
   focus(): void {
     this.#view.focus();
+  }
+
+  /** Scrolls when the editor shrinks, as it does for a result below it, if that would cover the cursor. */
+  #keepCursorInView(parent: HTMLElement): void {
+    let oldHeight = 0;
+    new ResizeObserver(() => {
+      const { state, scrollDOM } = this.#view;
+      const y = this.#view.lineBlockAt(state.selection.main.head).bottom - scrollDOM.scrollTop;
+      const height = parent.clientHeight;
+      if (y > height && y <= oldHeight) scrollDOM.scrollTop += Math.min(oldHeight - height, y - height / 2);
+      oldHeight = height;
+    }).observe(parent);
   }
 
   /** Replaces the markers from one source, and keeps the others where editing has moved them. */

@@ -1,3 +1,4 @@
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import {
   buildChecklist,
   formatEffort,
@@ -29,8 +30,12 @@ export function ContractPane(props: ContractPaneProps) {
   const { selection, state, onGoTo } = props;
   const { part, verdict } = selection;
   const cap = verdict && formatCap(verdict);
+  const pane = useRef<HTMLElement>(null);
+  const [, rerender] = useState({});
+  useLayoutEffect(() => addEventListener("workbook:progress", () => rerender({})), []);
+  useLayoutEffect(() => void pane.current?.scrollTo(0, 0), [part]);
   return (
-    <section id="contract" aria-label="Contract" tabindex={-1}>
+    <section ref={pane} id="contract" aria-label="Contract" tabindex={-1}>
       <p class="eyebrow">
         Part {part.part}
         {part.stretch && " · stretch"}
@@ -77,7 +82,8 @@ export function ContractPane(props: ContractPaneProps) {
   );
 }
 
-function formatScore(verdict: PartVerdict | undefined): string | undefined {
+/** Formats a part's points, unless it is unstarted or still being graded. */
+export function formatScore(verdict: PartVerdict | undefined): string | undefined {
   if (!verdict || verdict.isPartial || verdict.status === "not-started") return undefined;
   return `${formatPoints(verdict.points)} of ${formatPoints(verdict.maxPoints)} points`;
 }
@@ -92,13 +98,12 @@ function ChecklistItem({
 }: ContractPaneProps & { title: string }) {
   const { part, verdict, test } = selection;
   const progress =
-    state.kind === "running" && !state.isStopped
-      ? state.parts.find(({ rubric }) => rubric.part === part.part)
-      : undefined;
+    state.kind === "running" ? state.parts.find(({ rubric }) => rubric.part === part.part) : undefined;
   const result = verdict?.tests.find(({ name }) => name === title);
   const outcome = result?.outcome ?? progress?.outcomes.get(title);
   const isSkipped = outcome && result?.status !== "error" && !hasRun(outcome);
-  const liveStatus = progress?.running === title ? "running" : (result ?? outcome)?.status;
+  const isRunning = state.kind === "running" && !state.isStopped && progress?.running === title;
+  const liveStatus = isRunning ? "running" : (result ?? outcome)?.status;
   // Until the part has a verdict, any failure may turn out to be beyond the current stage.
   const isDeferred = result ? result.isDeferred : liveStatus === "failed" && listStages(part).length > 0;
   // The part may have passed in the terminal, or in another tab.

@@ -2,6 +2,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { PartRubric } from "../../course/rubric.ts";
 import type { PartVerdict } from "../../runner/score.ts";
 import { gradeShortcut } from "./code-mirror.ts";
+import { formatScore } from "./contract-pane.tsx";
 import { type GradingState, protocolFile } from "./hooks.ts";
 import { setLayout } from "./layout.ts";
 import { hasRun } from "./test-lists.tsx";
@@ -123,7 +124,9 @@ export function GradeBar({ parts, state, verdict, onGrade, onStop }: GradeBarPro
         )}{" "}
         <span class="time">
           {state.kind === "running" && (isRunning ? "running…" : "stopped")}
-          {state.kind === "done" && (state.isFinal ? `${(state.ms / 1000).toFixed(1)} s` : "replaying…")}
+          {state.kind === "done" &&
+            verdict &&
+            (state.isFinal ? `${(state.ms / 1000).toFixed(1)} s` : "replaying…")}
         </span>
       </span>
       <button type="button" onClick={() => (isRunning ? onStop() : onGrade(true))}>
@@ -136,15 +139,20 @@ export function GradeBar({ parts, state, verdict, onGrade, onStop }: GradeBarPro
   );
 }
 
-/** One of the workbench's three panes. */
-export type PaneName = "Contract" | "Code" | "Result";
+/** One of the workbench's three panes, or "Summary" for the code with the start of the result below it. */
+export type PaneName = "Contract" | "Code" | "Result" | "Summary";
 
 /** Renders the buttons that choose a pane. They appear only if the workbench is too narrow for all three. */
 export function PaneSwitcher({ pane, onSelect }: { pane: PaneName; onSelect(pane: PaneName): void }) {
   return (
     <div class="pane-switcher">
       {(["Contract", "Code", "Result"] as const).map((name) => (
-        <button type="button" key={name} aria-pressed={name === pane} onClick={() => onSelect(name)}>
+        <button
+          type="button"
+          key={name}
+          aria-pressed={name === (pane === "Summary" ? "Code" : pane)}
+          onClick={() => onSelect(name)}
+        >
           {name}
         </button>
       ))}
@@ -152,6 +160,30 @@ export function PaneSwitcher({ pane, onSelect }: { pane: PaneName; onSelect(pane
         Hide the text
       </button>
       <CloseButton />
+    </div>
+  );
+}
+
+/** Renders the buttons above the summary of a result, which lead to what it leaves out. */
+export function SummaryBar({
+  verdict,
+  onSelect,
+}: {
+  verdict: PartVerdict | undefined;
+  onSelect(pane: PaneName): void;
+}) {
+  return (
+    <div class="summary-bar">
+      <span class="eyebrow">{formatScore(verdict) ?? "Result"}</span>
+      <button type="button" class="plain" onClick={() => onSelect("Result")}>
+        See the run
+      </button>
+      <button type="button" class="plain" onClick={() => onSelect("Contract")}>
+        Tests and hints
+      </button>
+      <button type="button" class="plain" aria-label="Hide the summary" onClick={() => onSelect("Code")}>
+        ✕
+      </button>
     </div>
   );
 }

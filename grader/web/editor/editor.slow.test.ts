@@ -35,6 +35,8 @@ async function openFile(page: Page, file: string): Promise<void> {
   await page.locator("#page-tabs a", { hasText: "01.1" }).click();
   await getButton(page, `exercises/01-first-node/${file}`).first().click();
   await page.locator(".cm-content:focus").waitFor();
+  await getButton(page, "Hide the text").click();
+  await page.locator(".cm-content").focus();
 }
 
 /** Selects the first occurrence of a text in the open file. */
@@ -53,7 +55,7 @@ async function checkTypeErrors(page: Page): Promise<void> {
   await poll(() => page.locator(".cm-lintRange-error").allInnerTexts()).toEqual(["ammount"]);
   await page.keyboard.press("Control+Home");
   await page.keyboard.press("Control+Enter");
-  await page.getByText("0 of 9 points").waitFor();
+  await page.locator("#contract").getByText("0 of 9 points").waitFor();
   await poll(() => page.locator("#results").innerText()).toMatch(
     /Did you mean 'amount'\?.*Missing reply: a client read/s,
   );
@@ -144,6 +146,37 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor in a browser", (
     const worker = page.workers().find((candidate) => languageWorkerUrl.test(candidate.url()));
     await worker?.evaluate("void setTimeout(() => { throw new Error('out of luck'); })");
     await notice.getByText("It crashed: Error: out of luck.").waitFor();
+  });
+
+  test("the cover leads to a screen that has everything for the first passing test", async () => {
+    const page = await openPage({ serviceWorkers: "block", viewport: { width: 1280, height: 720 } });
+    await page.route(languageWorkerUrl, () => {});
+    await page.goto(book.base);
+    await page.getByRole("link", { name: "Write your first server" }).click();
+    await page.locator(".cm-content:focus .cm-activeLine", { hasText: 'todo("01.1")' }).waitFor();
+    const snippet = page.locator(".page:not([hidden]) pre").first();
+    await page.keyboard.insertText(await snippet.innerText());
+    await getButton(page, /^Grade 01\.1/).click();
+    await page.locator(".tally").getByText(/^1 of/).waitFor();
+    const others = [".cm-activeLine", "#results article.failed", "em:text('Grade 01.1')"];
+    for (const element of [snippet, ...others.map((selector) => page.locator(selector))]) {
+      await element.waitFor();
+      const { y, height } = (await element.boundingBox()) ?? expect.fail();
+      expect(y > 0 && y + height <= 720, String(element)).toBe(true);
+    }
+  });
+
+  test("a part starts on its todo, even if work on another part has moved it", async () => {
+    const page = await openPage();
+    await page.route(languageWorkerUrl, () => {});
+    await page.goto(`${book.base}10-two-phase-commit.html?editor`);
+    await page.locator(".cm-content:focus").waitFor();
+    for (const part of ["10.2", "10.4"]) {
+      await page.locator("#page-tabs a", { hasText: part }).click();
+      await poll(() => readActiveLine(page)).toContain(`todo("${part}")`);
+      await page.locator(".cm-content").press("Control+Home");
+      await page.keyboard.insertText("// One\n// Two\n");
+    }
   });
 
   test("a grader that fails to load says so, and can be retried", async () => {

@@ -82,7 +82,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
     await page.locator(".cm-content").click();
     expect(await page.evaluate("workers.join()")).toMatch(languageWorkerUrl);
 
-    for (const dismiss of [() => page.keyboard.press("Escape"), () => page.locator("h1").click()]) {
+    for (const dismiss of [() => page.keyboard.press("Escape"), () => page.locator("main h1").click()]) {
       await page.getByLabel("More").click();
       await getButton(/^Reset/).waitFor();
       await dismiss();
@@ -91,7 +91,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
 
     await page.setViewportSize({ width: 390, height: 800 });
     await page.goto(`${book.base}02-why-distribute.html`, { waitUntil: "networkidle" });
-    expect(await page.locator("h1").isVisible()).toBe(true);
+    expect(await page.locator("main h1").isVisible()).toBe(true);
   });
 
   test("a failure shows the output of its own run, links to its invariant, and isn't in localStorage", async () => {

@@ -204,14 +204,14 @@ export function useCodeEditor(
     listenForShortcut(submit);
   }, []);
   useEffect(() => {
-    const { file, cursor, followedLine } = navigation.place;
+    const { file, cursor, followedLine, isBackground } = navigation.place;
     // Keys that were meant for one file must not end up in another.
     const isLeaving = file !== editor.current?.file && container.current?.matches(":focus-within");
     if (followedLine !== undefined && isLeaving) document.getElementById("results")?.focus();
     showOpenFile();
     if (followedLine !== undefined) return editor.current?.reveal(followedLine);
     if (cursor) editor.current?.goTo(cursor);
-    if (!isRestored || navigation.place !== initialPlace) editor.current?.focus();
+    if (!isBackground && (!isRestored || navigation.place !== initialPlace)) editor.current?.focus();
     if (!(file in navigation.references)) writeStored(`file/${workspace.slug}`, file);
   }, [navigation.place]);
   return { container, editor, fileErrors };

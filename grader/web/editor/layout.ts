@@ -23,22 +23,36 @@ export function setLayout(layout: WorkspaceLayout): void {
   preserveScroll(() => {
     document.body.classList.toggle("writing", layout !== "closed");
     document.body.classList.toggle("split-view", layout === "split");
-    (document.querySelector("#workspace") as HTMLElement).hidden = layout === "closed";
+    const workspace = document.querySelector("#workspace") as HTMLElement;
+    workspace.hidden = layout === "closed";
+    // The page's <main> is hidden with the text.
+    workspace.role = layout === "full" ? "main" : null;
   });
   if (layout === "closed") removeStored("workspace");
   else writeStored("workspace", "open");
   writeStored("layout", layout);
 }
 
-/** Returns the layout for a workbench that was left open. Someone who has just arrived at a page wants to see its text. */
-export function getRestoredLayout(): WorkspaceLayout {
+/** Returns whether the text and the workbench fit next to each other, as workspace.css defines it. */
+export const hasRoomForBoth = (): boolean => !matchMedia("(max-width: 60rem)").matches;
+
+/** Returns whether the page was reloaded, in which case the reader expects to find everything as it was. */
+export function isReloaded(): boolean {
   const [entry] = performance.getEntriesByType("navigation") as PerformanceNavigationTiming[];
-  return entry?.type === "reload" && readStored("layout") === "full" ? "full" : "split";
+  return entry?.type === "reload";
 }
 
-/** Uncovers the text. A small screen, as workspace.css defines it, has no room for the workbench next to it. */
+/** Opens the workbench beside the text, unless there is no room or the reader has hidden the text of this page. */
+export function showWorkbench(isRestored: boolean): void {
+  const isTextHidden = isRestored
+    ? isReloaded() && readStored("layout") === "full"
+    : document.body.matches(".writing:not(.split-view)");
+  setLayout(isTextHidden || !hasRoomForBoth() ? "full" : "split");
+}
+
+/** Uncovers the text. */
 export function showText(): void {
-  setLayout(matchMedia("(max-width: 60rem)").matches ? "closed" : "split");
+  setLayout(hasRoomForBoth() ? "split" : "closed");
 }
 
 /** Makes every link into the chapter uncover the text first. */

@@ -10,6 +10,8 @@ export interface EditorPlace {
   readonly cursor?: CursorTarget | undefined;
   /** Set if a step of a failing run led here. The line is scrolled into view, but the cursor and the focus stay. */
   readonly followedLine?: number;
+  /** Set if the reader is busy with the text, which then keeps the focus. */
+  readonly isBackground?: true;
 }
 
 /** Tracks the open file, the read-only tabs that jumps have opened, and the way back. */
@@ -46,6 +48,7 @@ export function useNavigation(initialFile: string, permanentTabs: readonly strin
     references,
     origin: origins.at(-1),
     open,
+    openInBackground: (file: string) => setPlace({ file, isBackground: true }),
     follow,
     jump,
     close,

@@ -140,7 +140,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor never loses work
     await replaceCode(page, solution);
     await page.getByText("settings don't let this site store data").waitFor();
     await page.keyboard.press("ControlOrMeta+Enter");
-    await page.getByText("9 of 9 points").waitFor({ timeout: 300_000 });
+    await page.locator(".summary-bar").getByText("9 of 9 points").waitFor({ timeout: 300_000 });
     const download = page.waitForEvent("download");
     await page.getByRole("button", { name: "Download" }).click();
     const files = unpackTar(new Uint8Array(readFileSync(await (await download).path())));

@@ -15,14 +15,17 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ma
     .filter(({ parts }) => parts.length === 0)
     .map(({ name, title }) => `<a href="./${name}.html">${title}</a>`);
   // A handout may start at a later chapter.
-  const start = chapters[0]?.name.startsWith("01-") ? "Write your first server" : "Start reading";
+  const [first] = chapters;
+  const [start, place] = first?.name.startsWith("01-")
+    ? ["Write your first server", `?editor#${first.parts[0]?.anchor}`]
+    : ["Start reading", ""];
   const body = `<main id="text" tabindex="-1" class="cover">
 <div class="hero">
 <div>
 <p class="eyebrow">${bookTitle}</p>
 <h1><span>Build a database.</span> <span>Watch it break.</span> <span>See exactly why.</span></h1>
 <p class="pitch">${pitch}</p>
-<a id="begin" class="button" href="./${chapters[0]?.name}.html">${start}</a>
+<a id="begin" class="button" href="./${first?.name}.html${place}">${start}</a>
 <p class="course-total"></p>
 <p class="facts">${chapters.length} chapters · graded in your browser · open source</p>
 </div>

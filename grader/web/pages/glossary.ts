@@ -23,6 +23,38 @@ export function parseGlossary(glossary: string): GlossaryTerm[] {
 }
 
 /**
+ * Links the chapter numbers that end the glossary's entries, such as "(05, 18)". Each leads to the section that has the
+ * term in bold, or else to the first that links to it, or else to the chapter.
+ *
+ * @param chapters Each chapter's Markdown, by slug. A number stays as it is if a handout omits its chapter.
+ */
+export function linkDefiningSections(glossary: string, chapters: ReadonlyMap<string, string>): string {
+  const findLastHeading = (text: string, end: number) =>
+    slugifyHeading(
+      text
+        .slice(0, end)
+        .match(/^##+ .*/gm)
+        ?.at(-1)
+        ?.replace(/^#+ /, "") ?? "",
+    );
+  const link = (number: string, id: string) => {
+    const [slug, text] = [...chapters].find(([name]) => name.startsWith(number)) ?? [];
+    if (text === undefined) return number;
+    const mentions = ["**", ""].map((bold) => text.indexOf(`${bold}](glossary.md#${id})`));
+    const section = findLastHeading(text, mentions.find((index) => index >= 0) ?? 0);
+    return `[${number}](${slug}.md${section && `#${section}`})`;
+  };
+  const linkEntry = (entry: string) =>
+    entry.replace(/\(\d\d(,\s\d\d)*\)\s*$/, (numbers) =>
+      numbers.replace(/\d\d/g, (number) => link(number, findLastHeading(entry, entry.length))),
+    );
+  return glossary
+    .split(/^(?=#)/m)
+    .map(linkEntry)
+    .join("");
+}
+
+/**
  * Adds a markdown-it rule that gives a popup to each link to the glossary, and collects the linked terms in `env.terms`.
  * A term in bold is being introduced, so its definition also appears in the margin.
  * Terms are never linked automatically, because words such as "index" and "snapshot" have several senses.

@@ -28,7 +28,11 @@ export function renderChapterPage(
   const articles = pages.map((page, i) => {
     const part = chapter.parts.find((candidate) => candidate.part === page.part);
     const position = part ? ` · Part ${chapter.parts.indexOf(part) + 1} of ${chapter.parts.length}` : "";
-    const eyebrow = i === 0 ? "" : `<p class="eyebrow">${formatChapterTitle(chapter)}${position}</p>`;
+    // The chapter's own <h1> is hidden with its first page.
+    const eyebrow =
+      i === 0
+        ? ""
+        : `<p class="eyebrow" role="heading" aria-level="1">${formatChapterTitle(chapter)}${position}</p>`;
     const pageTitle = i === 0 ? escapeHtml(title) : `${formatPageTitle(page)} · ${chapter.title}`;
     const outline = i === 0 && chapter.parts.length > 0 ? renderOutline(pages) : "";
     // Unlike plain `hidden`, "until-found" lets the browser's Find command search the whole chapter.
@@ -47,7 +51,7 @@ ${eyebrow}${page.html}${outline}${part ? renderYourTurn(part) : ""}
     name: chapter.name,
     course,
     body: `<main id="text" tabindex="-1">${articles.join("\n")}</main>
-<aside id="workspace" aria-label="Exercises" hidden></aside>`,
+<section id="workspace" aria-label="Exercises" hidden></section>`,
     data: { terms },
     ...(pages.length > 1 && {
       tabs: `<nav id="page-tabs" aria-label="Pages of this chapter">${tabs.join("")}</nav>`,

@@ -19,7 +19,7 @@ const listIds = (text: string) => new Set([...text.matchAll(/ id="([^"]+)"/g)].m
 test("the book has no broken links", () => {
   const dead = [...html].flatMap(([name, text]) =>
     [...text.matchAll(/ href="([^"]+)"/g)].flatMap(([, href = ""]) => {
-      const [path = "", id] = href.split("#");
+      const [path = "", id] = href.replace("?editor", "").split("#");
       if (/^[a-z]+:/.test(href) || path.startsWith("./client/")) return [];
       const target = path === "" ? text : html.get(path.replace(/^\.\/|\.html$/g, ""));
       const exists = target !== undefined && (!id || listIds(target).has(decodeURIComponent(id)));
@@ -84,9 +84,11 @@ test("line numbers link to the trace, and only linked terms get a popup", async 
 
 test("the front matter comes before the chapters, and the cover starts the reader at chapter 01", () => {
   const names = pages.listNames();
-  expect(names.slice(0, 4)).toEqual(["index", "preface", "how-a-node-works", "01-first-node"]);
+  expect(names.slice(0, 5)).toEqual(["index", "preface", "typescript", "how-a-node-works", "01-first-node"]);
   expect(names.slice(-4)).toEqual(["summary", "debugging", "bibliography", "glossary"]);
-  expect(html.get("index")).toContain('href="./01-first-node.html">Write your first server<');
+  expect(html.get("index")).toContain(
+    'href="./01-first-node.html?editor#011-a-durable-rpc-server">Write your first server<',
+  );
 });
 
 test("a chapter embeds the definitions of the glossary terms it links to", () => {
@@ -150,6 +152,14 @@ test("splitting the glossary into pages loses no term", () => {
   const articles = listPages("glossary");
   expect(articles.length).toBeGreaterThan(5);
   expect(articles.join("").match(/(?<=<h3 id=")[^"]+/g)).toEqual(terms.map(({ id }) => id));
+});
+
+test("the glossary's chapter numbers link to the sections that define the terms", () => {
+  const text = listPages("glossary").join("");
+  expect(/id="jitter".*?<\/p>/s.exec(text)?.[0]).toContain(
+    '(<a href="01-first-node.html#backoff-and-jitter">01</a>)',
+  );
+  expect(text.match(/\(\d\d(, \d\d)*\)<\/p>/g)).toBeNull();
 });
 
 test("the preface shows its generated reading paths without their markers", () => {

@@ -5,7 +5,7 @@ import { insertStills } from "../stills/still-file.ts";
 import { type CourseChapter, loadCourse } from "./course.ts";
 import { renderCover } from "./cover.ts";
 import { linkDatabaseMap } from "./diagrams.ts";
-import { parseGlossary } from "./glossary.ts";
+import { linkDefiningSections, parseGlossary } from "./glossary.ts";
 import { createRenderer, type RenderedPage } from "./markdown.ts";
 import { renderChapterPage } from "./page.ts";
 
@@ -13,11 +13,24 @@ import { renderChapterPage } from "./page.ts";
 const chapterFile = /^(?!stretch-)[a-z0-9-]+\.md$/;
 
 /** The reading order. "NN" stands for the numbered chapters, and for any page that isn't listed. */
-const pageOrder = ["preface", "how-a-node-works", "NN", "summary", "debugging", "bibliography", "glossary"];
+const pageOrder = [
+  "preface",
+  "typescript",
+  "how-a-node-works",
+  "NN",
+  "summary",
+  "debugging",
+  "bibliography",
+  "glossary",
+];
 const rank = (name: string) => pageOrder.indexOf(pageOrder.includes(name) ? name : "NN");
 
 /** The cover shows this chapter's signature figure or, in a handout without it, that of the first chapter. */
 const coverChapter = "10-two-phase-commit";
+
+const liveFigure = /<figure [^>]*data-live=.*?<\/figure>/gs;
+/** Like code, a table makes a poor excerpt in a search result. */
+const codeBlock = /<figure class="code".*?<\/figure>|<pre\b.*?<\/pre>|<table.*?<\/table>/gs;
 
 /** Renders the book's pages lazily from Markdown, and each at most once. */
 export class BookPages {
@@ -48,7 +61,7 @@ export class BookPages {
     const graded = course.filter(({ parts }) => parts.length > 0).map((candidate) => candidate.name);
     const slug = graded.includes(coverChapter) ? coverChapter : (graded[0] ?? "preface");
     const { html } = await this.#renderForCover(slug);
-    const [figure = ""] = /<figure [^>]*data-live=.*?<\/figure>/s.exec(html) ?? [];
+    const [figure = ""] = html.match(liveFigure) ?? [];
     const preface = await this.#renderForCover("preface");
     const [map = ""] = /<figure [^>]*database-map.*?<\/figure>/s.exec(preface.html) ?? [];
     return renderCover(course, insertStills(this.#root, slug, figure), linkDatabaseMap(map, course));
@@ -62,11 +75,14 @@ export class BookPages {
       for (const section of html.split(/(?=<h[1-3] )/)) {
         if (!/^<h\d/.test(section)) continue;
         const [, id = "", heading = ""] = /^<h\d id="([^"]*)"[^>]*>(.*?)<\/h\d>/s.exec(section) ?? [];
+        const body = section.replace(/^<h\d.*?<\/h\d>/s, "");
         entries.push({
           id: `${name}.html#${id}`,
           chapter: title,
           title: toPlainText(heading),
-          text: toPlainText(section.replace(/^<h\d.*?<\/h\d>/s, "")),
+          text: toPlainText(body.replace(codeBlock, " ").replace(liveFigure, " ")),
+          figures: toPlainText(body.match(liveFigure)?.join(" ") ?? ""),
+          code: toPlainText(body.match(codeBlock)?.join(" ") ?? ""),
         });
       }
     }
@@ -97,10 +113,16 @@ export class BookPages {
   }
 
   async #renderPage(name: string): Promise<RenderedPage> {
-    const page =
-      this.#cache.get(name) ?? (await this.#render(readChapterText(this.#root, name), name === "glossary"));
+    const page = this.#cache.get(name) ?? (await this.#render(this.#readText(name), name === "glossary"));
     this.#cache.set(name, page);
     return page;
+  }
+
+  #readText(name: string): string {
+    const text = readChapterText(this.#root, name);
+    if (name !== "glossary") return text;
+    const slugs = this.#listChapters().filter((slug) => /^\d\d-/.test(slug));
+    return linkDefiningSections(text, new Map(slugs.map((slug) => [slug, this.#readText(slug)])));
   }
 }
 
@@ -111,6 +133,7 @@ function toPlainText(html: string): string {
       /<figure class="run".*?<\/figure>|<svg.*?<\/svg>|<template>.*?<\/template>|<div class="margin-notes".*?<\/div>/gs,
       " ",
     )
+    .replace(/<\/(p|li|i|figcaption)>/g, " ")
     .replace(/<[^>]+>/g, "")
     .replace(
       /&(lt|gt|amp|quot|#39);/g,

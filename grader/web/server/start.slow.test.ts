@@ -1,3 +1,4 @@
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
@@ -7,8 +8,9 @@ import { pipeline } from "node:stream";
 import type { Browser, Page } from "playwright-core";
 import { beforeAll, beforeEach, describe, expect, inject, onTestFinished, test } from "vitest";
 import { listChapters } from "../../course/chapters.ts";
-import { projectRoot, solutionPath, statePath } from "../../course/paths.ts";
+import { exercisePath, projectRoot, solutionPath, statePath } from "../../course/paths.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
+import { ProgressStore } from "../../report/progress-store.ts";
 import { copyProject, gradeCode, openUntilLive, startBook } from "./test-checkout.ts";
 
 const isFull = inject("tier") === "full";
@@ -59,7 +61,7 @@ describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)("under np
     expect(requests.length, requests.join("\n")).toBeLessThanOrEqual(50);
   });
 
-  test("a regrade sends at most 10 requests to the server", async () => {
+  test("a regrade sends at most 10 requests to the server, and shares its progress with the terminal", async () => {
     // The browser also reports the requests that its cache answers, so a proxy does the counting.
     const requests: string[] = [];
     const proxy = createServer((socket) => {
@@ -79,6 +81,22 @@ describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)("under np
       .poll(() => requests, { timeout: 300_000 })
       .toContain("PUT /exercises/01-first-node/server.ts");
     expect(requests.length, requests.join("\n")).toBeLessThanOrEqual(10);
+
+    const run = (...args: string[]) =>
+      new Promise<string>((resolve) =>
+        execFile(process.execPath, ["grader/cli.mjs", ...args], { cwd: copy }, (_, stdout) =>
+          resolve(stdout),
+        ),
+      );
+    await expect.poll(() => new ProgressStore(copy).getStatus("01.1"), { timeout: 300_000 }).toBe("failed");
+    expect(await run("hint", "01.1")).toMatch(/About this failure|Where to look/);
+    await page.getByRole("tab", { name: "histories.ts" }).click();
+    await page.getByRole("button", { name: "Contract" }).click();
+    const path = ["01-first-node", "histories.ts"] as const;
+    cpSync(solutionPath(copy, ...path), exercisePath(copy, ...path));
+    await run("grade", "01.3");
+    await page.locator("#page-tabs [data-state=full]", { hasText: "01.3" }).waitFor();
+    await page.locator(".checklist .passed").first().waitFor();
   });
 
   test.runIf(isFull)(

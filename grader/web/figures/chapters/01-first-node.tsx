@@ -40,8 +40,7 @@ function describeMessage(losses: Losses, time: number): string | undefined {
 
 function describeSale({ losses, plain }: Sale, time: number): string {
   const sold = formatSold(losses, plain, time);
-  if (losses.length === 0)
-    return `Nothing is lost, and the server sells ${sold}. Click a message to drop it.`;
+  if (losses.length === 0) return `Nothing is lost, and the server sells ${sold}.`;
   if (!losses.includes("reply"))
     return `The server never saw the lost request, so the retry is harmless. It sells ${sold}.`;
   return `The reply is lost, so the client retries. It ordered {v1:${seatsSold} seats}, and the server sells ${sold}.`;
@@ -54,9 +53,12 @@ const lostMessage = createComputedFigure<Losses, Sale>({
   inputs: allLosses,
   getDuration: ({ losses }) => getSaleDuration(losses),
   controls: (losses, setInput) => (
-    <button type="button" onClick={() => setInput(losses.includes("reply") ? [] : ["reply"])}>
-      {losses.includes("reply") ? "Replay with no loss" : "Replay with a lost reply"}
-    </button>
+    <>
+      <button type="button" onClick={() => setInput(losses.includes("reply") ? [] : ["reply"])}>
+        {losses.includes("reply") ? "Replay with no loss" : "Replay with a lost reply"}
+      </button>
+      <span>Click a message to drop it.</span>
+    </>
   ),
   draw: ({ losses, plain }, _input, setInput, width, time) => (
     <SaleDrawing width={width} time={time} losses={losses} attempts={plain} onChange={setInput} />
