@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import { bundleProgram } from "../../build/bundle-cache.mjs";
 import { statePath } from "../../course/paths.ts";
 import { getDefaultLimits } from "../../runner/limits.ts";
-import { maxSlowdown } from "../../runner/machine-speed.ts";
+import { measureSlowdown } from "../../runner/machine-speed.ts";
 import { removeFolder, removeStaleRunFolders } from "../../runner/pool.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import type { GradingJob, JobOutcome } from "./job.ts";
@@ -26,8 +26,8 @@ export async function runJob(
   root: string,
   job: GradingJob,
   sandbox: SandboxCommand | undefined,
-  // The watchdog stops a part before this, even on a slow machine so busy that it charges only a third of the time.
-  { program, silenceMs = 4 * maxSlowdown * getDefaultLimits(job.runs, true).partMs }: JobProcessOptions = {},
+  // The watchdog stops a part before this, even on a machine so busy that it charges only a third of the time.
+  { program, silenceMs = 4 * getDefaultLimits(job.runs, true).partMs }: JobProcessOptions = {},
 ): Promise<JobOutcome> {
   const args = [`--max-old-space-size=${heapLimitMb}`, program ?? (await bundleProgram("class-job"))];
   const parent = statePath(root, "class");
@@ -39,10 +39,18 @@ export async function runJob(
   let activity = "compiling it";
   let errors = "";
   let hasHung = false;
-  const timer = setTimeout(() => (hasHung = child.kill("SIGKILL")), Math.min(silenceMs, 2 ** 31 - 1));
+  let silentPeriods = 0;
+  const timer = setInterval(
+    () => {
+      // The watchdog allows more time on a slow machine.
+      if (++silentPeriods >= measureSlowdown(() => performance.now())) hasHung = child.kill("SIGKILL");
+    },
+    Math.min(silenceMs, 2 ** 31 - 1),
+  );
   child.stderr?.on("data", (chunk) => (errors = (errors + chunk).slice(-20_000)));
   child.on("message", (message: JobMessage) => {
     timer.refresh();
+    silentPeriods = 0;
     if ("outcome" in message) outcome = message.outcome;
     else activity = `grading part ${message.startedPart}`;
   });
@@ -52,7 +60,7 @@ export async function runJob(
   });
   child.send?.({ root: resolve(root), job, sandbox } satisfies JobRequest, () => {});
   const cause = await ended;
-  clearTimeout(timer);
+  clearInterval(timer);
   removeFolder(cwd);
   if (outcome) return outcome;
   if (hasHung) return { problem: `The grader stopped responding while ${activity}, and was killed.` };

@@ -23,7 +23,8 @@ const minReportIntervalMs = 250;
 /** A test that took this long to reach a counted limit is one that nobody wants to wait for a second time. */
 const longWaitMs = 4000;
 
-const endlessAnomalies = [commonAnomalies.runawayLoop, commonAnomalies.flood, commonAnomalies.misuse];
+/** A single node's limits are reported as misuse, but so are slips that take far fewer events than this to find. */
+const minEventsOfEndlessMisuse = 100_000;
 
 /** Reads the wall clock. The simulator shadows `performance.now` with a method that throws while a handler runs. */
 const readClock = (): number => Object.getPrototypeOf(performance).now.call(performance);
@@ -73,10 +74,15 @@ export function startTestMeter(): void {
 export function stopTestMeter(outcome: TestOutcome): TestOutcome {
   const result = meter?.exceeded === undefined ? outcome : describeExcess(meter.exceeded);
   // The next test probably runs into the same loop, so from now on, counts alone don't hold off the watchdog.
-  if (meter && endlessAnomalies.some(({ name }) => name === result.anomaly?.name))
-    hasWaitedForLoop ||= readClock() - meter.start.ms > longWaitMs;
+  if (meter && isEndless(result, meter)) hasWaitedForLoop ||= readClock() - meter.start.ms > longWaitMs;
   meter = undefined;
   return result;
+}
+
+function isEndless({ anomaly }: TestOutcome, { events }: TestMeter): boolean {
+  const { runawayLoop, flood, misuse } = commonAnomalies;
+  if (anomaly?.name === misuse.name) return events >= minEventsOfEndlessMisuse;
+  return anomaly?.name === runawayLoop.name || anomaly?.name === flood.name;
 }
 
 function describeExcess(limit: string): TestOutcome {
