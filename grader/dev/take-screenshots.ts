@@ -74,6 +74,7 @@ try {
   const page = await openPage("01-first-node", 1280, 796, 1.5);
   await page.locator("#page-tabs a", { hasText: "01.1" }).dispatchEvent("click");
   await page.locator("#write").dispatchEvent("click");
+  await page.getByText("Hide the text", { exact: true }).dispatchEvent("click");
   await page.locator(".cm-content").press("Control+Enter");
   await page.locator("#results .card-caption", { hasText: "crashes" }).waitFor();
   await page.getByText("No type errors").waitFor();
