@@ -16,11 +16,11 @@ export interface UnwrittenFunction {
 
 /** How far the learner is with writing a part. */
 export interface WritingProgress {
-  /** The number of the stubs' functions that no longer call `todo`. */
-  readonly written: number;
+  /** The number of the stubs' functions that no longer call `todo`. It is absent if the learner has added stubs of their own. */
+  readonly written?: number;
   /** The functions that do, in the order in which the chapter teaches them. */
   readonly remaining: readonly UnwrittenFunction[];
-  /** The one to work on next. It belongs to another part if the tests are all waiting for that one. */
+  /** The one to work on next. It belongs to another part if the tests are waiting for that one. */
   readonly next: UnwrittenFunction;
 }
 
@@ -95,16 +95,24 @@ export function measureProgress(
   const isBlocked = waiting.every(({ todo }) => todo !== rubric.part);
   const next =
     own.find((call) => describe(call).state === "leftover" && isDue(call)) ??
-    (isBlocked ? todos.find(isReached) : undefined) ??
+    todos.find((call) => isReached(call) && (isBlocked || call.part < rubric.part)) ??
     own.find((call) => isReached(call) && describe(call).state === "partial") ??
     own.find(isDue) ??
     own[0];
   const remaining = keepOnePerFunction(own).map(describe);
-  return next && { written: stubs.filter(isWritten).length, remaining, next: describe(next) };
+  const written = stubs.filter(isWritten).length;
+  return (
+    next && {
+      ...(written + remaining.length === stubs.length && { written }),
+      remaining,
+      next: describe(next),
+    }
+  );
 }
 
 /** Formats a phrase such as "1 of 4 functions written". */
 export function formatWritten({ written, remaining }: WritingProgress): string {
+  if (written === undefined) return `${pluralize(remaining.length, "function")} left to write`;
   return `${written} of ${pluralize(written + remaining.length, "function")} written`;
 }
 

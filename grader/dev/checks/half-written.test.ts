@@ -83,6 +83,7 @@ test.each([
     "Next: finish compareTimestamps, at lamport.ts:2.",
   ],
   [`try { ${stub} } catch { ${compare} }`, "in-progress", "0 of 14 points"],
+  [`const byTime = () => { ${stub} }; return byTime();`, "in-progress", "3 functions left to write"],
   ["return 0;", "failed", "Still to write: createLamportClock, canPrecede."],
 ])("with the body `%s`, the part is %s", async (body, status, text) => {
   expect(await gradeLamport(body)).toMatchObject({ status, text: expect.stringContaining(text) });
