@@ -12,17 +12,23 @@ import { classifySource, sourceRoots } from "./site/sources.ts";
 /** A `git pull` changes many files in a row, and should cause only one reload. */
 const settleMs = 100;
 
+/** Watching these would slow down the start. They rarely affect a page, and reloading it by hand picks them up. */
+const unwatched = /^grader\/(classroom|cli|dev|real|suites\/[^/]+\/right)$/;
+
 /**
  * Returns the configuration of `npm start` in a full clone, which builds each file of the book when it is first asked
  * for. When a source of the book changes, it awaits `onChange`, and then reloads the open pages.
  */
 export function createBookConfig(onChange: () => Promise<void>): InlineConfig {
   const site = new BookSite(root);
-  let version = site.refresh();
+  let { version } = site;
   let timer: NodeJS.Timeout | undefined;
   let isClosed = false;
   return createServerConfig(root, (path) => readBookFile(site, path), {
     name: "workbook:book",
+    config: () => ({
+      server: { watch: { ignored: (file: string) => unwatched.test(toProjectPath(root, file) ?? "") } },
+    }),
     configureServer({ middlewares, watcher, ws }) {
       middlewares.use(createPropertiesEndpoint(root));
       const reload = async () => {

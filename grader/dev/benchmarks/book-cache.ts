@@ -1,6 +1,6 @@
 /* Measures what the book's cache saves. Times are the CPU time of the server, its builders and the browser together. */
 import { execFileSync } from "node:child_process";
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import type { Browser, Page } from "playwright-core";
@@ -96,6 +96,8 @@ export async function* benchmarkStart(): AsyncGenerator<BenchmarkResult> {
           unit,
         },
       ];
+      // From here on, no build may run in the background.
+      cpSync(statePath(projectRoot, "book-cache"), statePath(clone, "book-cache"), { recursive: true });
       for (const slug of ["01-first-node", "12-raft", "17-failures-and-rebalancing", "19-your-database"])
         results.push(
           await compare("opening a chapter", slug, (page, base) =>

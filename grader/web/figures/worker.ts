@@ -1,5 +1,6 @@
 import type { CompiledSubmission, SubmissionSource } from "../../compiler/compile-files.ts";
 import { computeResult, instantiate, NotImplementedError } from "./compute.ts";
+import { reuseResult } from "./saved-results.ts";
 import { type FigureRequest, type FigureResult, toFollowUpName, toRecordingKey } from "./worker-protocol.ts";
 
 /** A figure request with a correlation ID, the book's URL, and the code from the in-page editor, if any. */
@@ -37,12 +38,22 @@ scope.onmessage = async ({ data }) => {
 
 const submissions = new Map<string, Promise<object | undefined>>();
 
-/** Computes the result with the reader's code if possible, and falls back to the solution and then to a recording. */
 async function handleRequest(request: FigureWorkerRequest): Promise<FigureResult> {
-  const { id, figure, wrong } = request;
+  const { slug, baseUrl, wrong, usesSolution } = request;
+  const correct = usesSolution ? ["solutions"] : ["exercises", "solutions"];
+  const targets = wrong === undefined ? correct : [`wrong/${wrong}`];
+  const compute = () => runTargets(request, targets);
+  if (!request.isLocalServer) return await compute();
+  const code = await Promise.all(targets.map((target) => fetchCompiled(baseUrl, slug, target)));
+  // The worker's address changes with any of the book's code.
+  return await reuseResult([location.href, slug, toRecordingKey(request), code], compute);
+}
+
+/** Computes the result with the reader's code if possible, and falls back to the solution and then to a recording. */
+async function runTargets(request: FigureWorkerRequest, targets: readonly string[]): Promise<FigureResult> {
+  const { id, figure } = request;
   let fallbackReason = "";
-  const targets = request.usesSolution ? ["solutions"] : ["exercises", "solutions"];
-  for (const target of wrong === undefined ? targets : [`wrong/${wrong}`]) {
+  for (const target of targets) {
     const submission = await getSubmission(request, target);
     if (!submission) continue;
     try {
@@ -103,8 +114,15 @@ async function load(
     return await instantiate(compileFiles(editorSource));
   }
   if (serverUrl === undefined) return undefined;
-  const submission = (await (
-    await fetch(new URL(`compiled/${slug}/${target}.json`, serverUrl))
-  ).json()) as CompiledSubmission | null;
+  const submission = await fetchCompiled(serverUrl, slug, target);
   return submission ? await instantiate(submission) : undefined;
+}
+
+const downloads = new Map<string, Promise<CompiledSubmission | null>>();
+
+function fetchCompiled(serverUrl: string, slug: string, target: string): Promise<CompiledSubmission | null> {
+  const path = `compiled/${slug}/${target}.json`;
+  const download = downloads.get(path) ?? fetch(new URL(path, serverUrl)).then((response) => response.json());
+  downloads.set(path, download);
+  return download;
 }

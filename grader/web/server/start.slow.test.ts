@@ -61,6 +61,22 @@ describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)("under np
     expect(requests.length, requests.join("\n")).toBeLessThanOrEqual(50);
   });
 
+  test("a second visit reuses the solution's run, until the reader has written the code", async () => {
+    const url = `${base}05-partitioning.html`;
+    const requests: string[] = [];
+    page.on("request", (request) => requests.push(request.url()));
+    const loadsComputations = async () => {
+      requests.length = 0;
+      await openUntilLive(page, url);
+      return requests.some((name) => name.includes("-compute-"));
+    };
+    expect(await loadsComputations()).toBe(true);
+    await expect.poll(loadsComputations, { timeout: 300_000 }).toBe(false);
+    for (const file of ["hash.ts", "ring.ts"])
+      cpSync(solutionPath(copy, "05-partitioning", file), exercisePath(copy, "05-partitioning", file));
+    await page.getByText("Running your code").first().waitFor();
+  });
+
   test("a regrade sends at most 10 requests to the server, and shares its progress with the terminal", async () => {
     // The browser also reports the requests that its cache answers, so a proxy does the counting.
     const requests: string[] = [];

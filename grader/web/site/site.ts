@@ -41,7 +41,12 @@ export class BookSite {
     this.#sources = new BookSources(root);
   }
 
-  /** Looks for changes to the sources, and returns a hash of all of them. */
+  /** A hash of all the sources, as of the last `refresh`. */
+  get version(): string {
+    return this.#sources.version;
+  }
+
+  /** Looks for changes to the sources, and returns the new `version`. */
   refresh(): string {
     const latest = new BookSources(this.#root);
     if (latest.version !== this.#sources.version) this.#sources = latest;
