@@ -40,29 +40,52 @@ async function measureCpuMs(action: () => unknown): Promise<number> {
   return readCpuMs() - start;
 }
 
-/** Runs an action once to fill the caches, and returns the median of three more runs. */
-async function measureWarmMs(action: () => Promise<unknown>): Promise<number> {
-  const times = [];
+type Action = () => Promise<unknown>;
+
+/**
+ * Runs both actions twice to fill the caches, and compares the medians of five more runs. They take turns, since even
+ * CPU time varies with the machine's load.
+ */
+async function compareWarm(
+  name: string,
+  input: string,
+  ours: Action,
+  built: Action,
+): Promise<BenchmarkResult> {
+  const [ourTimes, builtTimes]: [number[], number[]] = [[], []];
   // The pause lets the work that an action leaves behind count toward its own time.
-  while (times.length < 4) times.push(await measureCpuMs(() => action().then(() => setTimeout(1_000))));
-  return times.slice(1).sort((a, b) => a - b)[1] as number;
+  const measure = (action: Action) => measureCpuMs(() => action().then(() => setTimeout(1_000)));
+  while (ourTimes.length < 7) {
+    ourTimes.push(await measure(ours));
+    builtTimes.push(await measure(built));
+  }
+  return await SideBySideResult.measure({
+    name: `start: ${name}`,
+    input,
+    unit,
+    data: undefined,
+    ours: ourTimes,
+    baseline: { name: "the static book", implementation: builtTimes },
+    measure: (times) => times.slice(2).sort((a, b) => a - b)[2] as number,
+  });
 }
 
-async function withPage<T>(browser: Browser, use: (page: Page) => Promise<T>): Promise<T> {
+async function openTab(browser: Browser): Promise<Page> {
   // The service worker would add work to the static book only.
   const page = await browser.newPage({ serviceWorkers: "block", reducedMotion: "reduce" });
   page.setDefaultTimeout(300_000);
-  return await use(page).finally(() => page.close());
+  return page;
 }
 
-async function measureGradingMs(page: Page, base: string): Promise<number> {
+/** Opens the editor, and returns an action that edits and grades 01.1. */
+async function prepareGrading(page: Page, base: string): Promise<Action> {
   const solution = readFileSync(solutionPath(projectRoot, "01-first-node", "server.ts"), "utf8");
   await openUntilLive(page, `${base}01-first-node.html`);
   await page.locator('.your-turn[data-editor="01.1"]').dispatchEvent("click");
   await gradeCode(page, solution);
   await page.getByText("No type errors").waitFor();
   let edits = 0;
-  return await measureWarmMs(() => gradeCode(page, `${solution}// ${edits++}\n`));
+  return () => gradeCode(page, `${solution}// ${edits++}\n`);
 }
 
 /** Measures the very first `npm start`, and compares later page loads and gradings with those of the static book. */
@@ -75,19 +98,15 @@ export async function* benchmarkStart(): AsyncGenerator<BenchmarkResult> {
     build: { outDir: statePath(projectRoot, "book") },
     preview: { headers: { "cache-control": "max-age=3600" } },
   });
-  const baseline = { name: "the static book", implementation: built.resolvedUrls?.local[0] ?? "" };
+  const builtBase = built.resolvedUrls?.local[0] ?? "";
   const browser = await openBrowser();
   yield* await withTempFolder(async (clone) => {
     copyProject(clone);
     const start = readCpuMs();
     const server = await startBook(clone);
-    const compare = (name: string, input: string, measure: (page: Page, base: string) => Promise<number>) =>
-      SideBySideResult.measure({
-        ...{ name: `start: ${name}`, input, unit, data: undefined, ours: server.base, baseline },
-        measure: (base) => withPage(browser, (page) => measure(page, base)),
-      });
     try {
-      await withPage(browser, (page) => openUntilLive(page, server.base));
+      const page = await openTab(browser);
+      await openUntilLive(page, server.base);
       const results: BenchmarkResult[] = [
         {
           name: "start: until the cover's figure has run",
@@ -98,13 +117,18 @@ export async function* benchmarkStart(): AsyncGenerator<BenchmarkResult> {
       ];
       // From here on, no build may run in the background.
       cpSync(statePath(projectRoot, "book-cache"), statePath(clone, "book-cache"), { recursive: true });
-      for (const slug of ["01-first-node", "12-raft", "17-failures-and-rebalancing", "19-your-database"])
+      const builtPage = await openTab(browser);
+      for (const slug of ["01-first-node", "12-raft", "17-failures-and-rebalancing", "19-your-database"]) {
+        const open = (tab: Page, base: string) => () => openUntilLive(tab, `${base}${slug}.html`);
         results.push(
-          await compare("opening a chapter", slug, (page, base) =>
-            measureWarmMs(() => openUntilLive(page, `${base}${slug}.html`)),
-          ),
+          await compareWarm("opening a chapter", slug, open(page, server.base), open(builtPage, builtBase)),
         );
-      return [...results, await compare("grading in the tab", "the solution of 01.1", measureGradingMs)];
+      }
+      const gradings = [
+        await prepareGrading(page, server.base),
+        await prepareGrading(builtPage, builtBase),
+      ] as const;
+      return [...results, await compareWarm("grading in the tab", "the solution of 01.1", ...gradings)];
     } finally {
       await server.stop();
     }
