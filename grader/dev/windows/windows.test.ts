@@ -157,7 +157,8 @@ describe.skipIf(skipReason !== undefined)("on Windows", () => {
     const browser = await openBrowser();
     onTestFinished(() => browser.close());
     const page = await browser.newPage();
-    page.setDefaultTimeout(timeout);
+    // The first page waits for its bundles, and Wine's file access is slow.
+    page.setDefaultTimeout(3 * timeout);
     await page.addInitScript(`
       addEventListener("graded", ({ detail }) => { window.verdict = detail; });
       addEventListener("workbook:saved", ({ detail }) => { window.saved = detail.file; });`);

@@ -39,6 +39,7 @@ process.on("message", async ({ id, job }) => {
     loaded ??= loaders[builder]();
     reply({ files: await (await loaded).buildFiles(root, job) });
   } catch (error) {
-    reply({ error: String(error?.stack ?? error) });
+    // The bundler's message shows the faulty line, and its stack adds nothing.
+    reply({ error: String((error?.errors ? error.message : error?.stack) ?? error) });
   }
 });
