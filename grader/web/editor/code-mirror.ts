@@ -86,6 +86,14 @@ const sharedExtensions: Extension = [
   syntaxHighlighting(highlightStyle),
   // Tab indents. Keyboard users can leave the editor by pressing Escape and then Tab.
   keymap.of([
+    {
+      // By default, an Escape that clears a selection doesn't count, and a part starts with its `todo` selected.
+      key: "Escape",
+      run: (view) => {
+        view.setTabFocusMode(2000);
+        return false;
+      },
+    },
     { key: "Tab", run: acceptCompletion },
     indentWithTab,
     ...searchKeymap,

@@ -48,8 +48,10 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
   test("the last failure and the current stage are reported first, and grading can be stopped", async () => {
     const solution = readSolution("12-raft/election.ts");
     const open = (name: string, code: string, text = solution) =>
-      text.replace(new RegExp(`function ${name}\\([^{]*\\{`), `$& ${code};`);
-    await openChapter("12-raft", { "election.ts": open("isUpToDate", "return true") });
+      text.replace(new RegExp(`function ${name}\\(.*\\{`), `$& ${code};`);
+    const files = readdirSync(join(projectRoot, "solutions/12-raft"));
+    const texts = Object.fromEntries(files.map((file) => [file, readSolution(`12-raft/${file}`)]));
+    await openChapter("12-raft", { ...texts, "election.ts": open("isUpToDate", "return true") });
     await grade("12.1");
     // The first stage still fails, and the later ones would take a long time to give up on this.
     const hang = '/^(a+)+$/.test("a".repeat(60) + "b")';
@@ -135,6 +137,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
         .first()
         .waitFor();
     }
+    await getButton("See the run").click();
     await page.getByRole("heading", { name: "The run that failed now passes" }).waitFor();
     // The run is playing, so the value may be in several places at once.
     await page.locator(".passing-run .stage").getByRole("img").getByText("seats = 5").first().waitFor();

@@ -160,6 +160,9 @@ function ProgressView({ part, test, link: { onGoTo } }: Omit<FailureViewProps, "
   const paragraphs = progress
     ? [`Next: ${formatNextFunction(rubric.part, progress.next)}`, ...formatRemaining(progress)]
     : [formatTestMessage(test)];
+  const nextPath = progress?.next.where.split(":")[0];
+  const elsewhere = progress?.remaining.find(({ where }) => where.split(":")[0] !== nextPath);
+  if (elsewhere) paragraphs.push(`This part continues at ${elsewhere.where}.`);
   return (
     <section class="verdict">
       <article class="not-started" tabindex={0} aria-live="polite">
