@@ -27,6 +27,8 @@ export class BookSite {
   readonly #root: string;
   readonly #cache: BookCache;
   readonly #builders = new Map<BuilderName, BuilderProcess>();
+  /** The builders that have been replaced, but may still be working. */
+  readonly #retired: BuilderProcess[] = [];
   /** The latest version of each target that has been asked for, by label. */
   readonly #loaded = new Map<string, { key: string; files: Promise<BookFiles> }>();
   #sources: BookSources;
@@ -147,7 +149,7 @@ export class BookSite {
   /** Stops the builder processes. Builds that are in progress fail. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.all([...this.#builders.values()].map((builder) => builder.stop()));
+    await Promise.all([...this.#retired, ...this.#builders.values()].map((builder) => builder.stop()));
   }
 
   get #codeVersion(): string {
@@ -201,6 +203,7 @@ export class BookSite {
     if (this.#isClosed) throw new Error(`The build was stopped before ${label}.`);
     this.onBuild(label);
     let builder = this.#builders.get(name);
+    if (builder?.isRetired) this.#retired.push(builder);
     if (!builder || builder.isRetired) builder = new BuilderProcess(this.#root, name, this.#codeVersion);
     this.#builders.set(name, builder);
     return builder.run(label, job);

@@ -36,10 +36,10 @@ const silentScene: Scene = {
     placeTiers(width, ids, /^r1$/, { width: width < 480 ? 80 : 112, memory: 36, disk: 64 }),
   intro: "An application wants the two largest orders on four shards.",
   say(event) {
-    if (event.kind === "violation")
+    if (event.kind === "violation" && event.getState("r1").sent.some(({ rows }) => rows))
       return "{fault:Wrong result.} An order is missing, and nothing tells the application.";
     if (event.kind === "message" && event.message.type === "QueryFailed")
-      return `The deadline passes, so the query fails, and names ${event.message.missing} as the cause.`;
+      return `The router gives up on the query, and names ${event.message.missing} as the cause.`;
     return event.kind === "send" && describeSend(event);
   },
 };

@@ -109,7 +109,8 @@ export const majorityScene: Scene = {
     const { kind, actor } = event;
     if (isShortOfVotes(event))
       return `${actor} has only two of the four votes, so neither half can elect a leader.`;
-    if (kind === "violation")
+    const leaders = five.slice(0, 4).filter((id) => event.getState(id).memory.role === "leader");
+    if (kind === "violation" && leaders.length > 1)
       return "{fault:Split brain:} each half has elected its own leader for the same term.";
     return scene.say?.(event);
   },
@@ -139,12 +140,11 @@ export const figure8Scene: Scene = {
     "n1 leads {v1:term 1}, and all five servers have entry 1. Each box is an entry, labeled with its term.",
   say(event) {
     const { kind, actor } = event;
-    if (kind === "violation")
+    const hasApplied = (id: string) =>
+      event.getState(id).sent.some(({ type, index }) => type === "Apply" && index === 2);
+    if (kind === "violation" && hasApplied("n1"))
       return "{fault:A committed entry is doomed:} n1 applied entry 2, but the new leader has a different one.";
-    if (
-      isOverwrite(event) &&
-      !five.some((id) => event.getState(id).sent.some(({ type, index }) => type === "Apply" && index === 2))
-    )
+    if (isOverwrite(event) && !five.some(hasApplied))
       return `The new leader overwrites ${actor}’s {v1:entry 2}. Nobody considered it committed, so no harm is done.`;
     return scene.say?.(event);
   },

@@ -25,7 +25,9 @@ const getStopMs = (answers: readonly unknown[]) => times[answers.indexOf(null)] 
 
 function describe({ answers, hasLease, ms }: PanelProps): string {
   if (answers[times.indexOf(ms)] === null)
-    return `n1’s lease ran out at ${getStopMs(answers)} ms, so it won’t answer until a majority confirms that it leads.`;
+    return ms >= leaseMs
+      ? "n1’s lease has run out, so it won’t answer until a majority confirms that it leads."
+      : "n1 doesn’t answer from memory, although no rival can have been elected yet.";
   if (ms >= writeMs)
     return "{fault:Stale read.} n1 answers {v1:a}, although n2 has already committed {v2:b}.";
   return hasLease
