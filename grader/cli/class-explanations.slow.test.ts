@@ -49,7 +49,7 @@ async function gradeAndExplain(isSandboxed: boolean): Promise<FailureExplanation
     const hide = (test: TestVerdict) => ({ ...test, status: "not-started" as const });
     const parts = [0, 1, 2].map((kind) => ({
       ...part,
-      tests: part.tests.map((test) =>
+      tests: part.tests.map(({ isDeferred: _, ...test }) =>
         test.status === "failed" && getKind(test) !== kind ? hide(test) : test,
       ),
     }));

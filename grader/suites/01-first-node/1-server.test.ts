@@ -27,7 +27,7 @@ function checkServer(hasCrashes: boolean, runs: number): void {
   checkNode<ServerMessage>((random, node) => new ServerModel(options, random, node), { runs });
 }
 
-// # Requests
+// # Stage 1: Requests
 
 test("a counter starts at 0", () => {
   const s1 = new ServerHarness(createServer);
@@ -84,7 +84,7 @@ test("an Add that would make a counter negative is rejected and changes nothing"
   );
 });
 
-// # Durability
+// # Stage 2: Durability
 
 test("an acknowledged write survives a crash", () => {
   const s1 = new ServerHarness(createServer);
@@ -130,9 +130,11 @@ test("a write is durable before it is acknowledged", () => {
   }
 });
 
-// # Any sequence
+// # Stage 1: Requests
 
 test("the server answers any sequence of requests correctly", () => checkServer(false, 50));
+
+// # Stage 2: Durability
 
 test("the server answers any sequence of requests correctly, despite crashes", () => checkServer(true, 80));
 

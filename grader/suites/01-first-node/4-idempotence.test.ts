@@ -24,7 +24,7 @@ function createStockedServer(): ServerHarness {
   return s1;
 }
 
-// # Duplicates
+// # Stage 1: Duplicates
 
 test("a duplicate changes nothing and gets the original reply", () => {
   const s1 = createStockedServer();
@@ -94,6 +94,8 @@ test("a request below the low-water mark isn't executed again, and the mark neve
   }
 });
 
+// # Stage 3: Under faults
+
 test("an update, its saved reply and the low-water mark survive a crash together", () => {
   const sell = (s1: ServerHarness) => s1.add("c1", 12, -2);
   for (const { harness: s1, reply, crash } of crashEverywhere(createStockedServer, sell)) {
@@ -130,7 +132,7 @@ test("an update, its saved reply and the low-water mark survive a crash together
   }
 });
 
-// # Garbage collection
+// # Stage 2: Garbage collection
 
 test("replies that are still needed are kept, however old or numerous they are", () => {
   const s1 = createHarness();
@@ -211,7 +213,7 @@ function checkServer(hasCrashes: boolean, runs: number, gradesMinorRules = false
   });
 }
 
-// # Under faults
+// # Stage 3: Under faults
 
 test("each request executes at most once, even if duplicated and reordered", () => checkServer(false, 50));
 

@@ -2,7 +2,9 @@ import type { StagePlan } from "./partial-solution.ts";
 
 /** The order in which a learner writes the reference solution of each staged part, by file. */
 export const stagePlans: { readonly [part: string]: { readonly [file: string]: StagePlan } } = {
+  "01.1": { "server.ts": { 1: ["*"], 2: [/ctx.disk.sync/] } },
   "01.2": { "client.ts": { given: ["constructor"], 1: ["*"], 3: [/this.lastRequestId = /, /ctx.disk/] } },
+  "01.4": { "idempotent-server.ts": { 1: ["*"] } },
   "01.5": { "proxy.ts": { 1: ["*"] } },
   "02.7": { "budgeted-client.ts": { 1: ["*"] }, "shedding-server.ts": { 2: ["*"] } },
   "03.3": {
