@@ -19,6 +19,8 @@ export declare function bundleProgram(
     | "book-renderer"
     | "book-server",
 ): Promise<string>;
+/** Bundles the thread that finds language traps. */
+export declare function bundleTrapFinder(): Promise<string>;
 /** Bundles the CLI together with one command, whose file is relative to the project root. */
 export declare function bundleCli(name: string, file: string): Promise<string>;
 /** Bundles a program that runs inside a sandbox. */

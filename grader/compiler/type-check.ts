@@ -27,6 +27,12 @@ export async function typeCheck(
   folder: string,
   files: readonly string[] = listOverlayFiles(overlay).flatMap((file) => findFile(overlay, file) ?? []),
 ): Promise<TypeDiagnostic[]> {
+  writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(buildTypeConfig(root, overlay, files)));
+  return parseDiagnostics(await runTsc(folder), folder, files);
+}
+
+/** Returns the contents of a tsconfig.json for some of a submission's files, which are given as absolute paths. */
+export function buildTypeConfig(root: string, overlay: Overlay, files: readonly string[]) {
   const compilerOptions = {
     // A submission can be outside the project, where package.json's module type and `imports` don't apply.
     module: "preserve",
@@ -39,9 +45,7 @@ export async function typeCheck(
       ...mapLayerPaths(overlay),
     },
   };
-  const config = { extends: join(projectRoot, "tsconfig.json"), compilerOptions, files, include: [] };
-  writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
-  return parseDiagnostics(await runTsc(folder), folder, files);
+  return { extends: join(projectRoot, "tsconfig.json"), compilerOptions, files, include: [] };
 }
 
 /** Maps the specifier of each layer to the index.ts that grading uses. An overlay's last folder is named after its chapter. */

@@ -38,6 +38,9 @@ function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: Termi
   if (status === "in-progress")
     return `${part.typeErrors.length > 0 && part.progress?.next.state !== "leftover" ? "fix the type errors, and then " : ""}${describeUnwritten(part)}`;
   if (hasLoadError(part)) return "fix the error above. No test can run until your code loads.";
+  const [warning] = verdict.warnings ?? [];
+  if (warning)
+    return `start with the warning about ${warning.file}:${warning.line}. It costs no points, but it may explain the failures.`;
   if (listTypeErrors(verdict).length > 0)
     return "fix the type errors first. They cost no points, but they often explain the failures.";
   const hasHint = context.isOwnSubmission && context.hintsLeft(part) > 0;

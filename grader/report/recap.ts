@@ -10,7 +10,7 @@ const footerHeight = 5;
 const maxMessageLines = 4;
 
 /**
- * Repeats the first type error and the first failure in a few lines, if the verdicts are too tall for a screen of
+ * Repeats the first warning, type error and failure in a few lines, if the verdicts are too tall for a screen of
  * `screenRows` lines. A terminal shows the end of the output, whereas the problem to fix first is at its beginning.
  */
 export function formatRecap(
@@ -26,11 +26,13 @@ export function formatRecap(
   const lines = verdicts.flatMap((item) => formatChapter(item, getContext(item.rubric.chapter)));
   if (lines.length + footerHeight <= screenRows) return [];
   const [typeError] = listTypeErrors(verdict);
+  const [warning] = verdict.warnings ?? [];
   const { message, where, cause } = test.outcome;
   return [
     "",
     ...wrap("Start here (scroll up for the details):", 2).map(bold),
     ...formatLayerAdvice(part).flatMap((text) => wrapHanging("    ! ", text)),
+    ...(warning ? wrapHanging("    ! ", `${warning.file}:${warning.line} ${warning.message}`) : []),
     ...(typeError ? wrapHanging("    ! ", typeError) : []),
     ...formatBrief(message, maxMessageLines),
     ...(cause ? formatCause(cause) : where ? [`    where    ${cyan(where)}`] : []),

@@ -1,5 +1,6 @@
 import { stripVTControlCharacters } from "node:util";
 import { formatViolation, pluralize } from "#lib/trace";
+import type { TrapWarning } from "../compiler/traps/warning.ts";
 import { isMinorRule } from "../course/rules.ts";
 import {
   findBlockingPart,
@@ -34,7 +35,7 @@ export interface TerminalContext {
 const barWidth = Math.min(40, terminalWidth - 30);
 
 /**
- * Formats a chapter's verdict. Type errors come first, since they often cause the failures. A part that passed gets one
+ * Formats a chapter's verdict. Warnings and type errors come first, since they often cause the failures. A part that passed gets one
  * line, and one that failed gets one failure in full, and the commands for investigating it.
  *
  * @param pendingPart A part that is still to be diagnosed. The result then ends where the diagnosis would change it.
@@ -48,7 +49,7 @@ export function formatChapter(
   const totals = verdict.parts.some(({ isPartial }) => isPartial) ? "" : formatTotals(verdict);
   const lines = ["", ...justify("", `${chapter.slice(0, 2)} ${title}`, totals).map(bold), ""];
   for (const notice of formatLayerNotices(verdict.parts[0])) lines.push(...wrapHanging("  ! ", notice), "");
-  lines.push(...formatTypeErrors(listTypeErrors(verdict)));
+  lines.push(...formatWarnings(verdict.warnings), ...formatTypeErrors(listTypeErrors(verdict)));
   for (const [i, part] of verdict.parts.entries()) {
     const isPending = part.rubric.part === pendingPart;
     lines.push(
@@ -159,6 +160,26 @@ function formatBlockedNote({ rubric, tests }: PartVerdict): string[] {
 /** Returns the type errors of all parts and other files. Parts that share a file also share its errors. */
 export function listTypeErrors({ parts, typeErrors }: ChapterVerdict): string[] {
   return [...new Set([...parts.flatMap((part) => part.typeErrors), ...typeErrors])];
+}
+
+const maxWarnings = 3;
+
+/** Formats the first few language traps, each with its line of code. */
+export function formatWarnings(warnings: readonly TrapWarning[] = []): string[] {
+  const others = warnings.slice(maxWarnings).map(({ file, line }) => `${file}:${line}`);
+  return [
+    ...warnings
+      .slice(0, maxWarnings)
+      .flatMap(({ file, line, code, message }) => [
+        `  ${yellow("!")} ${cyan(`${file}:${line}`)}`,
+        ...wrap(code, 6).map(bold),
+        ...wrap(message, 4),
+        "",
+      ]),
+    ...(others.length > 0
+      ? [...wrap(`… ${pluralize(others.length, "more warning")}, starting at ${others[0]}`, 4), ""]
+      : []),
+  ];
 }
 
 const maxTypeErrors = 3;

@@ -15,7 +15,8 @@ import { projectRoot, statePath } from "../course/paths.ts";
 
 /** What a result depends on. */
 export interface ResultInputs {
-  readonly submission: CompiledSubmission;
+  /** The compiled code, unless the result depends on the source code, which then belongs in `settings`. */
+  readonly submission?: CompiledSubmission;
   /** The result of {@link hashEnvironment}. */
   readonly environment: string;
   /** Everything else, such as the seed, as JSON data. */
@@ -51,7 +52,7 @@ function computeKey(
   { submission, environment, settings }: ResultInputs,
   usedExports?: readonly string[],
 ): string {
-  const code = usedExports ? serializeDependencies(submission, usedExports) : submission;
+  const code = submission && usedExports ? serializeDependencies(submission, usedExports) : submission;
   return hash(JSON.stringify([environment, settings, code]));
 }
 

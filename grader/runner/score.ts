@@ -1,4 +1,5 @@
 import { formatViolation } from "#lib/trace";
+import type { TrapWarning } from "../compiler/traps/warning.ts";
 import type { ChecklistSection, PartRubric, Rubric, TodoCall } from "../course/rubric.ts";
 import { listPartFiles, listStages, splitPoints } from "../course/rubric.ts";
 import { commonAnomalies, isMinorRule } from "../course/rules.ts";
@@ -61,6 +62,8 @@ export interface ChapterVerdict {
   readonly parts: readonly PartVerdict[];
   /** Type errors in files that belong to no part. */
   readonly typeErrors: readonly string[];
+  /** The language traps in the code of the failed parts, once they have been looked for. */
+  readonly warnings?: readonly TrapWarning[];
 }
 
 /** The raw results of running one part, before they are scored. */
@@ -255,7 +258,15 @@ export function scoreChapter(
 export function mergeVerdicts(rubric: Rubric, verdicts: readonly ChapterVerdict[]): ChapterVerdict {
   const parts = verdicts.flatMap((verdict) => verdict.parts);
   const ordered = rubric.parts.flatMap(({ part }) => parts.filter((verdict) => verdict.rubric.part === part));
-  return scoreChapter(rubric, ordered, verdicts.at(-1)?.typeErrors ?? []);
+  const byLine = new Map(
+    verdicts
+      .flatMap(({ warnings = [] }) => warnings)
+      .map((warning) => [`${warning.file}:${warning.line}`, warning]),
+  );
+  return {
+    ...scoreChapter(rubric, ordered, verdicts.at(-1)?.typeErrors ?? []),
+    warnings: [...byLine.values()],
+  };
 }
 
 /** Returns the sum of the numbers. */

@@ -123,7 +123,7 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
     );
     expect(lock.packages[""].dependencies).toEqual(manifest.dependencies);
     expect(Object.keys(manifest.dependencies)).toEqual(
-      expect.arrayContaining(["tsx", "typescript", "vitest"]),
+      expect.arrayContaining(["tsx", "typescript", "typescript-js", "vitest"]),
     );
     expect(Object.keys(manifest.dependencies)).not.toContain("@biomejs/biome");
     for (const name of Object.keys(manifest.dependencies))

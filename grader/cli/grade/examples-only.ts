@@ -2,13 +2,14 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import colors from "picocolors";
 import { bundleText } from "../../build/bundle-cache.mjs";
-import type { Overlay } from "../../compiler/overlay.ts";
+import { listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { UsageError } from "../../course/chapters.ts";
 import { type DocExample, findSubmissionExamples } from "../../course/doc-example.ts";
 import { folders } from "../../course/paths.ts";
 import { saveFailedExample } from "../../replay/failure-store.ts";
 import { formatExampleName } from "../../replay/replay-example.ts";
+import { formatWarnings } from "../../report/terminal.ts";
 import { wrap } from "../../report/wrap.ts";
 import type { Grader } from "../../runner/grader.ts";
 import { formatLayerNotices } from "../../runner/layer-findings.ts";
@@ -18,6 +19,7 @@ import { exampleTask } from "../../testkit/example-task.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 import { openGrader } from "../trust.ts";
 import type { GradeRequest } from "./run.ts";
+import { findWarnings } from "./warnings.ts";
 
 /** Implements `grade` for a handout without suites: loads and type-checks the code, and runs the chapter's examples. */
 export async function runExamplesOnly({
@@ -43,7 +45,9 @@ export async function runExamplesOnly({
       console.log(`\n${/^# (.*)$/m.exec(text)?.[1] ?? slug}\n`);
       const notices = formatLayerNotices(await grader.compile(slug, overlay));
       for (const line of notices.flatMap((notice) => wrap(notice, 2))) console.log(line);
-      for (const line of formatChecks(checks)) console.log(line);
+      const hasFailed = [...checks.outcomes.values()].some(({ status }) => status === "failed");
+      const warnings = hasFailed ? await findWarnings(grader, listOverlayFiles(overlay), { overlay }) : [];
+      for (const line of [...formatWarnings(warnings), ...formatChecks(checks)]) console.log(line);
       firstFailure ??= [...checks.outcomes.values()].find(({ replay }) => replay !== undefined)?.replay;
     }
   } finally {

@@ -28,6 +28,7 @@ import {
   recheckFailure,
   recordVerdicts,
 } from "./run.ts";
+import { addWarnings } from "./warnings.ts";
 import { type FileChange, watchFolders } from "./watch-files.ts";
 
 /**
@@ -170,8 +171,10 @@ class WatchSession {
       });
       if (isTerminal() && verdict.parts.some(({ status }) => status === "failed"))
         show([verdict], "looking for the cause");
+      const warned = await addWarnings(grader, verdict, options);
+      if (isTerminal() && warned.warnings?.length) show([warned], "looking for the cause");
       finished.push(
-        await explainFailures(grader, verdict, options.overlay, {
+        await explainFailures(grader, warned, options.overlay, {
           ...options,
           onExperiment: announceLayerChecks(slug),
         }),

@@ -1,7 +1,9 @@
-import { useRef, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { pluralize } from "#lib/trace";
+import { listFilesToInspect, type TrapWarning } from "../../compiler/traps/warning.ts";
 import { getFileLayer } from "../../course/layers.ts";
 import { listPartFiles, type PartRubric, type Rubric } from "../../course/rubric.ts";
+import type { PartVerdict } from "../../runner/score.ts";
 import type { LanguageClient } from "./language/client.ts";
 import type { EditorTypeError } from "./language/service.ts";
 import type { WorkspaceFiles } from "./workspace-files.ts";
@@ -66,6 +68,47 @@ export function TypeErrorList({ errors, onGoTo }: TypeErrorListProps) {
               {file}:{line}
             </button>{" "}
             {message.split("\n")[0]}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+interface WarningListProps {
+  readonly rubric: Rubric;
+  /** The verdict that is on display. */
+  readonly verdict: PartVerdict | undefined;
+  readonly language: LanguageClient;
+  onGoTo(location: string): void;
+}
+
+/** Renders the language traps in the code of a part that failed. */
+export function WarningList({ rubric, verdict, language, onGoTo }: WarningListProps) {
+  const [found, setFound] = useState<{ part: string; warnings: readonly TrapWarning[] }>();
+  const failed = verdict?.status === "failed" ? verdict.rubric : undefined;
+  useEffect(() => {
+    if (!failed) return setFound(undefined);
+    // Replies arrive in order, so the last one is about the latest verdict.
+    void language
+      .request("listWarnings", listFilesToInspect(rubric, [failed]))
+      .then((warnings = []) => setFound({ part: failed.part, warnings }));
+  }, [verdict]);
+  if (!found?.warnings.length || found.part !== failed?.part) return null;
+  return (
+    <section class="type-errors" aria-label="Warnings" aria-live="polite">
+      <h3>
+        {pluralize(found.warnings.length, "warning")}
+        <span>Warnings cost no points, but they often explain a failure.</span>
+      </h3>
+      <ul>
+        {found.warnings.map(({ file, line, code, message }) => (
+          <li key={`${file}:${line}`}>
+            <button type="button" class="location" onClick={() => onGoTo(`${file}:${line}`)}>
+              {file}:{line}
+            </button>{" "}
+            <code>{code}</code>
+            <div>{message}</div>
           </li>
         ))}
       </ul>

@@ -34,6 +34,11 @@ test("uses the project's compiler options and globals", () => {
   expect(listErrors("process.exit();")).toEqual(["1: Cannot find name 'process'."]);
 });
 
+test("finds language traps with the types of lib/", () => {
+  service.update({ "a.ts": 'import type { Disk } from "#lib/sim";\n(disk: Disk) => {\n  disk.sync;\n};' });
+  expect(service.listWarnings(["a.ts"])).toMatchObject([{ file: "a.ts", line: 3, code: "disk.sync;" }]);
+});
+
 test.each([
   ["", "app", 'import { app } from "#lib/sim";'],
   ['import type { Node } from "#lib/sim";\n', "app", 'import { app, type Node } from "#lib/sim";'],

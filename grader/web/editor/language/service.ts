@@ -1,5 +1,7 @@
 import MarkdownIt from "markdown-it";
 import ts from "typescript-js";
+import { findTraps } from "../../../compiler/traps/find-traps.ts";
+import type { TrapWarning } from "../../../compiler/traps/warning.ts";
 import { removeInstallAdvice } from "../../../compiler/type-error-text.ts";
 import type { FileContents } from "../file-storage.ts";
 
@@ -113,6 +115,18 @@ export class ChapterLanguageService {
         };
       });
     });
+  }
+
+  /** Returns the language traps in the given files of the chapter, and in those that they import. */
+  listWarnings(files: readonly string[]): TrapWarning[] {
+    const program = this.#service.getProgram();
+    const warnings = program
+      ? findTraps(
+          program,
+          files.map((file) => this.#toPath(file)),
+        )
+      : [];
+    return warnings.map((warning) => ({ ...warning, file: warning.file.slice(this.#folder.length) }));
   }
 
   listCompletions({ file, offset }: FileOffset): CompletionList {

@@ -1,0 +1,86 @@
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import { MessageChannel, Worker } from "node:worker_threads";
+import { bundleTrapFinder } from "../../build/bundle-cache.mjs";
+import { displayPath, findFile, listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
+import type { TrapRequest } from "../../compiler/traps/inspect-files.ts";
+import { listFilesToInspect, type TrapWarning } from "../../compiler/traps/warning.ts";
+import { buildTypeConfig } from "../../compiler/type-check.ts";
+import { hasLoadError } from "../../report/failures.ts";
+import type { Grader, WorkOptions } from "../../runner/grader.ts";
+import type { ChapterVerdict } from "../../runner/score.ts";
+
+type WarningOptions = WorkOptions & { readonly overlay: Overlay };
+type GraderSetting = Pick<Grader, "root" | "isSandboxed">;
+
+const timeoutMs = 60_000;
+
+/** The thread is kept, because loading the compiler takes longer than using it. */
+let thread: Worker | undefined;
+
+/** Adds the language traps in the code of the failed parts to a verdict. If no part failed, it costs nothing. */
+export async function addWarnings(
+  grader: GraderSetting,
+  verdict: ChapterVerdict,
+  options: WarningOptions,
+): Promise<ChapterVerdict> {
+  const failed = verdict.parts.filter((part) => part.status === "failed" && !hasLoadError(part));
+  const files = listFilesToInspect(
+    verdict.rubric,
+    failed.map(({ rubric }) => rubric),
+  );
+  return { ...verdict, warnings: await findWarnings(grader, files, options) };
+}
+
+/** Returns the language traps in some of a submission's files. Untrusted code gets none, since the compiler runs unconfined. */
+export async function findWarnings(
+  { root, isSandboxed }: GraderSetting,
+  files: readonly string[],
+  { overlay, cache, signal }: WarningOptions,
+): Promise<TrapWarning[]> {
+  if (isSandboxed || files.length === 0) return [];
+  const locate = (names: readonly string[]) => names.flatMap((name) => findFile(overlay, name) ?? []);
+  try {
+    const bundle = await bundleTrapFinder();
+    const config = buildTypeConfig(root, overlay, locate(files));
+    const readSources = () =>
+      locate([...listOverlayFiles(overlay), "protocol.ts"]).map((path) => readFileSync(path, "utf8"));
+    const sources = readSources().join("\0");
+    const inputs = { environment: bundle, settings: [config, sources] };
+    const warnings =
+      cache?.find<TrapWarning[]>("warnings", inputs) ?? (await askThread(bundle, config, signal));
+    // The thread reads the files again, and may have seen a newer save.
+    if (readSources().join("\0") === sources) cache?.save("warnings", inputs, warnings);
+    return warnings.map((warning) => ({ ...warning, file: displayPath(warning.file) }));
+  } catch (error) {
+    signal?.throwIfAborted();
+    void thread?.terminate();
+    thread = undefined;
+    // The verdict is valid without warnings.
+    console.error(`The check for JavaScript's traps was skipped: ${(error as Error).message.split("\n")[0]}`);
+    return [];
+  }
+}
+
+async function askThread(bundle: string, config: TrapRequest, signal?: AbortSignal): Promise<TrapWarning[]> {
+  thread ??= new Worker(bundle).on("error", () => {
+    thread = undefined;
+  });
+  const [worker, { port1, port2 }] = [thread, new MessageChannel()];
+  worker.unref();
+  worker.postMessage({ config, port: port2 }, [port2]);
+  const finished = new AbortController();
+  try {
+    const [reply] = await Promise.race([
+      once(port1, "message", { signal }),
+      once(worker, "error", { signal: finished.signal }),
+      setTimeout(timeoutMs, [new Error("It took too long.")], { signal: finished.signal }),
+    ]);
+    if (!Array.isArray(reply)) throw reply;
+    return reply;
+  } finally {
+    finished.abort();
+    port1.close();
+  }
+}

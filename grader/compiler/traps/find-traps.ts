@@ -1,0 +1,47 @@
+import ts from "typescript-js";
+import { collectionRules } from "./collections.ts";
+import { numberRules } from "./numbers.ts";
+import { objectRules } from "./objects.ts";
+import { isFromProtocol, listNodes } from "./syntax.ts";
+import type { TrapWarning } from "./warning.ts";
+
+const rules = [...collectionRules, ...objectRules, ...numberRules];
+const maxCodeLength = 160;
+
+/**
+ * Returns the traps in the given files of a program, and then in the chapter's files that they import, with at most one
+ * for each line. Files that are missing or don't parse are skipped. It does no I/O, so the workbench uses it too.
+ */
+export function findTraps(program: ts.Program, paths: readonly string[]): TrapWarning[] {
+  const checker = program.getTypeChecker();
+  const files = new Set(paths.flatMap((path) => program.getSourceFile(path) ?? []));
+  for (const file of files) {
+    for (const { moduleSpecifier } of file.statements.filter(ts.isImportDeclaration)) {
+      const imported = checker.getSymbolAtLocation(moduleSpecifier)?.valueDeclaration;
+      if (imported && moduleSpecifier.getText().startsWith("./", 1) && !isFromProtocol(imported))
+        files.add(imported.getSourceFile());
+    }
+  }
+  return [...files]
+    .filter((file) => program.getSyntacticDiagnostics(file).length === 0)
+    .flatMap((file) => inspectFile(file, checker));
+}
+
+function inspectFile(file: ts.SourceFile, checker: ts.TypeChecker): TrapWarning[] {
+  const warnings = new Map<number, TrapWarning>();
+  for (const node of listNodes(file).filter(
+    (node) => ts.isExpression(node) || ts.isForInStatement(node) || ts.isSpreadAssignment(node),
+  )) {
+    for (const rule of rules) {
+      const message = rule(node, checker);
+      if (message === undefined) continue;
+      // A chain of calls may start several lines above the method in question.
+      const position = ts.isCallExpression(node) ? node.expression.end : node.getStart();
+      const { line, character } = file.getLineAndCharacterOfPosition(position);
+      const text = file.text.slice(position - character, file.getLineEndOfPosition(position)).trim();
+      const code = text.length > maxCodeLength ? `${text.slice(0, maxCodeLength)}…` : text;
+      if (!warnings.has(line)) warnings.set(line, { file: file.fileName, line: line + 1, code, message });
+    }
+  }
+  return [...warnings.values()];
+}

@@ -1,0 +1,30 @@
+import { join } from "node:path";
+import { expect, inject, test } from "vitest";
+import { listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
+import { inspectFiles } from "../../compiler/traps/inspect-files.ts";
+import { buildTypeConfig } from "../../compiler/type-check.ts";
+import { listChapters } from "../../course/chapters.ts";
+import { exercisePath, projectRoot, solutionPath } from "../../course/paths.ts";
+import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
+
+const slugs = listChapters(projectRoot);
+
+function expectNoWarnings(overlay: Overlay, folders: readonly string[]): void {
+  const files = folders.flatMap((folder) => listOverlayFiles([folder]).map((file) => join(folder, file)));
+  expect(files).not.toEqual([]);
+  expect(inspectFiles(buildTypeConfig(projectRoot, overlay, files))).toEqual([]);
+}
+
+test("no solution or stub gets a language warning", () => {
+  const folders = slugs.flatMap((slug) => [exercisePath(projectRoot, slug), solutionPath(projectRoot, slug)]);
+  // One program serves for all chapters, with the layers of the last.
+  expectNoWarnings(folders.slice(-1), folders);
+});
+
+if (inject("tier") === "full")
+  test.each(slugs)("no alternative solution of %s gets a language warning", (slug) => {
+    for (const { name } of listVariants(projectRoot, slug).filter(({ kind }) => kind === "right")) {
+      const overlay = buildVariantOverlay(projectRoot, slug, name);
+      expectNoWarnings(overlay, overlay.slice(0, 1));
+    }
+  });
