@@ -13,6 +13,9 @@ const parsedFiles = new Map<string, ts.SourceFile>();
 /** Returns the traps in files on disk. It follows any import, so the files must be trusted. */
 export function inspectFiles(config: TrapRequest): TrapWarning[] {
   const { options, fileNames } = ts.parseJsonConfigFileContent(config, ts.sys, ts.sys.getCurrentDirectory());
+  // JSX would bring in Preact and the DOM, whose types are several times larger than all the rest.
+  delete options.jsx;
+  delete options.jsxImportSource;
   const host = ts.createCompilerHost(options);
   host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone;
   host.getSourceFile = (path, version) => {
