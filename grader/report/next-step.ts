@@ -1,6 +1,7 @@
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { displayPath } from "../compiler/overlay.ts";
 import { chapterPath, chaptersRoot } from "../course/paths.ts";
+import { listPartFiles } from "../course/rubric.ts";
 import { findBlockingPart } from "../runner/layer-findings.ts";
 import { formatNextFunction } from "../runner/part-progress.ts";
 import { type ChapterVerdict, findLeadFailure, findNextPart, type PartVerdict } from "../runner/score.ts";
@@ -38,13 +39,14 @@ function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: Termi
   if (status === "in-progress")
     return `${part.typeErrors.length > 0 && part.progress?.next.state !== "leftover" ? "fix the type errors, and then " : ""}${describeUnwritten(part)}`;
   if (hasLoadError(part)) return "fix the error above. No test can run until your code loads.";
-  const [warning] = verdict.warnings ?? [];
-  if (warning)
-    return `start with the warning about ${warning.file}:${warning.line}. It costs no points, but it may explain the failures.`;
   if (listTypeErrors(verdict).length > 0)
     return "fix the type errors first. They cost no points, but they often explain the failures.";
   const hasHint = context.isOwnSubmission && context.hintsLeft(part) > 0;
-  return `fix ${describeFixTarget(part, file, context)}${hasHint ? `, or get a hint: npm run hint ${rubric.part}` : "."}`;
+  const warning = verdict.warnings?.find((found) => listPartFiles(rubric).includes(basename(found.file)));
+  const step = warning
+    ? `start with the warning about ${warning.file}:${warning.line}`
+    : `fix ${describeFixTarget(part, file, context)}`;
+  return `${step}${hasHint ? `, or get a hint: npm run hint ${rubric.part}` : "."}`;
 }
 
 /** The compiler misses a `todo` that is called indirectly, and then only its part is known. */

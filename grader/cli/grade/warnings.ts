@@ -14,7 +14,7 @@ import type { ChapterVerdict } from "../../runner/score.ts";
 type WarningOptions = WorkOptions & { readonly overlay: Overlay };
 type GraderSetting = Pick<Grader, "root" | "isSandboxed">;
 
-const timeoutMs = 60_000;
+const timeoutMs = 30_000;
 
 /** The thread is kept, because loading the compiler takes longer than using it. */
 let thread: Worker | undefined;

@@ -24,7 +24,8 @@ const checkDefaultSort: TrapRule = (node, checker) => {
   if (!element) return;
   const opening = `Without a comparator, ${call.name}() compares values as strings, so`;
   const isNumeric = (type: ts.Type) => isAlways(type, ({ flags }) => flags & numeric);
-  if (isNumeric(element)) return `${opening} 10 comes before 9. Pass one, such as (a, b) => a - b.`;
+  const difference = element.flags & ts.TypeFlags.BigIntLike ? "Number(a - b)" : "a - b";
+  if (isNumeric(element)) return `${opening} 10 comes before 9. Pass one, such as (a, b) => ${difference}.`;
   if (!isAlways(element, ({ flags }) => flags & ts.TypeFlags.Object)) return;
   const head = element.getProperty("0");
   const first = head ? checker.getTypeOfSymbol(head) : element.getNumberIndexType();
@@ -44,7 +45,7 @@ const checkComparator: TrapRule = (node, checker) => {
   const [signature] = checker.getTypeAtLocation(comparator).getCallSignatures();
   if (!signature?.declaration) return;
   const advice =
-    "Return a negative number if a comes first and a positive one if b does, as in (a, b) => a - b.";
+    "Return a negative number if a comes first and a positive one if b does. For numbers, that is a - b.";
   if (signature.parameters.length === 1 && !ts.hasRestParameter(signature.declaration))
     return `${call.name}() takes a function that compares two elements, and not one that returns a key. ${advice}`;
   const isNonnegative = (type: ts.Type) =>

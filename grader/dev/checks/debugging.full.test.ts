@@ -1,4 +1,5 @@
 /* Debugs as a learner would, with the commands in chapters/debugging.md and the configurations in .vscode/launch.json. */
+
 import { spawnSync } from "node:child_process";
 import {
   mkdirSync,
@@ -19,6 +20,7 @@ import { listOverlayFiles } from "../../compiler/overlay.ts";
 import type { SuiteMode } from "../../course/chapters.ts";
 import { findDocExamples } from "../../course/doc-example.ts";
 import { projectRoot } from "../../course/paths.ts";
+import { readFailures } from "../../replay/failure-store.ts";
 
 const slug = "01-first-node";
 const read = (path: string) => readFileSync(join(projectRoot, path), "utf8");
@@ -184,7 +186,15 @@ describe("in a sealed handout", () => {
         "idempotent-server.ts",
         server.replace(/ onMessage\(.*/, "$&\nconsole.log(message.type); debugger;"),
       );
-      names = listReplayNames(handout.run("grade", "01.4", "--seed", "3").text);
+      const printed = listReplayNames(handout.run("grade", "01.4", "--seed", "3").text);
+      expect(printed).not.toEqual([]);
+      // The verdict leaves out the failures of later stages.
+      names = [
+        ...new Set([
+          ...printed,
+          ...Object.keys(readFailures(handout.root)?.byName ?? {}).filter((name) => name.startsWith("01.4")),
+        ]),
+      ];
     });
 
     test("the printed commands need no quotes or flags", () => {
