@@ -285,7 +285,7 @@ test("a test that reaches a todo is not started even if the error is caught", as
   const text = `import { todo } from "#lib/exercise";\nexport function add(a: number, b: number): number {\n  try { todo("90.1"); } catch {}\n  return a + b;\n}\n${words}`;
   const [part] = (await grade({ "add.ts": text })).parts;
   expect(part?.tests.map((result) => result.status)).toEqual(["not-started", "not-started", "passed"]);
-  expect(part?.status).toBe("failed");
+  expect(part?.status).toBe("in-progress");
   expect(part && formatTestMessage(part.tests[0] as never)).toMatch(/todo\("90\.1"\) was reached/);
 });
 

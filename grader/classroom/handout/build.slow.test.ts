@@ -226,6 +226,8 @@ test("the handout's grader includes every file that its code names by path", () 
     "grader/classroom/grading/job-main.ts",
     "grader/classroom/intake/reader-main.ts",
     "grader/classroom/similarity/tokenize-main.ts",
+    "grader/web/site/build-bundle.ts",
+    "grader/web/site/build-text.ts",
     "grader/web/vite.config.ts",
   ]);
   expect(paths).toContain("grader/runner/worker/heartbeat-thread.cjs");
