@@ -155,14 +155,15 @@ function getOutline(text: string): FileOutline | undefined {
   return outlines.get(text);
 }
 
-/** Returns the part and the line of each call of `todo` in a module, in order. */
-export function listTodos(text: string): readonly Pick<TodoCall, "part" | "line">[] {
-  return getOutline(text)?.todos ?? [];
+/** Returns the parts that have a `todo` in a method, such as "Participant.#commit", or anywhere in a top-level function. */
+export function listFunctionParts(text: string, name: string): string[] {
+  const todos = getOutline(text)?.todos.filter((call) => call.function === name || call.owner === name);
+  return [...new Set(todos?.map(({ part }) => part))];
 }
 
 /** Returns the parts that a module, or a range of its lines, has a `todo` for. They are sorted. */
 export function listTodoParts(text: string, firstLine = 1, lastLine = Number.POSITIVE_INFINITY): string[] {
-  const todos = listTodos(text).filter(({ line }) => line >= firstLine && line <= lastLine);
+  const todos = (getOutline(text)?.todos ?? []).filter(({ line }) => line >= firstLine && line <= lastLine);
   return [...new Set(todos.map(({ part }) => part))].sort();
 }
 

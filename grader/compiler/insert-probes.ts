@@ -6,7 +6,7 @@
 
 import MagicString from "magic-string";
 import { type AstNode, getChild, getChildren, getLineNumber, parse, walk } from "./ast.ts";
-import { listTodoParts } from "./find-todos.ts";
+import { listFunctionParts } from "./find-todos.ts";
 import { findEndOfDirectives, functionTypes, loopTypes } from "./instrument.ts";
 import { type FunctionOutline, listFunctions } from "./list-functions.ts";
 
@@ -39,11 +39,10 @@ export interface FileProbes {
 
 /** Describes the functions of a module, given its stub. Both are JavaScript. */
 export function describeFunctions(javaScript: string, stub: string): ProbedFunction[] {
-  const stubs = new Map(listFunctions(stub).map((outline) => [outline.fullName, outline]));
+  const stubs = new Map(listFunctions(stub).map(({ fullName, code }) => [fullName, code]));
   return listFunctions(javaScript).map(({ code, ...outline }) => {
-    const original = stubs.get(outline.fullName);
-    const parts = original ? listTodoParts(stub, original.line, original.endLine) : [];
-    return { ...outline, isSupplied: code === original?.code, parts };
+    const parts = listFunctionParts(stub, outline.fullName);
+    return { ...outline, isSupplied: code === stubs.get(outline.fullName), parts };
   });
 }
 

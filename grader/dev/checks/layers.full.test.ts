@@ -1,6 +1,6 @@
 /* Grades chapter 19 on broken layers, at home, in a handout and in class, and checks whom each verdict blames. */
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, renameSync, symlinkSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { readGradebook } from "../../classroom/gradebook/build-gradebook.ts";
@@ -23,8 +23,11 @@ afterAll(() => grader.close());
 /** Grades one part, with a wrong answer as one of the chapters and the solutions as the others. */
 async function diagnose(slug: string, name: string, part: string) {
   const solved = Object.fromEntries([ring, raft, sql, database].map((chapter) => [chapter, "solution"]));
-  writeLayeredWork(join(scratch, name), { ...solved, [slug]: name });
-  const overlay = [join(scratch, name, database)];
+  // Results are cached by path, so with one folder, the correct layers are graded only once.
+  const folder = join(scratch, "work");
+  rmSync(folder, { recursive: true, force: true });
+  writeLayeredWork(folder, { ...solved, [slug]: name });
+  const overlay = [join(folder, database)];
   const graded = await grader.grade({ chapter: database, overlay, parts: [part] });
   const verdict = (await explainFailures(grader, graded, overlay)).parts[0] as PartVerdict;
   expect([verdict.status, verdict.points]).toEqual(["failed", graded.points]);

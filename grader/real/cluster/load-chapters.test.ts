@@ -13,7 +13,7 @@ afterAll(() => rmSync(tempDir, { recursive: true }));
 function createSubmission(expression: string): string {
   const folder = mkdtempSync(join(tempDir, "work-"));
   mkdirSync(join(folder, "13-replicated-kv"));
-  writeFileSync(join(folder, "13-replicated-kv", "server.ts"), `export const server = () => ${expression};`);
+  writeFileSync(join(folder, "13-replicated-kv", "server.ts"), `export const Server = () => ${expression};`);
   for (const file of ["sessions.ts", "store.ts"]) writeFileSync(join(folder, "13-replicated-kv", file), "");
   return folder;
 }
@@ -38,7 +38,7 @@ test("accepts a chapter whose optional parts are unimplemented", async () => {
 test("replaces a skipped chapter with a built-in substitute, even if its solution is available", async () => {
   const folder = createSubmission("0");
   mkdirSync(join(folder, "12-raft"));
-  writeFileSync(join(folder, "12-raft", "election.ts"), 'export const elect = () => todo("12.1");');
+  writeFileSync(join(folder, "12-raft", "election.ts"), 'export const isQuorum = () => todo("12.1");');
   const { implemented, submissions, fallbackNotices } = await loadStoreChapters(
     projectRoot,
     getStore("13-replicated-kv"),
