@@ -1,6 +1,5 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { once } from "node:events";
 import type { NodeId } from "#lib/sim";
 import { bundleProgram } from "../../build/bundle-cache.mjs";
 import { createTempFolder, removeFolder } from "../temp-folders.ts";
@@ -134,7 +133,8 @@ export class Supervisor {
     Object.assign(this.nodes.get(id)!, { state: "down", status: undefined });
     if (!child || child.exitCode !== null || child.signalCode !== null) return;
     child.kill("SIGKILL");
-    await once(child, "exit");
+    // `events.once` would reject if a message to the dying process fails.
+    await new Promise((resolve) => child.once("exit", resolve));
   }
 
   /** Freezes a node's process, which resembles a long garbage collection pause. */
