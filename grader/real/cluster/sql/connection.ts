@@ -2,7 +2,7 @@ import { randomInt } from "node:crypto";
 import type { Socket } from "node:net";
 import { keysOnlyMessage, type RequestExecutor } from "../api/store-client.ts";
 import {
-  type EngineCaller,
+  createEngineCaller,
   type EngineTransport,
   type SqlClientIdentity,
   serverVersion,
@@ -161,7 +161,8 @@ export class PostgresConnection {
     const { remotePort: clientPort = 0, localPort: serverPort = 0 } = this.#socket;
     // Sessions share a process, but each needs an ID of its own.
     const client: SqlClientIdentity = { ...names, processId: randomInt(1, 2 ** 31), clientPort, serverPort };
-    const callEngine = this.#createEngineCaller(this.#engine);
+    const engine = this.#engine;
+    const callEngine = createEngineCaller((request) => engine(request, this.#cancellation.signal));
     const session = new SqlSession(callEngine, this.#execute, client);
     this.#protocol = new QueryProtocol(session, callEngine, (responses) => this.#readCopyData(responses));
     this.#enqueue(async () => {
@@ -174,14 +175,6 @@ export class PostgresConnection {
         Buffer.concat([encodeMessage("R", encodeInt32(0)), ...parameters, key, ...session.reportReady()]),
       );
     });
-  }
-
-  #createEngineCaller(engine: EngineTransport): EngineCaller {
-    return async (method, ...args) => {
-      const response = await engine({ method, args }, this.#cancellation.signal);
-      if ("error" in response) throw new SqlError(response.error);
-      return response.value as never;
-    };
   }
 
   #enqueue(task: () => Promise<void>): void {

@@ -3,10 +3,10 @@
 import { setFlagsFromString } from "node:v8";
 import { isMainThread, parentPort, Worker } from "node:worker_threads";
 import { loadModule } from "libpg-query";
+import { loadDataDirectory } from "./data-directory.ts";
 import { SqlEngine } from "./engine.ts";
 import type { EngineRequest, EngineResponse } from "./engine-protocol.ts";
 import { EmbeddedPostgres } from "./pglite.ts";
-import { SqlError } from "./wire.ts";
 
 if (isMainThread) {
   // The optimizing compiler for WebAssembly costs seconds and hundreds of megabytes, and our statements are short.
@@ -23,17 +23,12 @@ if (isMainThread) {
     process.exit(1);
   });
 } else {
-  const [postgres] = await Promise.all([EmbeddedPostgres.open(), loadModule()]);
+  const [postgres] = await Promise.all([
+    EmbeddedPostgres.open({ loadDataDir: await loadDataDirectory() }),
+    loadModule(),
+  ]);
   const engine = new SqlEngine(postgres);
   const respond = (response: EngineResponse | "ready") => parentPort!.postMessage(response);
-  parentPort!.on("message", ({ method, args }: EngineRequest) => {
-    try {
-      respond({ value: Reflect.apply(engine[method], engine, args) });
-    } catch (error) {
-      // After any other error, the engine's state is unknown, so let it end the process.
-      if (!(error instanceof SqlError)) throw error;
-      respond({ error: error.response });
-    }
-  });
+  parentPort!.on("message", (request: EngineRequest) => respond(engine.handle(request)));
   respond("ready");
 }

@@ -1,6 +1,6 @@
 /* The requests that nodes send to the SQL engine. Each carries all the state it needs, so the engine can restart at any time. */
 
-import { encodeInt16, encodeInt32 } from "./wire.ts";
+import { encodeInt16, encodeInt32, SqlError } from "./wire.ts";
 
 /** The version of PostgreSQL that the engine is built from. */
 export const serverVersion = "19";
@@ -175,6 +175,15 @@ export type EngineCaller = <Method extends keyof EngineMethods>(
   method: Method,
   ...args: Parameters<EngineMethods[Method]>
 ) => Promise<ReturnType<EngineMethods[Method]>>;
+
+/** Creates an `EngineCaller` from a function that delivers requests. */
+export function createEngineCaller(send: (request: EngineRequest) => Promise<EngineResponse>): EngineCaller {
+  return async (method, ...args) => {
+    const response = await send({ method, args });
+    if ("error" in response) throw new SqlError(response.error);
+    return response.value as never;
+  };
+}
 
 /** The settings that clients may change. All of them affect only how values are parsed or displayed. */
 export const supportedSettings: readonly string[] = [

@@ -7,6 +7,8 @@ import type {
   EngineExecution,
   EngineMethods,
   EngineOutcome,
+  EngineRequest,
+  EngineResponse,
   EngineScope,
   SequenceValues,
   TableAccess,
@@ -50,6 +52,16 @@ export class SqlEngine implements EngineMethods {
       `UPDATE pg_authid SET rolname = '${engineRole}' WHERE rolname = current_user`,
       `SET SESSION AUTHORIZATION ${engineRole}`,
     );
+  }
+
+  /** Calls one of the methods below. If this throws, the engine's state is unknown, and it must be replaced. */
+  handle({ method, args }: EngineRequest): EngineResponse {
+    try {
+      return { value: Reflect.apply(this[method], this, args) };
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error;
+      return { error: error.response };
+    }
   }
 
   parse(sql: string) {

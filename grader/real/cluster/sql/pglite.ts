@@ -1,12 +1,5 @@
-import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { dirname, join } from "node:path";
-import { PGlite } from "@electric-sql/pglite";
-import { moveFile } from "../../../build/move-file.mjs";
-import { projectRoot } from "../../../course/paths.ts";
+import { PGlite, type PGliteOptions } from "@electric-sql/pglite";
 import type { BoundQuery } from "./engine-protocol.ts";
-import { engineSetupSql } from "./engine-schema.ts";
 import {
   createUnsupportedError,
   decodeRows,
@@ -18,7 +11,7 @@ import {
   splitMessages,
 } from "./wire.ts";
 
-const options = {
+export const postgresOptions = {
   postgresqlconf: [
     "shared_buffers = 4MB",
     "max_wal_size = 32MB",
@@ -28,32 +21,6 @@ const options = {
   ],
 };
 
-/** Creates the initial data directory, which takes several seconds, and caches it for this version of PGlite and our schema. */
-async function loadDataDirectory(): Promise<Blob> {
-  const manifest = join(
-    dirname(createRequire(import.meta.url).resolve("@electric-sql/pglite")),
-    "../package.json",
-  );
-  const hash = createHash("sha256")
-    .update(readFileSync(manifest))
-    .update(JSON.stringify([engineSetupSql, options]));
-  const folder = join(projectRoot, ".workbook", "sql-engine");
-  const path = join(folder, `${hash.digest("hex").slice(0, 16)}.tar`);
-  if (existsSync(path)) return new Blob([readFileSync(path)]);
-  const database = await PGlite.create(options);
-  await database.exec(engineSetupSql);
-  await database.exec("CHECKPOINT");
-  const archive = await database.dumpDataDir("none");
-  await database.close();
-  mkdirSync(folder, { recursive: true });
-  for (const name of readdirSync(folder))
-    if (name.endsWith(".tar") && join(folder, name) !== path) rmSync(join(folder, name), { force: true });
-  // Another cluster may be starting at the same time, and must never see half a file.
-  writeFileSync(`${path}.${process.pid}`, Buffer.from(await archive.arrayBuffer()));
-  moveFile(`${path}.${process.pid}`, path);
-  return archive;
-}
-
 /** A synchronous connection to an in-memory PostgreSQL. Its methods throw a `SqlError` if a statement fails. */
 export class EmbeddedPostgres {
   readonly #database: PGlite;
@@ -62,8 +29,9 @@ export class EmbeddedPostgres {
     this.#database = database;
   }
 
-  static async open(): Promise<EmbeddedPostgres> {
-    return new EmbeddedPostgres(await PGlite.create({ ...options, loadDataDir: await loadDataDirectory() }));
+  /** `files.loadDataDir` is the archive from data-directory.ts. */
+  static async open(files: PGliteOptions & { loadDataDir: Blob }): Promise<EmbeddedPostgres> {
+    return new EmbeddedPostgres(await PGlite.create({ ...postgresOptions, ...files }));
   }
 
   /** Runs statements, and returns all of their rows. A null value is returned as an empty string. */

@@ -1,6 +1,5 @@
 /* PostgreSQL's simple and extended query protocols. See "Message Flow" in the PostgreSQL manual. */
 
-import { setTimeout as pause } from "node:timers/promises";
 import { type BoundQuery, createPlainQuery, type EngineCaller, type SqlCommand } from "./engine-protocol.ts";
 import type { SqlSession } from "./session.ts";
 import {
@@ -78,7 +77,7 @@ export class QueryProtocol {
         if (retries || session.status === "I") session.rollBack();
         else session.status = "E";
         if (retries) {
-          await pause(Math.random() * 10 * attempt);
+          await new Promise((resolve) => setTimeout(resolve, Math.random() * 10 * attempt));
           continue;
         }
         responses.push(error.response);
