@@ -110,7 +110,7 @@ function formatFailure(
   { anomaly, message, where }: FailureSummary,
   restorePaths: (text: string) => string,
 ): string[] {
-  const paragraphs = [formatViolation(anomaly?.rule) ?? [], restorePaths(message)].flat();
+  const paragraphs = formatViolation(restorePaths(message), anomaly?.rule).split("\n");
   const [first = "", ...rest] = paragraphs.flatMap((text) => wrap(text, 2));
   return [
     "",

@@ -1,5 +1,5 @@
 /* Formats the failures of a part for the terminal: one in full, and the others in a line or two per reason. */
-import { pluralize } from "#lib/trace";
+import { formatRule, pluralize } from "#lib/trace";
 import { findLeadFailure, isLoadError, type PartVerdict, type TestVerdict } from "../runner/score.ts";
 import type { FailureCause, TestOutcome } from "../runner/worker/journal.ts";
 import { cyan, red } from "./style.ts";
@@ -33,6 +33,7 @@ export function formatLeadFailure(part: PartVerdict, earlier: readonly PartVerdi
   const [test] = listFailures(part);
   if (!test) return [];
   const { message, trace = [], cause, where, viewer } = test.outcome;
+  const rule = formatRule(test.outcome.anomaly?.rule);
   const repeated = earlier.find((other) => {
     const outcome = findLeadFailure(other)?.outcome;
     return (
@@ -46,6 +47,7 @@ export function formatLeadFailure(part: PartVerdict, earlier: readonly PartVerdi
     ...blocks.flatMap((block) => (block.length > 0 ? ["", ...block] : [])),
     "",
     ...(where && !cause ? [`    where    ${cyan(where)}`] : []),
+    ...(rule ? wrapHanging("    rule     ", rule) : []),
     ...(hasLoadError(part) ? [] : wrapHanging("    test     ", test.name)),
     ...formatReplayCommand(test),
     ...(viewer ? [`    viewer   ${cyan(viewer)}`] : []),

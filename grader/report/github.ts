@@ -17,7 +17,7 @@ function formatAnnotation({ part, title, tests, layers }: PartReport): string[] 
   const failed = tests.find(({ status }) => status === "failed");
   if (!failed) return [];
   const [, file, line] = /(exercises\/[\w-]+\/[\w-]+\.ts):(\d+)/.exec(failed.message) ?? [];
-  const text = [...formatLayerAdvice({ layers }), failed.name, failed.message].join("\n");
+  const text = [...formatLayerAdvice({ layers }), failed.message, `Test: ${failed.name}`].join("\n");
   const location = file === undefined || isLayerBlamed({ layers }) ? "" : `file=${file},line=${line},`;
   return [`::error ${location}title=${escapeProperty(`${part} ${title}`)}::${escapeData(text)}`];
 }

@@ -66,15 +66,13 @@ const withAnomaly = (name: string, outcome = violated) => ({
   anomaly: { ...outcome.anomaly!, name },
 });
 
-test("a failure shows the rule, message, trace, cause and footer, in that order", () => {
+test("a failure shows the message, trace, cause, rule and commands, in that order", () => {
   const context = { folder: "exercises/90-counter", isOwnSubmission: true, hintsLeft: () => 2 };
   const verdict = buildVerdict({ ...allTests(passed), two: { ...violated, cause } });
   expect(`${formatChapter(verdict, context).join("\n")}\n`).toBe(`
 90 Counting                         9.6 of 13 points, and 4 of 4 stretch points
 
   ✗ 90.1 Add                                                   6.6 of 10 points
-
-    Invariant 1 (sums) violated. It says that sums are right.
 
     c1 added 2 and 2: expected 4, got 5.
 
@@ -85,6 +83,7 @@ test("a failure shows the rule, message, trace, cause and footer, in that order"
         ctx.disk.set(key, sum);
     The crash in event 2 lost this write.
 
+    rule     Sums must be right (invariant 1, sums).
     test     two
     replay   npm run replay 90.1/test2
     viewer   .workbook/traces/90.1-0001.html
@@ -99,14 +98,10 @@ test("a failure shows the rule, message, trace, cause and footer, in that order"
   expect(formatProgress([verdict])).toBe("[#############################...........] 9.6 of 13 points");
 });
 
-test("what is printed before a diagnosis has the score and the rule, and is the start of the final verdict", () => {
+test("what is printed before a diagnosis has the score, and is the start of the final verdict", () => {
   const { trace: _, ...plain } = violated;
   const early = formatChapter(buildVerdict({ ...allTests(passed), four: plain }), context, "90.2");
-  expect(early.slice(-3)).toEqual([
-    expect.stringMatching(/✗ 90\.2 .* 1\.5 of 3 points/),
-    "",
-    expect.stringContaining("Invariant 1"),
-  ]);
+  expect(early.at(-1)).toMatch(/✗ 90\.2 .* 1\.5 of 3 points/);
   expect(
     format({ four: { ...violated, cause } })
       .split("\n")

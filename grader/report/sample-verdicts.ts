@@ -41,7 +41,7 @@ export const violated: TestOutcome = {
     rule: {
       id: "sums",
       class: "progress",
-      statement: "sums are right",
+      statement: "sums must be right",
       invariant: { number: 1, name: "sums" },
     },
     subjects: ["c1"],

@@ -37,7 +37,7 @@ test("a verdict shows only the failures of the first unfinished stage, and the p
   expect(text).toContain(
     "✗ Stage 1: Digits (1 of 2 tests passed)\n    · Stage 2: Carries\n    · Stage 3: Signs",
   );
-  expect(text).not.toMatch(/violated|test1/);
+  expect(text).not.toMatch(/Sums must|test1/);
   expect(part.points).toBe(grade(outcomes, { ...unstaged, headings: [] }).part.points);
 });
 

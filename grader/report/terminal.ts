@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
-import { formatViolation, pluralize } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { TrapWarning } from "../compiler/traps/warning.ts";
 import { isMinorRule } from "../course/rules.ts";
 import {
@@ -10,7 +10,7 @@ import {
 } from "../runner/layer-findings.ts";
 import { formatRemaining, formatWritten } from "../runner/part-progress.ts";
 import { type ChapterVerdict, formatCap, formatPoints, type PartVerdict, sum } from "../runner/score.ts";
-import { formatLeadFailure, formatOtherFailures, hasLoadError, listFailures } from "./failures.ts";
+import { formatLeadFailure, formatOtherFailures, hasLoadError } from "./failures.ts";
 import { formatStages } from "./stages.ts";
 import { bold, cyan, dim, green, red, yellow } from "./style.ts";
 import { formatTradeoff } from "./tradeoff-text.ts";
@@ -135,17 +135,16 @@ function formatUnwritten({ progress, tests }: PartVerdict): string[] {
   return ["", ...sentences.flatMap((text) => wrap(text, 4))];
 }
 
-/** Formats what is known about a failed part before its diagnosis: the score, and the rule that was violated. */
+/** Formats what is known about a failed part before its diagnosis: the score and the stages. */
 function formatFailedHeading(part: PartVerdict): string[] {
   const score = part.status === "error" ? "could not be graded" : `${formatPartScore(part)} points`;
-  const [cap, headline] = [formatCap(part), formatViolation(listFailures(part)[0]?.outcome.anomaly?.rule)];
+  const cap = formatCap(part);
   return [
     "",
     ...justify(`  ${red("✗")} `, formatPartName(part), part.isPartial ? "" : score).map(bold),
     ...formatLayerAdvice(part).flatMap((text) => ["", ...wrap(text, 4).map(yellow), ""]),
     ...(cap ? wrap(cap, 4) : []),
     ...(hasLoadError(part) ? [] : formatStages(part)),
-    ...(headline ? ["", ...wrap(headline, 4)] : []),
   ];
 }
 

@@ -201,7 +201,7 @@ export function formatCap({
   isCapDeferred,
 }: Pick<PartVerdict, "cappedBy" | "isCapDeferred">): string | undefined {
   if (cappedBy === undefined) return undefined;
-  const rule = typeof cappedBy === "number" ? `safety invariant ${cappedBy}` : `a safety rule: ${cappedBy}`;
+  const rule = typeof cappedBy === "number" ? `safety invariant ${cappedBy}` : "a safety rule";
   return `Capped at half, because ${isCapDeferred ? "a later stage" : "it"} violates ${rule}.`;
 }
 
@@ -279,12 +279,12 @@ export function formatPoints(hundredths: number): string {
   return String(Math.floor(hundredths / 10) / 10);
 }
 
-/** Formats a test's violated rule, message and source location as one string, which is empty if the test passed. */
+/** Formats a test's message, source location and violated rule as one string, which is empty if the test passed. */
 export function formatTestMessage({ status, outcome }: TestVerdict): string {
   if (status === "passed") return "";
   const { message, anomaly, where } = outcome;
   const located = where === undefined ? message : `${message} (${where})`;
-  return [formatViolation(anomaly?.rule) ?? [], located].flat().join("\n");
+  return formatViolation(located, anomaly?.rule);
 }
 
 /** Returns whether a test failed in a simulated cluster or in the model checker. */

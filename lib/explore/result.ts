@@ -97,7 +97,7 @@ export function buildResult(
       const violation = buildCounterexample(search, ending.path);
       return {
         stopped: "violation",
-        summary: `Invariant violated: ${violation.anomaly.rule.statement}.`,
+        summary: `Found a run that violates the rule that ${violation.anomaly.rule.statement}.`,
         violation,
       };
     }

@@ -80,6 +80,7 @@ export type { AnyApplication, AnyNode, Application, PendingEvent, SimulationOpti
 export {
   type Anomaly,
   formatAnomaly,
+  omitAnomalyName,
   type Rule,
   type RuleClass,
   simulatorAnomalies,

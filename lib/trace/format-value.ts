@@ -64,19 +64,22 @@ export function pluralize(count: number, singular: string, plural = `${singular}
   return `${digits} ${count === 1 ? singular : plural}`;
 }
 
-/** Returns the words that say which rule was violated, such as "Invariant 7 (durability) violated". */
-export function formatViolatedRule({ invariant }: Rule): string {
-  return invariant ? `Invariant ${invariant.number} (${invariant.name}) violated` : "Rule violated";
-}
-
 /**
- * Returns the headline for a violated rule, or undefined if the rule goes without saying.
+ * Formats a rule as a sentence, or returns undefined if the rule goes without saying.
  *
  * @example
- * formatViolation(rule); // "Invariant 7 (durability) violated. It says that an acknowledged write is never lost."
+ * formatRule(rule); // "An acknowledged write must never be lost (invariant 7, durability)."
  */
-export function formatViolation(rule: Rule | undefined): string | undefined {
-  return rule && !rule.isImplicit
-    ? `${formatViolatedRule(rule)}. It says that ${rule.statement}.`
-    : undefined;
+export function formatRule(rule: Rule | undefined): string | undefined {
+  if (!rule || rule.isImplicit) return undefined;
+  const { statement, invariant } = rule;
+  // An identifier, such as commitCost, keeps its case.
+  const sentence = statement.replace(/^[a-z](?=[a-z]*\b)/, (letter) => letter.toUpperCase());
+  return invariant ? `${sentence} (invariant ${invariant.number}, ${invariant.name}).` : `${sentence}.`;
+}
+
+/** Formats a failure as plain text: what happened, and then a line with the rule, unless it goes without saying. */
+export function formatViolation(message: string, rule: Rule | undefined): string {
+  const requirement = formatRule(rule);
+  return requirement ? `${message}\nRule: ${requirement}` : message;
 }

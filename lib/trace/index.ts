@@ -52,8 +52,8 @@ export {
 } from "./format-trace.ts";
 export {
   formatMessage,
+  formatRule,
   formatValue,
-  formatViolatedRule,
   formatViolation,
   pluralize,
 } from "./format-value.ts";

@@ -117,6 +117,7 @@ function describeFailure(
   const culprit = servers.length === 1 ? servers[0]?.id : events[violation.cause ?? -1]?.actor;
   return {
     ...(failure?.anomaly && !failure.anomaly.rule.isImplicit && { rule: failure.anomaly.rule }),
+    ...(failure?.anomaly?.name && { anomalyName: failure.anomaly.name }),
     message,
     ms: violation.ms,
     ...(caption !== undefined && { caption }),

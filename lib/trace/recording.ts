@@ -26,6 +26,8 @@ export interface Recording {
   readonly failure?: Pick<Failure, "message" | "ms"> & {
     /** The rule that was violated, unless it goes without saying. */
     readonly rule?: Rule;
+    /** The name of the anomaly, such as "Lost write". */
+    readonly anomalyName?: string;
     readonly actors: readonly string[];
     /** What a drawing says in place of the message, where that is shown next to it. */
     readonly caption?: string;

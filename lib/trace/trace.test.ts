@@ -118,13 +118,13 @@ test("keeps all rows when it grows past its initial capacity", () => {
   });
 });
 
-test("a headline names the violated rule, unless it goes without saying", () => {
-  const { rule } = violationOf("no write is lost");
-  expect(formatViolation({ ...rule, invariant: { number: 7, name: "durability" } })).toBe(
-    "Invariant 7 (durability) violated. It says that no write is lost.",
+test("the rule follows what happened, unless it goes without saying", () => {
+  const { rule } = violationOf("a write must last");
+  expect(formatViolation("x is lost", { ...rule, invariant: { number: 7, name: "durability" } })).toBe(
+    "x is lost\nRule: A write must last (invariant 7, durability).",
   );
-  expect(formatViolation(rule)).toBe("Rule violated. It says that no write is lost.");
-  expect(formatViolation({ ...rule, isImplicit: true })).toBeUndefined();
+  expect(formatViolation("", violationOf("keyOf must be pure").rule)).toBe("\nRule: keyOf must be pure.");
+  expect(formatViolation("x is lost", { ...rule, isImplicit: true })).toBe("x is lost");
 });
 
 test("quotes strings only when they are ambiguous, and truncates long values", () => {

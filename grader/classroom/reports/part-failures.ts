@@ -1,5 +1,6 @@
 import { formatViolation, pluralize } from "#lib/trace";
 import { formatSuspects } from "../../course/hints.ts";
+import { commonAnomalies } from "../../course/rules.ts";
 import type { FailureExplanation } from "../../replay/explain-submission.ts";
 import type { PartReport, TestReport } from "../../report/json.ts";
 import { wrapOutput } from "../../report/wrap.ts";
@@ -27,7 +28,8 @@ export function listFailures(
   const failed = tests.filter((test) => test.status === "failed" || test.status === "error");
   const hasTrace = ({ name }: TestReport) => Number(Boolean(findExplanation(name)?.trace.length));
   for (const { name, message, anomaly } of failed.sort((a, b) => hasTrace(b) - hasTrace(a))) {
-    const reason = anomaly && !anomaly.rule.isImplicit ? anomaly.name : message;
+    const isGeneric = Object.values(commonAnomalies).some((common) => common.name === anomaly?.name);
+    const reason = anomaly && !isGeneric ? anomaly.name : message;
     const known = failures.get(reason) ?? { tests: [], message, explanation: findExplanation(name) };
     failures.set(reason, { ...known, tests: [...known.tests, name] });
   }
@@ -38,8 +40,7 @@ export function listFailures(
 export function formatMessage({ message, explanation }: ShownFailure): string {
   if (!explanation) return message;
   const { anomaly, message: shrunk, where } = explanation;
-  const headline = formatViolation(anomaly?.rule);
-  return `${headline ? `${headline}\n` : ""}${shrunk}${where === undefined ? "" : ` (${where})`}`;
+  return formatViolation(where === undefined ? shrunk : `${shrunk} (${where})`, anomaly?.rule);
 }
 
 /** Explains the tests of a started part that stopped at a `todo`. The result is one paragraph, or empty. */

@@ -42,6 +42,6 @@ export function toStudentView(mark: ChapterMark, { isClosed }: GradebookChapter)
 function withholdRun({ name, status, anomaly }: TestReport): TestReport {
   if (status === "passed") return { name, status, message: "" };
   if (status === "not-started") return { name, status, message: "This test stopped at a todo." };
-  const lines = [formatViolation(anomaly?.rule), anomaly?.name && `${anomaly.name}.`, withheld];
-  return { name, status, message: lines.filter(Boolean).join("\n") };
+  const message = anomaly?.name ? `${anomaly.name}.\n${withheld}` : withheld;
+  return { name, status, message: formatViolation(message, anomaly?.rule) };
 }

@@ -223,7 +223,7 @@ describe("in a sealed handout", () => {
 
     test("the model checker's search neither prints nor stops", () => {
       const { values, text } = handout.debug(atRequest, "01/adds-once:explored");
-      expect(text).toContain("violated");
+      expect(text).toContain("Rule: ");
       expect(values.length).toBeGreaterThan(0);
       expect(values).toEqual(listRequests(text));
     });

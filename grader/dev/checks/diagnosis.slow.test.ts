@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { containsWord, formatViolation } from "#lib/trace";
+import { containsWord, formatRule } from "#lib/trace";
 import { listChapters } from "../../course/chapters.ts";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
 import { planShrinking } from "../../replay/diagnosis/request.ts";
@@ -118,7 +118,7 @@ test("a cluster's run shrinks to a few faults, and its replay string fails alike
   expect(trace.length).toBeLessThanOrEqual(25);
   const { hasFailed, lines } = await replay({ root: projectRoot, ...bug, seed: 0, runs: 200, target });
   expect(hasFailed).toBe(true);
-  expect(lines.join(" ").replace(/ +/g, " ")).toContain(`${formatViolation(anomaly?.rule)} ${message}`);
+  expect(lines.join(" ").replace(/ +/g, " ")).toContain(`✗ ${message} Rule: ${formatRule(anomaly?.rule)}`);
 });
 
 test("the model checker's counterexample is shown if it is shorter", async () => {

@@ -78,8 +78,9 @@ describe.skipIf(missingBrowserReason !== undefined)("the trace viewer in a brows
     const data = await getSampleRun("done-twice");
     const { failure, replay, operations } = data.recording;
     const page = await open(data);
-    expect(await page.title()).toBe(`${data.part}: ${failure?.rule?.statement}`);
-    expect(await page.locator("h1").innerText()).toMatch(/^✗ Invariant \d+ \(.+\) violated\. /);
+    expect(await page.title()).toBe(`${data.part}: ${failure?.anomalyName}`);
+    expect(await page.locator("h1").innerText()).toBe(`✗ ${failure?.anomalyName}`);
+    expect(await page.locator(".failure .rule").innerText()).toMatch(/^Rule: .+ \(invariant \d+, .+\)\.$/);
     expect(await page.locator("header").innerText()).toContain(failure?.message);
     expect(await page.locator(".causes").innerText()).toContain(
       pluralize(data.faults.length, "injected fault"),

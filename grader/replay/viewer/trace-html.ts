@@ -24,7 +24,7 @@ export async function renderTraceHtml(data: ViewerData, limits?: ViewerLimits): 
 <meta http-equiv="Content-Security-Policy" content="${policy}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
-<title>${escapeLine(`${data.part}: ${data.recording.failure?.rule?.statement ?? data.test}`)}</title>
+<title>${escapeLine(`${data.part}: ${data.recording.failure?.anomalyName ?? data.test}`)}</title>
 <style>${style}</style>
 </head>
 <body>

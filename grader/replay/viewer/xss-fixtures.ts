@@ -57,6 +57,7 @@ export function buildHostileData(texts = hostileStrings): ViewerData {
       faultsEndMs: 0,
       endMs,
       failure: {
+        anomalyName: all,
         rule: { id: all, class: "safety", statement: all, invariant: { number: 1, name: all } },
         message: all,
         ms: endMs,

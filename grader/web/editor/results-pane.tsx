@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { formatViolation, pluralize } from "#lib/trace";
+import { omitAnomalyName } from "#lib/sim";
+import { formatRule, pluralize } from "#lib/trace";
 import type { PartRubric } from "../../course/rubric.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
 import type { PassingRun } from "../../replay/passing-run.ts";
@@ -194,14 +195,13 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
   const { message, anomaly, where, mismatch: compared } = report ?? test.outcome;
   const run = report?.viewerData;
   const mismatch = report && compared;
-  const heading = test.name.replace(/^[a-z]+\b/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
-  const title = isLoadError(test)
-    ? "Your code couldn't be loaded"
-    : (formatViolation(anomaly?.rule) ?? heading);
+  const title = isLoadError(test) ? "Your code couldn't be loaded" : anomaly?.name || "The test failed";
+  const rule = formatRule(anomaly?.rule);
   // A label that is just the call would repeat the input below it.
   const lastCall = report?.calls?.shown.at(-1);
   const isCall = !run && lastCall?.result !== undefined && lastCall.input === mismatch?.label;
-  const text = mismatch ? `${isCall ? anomaly?.name : mismatch.subject}. ${mismatch.note}` : message;
+  const story = mismatch ? `${isCall ? "" : `${mismatch.subject}. `}${mismatch.note}` : message;
+  const text = omitAnomalyName(title, story);
   const sharedRun = {
     texts: workspace.changedWithLayers,
     part: `${part.rubric.part} ${part.rubric.title}`,
@@ -217,6 +217,11 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
           <LinkedText text={where ? `${text} ${where}` : text} onGoTo={onGoTo} />
         </p>
         {run && mismatch && <CallView calls={undefined} mismatch={mismatch} />}
+        {!isLoadError(test) && (
+          <p>
+            <b>{rule ? "Rule:" : "Test:"}</b> {rule ?? test.name}
+          </p>
+        )}
       </article>
       {cause && (
         <p class="cause">

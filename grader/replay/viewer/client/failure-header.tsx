@@ -1,17 +1,16 @@
 import { useRef, useState } from "preact/hooks";
-import { formatViolatedRule, pluralize } from "#lib/trace";
+import { omitAnomalyName } from "#lib/sim";
+import { formatRule, pluralize } from "#lib/trace";
 import { toVisibleText } from "../../../stage/visible-text.ts";
 import type { ViewerData } from "../data.ts";
 
 /** Further faults are folded. */
 const maxListedFaults = 2;
 
-/** Renders the violated invariant or else the failed test, the injected faults and the replay command. */
+/** Renders what happened, the rule that it violates, the injected faults and the replay command. */
 export function FailureHeader({ data: { part, test, recording, faults, cause } }: { data: ViewerData }) {
-  const { rule, message = "" } = recording.failure ?? {};
-  const [verdict, detail] = rule
-    ? [`${formatViolatedRule(rule)}.`, `It says that ${rule.statement}.`]
-    : ["Test failed:", test];
+  const { rule, anomalyName = "The test failed", message = "" } = recording.failure ?? {};
+  const requirement = formatRule(rule);
   const isFaultFree = recording.events.every(
     ({ kind }) => kind !== "crash" && kind !== "lost" && kind !== "cut",
   );
@@ -21,13 +20,15 @@ export function FailureHeader({ data: { part, test, recording, faults, cause } }
     <header class="summary">
       <div class="failure">
         <p class="place">
-          <b>{toVisibleText(part)}</b> {rule && toVisibleText(test)}
+          <b>{toVisibleText(part)}</b> {toVisibleText(test)}
         </p>
-        <h1>
-          <span class="event-fault">✗ {toVisibleText(verdict)}</span>
-          {toVisibleText(` ${detail}`)}
-        </h1>
-        <p>{toVisibleText(message)}</p>
+        <h1 class="event-fault">✗ {toVisibleText(anomalyName)}</h1>
+        <p>{toVisibleText(omitAnomalyName(anomalyName, message))}</p>
+        {requirement && (
+          <p class="rule">
+            <b>Rule:</b> {toVisibleText(requirement)}
+          </p>
+        )}
         {cause && (
           <p class="cause">
             <b>{toVisibleText(`${cause.file}:${cause.line}`)}</b> <code>{toVisibleText(cause.code)}</code>
