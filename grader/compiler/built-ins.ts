@@ -31,7 +31,13 @@ export const removedMembers = {
 } as const;
 
 /** The exports of `#lib/sim` that a submission doesn't have, because one node could signal to the next through them. */
-export const removedSimExports = ["callStack", "setHandlerObserver"] as const;
+export const removedSimExports = [
+  "collectComponentEvents",
+  "isTracingComponents",
+  "traceComponent",
+  "callStack",
+  "setHandlerObserver",
+] as const;
 
 /** Returns what to write instead of a global's member, such as `RegExp.$1`, or undefined if a submission has it. */
 export function getMemberAdvice(owner: string, member: string): string | undefined {

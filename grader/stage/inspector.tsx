@@ -2,7 +2,15 @@
 
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
-import { formatEffect, formatMessage, formatValue, isEffect, type Recording } from "#lib/trace";
+import type { ComponentEvent } from "#lib/sim";
+import {
+  formatComponentEvent,
+  formatEffect,
+  formatMessage,
+  formatValue,
+  isEffect,
+  type Recording,
+} from "#lib/trace";
 import { replayEvents } from "./actor-states.ts";
 import { findNumberedEvents } from "./event-steps.ts";
 import type { ActorState, SceneData, SceneEvent } from "./scene.ts";
@@ -53,6 +61,7 @@ export function Inspector({ recording, current, onSelect }: InspectorProps) {
         </p>
         {(isArrival || kind === "send" || kind === "timer") && <ValueTree key={current} value={message} />}
       </section>
+      <ComponentEvents event={event} />
       {effects.length > 0 && (
         <section>
           <h3>What the handler did</h3>
@@ -84,6 +93,27 @@ export function Inspector({ recording, current, onSelect }: InspectorProps) {
   );
 }
 
+function ComponentEvents({ event: { actor, components, index } }: { event: SceneEvent }) {
+  if (!components) return null;
+  return (
+    <section>
+      <h3>Inside {toVisibleText(actor)}</h3>
+      <ol>
+        {components.map((event, i) => (
+          <li key={`${index} ${i}`}>
+            <details>
+              <summary>
+                {toVisibleText(formatComponentEvent(event))} <Source event={event} />
+              </summary>
+              <ValueTree value={event.payload} />
+            </details>
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}
+
 function describeKind({ kind, actor, peer, isDuplicate }: SceneEvent): string {
   const descriptions: { readonly [Kind in SceneEvent["kind"]]?: string } = {
     message: `${actor} receives a ${isDuplicate ? "duplicate of a " : ""}message from ${peer}.`,
@@ -104,7 +134,7 @@ function describeEffect({ kind, peer, message, payload, note, dueMs }: SceneEven
   return formatEffect({ kind: kind as "write" | "sync" | "log", payload, note });
 }
 
-function Source({ event }: { event: SceneEvent | undefined }) {
+function Source({ event }: { event: Pick<ComponentEvent, "source"> | undefined }) {
   return event?.source ? <code>{toVisibleText(`${event.source.file}:${event.source.line}`)}</code> : null;
 }
 

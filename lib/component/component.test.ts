@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { Stream } from "#lib/random";
 import { type AnyNode, type Disk, DiskImage, DiskView, Simulation } from "#lib/sim";
+import { formatTrace, Trace } from "#lib/trace";
 import { Component, type ComponentTimeout, type HostContext } from "./index.ts";
 
 const ignore = () => {};
@@ -111,4 +112,36 @@ test("a host's mistakes are explained", () => {
     "call its start method",
   );
   expect(runHost({ onStart: (ctx) => create("a").fireTimer(ctx, "tick" as never) })).toContain("didn't set");
+});
+
+test("a trace shows what a component received and emitted, without changing the run", () => {
+  const runEcho = (recorder?: Trace) => {
+    const node: AnyNode = { onMessage: (ctx, from) => ctx.send(from, { type: "Pong" }) };
+    const echo = new Component("echo", node, (ctx) => ctx.disk.sync());
+    const host: AnyNode = {
+      onStart: (ctx) => ctx.setTimer("go", 1),
+      onMessage: ignore,
+      onTimer(ctx) {
+        const ping = { type: "Ping", n: 1, self: {} };
+        ping.self = ping;
+        echo.start(ctx);
+        echo.receive(ctx, "app", ping);
+        ping.n++;
+      },
+    };
+    const effectCounts: number[] = [];
+    const sim = new Simulation({
+      seed: 1,
+      nodes: { n1: () => host },
+      script: (_, { effects }) => void effectCounts.push(effects.length),
+      ...(recorder && { recorder }),
+    });
+    sim.runUntil(10);
+    return [sim.hash, sim.failure, effectCounts];
+  };
+  const trace = new Trace();
+  expect(runEcho(trace)).toEqual(runEcho());
+  expect(formatTrace(trace).join()).toContain(
+    'echo starts  echo receives Ping n = 1, self = "(circular)"  echo emits Pong  n1 syncs',
+  );
 });

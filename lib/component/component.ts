@@ -1,4 +1,4 @@
-import { type Context, type Disk, type Node, type NodeId, reportMisuse } from "#lib/sim";
+import { type Context, type Disk, type Node, type NodeId, reportMisuse, traceComponent } from "#lib/sim";
 import { ComponentStorage } from "./storage.ts";
 
 /** The context of a node that hosts components, whose messages and timers may be of any type. */
@@ -47,6 +47,7 @@ export class Component<Message> {
   /** Recovers whatever the component had synced, and calls the node's `onStart`. */
   start(host: HostContext): void {
     this.#storage = new ComponentStorage(this.name, host);
+    traceComponent(this.name, "start");
     this.#run(host, (ctx) => this.#node.onStart?.(ctx));
   }
 
@@ -56,6 +57,7 @@ export class Component<Message> {
    * @throws `MisuseError` if the component hasn't been started.
    */
   receive(host: HostContext, from: NodeId, message: Message): void {
+    traceComponent(this.name, "receive", from, message);
     this.#run(host, (ctx) => this.#node.onMessage(ctx, from, message));
   }
 
@@ -69,6 +71,7 @@ export class Component<Message> {
       throw reportMisuse(
         `${host.self} passed the component "${this.name}" a timer that it didn't set: pass the whole ComponentTimeout to the component that it names`,
       );
+    traceComponent(this.name, "timer", undefined, timer);
     this.#run(host, (ctx) => this.#node.onTimer?.(ctx, timer));
   }
 
@@ -82,7 +85,10 @@ export class Component<Message> {
     if (this.#isDelivering) return;
     this.#isDelivering = true;
     try {
-      for (const [to, message] of this.#outbox) this.#onSend(host, to, message);
+      for (const [to, message] of this.#outbox) {
+        traceComponent(this.name, "emit", to, message);
+        this.#onSend(host, to, message);
+      }
     } finally {
       this.#outbox.length = 0;
       this.#isDelivering = false;

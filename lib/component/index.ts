@@ -5,7 +5,8 @@
  * of those of its *host*. Whatever the node sends goes to a callback, so the host decides what each address
  * means. All of a host's components crash with it.
  *
- * Routing is left to the host, which must pass each message and timer to the right component.
+ * Routing is left to the host, which must pass each message and timer to the right component. A trace lists
+ * what each component received and emitted under the event that its host was handling.
  *
  * @example
  * ```ts example

@@ -1,4 +1,5 @@
 import type { EffectSource } from "./call-stack.ts";
+import type { ComponentEvent } from "./component-events.ts";
 import type { DiskImage, DiskWrite } from "./disk.ts";
 import type { NodeId } from "./node.ts";
 import { type Anomaly, formatAnomaly } from "./rules.ts";
@@ -181,6 +182,8 @@ export interface Recorder {
    * crash, and `disk` holds the durable contents. Both will change, so copy anything you need to keep.
    */
   state?(row: number, actor: string, node: object | undefined, disk: DiskImage): void;
+  /** Receives what the components of a node received and emitted during the event in `row`, even if its handler threw. */
+  components?(row: number, events: readonly ComponentEvent[]): void;
   /** Receives the unsynced writes that the crash in `row` lost. */
   loss?(row: number, writes: readonly DiskWrite[]): void;
   /** Receives the offset of a node's clock and the half-width of its interval at the event in `row`, in ms. */

@@ -41,6 +41,12 @@
 export { type Actor, createActor } from "./actor.ts";
 export { callStack, type EffectSource, type SourceLine, suppliedFrameMark } from "./call-stack.ts";
 export { type Clock, drawMonotonicOrigin } from "./clock.ts";
+export {
+  type ComponentEvent,
+  collectComponentEvents,
+  isTracingComponents,
+  traceComponent,
+} from "./component-events.ts";
 export { RecordingContext } from "./context.ts";
 export { type Disk, DiskImage, type DiskLog, DiskView, type DiskWrite, DurableDisk } from "./disk.ts";
 export type {

@@ -3,11 +3,12 @@ import { type Actor, getLink } from "./actor.ts";
 import { ActorRegistry } from "./actor-registry.ts";
 import { EffectExecutor } from "./apply-effects.ts";
 import type { Clock } from "./clock.ts";
+import { type ComponentEvent, collectComponentEvents } from "./component-events.ts";
 import type { DiskImage } from "./disk.ts";
 import { createEvent, EventQueue, type MutableSimEvent, type QueueEntry } from "./event-queue.ts";
-import type { Annotation, Effect, Failure, Invariant, RowDetail, Violation } from "./events.ts";
+import type { Annotation, Effect, Failure, Invariant, Recorder, RowDetail, Violation } from "./events.ts";
 import { resolveViolation } from "./events.ts";
-import { runHandler } from "./handler.ts";
+import { type HandlerResult, runHandler } from "./handler.ts";
 import { MisuseError } from "./json.ts";
 import { Network } from "./network.ts";
 import type { NodeId } from "./node.ts";
@@ -83,6 +84,11 @@ export class Simulation {
     return this.#runHash.hash;
   }
 
+  /** The destination of the run's trace, if it is being recorded. */
+  get recorder(): Recorder | undefined {
+    return this.#runHash.recorder;
+  }
+
   /** Returns the durable contents of a node's disk. The caller must not modify them. */
   disk(id: NodeId): DiskImage {
     return this.#actors.get(id).disk.durable;
@@ -106,7 +112,9 @@ export class Simulation {
     const uncertaintyMs = this.#options.uncertaintyMs ?? 0;
     const { recorder, currentRow } = this.#runHash;
     recorder?.clock?.(currentRow, actor.clock.read(this.now) - this.now, uncertaintyMs);
-    const result = runHandler(actor, pending, this.now, uncertaintyMs);
+    const result = recorder?.components
+      ? this.#traceHandler(actor, pending, uncertaintyMs)
+      : runHandler(actor, pending, this.now, uncertaintyMs);
     if ("effects" in result) this.apply(result.effects);
     else this.#fail(result.failure);
     return this.failure === undefined;
@@ -300,6 +308,13 @@ export class Simulation {
     if (kind === "message") return createEvent(kind, this.now, actor, entry.from, value);
     actor.timers.delete(entry.key);
     return createEvent(kind, this.now, actor, undefined, undefined, value);
+  }
+
+  #traceHandler(actor: Actor, pending: PendingEvent, uncertaintyMs: number): HandlerResult {
+    const events: ComponentEvent[] = [];
+    const result = collectComponentEvents(events, () => runHandler(actor, pending, this.now, uncertaintyMs));
+    if (events.length > 0) this.recorder?.components?.(this.#runHash.currentRow, events);
+    return result;
   }
 
   #annotate(kind: Annotation["kind"], actor: NodeId, peer?: NodeId): void {

@@ -1,4 +1,5 @@
 import { findCausalPast, isAbout } from "./causal-past.ts";
+import { formatComponentEvent, isRelayed } from "./component-text.ts";
 import { FieldFilter } from "./field-filter.ts";
 import { buildLines, type EventLine, formatNote, formatSource } from "./lines.ts";
 import type { Trace, TraceRow } from "./trace.ts";
@@ -101,7 +102,10 @@ function selectLines(trace: Trace, options: FormatTraceOptions): SelectedLines {
     }
     if (isRepeated(who + what, counts, options.maxRepeats)) continue;
     const filtered = filter ? filter.apply(line) : line;
-    lines.push(toTraceLine({ ...filtered, what: filtered.what + formatSource(line.source) }));
+    const text = toTraceLine({ ...filtered, what: filtered.what + formatSource(line.source) });
+    const inside = filter ? [] : (row.components ?? []).filter((event) => !isRelayed(event, trace.nodes));
+    const notes = inside.map((event) => formatComponentEvent(event) + formatSource(event.source));
+    lines.push({ ...text, note: [...notes, text.note].filter(Boolean).join("  ") });
   }
   const [unmatched] = filter?.unmatchedNames ?? [];
   if (unmatched !== undefined)

@@ -41,6 +41,7 @@
  * @module
  */
 
+export { formatComponentEvent, isRelayed } from "./component-text.ts";
 export type { InterruptedHandler } from "./effect-sources.ts";
 export { buildFailureTrace, type FailureTrace, type FailureTraceOptions } from "./failure-trace.ts";
 export {

@@ -25,8 +25,10 @@ class EventList {
   readonly #indexes: number[] = [];
   /** The event number of each row that has a line in text traces. */
   readonly #numbers: ReadonlyMap<number, number>;
+  readonly #nodes: ReadonlySet<string>;
 
   constructor(trace: Trace) {
+    this.#nodes = trace.nodes;
     this.#numbers = new Map(listLineRows(trace).map((row, i) => [row, i + 1]));
   }
 
@@ -52,6 +54,11 @@ class EventList {
       reason: detail?.reason,
       source,
       interrupted,
+      components: rest.components?.map((event) =>
+        this.#nodes.has(event.peer ?? "")
+          ? { ...event, payload: { type: Object(event.payload).type ?? null } }
+          : event,
+      ),
     });
   }
 

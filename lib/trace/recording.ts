@@ -1,6 +1,6 @@
 import type { Operation } from "#lib/history";
 import type { InjectedFault } from "#lib/nemesis";
-import type { EffectSource, Failure, RowDetail, RowKind, Rule } from "#lib/sim";
+import type { ComponentEvent, EffectSource, Failure, RowDetail, RowKind, Rule } from "#lib/sim";
 import type { InterruptedHandler } from "./effect-sources.ts";
 import type { JsonChange } from "./json-changes.ts";
 
@@ -76,6 +76,8 @@ export interface RecordedEvent {
    * fields without their `#`. A crash clears the memory without listing changes.
    */
   readonly memory?: readonly JsonChange[];
+  /** What the server's components received and emitted. A message to or from another server has only its `type`. */
+  readonly components?: readonly ComponentEvent[];
   /** The disk after a crash in which unsynced writes survived. Otherwise the disk follows from the writes and syncs. */
   readonly disk?: DiskContents;
   /** The statement of the learner's code that requested this effect, if the code was compiled for a replay. */

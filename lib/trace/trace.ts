@@ -1,5 +1,6 @@
 import type {
   Annotation,
+  ComponentEvent,
   DiskImage,
   DiskWrite,
   Effect,
@@ -40,6 +41,8 @@ export interface TraceRow {
   readonly interrupted?: InterruptedHandler | undefined;
   /** The rows of the unsynced writes that a crash lost. */
   readonly lostWrites?: readonly number[] | undefined;
+  /** What the node's components received and emitted while it handled this event, in order. */
+  readonly components?: readonly ComponentEvent[] | undefined;
   /** The node's clock at this event, unless it was exact. `errorMs` is positive if it was ahead. */
   readonly clock?: { readonly errorMs: number; readonly uncertaintyMs: number } | undefined;
 }
@@ -89,6 +92,7 @@ export class Trace implements Recorder {
   readonly #notes = new Map<number, string>();
   readonly #details = new Map<number, RowDetail>();
   readonly #lostWrites = new Map<number, number[]>();
+  readonly #components = new Map<number, readonly ComponentEvent[]>();
   readonly #clocks = new Map<number, TraceRow["clock"]>();
   readonly #names: string[] = [""];
   readonly #nameIds = new Map<string, number>([["", 0]]);
@@ -146,6 +150,11 @@ export class Trace implements Recorder {
     this.#states?.record(row, actor, node, disk);
   }
 
+  /** Records what a node's components received and emitted during the event in `row`. */
+  components(row: number, events: readonly ComponentEvent[]): void {
+    this.#components.set(row, events);
+  }
+
   /** Records the unsynced writes that the crash in `row` lost. */
   loss(row: number, writes: readonly DiskWrite[]): void {
     if (writes.length === 0) return;
@@ -181,6 +190,7 @@ export class Trace implements Recorder {
       source: this.#effects.sources.get(number),
       interrupted: this.#effects.interruptions.get(number),
       lostWrites: this.#lostWrites.get(number),
+      components: this.#components.get(number),
       clock: this.#clocks.get(number),
     };
   }

@@ -136,7 +136,10 @@ function deliverEvent(request: EventRequest, response: MutableResponse): void {
   draws = node.draws;
   drawn = 0;
   read = options?.isMetered ? [] : undefined;
-  const handled = sim.runHandler(actor, pending, now, clockError, monotonicNow);
+  const handle = () => sim.runHandler(actor, pending, now, clockError, monotonicNow);
+  const components: sim.ComponentEvent[] = [];
+  const handled = options?.isTraced ? sim.collectComponentEvents(components, handle) : handle();
+  if (components.length > 0) response.components = components;
   if (read?.some((key) => key !== null)) response.read = read;
   read = undefined;
   if (drawn > 0) response.drawn = drawn;

@@ -1,6 +1,7 @@
-import type { Context, DiskWrite } from "#lib/sim";
+import { type Context, type DiskWrite, traceComponent } from "#lib/sim";
 import type { SandboxProcess } from "./sandbox-pool.ts";
 import { type EncodedEffect, sanitize } from "./sandbox-protocol.ts";
+import { withEffectSource } from "./sandbox-sources.ts";
 
 type AnyContext = Context<unknown, unknown>;
 
@@ -32,6 +33,16 @@ export function replayEffect(
     default:
       replayWrite(ctx, first as DiskWrite);
   }
+}
+
+/** Adds an event that the sandbox reported to the trace, unless it is malformed. */
+export function replayComponentEvent(event: unknown): void {
+  const { component, action, peer, payload, result, source } = Object(event);
+  if (typeof component !== "string" || !["start", "receive", "timer", "emit", "call"].includes(action))
+    return;
+  withEffectSource({ ...source, callers: [] }, () =>
+    traceComponent(component, action, peer, payload, result),
+  );
 }
 
 /** Repeats the node's disk reads up to its next write, so that a suite that meters reads sees them. */

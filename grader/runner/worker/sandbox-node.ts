@@ -1,6 +1,6 @@
-import { type Context, type Disk, getCurrentRun, privateFields } from "#lib/sim";
+import { type Context, type Disk, getCurrentRun, isTracingComponents, privateFields } from "#lib/sim";
 import { applyResponse, callRemote, encodeArgument } from "./sandbox-calls.ts";
-import { replayEffect, replayReads } from "./sandbox-effects.ts";
+import { replayComponentEvent, replayEffect, replayReads } from "./sandbox-effects.ts";
 import type { SandboxPool, SandboxProcess } from "./sandbox-pool.ts";
 import { isCallable, type NodeInit } from "./sandbox-protocol.ts";
 import { withEffectSource } from "./sandbox-sources.ts";
@@ -94,7 +94,9 @@ export class RemoteNode {
     // A suite that meters reads overrides `get` with an own property.
     const isMetered = Object.hasOwn(ctx.disk, "get");
     const init = this.#isInitialized ? undefined : createNodeInit(ctx);
-    const request = init || isMetered ? ([...event, { isMetered, init }] as const) : event;
+    const isTraced = isTracingComponents();
+    const request =
+      init || isMetered || isTraced ? ([...event, { isMetered, isTraced, init }] as const) : event;
     const response = this.#sandbox.request(request, () => ctx.random.next());
     this.#hasDrawn = Boolean(response.drawn);
     if (response.drawn) {
@@ -103,6 +105,7 @@ export class RemoteNode {
     }
     if (!this.#isInitialized) this.#sandbox.node = ctx.self;
     this.#isInitialized = true;
+    if (Array.isArray(response.components)) response.components.forEach(replayComponentEvent);
     const read = [...(response.read ?? [])];
     replayReads(ctx, read);
     for (const effect of response.effects ?? []) {

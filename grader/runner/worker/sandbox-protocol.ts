@@ -186,8 +186,8 @@ export type EventRequest = readonly [
   value: unknown,
   /** The node's upcoming random numbers, or 0 if they are unchanged. It queries the worker if it needs more. */
   draws: readonly number[] | 0,
-  /** `isMetered` says that the suite counts the node's disk reads. */
-  options?: { readonly isMetered: boolean; readonly init: NodeInit | undefined },
+  /** `isMetered` says that the suite counts the node's disk reads, and `isTraced` asks for its components' events. */
+  options?: { readonly isMetered: boolean; readonly isTraced?: boolean; readonly init: NodeInit | undefined },
 ];
 
 /** An effect without the fields that the worker recomputes. `source` is present only in replays. */
@@ -216,6 +216,8 @@ export interface SandboxResponse {
   readonly value?: unknown;
   /** The effects of the node's handler, in order. */
   readonly effects?: readonly EncodedEffect[];
+  /** The events of the node's components, if they were asked for. They can be forged, so only traces use them. */
+  readonly components?: readonly unknown[];
   /** The keys that the node read from disk, if reads are metered. A null marks the position of each write. */
   readonly read?: readonly (string | null)[];
   /** The number of random numbers that the node consumed. */
