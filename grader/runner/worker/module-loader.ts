@@ -10,7 +10,7 @@ import { createProbeCalls, registerProbes } from "./probe-counters.ts";
 import { createSafeGlobals, createShadowingGlobals } from "./safe-globals.ts";
 import { getSettings } from "./settings.ts";
 import { createStepCounters, insertCostProbes, type StepCounters } from "./step-counters.ts";
-import type { LoadedSubmission, SubmissionExports } from "./submission-exports.ts";
+import type { LoadedSubmission, ModuleWrappers, SubmissionExports } from "./submission-exports.ts";
 
 /** Thrown on using an export whose file failed to load or doesn't define it. The message is written for the learner. */
 export class ModuleLoadError extends Error {
@@ -155,8 +155,12 @@ export class InProcessSubmission implements LoadedSubmission {
   }
 
   /** Creates a new instance of every module, and returns the exports that index.ts lists. */
-  instantiate(): SubmissionExports {
+  instantiate(wrappers: ModuleWrappers = {}): SubmissionExports {
     const loaded = new Map<string, SubmissionExports | ModuleLoadError>();
+    for (const [file, wrap] of Object.entries(wrappers)) {
+      const exports = this.#load(file, loaded);
+      if (!(exports instanceof ModuleLoadError)) loaded.set(file, wrap(exports));
+    }
     const result: SubmissionExports = {};
     for (const [name, file] of Object.entries(this.#submission.exports)) {
       const exports = this.#load(file, loaded);

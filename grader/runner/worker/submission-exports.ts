@@ -1,6 +1,9 @@
 /** The exports of a submission, by name. */
 export type SubmissionExports = { [name: string]: unknown };
 
+/** Functions that replace the exports of some of a submission's files, by file name. */
+export type ModuleWrappers = { readonly [file: string]: (exports: SubmissionExports) => SubmissionExports };
+
 /** A submission that has been loaded, either in this process or in a sandbox. */
 export interface LoadedSubmission {
   /** The error messages for the exports that failed to load. */
