@@ -17,3 +17,10 @@ test("overriding the class of a shared anomaly needs a reason", () => {
 test("a reason that overrides nothing is rejected", () => {
   expect(() => defineRules({ hits: { ...rule, class: "safety", overrides } })).toThrow("Remove it");
 });
+
+test("an anomaly can have a more specific requirement than its rule", () => {
+  const define = (specifics: { [id: string]: string }) =>
+    defineRules({ durability: { ...rule, class: "safety", specifics } });
+  expect(define({ lostWrite: "it must sync" }).anomalies.lostWrite.rule.statement).toBe("it must sync");
+  expect(() => define({ lostRead: "it must sync" })).toThrow("has no anomaly lostRead");
+});

@@ -16,8 +16,12 @@ export interface RuleDefinition {
   readonly class: RuleClass;
   /** The number and name of the rule in the chapter's list of invariants. Omit it for a rule that only a stub states. */
   readonly invariant?: readonly [number: number, name: string];
-  /** The requirement as a clause, without a period. */
+  /** The requirement as a clause with "must", and without a period. Verdicts print it after what happened. */
   readonly statement: string;
+  /** Leaves the statement out of verdicts, because it would add nothing to the messages. */
+  readonly isImplicit?: true;
+  /** For each anomaly that `statement` is too broad to explain, by identifier, the requirement to print instead. */
+  readonly specifics?: { readonly [id: string]: string };
   /** The names of the ways of violating the rule, such as `{ lostCommit: "Lost commit" }`. */
   readonly anomalies: { readonly [id: string]: string };
   /** For each anomaly that has another class in shared-anomalies.ts, by name, the reason why its harm differs here. */
@@ -46,12 +50,13 @@ export interface DeclaredRules<Definitions extends RuleDefinitions> {
  *
  * @throws Error if two rules have the same number, or two anomalies the same identifier or name.
  * @throws Error if a shared anomaly has an unusual class without a reason, or if a reason isn't needed.
+ * @throws Error if `specifics` names an anomaly that its rule doesn't have.
  * @example
  * export const { rules, anomalies } = defineRules({
  *   uniqueIds: {
  *     class: "safety",
  *     invariant: [9, "unique IDs"],
- *     statement: "no two transactions have the same ID",
+ *     statement: "two transactions must never have the same ID",
  *     anomalies: { reusedId: "Reused ID" },
  *   },
  * });
@@ -62,9 +67,10 @@ export function defineRules<Definitions extends RuleDefinitions>(
 ): DeclaredRules<Definitions> {
   const rules: ListedRule[] = [];
   const anomalies: [string, DeclaredAnomaly][] = [];
-  for (const [id, { invariant, anomalies: names, overrides = {}, ...fields }] of Object.entries(
-    definitions,
-  )) {
+  for (const [
+    id,
+    { invariant, anomalies: names, overrides = {}, specifics = {}, ...fields },
+  ] of Object.entries(definitions)) {
     assertSharedClasses(id, fields.class, Object.values(names), overrides);
     const rule: Rule = {
       id,
@@ -73,7 +79,10 @@ export function defineRules<Definitions extends RuleDefinitions>(
       ...(isImplicit && { isImplicit }),
     };
     rules.push({ ...rule, anomalyNames: Object.values(names) });
-    for (const [key, name] of Object.entries(names)) anomalies.push([key, declareAnomaly(name, rule)]);
+    const unknown = Object.keys(specifics).find((key) => !Object.hasOwn(names, key));
+    if (unknown) throw new Error(`The rule ${id} has no anomaly ${unknown}. Remove it from the specifics.`);
+    for (const [key, name] of Object.entries(names))
+      anomalies.push([key, declareAnomaly(name, { ...rule, statement: specifics[key] ?? rule.statement })]);
   }
   assertDistinct(
     "invariant number",

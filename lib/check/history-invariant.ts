@@ -9,7 +9,7 @@ import type { Verdict } from "./verdict.ts";
  * @param check Runs a checker on the history that the run recorded.
  * @example
  * ```ts
- * historyInvariant(violationOf("the history is linearizable"), () => linearizable(history.operations, register));
+ * historyInvariant(violationOf("the history must be linearizable"), () => linearizable(history.operations, register));
  * ```
  */
 export function historyInvariant(anomaly: Anomaly, check: () => Verdict): Invariant {

@@ -15,7 +15,7 @@ export interface Rule {
   /** The identifier, which is unique within a chapter, such as "durableDecision". */
   readonly id: string;
   readonly class: RuleClass;
-  /** The requirement as a clause, without a period: "no client learns of a commit before it is durable". */
+  /** The requirement as a clause, without a period: "a commit must be durable before anyone learns of it". */
   readonly statement: string;
   /** The rule's place in the chapter's list of invariants, if it is there. `name` is written as in mid-sentence. */
   readonly invariant?: { readonly number: number; readonly name: string };
@@ -35,9 +35,9 @@ export interface Anomaly {
 /**
  * Creates the anomaly of an invariant that belongs to no chapter, such as one that a learner wrote.
  *
- * @param statement The invariant as a clause.
+ * @param statement The invariant as a clause with "must".
  * @example
- * const invariant = { anomaly: violationOf("no balance is negative"), onEnd: findOverdraft };
+ * const invariant = { anomaly: violationOf("a balance must never be negative"), onEnd: findOverdraft };
  */
 export function violationOf(statement: string): Anomaly {
   return { name: "", rule: { id: statement, class: "safety", statement }, subjects: [] };

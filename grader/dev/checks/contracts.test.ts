@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import type { Anomaly } from "#lib/sim";
 import { listChapters, loadRubric, readPristineStubs } from "../../course/chapters.ts";
 import { folders, projectRoot } from "../../course/paths.ts";
 import { commonRules } from "../../course/rules.ts";
@@ -69,6 +70,14 @@ describe.each(listChapters(projectRoot))("%s", (slug) => {
     expect(
       rules.flatMap(({ anomalyNames }) => anomalyNames).filter((name) => commonNames.includes(name)),
     ).toEqual([]);
+  });
+
+  test("every rule that a verdict prints is worded as a requirement", async () => {
+    const { anomalies } = await import(`../../suites/${slug}/rules.ts`);
+    const statements = Object.values<Anomaly>(anomalies).flatMap(({ rule }) =>
+      rule.isImplicit ? [] : rule.statement,
+    );
+    expect(statements.filter((text) => !/\bmust\b/.test(text) || text.endsWith("."))).toEqual([]);
   });
 
   test("no message cites an invariant, and every property has an anomaly", () => {

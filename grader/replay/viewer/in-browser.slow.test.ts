@@ -81,7 +81,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the trace viewer in a brows
     expect(await page.title()).toBe(`${data.part}: ${failure?.anomalyName}`);
     expect(await page.locator("h1").innerText()).toBe(`✗ ${failure?.anomalyName}`);
     expect(await page.locator(".failure .rule").innerText()).toMatch(/^Rule: .+ \(invariant \d+, .+\)\.$/);
-    expect(await page.locator("header").innerText()).toContain(failure?.message);
+    expect(`${failure?.anomalyName}: ${await page.locator("h1 + p").innerText()}`).toBe(failure?.message);
     expect(await page.locator(".causes").innerText()).toContain(
       pluralize(data.faults.length, "injected fault"),
     );

@@ -73,7 +73,7 @@ export function buildLongRun(eventCount: number): ViewerData {
   trace.add("violation", ms, "", trace.length - 1, undefined, undefined, message);
   const failure = {
     kind: "invariant",
-    anomaly: violationOf("an acknowledged write is never lost"),
+    anomaly: violationOf("an acknowledged write must never be lost"),
     message,
     eventIndex,
     ms,

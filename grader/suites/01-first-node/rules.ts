@@ -12,6 +12,7 @@ export const { rules, anomalies } = defineRules({
     invariant: [2, "durability"],
     statement: "an acknowledged write must survive any crash",
     anomalies: { lostWrite: "Lost write", unappliedWrite: "Unapplied write" },
+    specifics: { unappliedWrite: "a write must be applied before it is acknowledged" },
   },
   uniqueIds: {
     class: "safety",
@@ -72,7 +73,7 @@ export const { rules, anomalies } = defineRules({
   liveness: {
     class: "progress",
     invariant: [10, "liveness"],
-    statement: "once the faults stop, every new call must get a reply",
+    statement: "a server must reply to each request, so that every call gets a reply once the faults stop",
     anomalies: { missingReply: "Missing reply" },
   },
   correctResults: {
@@ -85,10 +86,11 @@ export const { rules, anomalies } = defineRules({
       conflictingReplies: "Conflicting replies",
       alteredRequest: "Altered request",
     },
+    specifics: { alteredRequest: "a request must be sent on with the operation that was asked for" },
   },
   persistence: {
     class: "progress",
-    statement: "a request must be sent at once, and pursued until its time has run out",
+    statement: "a request must be sent at once, and retried until it gets a reply or its time runs out",
     anomalies: {
       unsentRequest: "Unsent request",
       missingRetry: "Missing retry",
@@ -103,7 +105,7 @@ export const { rules, anomalies } = defineRules({
   },
   wellFormedMessages: {
     class: "progress",
-    statement: "each message must have the fields and the recipient that protocol.ts gives it",
+    statement: "a node must send each message when, where and in the form that protocol.ts specifies",
     anomalies: {
       malformedMessage: "Malformed message",
       misdirectedMessage: "Misdirected message",
@@ -122,7 +124,8 @@ export const { rules, anomalies } = defineRules({
   },
   verdicts: {
     class: "progress",
-    statement: "a verdict must have a linearization or a culprit to prove it",
+    statement:
+      "a verdict must come with its proof: a valid linearization, or else the operation that rules one out",
     anomalies: {
       malformedVerdict: "Malformed verdict",
       invalidLinearization: "Invalid linearization",

@@ -5,14 +5,14 @@ export const { rules, anomalies } = defineRules({
     class: "progress",
     invariant: [1, "nearest rank"],
     statement:
-      "the p-th percentile is the smallest measured value that is at least as large as p% of the values",
+      "the p-th percentile must be the smallest measured value that is at least as large as p% of the values",
     anomalies: { wrongPercentile: "Wrong percentile" },
   },
   openLoop: {
     class: "progress",
     invariant: [2, "open loop"],
     statement:
-      "each request is sent when it is due or as soon as a connection is free, and IDs are never reused",
+      "each request must be sent, with a new ID, when it is due or as soon afterward as a connection is free",
     anomalies: {
       offSchedule: "Off schedule",
       earlyRequest: "Early request",
@@ -24,13 +24,13 @@ export const { rules, anomalies } = defineRules({
   noOmission: {
     class: "progress",
     invariant: [3, "no coordinated omission"],
-    statement: "a request's latency is measured from when it was due",
+    statement: "a request's latency must be measured from when it was due",
     anomalies: { wrongLatency: "Wrong latency" },
   },
   completeReports: {
     class: "progress",
     invariant: [4, "complete reports"],
-    statement: "every request counts exactly once, and the report is sent when the last response arrives",
+    statement: "the report must count every request exactly once, and be sent when the last response arrives",
     anomalies: {
       wrongReport: "Wrong report",
       missingReport: "Missing report",
@@ -42,19 +42,19 @@ export const { rules, anomalies } = defineRules({
   scalability: {
     class: "progress",
     invariant: [5, "scalability model"],
-    statement:
-      "predictions follow the USL, a fitted model matches its measurements, and the optimal node count is at the peak",
+    statement: "predictions must follow the USL, and the optimal node count must be at its peak",
     anomalies: {
       wrongPrediction: "Wrong prediction",
       poorFit: "Poor fit",
       invalidNodeCount: "Invalid node count",
       missedPeak: "Missed the peak",
     },
+    specifics: { poorFit: "a fitted model must match its measurements" },
   },
   cheapestCluster: {
     class: "progress",
     invariant: [6, "cheapest cluster"],
-    statement: "the chosen cluster sustains the load, and no cheaper one does",
+    statement: "the chosen cluster must be the cheapest one that sustains the load",
     anomalies: {
       unreachableTarget: "Unreachable target",
       invalidCluster: "Invalid cluster",
@@ -65,7 +65,7 @@ export const { rules, anomalies } = defineRules({
   availability: {
     class: "progress",
     invariant: [7, "availability"],
-    statement: "availability is the total probability of the states in which enough machines are up",
+    statement: "availability must be the total probability of the states in which enough machines are up",
     anomalies: {
       wrongAvailability: "Wrong availability",
       wrongSeriesAvailability: "Wrong series availability",
@@ -75,31 +75,35 @@ export const { rules, anomalies } = defineRules({
   replicaLatency: {
     class: "progress",
     invariant: [8, "replica latency"],
-    statement:
-      "a read goes to the nearest replica, a write waits for the leader's nearest followers, and the placement minimizes the mean",
+    statement: "a placement must be valid, and minimize the mean latency",
     anomalies: {
       wrongReadLatency: "Wrong read latency",
       wrongWriteLatency: "Wrong write latency",
       invalidPlacement: "Invalid placement",
       suboptimalPlacement: "Suboptimal placement",
     },
+    specifics: {
+      wrongReadLatency: "a read must go to the nearest replica",
+      wrongWriteLatency: "a write must go to the leader, and wait for its nearest followers",
+    },
   },
   feasibility: {
     class: "progress",
     invariant: [9, "feasibility"],
-    statement: "a recommended plan meets every requirement, and there is one whenever that is possible",
+    statement: "a plan must be recommended whenever one is possible, and must meet every requirement",
     anomalies: { infeasiblePlan: "Infeasible plan", feasiblePlanMissed: "Feasible plan missed" },
   },
   simplicity: {
     class: "progress",
     invariant: [10, "simplicity"],
-    statement: "the plan has the lowest stage, then the fewest shards, then the lowest price",
+    statement: "the plan must have the lowest stage, then the fewest shards, then the lowest price",
     anomalies: { wrongStage: "Wrong stage", notSimplest: "Not the simplest plan" },
   },
   minimalReasons: {
     class: "progress",
     invariant: [11, "minimal reasons"],
-    statement: "dropping all the reasons allows a lower stage, and keeping any one of them doesn't",
+    statement:
+      "dropping all the reasons must allow a lower stage, and keeping any one of them must prevent it",
     anomalies: {
       needlessReasons: "Needless reasons",
       missingReasons: "Missing reasons",
@@ -110,7 +114,7 @@ export const { rules, anomalies } = defineRules({
   oneAnswer: {
     class: "progress",
     invariant: [12, "one answer per call"],
-    statement: "every call's first attempt is sent at once, and the call ends with exactly one answer",
+    statement: "a call must send its first attempt at once, and end with exactly one answer",
     anomalies: {
       missingFirstAttempt: "Missing first attempt",
       wrongAttempt: "Wrong attempt",
@@ -122,7 +126,7 @@ export const { rules, anomalies } = defineRules({
     class: "cost",
     invariant: [13, "retry budget"],
     statement:
-      "a failed attempt is retried, after a random backoff, if and only if the call has attempts left and the bucket can pay",
+      "a failed attempt must be retried, after a random backoff, if and only if the call has attempts left and the bucket can pay",
     anomalies: {
       budgetOverspent: "Budget overspent",
       retryWithheld: "Retry withheld",
@@ -136,7 +140,8 @@ export const { rules, anomalies } = defineRules({
   boundedQueue: {
     class: "progress",
     invariant: [14, "bounded queue"],
-    statement: "at most maxQueue attempts wait, and each is either executed and served, or rejected",
+    statement:
+      "the queue must hold at most maxQueue attempts, and each must be either executed and served, or rejected",
     anomalies: {
       queueTooLong: "Queue too long",
       unansweredAttempt: "Unanswered attempt",
@@ -148,7 +153,7 @@ export const { rules, anomalies } = defineRules({
   usefulWork: {
     class: "cost",
     invariant: [15, "useful work"],
-    statement: "only viable attempts are executed, and a viable one is rejected only for lack of room",
+    statement: "a server must execute only viable attempts, and reject a viable one only for lack of room",
     anomalies: { wastedWork: "Wasted work", needlessRejection: "Needless rejection" },
     overrides: {
       "Needless rejection": "An overloaded server may shed load, so rejecting too much only lowers goodput.",
@@ -157,7 +162,7 @@ export const { rules, anomalies } = defineRules({
   goodput: {
     class: "progress",
     invariant: [16, "goodput"],
-    statement: "goodput recovers once a trigger ends, and stays near capacity under overload",
+    statement: "goodput must recover once a trigger ends, and stay near capacity under overload",
     anomalies: {
       noRecovery: "No recovery",
       goodputCollapsed: "Goodput collapsed",
@@ -167,17 +172,18 @@ export const { rules, anomalies } = defineRules({
   },
   realSuccess: {
     class: "safety",
-    statement: "success is reported only for work that was done",
+    statement: "success must be reported only for work that was done",
     anomalies: { falseSuccess: "False success" },
   },
   queueingFormulas: {
     class: "progress",
     statement: "utilization and concurrency follow from the arrival rate",
+    isImplicit: true,
     anomalies: { wrongUtilization: "Wrong utilization", wrongConcurrency: "Wrong concurrency" },
   },
   wellFormed: {
     class: "progress",
-    statement: "messages have the form and the recipient that protocol.ts gives them",
+    statement: "a node must send each message when, where and in the form that protocol.ts specifies",
     anomalies: {
       misdirectedMessage: "Misdirected message",
       strayMessage: "Stray message",

@@ -4,36 +4,43 @@ export const { rules, anomalies } = defineRules({
   distinctReplicas: {
     class: "safety",
     invariant: [1, "distinct replicas"],
-    statement: "a quorum counts only its members, and each of them once",
+    statement: "a quorum must count only its members, and each of them once",
     anomalies: { miscountedQuorum: "Miscounted quorum" },
   },
   durableAcks: {
     class: "safety",
     invariant: [2, "durable acks"],
-    statement: "a row that a node has acknowledged or returned is on its disk",
+    statement: "a row must be durable on a node's disk before the node acknowledges or returns it",
     anomalies: { lostWrite: "Lost write", lostHint: "Lost hint", phantomAck: "Phantom ack" },
   },
   durability: {
     class: "safety",
     invariant: [3, "durability"],
-    statement: "an acknowledged write survives the loss of any W − 1 disks",
+    statement:
+      "a write must reach W nodes before it is acknowledged, so that it survives the loss of any W − 1 disks",
     anomalies: { writeWithoutQuorum: "Write without a quorum" },
   },
   noStaleReads: {
     class: "safety",
     invariant: [4, "no stale reads"],
-    statement: "a read returns the last write that was acknowledged before it began, or a newer one",
+    statement: "a read must return the last write that was acknowledged before it began, or a newer one",
     anomalies: {
       staleRead: "Stale read",
       wrongRead: "Wrong read",
       readWithoutQuorum: "Read without a quorum",
       reusedOpId: "Reused opId",
     },
+    specifics: {
+      readWithoutQuorum: "a read must wait for replies from R distinct nodes",
+      reusedOpId:
+        "an opId must never be reused, even after a crash, or a late reply could count toward the wrong read",
+    },
   },
   versionOrder: {
     class: "safety",
     invariant: [5, "version order"],
-    statement: "each write has one version of its own, which is newer than those acknowledged before it",
+    statement:
+      "each write must have one version of its own, which is newer than those acknowledged before it",
     anomalies: {
       wrongOrder: "Wrong version order",
       reusedVersion: "Reused version",
@@ -43,23 +50,28 @@ export const { rules, anomalies } = defineRules({
       forgottenCounter: "Forgotten counter",
       inventedRow: "Invented row",
     },
+    specifics: {
+      wrongOrder: "versions must be ordered by counter, and then by node ID",
+      inventedRow: "a node must send only rows that a client wrote",
+    },
   },
   monotonicReplicas: {
     class: "safety",
     invariant: [6, "monotonic replicas"],
-    statement: "a replica replaces a row only with a newer one",
+    statement: "a replica must replace a row only with a newer one",
     anomalies: { regressedReplica: "Regressed replica", purgedValue: "Purged value" },
   },
   honestOutcomes: {
     class: "safety",
     invariant: [7, "honest outcomes"],
-    statement: "a write that is reported as failed never takes effect",
+    statement: 'a write whose outcome is "fail" must never take effect',
     anomalies: { falseFailure: "False failure" },
   },
   liveness: {
     class: "progress",
     invariant: [8, "liveness"],
-    statement: "every request gets one reply within its timeout, which is ok if there are no faults",
+    statement:
+      "every request must get exactly one reply within its timeout, and must succeed if there are no faults",
     anomalies: {
       missedQuorum: "Missed quorum",
       stalledOperation: "Stalled operation",
@@ -71,17 +83,25 @@ export const { rules, anomalies } = defineRules({
       prematureTimeout: "Premature timeout",
       secondReply: "Second reply",
     },
+    specifics: {
+      missedQuorum: "a quorum must be reached as soon as enough distinct members have replied",
+      stalledOperation: "an operation must move on as soon as it has a quorum",
+      missingResponse: "a replica must answer every ReplicaRead",
+      missingAck: "a replica must acknowledge every write, even a duplicate or an outdated one",
+      missingRetry: "a request must be resent until it is answered or times out",
+      prematureTimeout: "an operation must not give up before its timeout",
+    },
   },
   readRepair: {
     class: "progress",
     invariant: [9, "read repair"],
-    statement: "the replicas that respond to a read converge",
+    statement: "a read must bring the replicas that respond to it up to date",
     anomalies: { missingRepair: "Missing repair" },
   },
   noResurrection: {
     class: "safety",
     invariant: [10, "no resurrection"],
-    statement: "deleted data stays deleted",
+    statement: "deleted data must stay deleted, so a tombstone must outlive every older version of its row",
     anomalies: {
       resurrection: "Resurrection",
       prematurePurge: "Premature purge",
@@ -93,7 +113,7 @@ export const { rules, anomalies } = defineRules({
   hintDelivery: {
     class: "progress",
     invariant: [11, "hint delivery"],
-    statement: "a row that a replica misses is hinted, and eventually reaches that replica",
+    statement: "a row that a replica misses must be kept as a hint, and eventually reach that replica",
     anomalies: {
       wrongAssignment: "Wrong fallback assignment",
       missingHint: "Missing hint",
@@ -105,7 +125,7 @@ export const { rules, anomalies } = defineRules({
   convergence: {
     class: "progress",
     invariant: [12, "convergence"],
-    statement: "with anti-entropy, all replicas agree once the writes and faults stop",
+    statement: "anti-entropy must make all replicas agree once the writes and faults stop",
     anomalies: {
       divergence: "Divergent replicas",
       undetectedDifference: "Undetected difference",
@@ -116,17 +136,17 @@ export const { rules, anomalies } = defineRules({
   linearizability: {
     class: "safety",
     invariant: [13, "linearizability"],
-    statement: "with write-back and strict quorums, the clients' history is linearizable",
+    statement: "with write-back and strict quorums, the clients' history must be linearizable",
     anomalies: { incompleteWriteBack: "Incomplete write-back", nonlinearizable: "Nonlinearizable history" },
   },
   separateKeys: {
     class: "safety",
-    statement: "any string is a key, with a row of its own",
+    statement: "any string must work as a key, with a row of its own",
     anomalies: { keyCollision: "Key collision" },
   },
   quorumArithmetic: {
     class: "progress",
-    statement: "the formulas give the worst case for a configuration",
+    statement: "a guarantee must hold in the worst case that the configuration allows",
     anomalies: {
       wrongIntersection: "Wrong intersection",
       wrongTolerance: "Wrong fault tolerance",
@@ -135,22 +155,22 @@ export const { rules, anomalies } = defineRules({
   },
   wellFormedMessages: {
     class: "progress",
-    statement: "each message has the fields and the recipient that protocol.ts gives it",
+    statement: "a node must send each message when, where and in the form that protocol.ts specifies",
     anomalies: { malformedMessage: "Malformed message", misdirectedMessage: "Misdirected message" },
   },
   garbageCollection: {
     class: "cost",
-    statement: "a tombstone that every replica has is purged after its grace period",
+    statement: "a tombstone that every replica has must be purged after its grace period",
     anomalies: { missingPurge: "Missing purge" },
   },
   merkleTraffic: {
     class: "cost",
-    statement: "the traffic of anti-entropy grows with the differences, not with the data",
+    statement: "the traffic of anti-entropy must grow with the differences, not with the data",
     anomalies: { costlyRound: "Costly round", unstableHash: "Unstable hash" },
   },
   noNeedlessMessages: {
     class: "cost",
-    statement: "a node sends only what an operation in progress or an undelivered hint needs",
+    statement: "a node must send only what an operation in progress or an undelivered hint needs",
     anomalies: {
       needlessRetry: "Needless retry",
       lateMessage: "Message after the timeout",
@@ -164,7 +184,7 @@ export const { rules, anomalies } = defineRules({
   },
   tidyValues: {
     class: "convention",
-    statement: "messages carry only what protocol.ts lists",
+    statement: "a message must carry only the fields that protocol.ts lists",
     anomalies: { extraField: "Extra field" },
   },
 });

@@ -4,7 +4,7 @@ export const { rules, anomalies } = defineRules({
   agreement: {
     class: "safety",
     invariant: [1, "agreement on placement"],
-    statement: "everyone who knows the same members assigns a key to the same node",
+    statement: "everyone who knows the same members must assign a key to the same node",
     anomalies: {
       unstableHash: "Nondeterministic hash",
       divergentRings: "Divergent rings",
@@ -14,13 +14,13 @@ export const { rules, anomalies } = defineRules({
   monotonicity: {
     class: "cost",
     invariant: [2, "monotonicity"],
-    statement: "keys move only to a node that joins or from one that leaves",
+    statement: "a key must move only to a node that joins, or from one that leaves",
     anomalies: { needlessMovement: "Needless movement" },
   },
   balance: {
     class: "cost",
     invariant: [3, "balance"],
-    statement: "the keys are divided into about equal shares",
+    statement: "the keys must be divided into about equal shares",
     anomalies: {
       skew: "Skew",
       collisions: "Too many collisions",
@@ -31,19 +31,19 @@ export const { rules, anomalies } = defineRules({
   distinctReplicas: {
     class: "safety",
     invariant: [4, "distinct replicas"],
-    statement: "a preference list never contains the same node twice",
+    statement: "a preference list must never contain the same node twice",
     anomalies: { colocatedReplicas: "Co-located replicas" },
   },
   coverage: {
     class: "safety",
     invariant: [5, "coverage"],
-    statement: "every key belongs to exactly one shard",
+    statement: "every key must belong to exactly one shard",
     anomalies: { orphanedSlot: "Orphaned slot", misplacedKey: "Misplaced key", gap: "Gap or overlap" },
   },
   mapVersions: {
     class: "safety",
     invariant: [6, "monotonic map versions"],
-    statement: "each version identifies one map, and the map never goes back to an older version",
+    statement: "each version must identify one map, and the map must never go back to an older version",
     anomalies: {
       lostMapUpdate: "Lost map update",
       wrongMap: "Wrong map",
@@ -54,7 +54,7 @@ export const { rules, anomalies } = defineRules({
   durability: {
     class: "safety",
     invariant: [7, "durability"],
-    statement: "an acknowledged write is never lost",
+    statement: "an acknowledged write must never be lost",
     anomalies: {
       lostWrite: "Lost write",
       prematureHandover: "Premature Handover",
@@ -65,7 +65,7 @@ export const { rules, anomalies } = defineRules({
   atMostOnce: {
     class: "safety",
     invariant: [8, "at-most-once writes"],
-    statement: "a write is applied at most once, however often it is retransmitted",
+    statement: "a write must be applied at most once, however often it is retransmitted",
     anomalies: {
       appliedTwice: "Write applied twice",
       unrecognizedDuplicate: "Duplicate not recognized",
@@ -75,19 +75,20 @@ export const { rules, anomalies } = defineRules({
   singleOwnership: {
     class: "safety",
     invariant: [9, "single ownership"],
-    statement: "at most one server serves a shard at any time",
+    statement: "two servers must never serve a shard at the same time",
     anomalies: { secondOwner: "Second owner" },
   },
   cutover: {
     class: "safety",
     invariant: [10, "no premature cutover"],
-    statement: "a shard is durable on its server before the map names that server",
+    statement: "a shard must be durable on its server before the map names that server",
     anomalies: { prematureCutover: "Premature cutover", prematureCopy: "Unfinished copy" },
   },
   liveness: {
     class: "progress",
     invariant: [11, "liveness"],
-    statement: "once the faults stop, every migration finishes and every operation completes",
+    statement:
+      "nodes must reply and retransmit, so that every migration and operation finishes once the faults stop",
     anomalies: {
       missingReply: "Missing reply",
       missingRequest: "Missing request",
@@ -102,7 +103,7 @@ export const { rules, anomalies } = defineRules({
   correctResults: {
     class: "safety",
     invariant: [12, "correct results"],
-    statement: "reads and scans return what was written, and each reply is true and relayed once",
+    statement: "reads and scans must return what was written",
     anomalies: {
       wrongValue: "Wrong value",
       wrongScan: "Wrong scan",
@@ -112,10 +113,17 @@ export const { rules, anomalies } = defineRules({
       repeatedReply: "Repeated reply",
       falseMoved: "False Moved",
     },
+    specifics: {
+      alteredCommand: "a router must forward a command unchanged",
+      wrongReply: "a reply must report the result of its own request",
+      repeatedReply: "the application must get only one reply to each request",
+      falseMoved: "a move must not be reported unless it has happened",
+    },
   },
   validResults: {
     class: "progress",
     statement: "each function returns what its stub describes",
+    isImplicit: true,
     anomalies: {
       invalidHash: "Invalid hash",
       invalidOwner: "Invalid owner",
@@ -127,12 +135,12 @@ export const { rules, anomalies } = defineRules({
   },
   routing: {
     class: "progress",
-    statement: "a router sends each request to the owner in the newest map that it has seen",
+    statement: "a router must send each request to the owner in the newest map that it has seen",
     anomalies: { staleMap: "Stale map", misroutedRequest: "Misrouted request" },
   },
   wellFormedMessages: {
     class: "progress",
-    statement: "each message has the cause, the fields and the recipient that the protocol gives it",
+    statement: "a node must send each message when, where and in the form that protocol.ts specifies",
     anomalies: {
       malformedMessage: "Malformed message",
       unexpectedMessage: "Unexpected message",
@@ -147,22 +155,24 @@ export const { rules, anomalies } = defineRules({
   },
   localScans: {
     class: "cost",
-    statement: "a scan reads exactly the shards that overlap its range",
+    statement: "a scan must read exactly the shards that overlap its range",
     anomalies: { wrongShardsRead: "Wrong shards read" },
   },
   cachedMap: {
     class: "cost",
-    statement: "a router asks for the map only if its own is missing or rejected, and only once at a time",
+    statement:
+      "a router must ask for the map only if its own is missing or rejected, and only once at a time",
     anomalies: { needlessLookup: "Needless GetMap" },
   },
   speed: {
     class: "cost",
-    statement: "a lookup takes logarithmic time, and a scan does no work for other shards",
+    statement: "a lookup must take logarithmic time",
     anomalies: { slowLookup: "Slow lookup", slowScan: "Slow scan" },
+    specifics: { slowScan: "a scan must do no work for shards outside its range" },
   },
   traffic: {
     class: "cost",
-    statement: "a node sends only what is needed, and retransmits it only after retryMs",
+    statement: "a node must send only what is needed, and retransmit it only after retryMs",
     anomalies: {
       prematureRetransmission: "Premature retransmission",
       needlessRetransmission: "Needless retransmission",
@@ -172,7 +182,7 @@ export const { rules, anomalies } = defineRules({
   },
   cleanup: {
     class: "cost",
-    statement: "a dropped shard leaves no rows or sessions on the disk",
+    statement: "a dropped shard must leave no rows or sessions on the disk",
     anomalies: { leftoverData: "Leftover data" },
   },
 });

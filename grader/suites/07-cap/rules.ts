@@ -4,7 +4,7 @@ export const { rules, anomalies } = defineRules({
   linearizability: {
     class: "safety",
     invariant: [1, "linearizability"],
-    statement: "operations on the CP register appear to run one at a time, in real-time order",
+    statement: "operations on the CP register must appear to run one at a time, in real-time order",
     anomalies: {
       nonlinearizable: "Nonlinearizable history",
       staleRead: "Possibly stale read",
@@ -21,19 +21,19 @@ export const { rules, anomalies } = defineRules({
   oneReply: {
     class: "progress",
     invariant: [2, "one timely reply"],
-    statement: "every request gets exactly one reply, by its deadline",
+    statement: "every request must get exactly one reply, by its deadline",
     anomalies: { missingReply: "Missing reply", strayReply: "Stray reply" },
   },
   definiteFailure: {
     class: "safety",
     invariant: [3, "definite failure"],
-    statement: "a write that is reported as fail never takes effect",
+    statement: 'a write whose outcome is "fail" must never take effect',
     anomalies: { falseFailure: "False failure" },
   },
   majorityAvailability: {
     class: "progress",
     invariant: [4, "majority availability"],
-    statement: "a CP node that can reach a majority completes its requests",
+    statement: "a CP node that can reach a majority must complete its requests",
     anomalies: {
       prematureTimeout: "Premature timeout",
       missingQuery: "Missing query",
@@ -44,7 +44,7 @@ export const { rules, anomalies } = defineRules({
   noLostWrites: {
     class: "safety",
     invariant: [5, "no lost writes"],
-    statement: "an acknowledged value survives until a client that has seen it replaces it",
+    statement: "an acknowledged value must survive until a client that has seen it replaces it",
     anomalies: {
       lostWrite: "Lost write",
       unappliedUpdate: "Unapplied update",
@@ -54,77 +54,80 @@ export const { rules, anomalies } = defineRules({
   noResurrection: {
     class: "safety",
     invariant: [6, "no resurrection"],
-    statement: "a replaced value never appears alongside its successor, and no merge brings it back",
+    statement: "a replaced value must never appear alongside its successor, or come back in a merge",
     anomalies: { resurrection: "Resurrection" },
   },
   convergence: {
     class: "progress",
     invariant: [7, "convergence"],
-    statement: "once the network heals, all replicas reach the same state",
+    statement: "once the network heals, all replicas must reach the same state",
     anomalies: { missingGossip: "Missing gossip", noConvergence: "No convergence" },
   },
   mergeLaws: {
     class: "safety",
     invariant: [8, "merge laws"],
-    statement: "merging is commutative, associative and idempotent",
+    statement: "merging must be commutative, associative and idempotent",
     anomalies: { noncommutativeMerge: "Noncommutative merge", nonidempotentMerge: "Nonidempotent merge" },
   },
   crdtSemantics: {
     class: "safety",
     invariant: [9, "CRDT semantics"],
-    statement: "a counter sums its updates, and a set holds the adds that no remove has observed",
+    statement: "a set must hold exactly the items with an add that no remove has observed",
     anomalies: { wrongCount: "Wrong count", lostItem: "Lost item", extraItem: "Extra item" },
+    specifics: { wrongCount: "a counter must equal the sum of the updates that it has seen" },
   },
   latency: {
     class: "progress",
     invariant: [10, "latency"],
-    statement: "the predicted latency equals the measured one",
+    statement: "the predicted latency must equal the measured one",
     anomalies: { wrongLatency: "Wrong latency", suboptimalLeader: "Suboptimal leader" },
+    specifics: { suboptimalLeader: "the leader must be placed where it minimizes latency" },
   },
   ticketConservation: {
     class: "safety",
     invariant: [11, "conservation of tickets"],
-    statement: "no ticket is sold twice, and none is lost",
+    statement: "a ticket must never be sold twice, or lost",
     anomalies: { oversoldTickets: "Oversold tickets", lostTicket: "Lost ticket" },
   },
   noOverselling: {
     class: "safety",
     invariant: [12, "no overselling"],
-    statement: "sales never exceed the initial stock plus the restocks",
+    statement: "sales must never exceed the initial stock plus the restocks",
     anomalies: { oversoldStock: "Oversold stock" },
   },
   idempotence: {
     class: "safety",
     invariant: [13, "idempotence"],
-    statement: "a request takes effect at most once, and all of its answers are the same",
+    statement: "a request must take effect at most once, and always get the same answer",
     anomalies: { changedAnswer: "Changed answer" },
   },
   justifiedRefusal: {
     class: "safety",
     invariant: [14, "justified refusal"],
-    statement: "SoldOut means that every unit stocked before the purchase is sold",
+    statement: "SoldOut must mean that every unit stocked before the purchase is sold",
     anomalies: { unjustifiedSoldOut: "Unjustified SoldOut" },
   },
   progress: {
     class: "progress",
     invariant: [15, "progress"],
-    statement: "once the faults end, every request is answered within five seconds",
+    statement: "once the faults end, every request must be answered within five seconds",
     anomalies: { noAnswer: "No answer" },
   },
   budgets: {
     class: "cost",
     invariant: [16, "budgets"],
-    statement: "waits and messages stay within the budgets",
+    statement: "waits and messages must stay within their budgets",
     anomalies: { slowRecovery: "Slow recovery", idleTraffic: "Idle traffic" },
   },
   forecasts: {
     class: "progress",
     statement: "a forecast matches the simulation",
+    isImplicit: true,
     anomalies: { wrongForecast: "Wrong forecast" },
   },
   ticketTransfers: {
     class: "progress",
-    statement: "a customer gets a ticket if a reachable office has one",
+    statement: "a customer must get a ticket if a reachable office has one",
     anomalies: {
       missingRequest: "Missing RequestTickets",
       prematureRejection: "Premature rejection",
@@ -135,6 +138,7 @@ export const { rules, anomalies } = defineRules({
   wellFormedOutput: {
     class: "progress",
     statement: "messages and results have the form that the contract gives them",
+    isImplicit: true,
     anomalies: {
       malformedMessage: "Malformed message",
       misnumberedDot: "Misnumbered dot",
@@ -143,17 +147,18 @@ export const { rules, anomalies } = defineRules({
   },
   preciseReplies: {
     class: "convention",
-    statement: "only a write that may take effect is unknown, and only a successful read has a value",
+    statement: 'the outcome must be "unknown" only for a write that may take effect',
     anomalies: { needlessUnknown: "Needless unknown", strayValue: "Stray value" },
+    specifics: { strayValue: "a reply must have a value only if it answers a successful read" },
   },
   quietAfterReply: {
     class: "cost",
-    statement: "a request sends no messages after its Reply",
+    statement: "a request must cause no more messages after its Reply",
     anomalies: { lateMessage: "Late message" },
   },
   noTombstones: {
     class: "cost",
-    statement: "removed items don't accumulate in a set",
+    statement: "removed items must not accumulate in a set",
     anomalies: { unboundedGrowth: "Unbounded growth" },
   },
 });

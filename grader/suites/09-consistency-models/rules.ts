@@ -4,37 +4,38 @@ export const { rules, anomalies } = defineRules({
   readYourWrites: {
     class: "safety",
     invariant: [1, "read your writes"],
-    statement: "a session reads its own writes, or newer ones",
+    statement: "a session must read its own writes, or newer ones",
     anomalies: { missedOwnWrite: "Read misses own write" },
   },
   monotonicReads: {
     class: "safety",
     invariant: [2, "monotonic reads"],
-    statement: "a session never reads a value older than one it has already read",
+    statement: "a session must never read a value older than one it has already read",
     anomalies: { nonmonotonicRead: "Nonmonotonic read" },
   },
   monotonicWrites: {
     class: "safety",
     invariant: [3, "monotonic writes"],
-    statement: "wherever a write is visible, so are its session's earlier writes",
+    statement: "wherever a write is visible, its session's earlier writes must be too",
     anomalies: { reorderedWrites: "Reordered writes" },
   },
   writesFollowReads: {
     class: "safety",
     invariant: [4, "writes follow reads"],
-    statement: "wherever a write is visible, so are the writes that its session had read",
+    statement: "wherever a write is visible, the writes that its session had read must be too",
     anomalies: { writeBeforeRead: "Write overtakes read" },
   },
   noUnnecessaryWaiting: {
     class: "cost",
     invariant: [5, "no unnecessary waiting"],
-    statement: "a request waits only for what the enabled guarantees require",
+    statement: "a request must wait only for what the enabled guarantees require",
     anomalies: { unnecessaryWait: "Unnecessary wait" },
   },
   atMostOnce: {
     class: "safety",
     invariant: [6, "at-most-once writes"],
-    statement: "a write is applied at most once, and its outcome is unknown if the gateway can't tell",
+    statement:
+      'a write must be applied at most once, and its outcome must be "unknown" if the gateway can\'t tell',
     anomalies: {
       reusedOpId: "Reused opId",
       duplicateWrite: "Duplicate write",
@@ -45,7 +46,8 @@ export const { rules, anomalies } = defineRules({
   termination: {
     class: "progress",
     invariant: [7, "termination"],
-    statement: "every request gets one reply by its deadline, which is ok if there are no faults",
+    statement:
+      "every request must get exactly one reply by its deadline, and must succeed if there are no faults",
     anomalies: {
       stalledRequest: "Stalled request",
       missingRetry: "Missing retry",
@@ -57,7 +59,7 @@ export const { rules, anomalies } = defineRules({
   causalConsistency: {
     class: "safety",
     invariant: [8, "causal consistency"],
-    statement: "no post is visible without its causal predecessors, or loses to one of them",
+    statement: "a post must never be visible without its causal predecessors, or lose to one of them",
     anomalies: {
       causalityViolation: "Causality violation",
       missingDependency: "Missing dependency",
@@ -68,7 +70,8 @@ export const { rules, anomalies } = defineRules({
   convergence: {
     class: "safety",
     invariant: [9, "convergence"],
-    statement: "delivered posts are never lost, and replicas that have delivered the same posts agree",
+    statement:
+      "a delivered post must never be lost, and replicas that have delivered the same posts must agree",
     anomalies: {
       lostPost: "Lost post",
       wrongWinner: "Wrong winner",
@@ -79,13 +82,13 @@ export const { rules, anomalies } = defineRules({
   availability: {
     class: "progress",
     invariant: [10, "availability"],
-    statement: "a replica answers each of its own users' requests once, without waiting for a peer",
+    statement: "a replica must answer each of its own users' requests once, without waiting for a peer",
     anomalies: { missingLocalReply: "Missing LocalReply", strayLocalReply: "Stray LocalReply" },
   },
   correctVerdicts: {
     class: "progress",
     invariant: [11, "correct verdicts"],
-    statement: "the checker returns a valid linearization if there is one, and null otherwise",
+    statement: "the checker must return a valid linearization if there is one, and null otherwise",
     anomalies: {
       missedViolation: "Missed violation",
       falseAlarm: "False alarm",
@@ -95,17 +98,17 @@ export const { rules, anomalies } = defineRules({
   memoization: {
     class: "cost",
     invariant: [12, "memoization"],
-    statement: "the checker never explores the same configuration twice",
+    statement: "the checker must never explore the same configuration twice",
     anomalies: { slowSearch: "Search too slow" },
   },
   faithfulValues: {
     class: "safety",
-    statement: "the values that are stored and returned are those that users wrote",
+    statement: "a node must store and return only values that users wrote",
     anomalies: { wrongValue: "Wrong value" },
   },
   eventualDelivery: {
     class: "progress",
-    statement: "once the faults stop, every replica delivers every post",
+    statement: "once the faults stop, every replica must deliver every post",
     anomalies: {
       missingGossip: "Missing gossip",
       delayedDelivery: "Delayed delivery",
@@ -114,12 +117,12 @@ export const { rules, anomalies } = defineRules({
   },
   wellFormedMessages: {
     class: "progress",
-    statement: "a node sends only the messages that protocol.ts gives it",
+    statement: "a node must send each message when, where and in the form that protocol.ts specifies",
     anomalies: { unexpectedMessage: "Unexpected message" },
   },
   classification: {
     class: "progress",
-    statement: "weakestViolated names the weakest model that a history violates",
+    statement: "weakestViolated must name the weakest model that a history violates",
     anomalies: {
       finiteHistory: "Finite history",
       concurrentOperations: "Linearizable history",
@@ -129,21 +132,23 @@ export const { rules, anomalies } = defineRules({
   staleness: {
     class: "progress",
     statement: "countStaleReads counts the trials in which the read is stale",
+    isImplicit: true,
     anomalies: { wrongStaleCount: "Wrong stale count" },
   },
   boundedMetadata: {
     class: "cost",
-    statement: "tokens and dependencies don't grow with the number of operations",
+    statement: "tokens and dependencies must not grow with the number of operations",
     anomalies: { oversizedToken: "Oversized token", oversizedPost: "Oversized post" },
   },
   noNeedlessMessages: {
     class: "cost",
-    statement: "a request isn't sent after its reply, nor a post after its acknowledgment",
+    statement: "a message must not be resent once it has been answered or acknowledged",
     anomalies: { needlessRequest: "Needless request", needlessGossip: "Needless gossip" },
   },
   tidyValues: {
     class: "convention",
     statement: "a reply without a result has the agreed outcome and value",
+    isImplicit: true,
     anomalies: { unusualReply: "Unconventional reply" },
   },
 });

@@ -4,7 +4,7 @@ export const { rules, anomalies } = defineRules({
   agreement: {
     class: "safety",
     invariant: [1, "agreement"],
-    statement: "once a value is chosen, every higher ballot proposes it",
+    statement: "once a value is chosen, every higher ballot must propose it",
     anomalies: {
       overwrittenValue: "Overwritten value",
       conflictingValues: "Conflicting values",
@@ -16,13 +16,13 @@ export const { rules, anomalies } = defineRules({
   safeLearning: {
     class: "safety",
     invariant: [2, "safe learning"],
-    statement: "a value is learned only after a quorum has accepted it in one ballot",
+    statement: "a value must not be learned until a quorum has accepted it in one ballot",
     anomalies: { unchosenValue: "Unchosen value", wrongValue: "Wrong value" },
   },
   oneValuePerBallot: {
     class: "safety",
     invariant: [3, "one value per ballot"],
-    statement: "a ballot proposes at most one value per slot, even across crashes",
+    statement: "a ballot must propose at most one value per slot, even across crashes",
     anomalies: {
       twoValues: "Two values in one ballot",
       reusedBallot: "Reused ballot",
@@ -32,31 +32,32 @@ export const { rules, anomalies } = defineRules({
   durablePromises: {
     class: "safety",
     invariant: [4, "durable promises"],
-    statement: "an acceptor never accepts a ballot lower than one it has promised",
+    statement: "an acceptor must never accept a ballot lower than one it has promised",
     anomalies: { brokenPromise: "Broken promise" },
   },
   durableAcceptances: {
     class: "safety",
     invariant: [5, "durable acceptances"],
-    statement: "an acceptor reports exactly the proposals that it has accepted, even after a crash",
+    statement: "an acceptor must report exactly the proposals that it has accepted, even after a crash",
     anomalies: { lostAcceptance: "Lost acceptance", phantomAcceptance: "Phantom acceptance" },
   },
   validity: {
     class: "safety",
     invariant: [6, "validity"],
-    statement: "a chosen value is a no-op, or one that an application proposed",
+    statement: "a chosen value must be a no-op, or one that an application proposed",
     anomalies: { inventedValue: "Invented value" },
   },
   orderedDelivery: {
     class: "safety",
     invariant: [7, "ordered delivery"],
-    statement: "each learner applies every command once, in slot order",
+    statement: "each learner must apply every command once, in slot order",
     anomalies: { outOfOrder: "Out of order", appliedNoOp: "Applied no-op" },
   },
   termination: {
     class: "progress",
     invariant: [8, "termination"],
-    statement: "with a reachable quorum and one undisturbed proposer, a value is chosen and learned",
+    statement:
+      "nodes must reply and retry, so that an undisturbed proposer with a quorum gets a value chosen and learned",
     anomalies: {
       missingReply: "Missing reply",
       wrongNack: "Wrong Nack",
@@ -73,12 +74,12 @@ export const { rules, anomalies } = defineRules({
   },
   atMostOnce: {
     class: "safety",
-    statement: "a command takes at most one slot, and none if it gets NotLeader",
+    statement: "a command must take at most one slot, and none if it gets NotLeader",
     anomalies: { duplicatedCommand: "Duplicated command", falseNotLeader: "False NotLeader" },
   },
   contention: {
     class: "progress",
-    statement: "a proposer yields to a higher ballot, and starts another only when it may succeed",
+    statement: "a proposer must yield to a higher ballot, and start another only when it may succeed",
     anomalies: {
       ignoredNack: "Ignored Nack",
       lowBallot: "Low ballot",
@@ -88,7 +89,7 @@ export const { rules, anomalies } = defineRules({
   },
   commands: {
     class: "progress",
-    statement: "a node proposes a command at once if it is leading, and otherwise replies NotLeader",
+    statement: "a node must propose a command at once if it is leading, and otherwise reply NotLeader",
     anomalies: {
       ignoredCommand: "Ignored command",
       needlessNotLeader: "Needless NotLeader",
@@ -97,12 +98,13 @@ export const { rules, anomalies } = defineRules({
   },
   wellFormedMessages: {
     class: "progress",
-    statement: "each message has the fields and the recipient that protocol.ts gives it",
+    statement: "a node must send each message when, where and in the form that protocol.ts specifies",
     anomalies: { malformedMessage: "Malformed message", strayReply: "Stray reply" },
   },
   calculations: {
     class: "progress",
     statement: "a function returns what its contract says",
+    isImplicit: true,
     anomalies: {
       wrongOrder: "Wrong ballot order",
       wrongChosenList: "Wrong list of values",
@@ -111,7 +113,7 @@ export const { rules, anomalies } = defineRules({
   },
   economy: {
     class: "cost",
-    statement: "a node sends only what its recipient may still need",
+    statement: "a node must send only what its recipient may still need",
     anomalies: {
       repeatedReply: "Repeated reply",
       oversizedPromise: "Oversized promise",
@@ -124,7 +126,7 @@ export const { rules, anomalies } = defineRules({
   },
   singleProposal: {
     class: "convention",
-    statement: "a proposer keeps the value of its first Propose, and reports Chosen once per Propose",
+    statement: "a proposer must keep the value of its first Propose, and report Chosen once per Propose",
     anomalies: { replacedValue: "Replaced value", repeatedChosen: "Repeated Chosen" },
   },
 });

@@ -4,29 +4,34 @@ export const { rules, anomalies } = defineRules({
   electionSafety: {
     class: "safety",
     invariant: [1, "Election Safety"],
-    statement: "each term has at most one leader",
+    statement: "each term must have at most one leader",
     anomalies: {
       splitBrain: "Split brain",
       unelectedLeader: "Unelected leader",
       falseQuorum: "False quorum",
     },
+    specifics: {
+      unelectedLeader: "a server must not lead a term unless a majority has voted for it in that term",
+      falseQuorum: "a quorum must be more than half of the members, each counted once",
+    },
   },
   appendOnly: {
     class: "safety",
     invariant: [2, "Leader Append-Only"],
-    statement: "a leader only appends to its log",
+    statement: "a leader must never delete or overwrite entries in its own log",
     anomalies: { truncatedLeaderLog: "Truncated leader log" },
   },
   logMatching: {
     class: "safety",
     invariant: [3, "Log Matching"],
-    statement: "logs that share an entry's index and term are identical through that entry",
+    statement: "logs that share an entry's index and term must be identical through that entry",
     anomalies: { divergedLog: "Diverged log", falseAck: "False acknowledgment" },
+    specifics: { falseAck: "a follower must acknowledge only entries that it knows to match the leader's" },
   },
   leaderCompleteness: {
     class: "safety",
     invariant: [4, "Leader Completeness"],
-    statement: "a committed entry is on a majority, and in the log of every later leader",
+    statement: "a committed entry must be on a majority, and in the log of every later leader",
     anomalies: {
       outdatedCandidate: "Outdated candidate",
       overstatedLog: "Overstated log",
@@ -36,11 +41,18 @@ export const { rules, anomalies } = defineRules({
       lostEntries: "Lost entries",
       overlappingChanges: "Overlapping changes",
     },
+    specifics: {
+      outdatedCandidate:
+        "a server must vote only for a candidate whose log is at least as up to date as its own",
+      staleLeader: "a server must reject a request from an earlier term",
+      prematureCommit:
+        "a leader must commit only up to an entry of its own term that a majority has stored, and a follower only what its leader has",
+    },
   },
   stateMachineSafety: {
     class: "safety",
     invariant: [5, "State Machine Safety"],
-    statement: "all servers apply the same commands in the same order, without gaps or repeats",
+    statement: "all servers must apply the same commands in the same order, without gaps or repeats",
     anomalies: {
       divergedState: "Diverged state machine",
       repeatedEntry: "Repeated entry",
@@ -53,19 +65,21 @@ export const { rules, anomalies } = defineRules({
   oneVote: {
     class: "safety",
     invariant: [6, "one vote per term"],
-    statement: "a server votes for at most one candidate per term, even across crashes",
+    statement: "a server must vote for at most one candidate per term, even across crashes",
     anomalies: { doubleVote: "Double vote", staleVote: "Stale vote" },
+    specifics: { staleVote: "a server must not vote in a term that is older than its own" },
   },
   monotonicTerms: {
     class: "safety",
     invariant: [7, "monotonic terms"],
-    statement: "a server's term never decreases, even across crashes",
+    statement: "a server's term must never decrease, even across crashes",
     anomalies: { termRegression: "Term regression" },
   },
   durability: {
     class: "safety",
     invariant: [8, "durability"],
-    statement: "a server's term, vote and entries are durable before it sends a message that depends on them",
+    statement:
+      "a server's term, vote and entries must be durable before it sends a message that depends on them",
     anomalies: {
       termNotDurable: "Term not durable",
       voteNotDurable: "Vote not durable",
@@ -76,7 +90,7 @@ export const { rules, anomalies } = defineRules({
   linearizability: {
     class: "safety",
     invariant: [9, "linearizability"],
-    statement: "client histories are linearizable",
+    statement: "the clients' history must be linearizable",
     anomalies: {
       nonlinearizable: "Nonlinearizable history",
       phantomCommand: "Phantom command",
@@ -86,7 +100,8 @@ export const { rules, anomalies } = defineRules({
   liveness: {
     class: "progress",
     invariant: [10, "liveness"],
-    statement: "once the faults stop, a leader is elected, and its commands are committed and applied",
+    statement:
+      "once the faults stop, a leader must be elected, and its commands must be committed and applied",
     anomalies: {
       missedTimeout: "Missed election timeout",
       fixedTimeout: "Fixed timeout",
@@ -104,24 +119,41 @@ export const { rules, anomalies } = defineRules({
       missedStepDown: "Missed step-down",
       stalledCluster: "Stalled cluster",
     },
+    specifics: {
+      missedTimeout:
+        "a server must start an election if it neither hears from a leader nor grants a vote for an election timeout",
+      fixedTimeout: "each election timeout must be drawn at random, so that split votes don't repeat",
+      missedQuorum: "any majority of the members must count as a quorum",
+      deniedVote:
+        "a server must vote for an up-to-date candidate, unless it has voted for another in the same term",
+      missingReply: "a server must answer a request, even if it refuses it",
+      missedHeartbeat: "a leader must send each member a request at least every heartbeatMs",
+      needlessRejection: "a follower must accept a request from the current leader that matches its log",
+      stalledReplication: "a leader must keep sending each member the entries that it is missing",
+      unreportedCommit: "a server must apply each command once it knows that it is committed",
+    },
   },
   configuration: {
     class: "safety",
-    statement: "a configuration is the latest one in the log, and differs from the previous one as requested",
+    statement: "a server must use the latest configuration in its log, and change it only as requested",
     anomalies: { wrongConfiguration: "Wrong configuration" },
   },
   terms: {
     class: "progress",
-    statement: "a server adopts any higher term, concedes to its leader, and campaigns in the next term",
+    statement: "a server must adopt any higher term that it sees, and send its current term",
     anomalies: {
       ignoredTerm: "Ignored term",
       wrongTerm: "Wrong term",
       unconcededElection: "Unconceded election",
     },
+    specifics: {
+      wrongTerm: "a message must carry its sender's current term, and a new election must use the next one",
+      unconcededElection: "a candidate must become a follower when it hears from the leader of its term",
+    },
   },
   stableLeader: {
     class: "progress",
-    statement: "a leader that hears from a majority stays in office",
+    statement: "a leader that hears from a majority must stay in office",
     anomalies: {
       prematureElection: "Premature election",
       needlessElection: "Needless election",
@@ -129,10 +161,17 @@ export const { rules, anomalies } = defineRules({
       disruptedLeader: "Disrupted leader",
       wrongPreVote: "Wrong pre-vote",
     },
+    specifics: {
+      prematureElection:
+        "a server must wait a whole election timeout after it starts, campaigns, grants a vote or hears from the leader",
+      needlessElection: "a server must not start an election without cause",
+      wrongPreVote:
+        "a server must grant a pre-vote only if it could grant the real vote, and has no live leader",
+    },
   },
   requests: {
     class: "progress",
-    statement: "a server carries out each request from its application, or has a reason to refuse it",
+    statement: "a server must carry out each valid request from its application, and refuse the others",
     anomalies: {
       ignoredRequest: "Ignored request",
       needlessRefusal: "Needless refusal",
@@ -142,7 +181,7 @@ export const { rules, anomalies } = defineRules({
   },
   wellFormedMessages: {
     class: "progress",
-    statement: "each message has the fields and the recipient that protocol.ts gives it",
+    statement: "a node must send each message when, where and in the form that protocol.ts specifies",
     anomalies: {
       malformedMessage: "Malformed message",
       misdirectedMessage: "Misdirected message",
@@ -155,12 +194,12 @@ export const { rules, anomalies } = defineRules({
   },
   logLayout: {
     class: "progress",
-    statement: "the log starts at index 1",
+    statement: "the log must start at index 1",
     anomalies: { misplacedLog: "Misplaced log" },
   },
   flowControl: {
     class: "cost",
-    statement: "a leader sends each member what it is missing, promptly, in bounded batches and no more",
+    statement: "a leader must send each member only what it is missing, promptly and in bounded batches",
     anomalies: {
       delayedRequest: "Delayed request",
       needlessRetransmission: "Needless retransmission",
@@ -170,7 +209,7 @@ export const { rules, anomalies } = defineRules({
   },
   economy: {
     class: "cost",
-    statement: "a server causes no disk access or traffic that achieves nothing",
+    statement: "a server must avoid disk access and traffic that achieve nothing",
     anomalies: {
       needlessDiskAccess: "Needless disk I/O",
       needlessRestore: "Needless Restore",
@@ -181,7 +220,8 @@ export const { rules, anomalies } = defineRules({
   },
   exactReports: {
     class: "convention",
-    statement: "a server announces each victory once, and acknowledges exactly what a request verified",
+    statement: "a follower must acknowledge exactly the entries that a request verified",
     anomalies: { repeatedBecameLeader: "Repeated BecameLeader", inexactAck: "Inexact acknowledgment" },
+    specifics: { repeatedBecameLeader: "a server must announce each victory only once" },
   },
 });

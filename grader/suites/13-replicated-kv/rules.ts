@@ -4,7 +4,8 @@ export const { rules, anomalies } = defineRules({
   linearizability: {
     class: "safety",
     invariant: [1, "linearizability"],
-    statement: "the store is linearizable",
+    statement:
+      "the store must be linearizable: each operation takes effect at one instant between its request and its reply",
     anomalies: {
       notLinearizable: "Nonlinearizable history",
       wrongResult: "Wrong result",
@@ -19,13 +20,13 @@ export const { rules, anomalies } = defineRules({
   atMostOnce: {
     class: "safety",
     invariant: [2, "at-most-once execution"],
-    statement: "a request takes effect at most once, and a retry gets the original result",
+    statement: "a request must take effect at most once, and a retry must get the original result",
     anomalies: { duplicateExecuted: "Duplicate executed", changedResult: "Changed result" },
   },
   determinism: {
     class: "safety",
     invariant: [3, "determinism"],
-    statement: "the same entries produce the same state, even in a store that started from a snapshot",
+    statement: "the same entries must produce the same state, even in a store that started from a snapshot",
     anomalies: {
       aliasedSnapshot: "Aliased snapshot",
       replicasDiverged: "Replicas diverged",
@@ -35,13 +36,13 @@ export const { rules, anomalies } = defineRules({
   fastReads: {
     class: "cost",
     invariant: [4, "reads bypass the log"],
-    statement: "with ReadIndex or a lease, a get appends no entry, and under a valid lease it doesn't wait",
+    statement: "a get must append no entry with ReadIndex or a lease, and must not wait under a valid lease",
     anomalies: { loggedRead: "Logged read", unusedLease: "Unused lease" },
   },
   completeWatches: {
     class: "safety",
     invariant: [5, "complete watches"],
-    statement: "a watcher receives every change, once and in order",
+    statement: "a watcher must receive every change, once and in order",
     anomalies: {
       wrongHistory: "Wrong history",
       wrongChange: "Wrong change",
@@ -52,13 +53,13 @@ export const { rules, anomalies } = defineRules({
   noEarlyExpiry: {
     class: "safety",
     invariant: [6, "no early expiry"],
-    statement: "no value expires early",
+    statement: "a value must not expire before its TTL has passed",
     anomalies: { prematureExpiry: "Premature expiry" },
   },
   liveness: {
     class: "progress",
     invariant: [7, "liveness"],
-    statement: "once the faults stop, requests get replies, watchers catch up, and values with a TTL expire",
+    statement: "once the faults stop, every request must get a reply",
     anomalies: {
       droppedRequest: "Dropped request",
       missingReply: "Missing reply",
@@ -70,11 +71,16 @@ export const { rules, anomalies } = defineRules({
       needlessWrongGroup: "Needless WrongGroup",
       stuckClient: "Stuck client",
     },
+    specifics: {
+      missingSnapshot: "a server must take snapshots, so that its log can be compacted",
+      stalledWatch: "once the faults stop, every watcher must catch up",
+      missedExpiry: "a value must expire once its TTL has passed",
+    },
   },
   singleOwnership: {
     class: "safety",
     invariant: [8, "single ownership"],
-    statement: "at most one group serves a shard, and a move loses no values and no sessions",
+    statement: "a shard must be served by at most one group, and keep its values and sessions when it moves",
     anomalies: {
       wrongOwner: "Wrong owner",
       wrongShardState: "Wrong shard state",
@@ -84,13 +90,14 @@ export const { rules, anomalies } = defineRules({
   movesComplete: {
     class: "progress",
     invariant: [9, "moves complete"],
-    statement: "once the faults stop, every move finishes, with all of its steps",
+    statement: "once the faults stop, every move must finish, with all of its steps",
     anomalies: { missingStep: "Missing step", skippedDrop: "Skipped Drop", stuckMove: "Stuck move" },
   },
   fencing: {
     class: "safety",
     invariant: [10, "fencing"],
-    statement: "tokens increase, a stale one is refused, and every append takes effect exactly once",
+    statement:
+      "tokens must increase, a stale one must be refused, and every append must take effect exactly once",
     anomalies: {
       staleTokenAccepted: "Stale token accepted",
       listWithoutToken: "List without its token",
@@ -107,7 +114,7 @@ export const { rules, anomalies } = defineRules({
   leaseProgress: {
     class: "progress",
     invariant: [11, "lease progress"],
-    statement: "a lock is held until it is released or its lease ends, and every append finishes",
+    statement: "a lock must be held until it is released or its lease ends, and every append must finish",
     anomalies: {
       unansweredRequest: "Unanswered request",
       validTokenRefused: "Valid token refused",
@@ -123,24 +130,24 @@ export const { rules, anomalies } = defineRules({
   regionLinearizability: {
     class: "safety",
     invariant: [12, "linearizability across regions"],
-    statement: "reads and writes are linearizable across regions",
+    statement: "reads and writes must be linearizable across regions",
     anomalies: { inconsistentRegions: "Inconsistent regions" },
   },
   availability: {
     class: "progress",
     invariant: [13, "availability in an outage"],
-    statement: "requests get a reply within 1,500 ms despite an outage",
+    statement: "a request must get a reply within 1,500 ms, even during an outage",
     anomalies: { missedDeadline: "Missed deadline" },
   },
   recovery: {
     class: "progress",
     invariant: [14, "recovery"],
-    statement: "once the faults stop, every request gets a reply",
+    statement: "once the faults stop, every request must get a reply",
     anomalies: { stuckRequest: "Stuck request" },
   },
   wellFormedMessages: {
     class: "progress",
-    statement: "each message has the occasion, the fields and the recipient that protocol.ts gives it",
+    statement: "a node must send each message when, where and in the form that protocol.ts specifies",
     anomalies: {
       malformedMessage: "Malformed message",
       misdirectedMessage: "Misdirected message",
@@ -150,22 +157,24 @@ export const { rules, anomalies } = defineRules({
   },
   leaderProposes: {
     class: "cost",
-    statement: "only the leader proposes entries",
+    statement: "a server must not propose entries unless it is the leader",
     anomalies: { followerProposal: "Proposal by a follower" },
   },
   shardSpace: {
     class: "cost",
-    statement: "a Handover carries only its own shard, and the Drop deletes that shard from the source group",
+    statement:
+      "a Handover must carry only its own shard, and the Drop must delete that shard from the source group",
     anomalies: { oversizedHandover: "Oversized Handover", leftoverShard: "Leftover shard" },
   },
   promptRelease: {
     class: "cost",
-    statement: "a worker releases its lock when it has finished, so that nobody waits for the lease to end",
+    statement:
+      "a worker must release its lock when it has finished, so that nobody waits for the lease to end",
     anomalies: { missingRelease: "Missing Release" },
   },
   informativeRefusals: {
     class: "convention",
-    statement: "Fenced reports the highest token that the store has accepted",
+    statement: "Fenced must report the highest token that the store has accepted",
     anomalies: { wrongHighest: "Wrong highest token" },
   },
 });

@@ -4,13 +4,13 @@ export const { rules, anomalies } = defineRules({
   conservation: {
     class: "safety",
     invariant: [1, "conservation"],
-    statement: "every audit finds all the money",
+    statement: "every audit must find all the money",
     anomalies: { wrongTotal: "Wrong total" },
   },
   serializability: {
     class: "safety",
     invariant: [2, "strict serializability"],
-    statement: "transactions are strictly serializable, unless they ask for snapshot isolation",
+    statement: "transactions must be strictly serializable, unless they ask for snapshot isolation",
     anomalies: {
       isolationViolation: "Isolation violation",
       lostUpdate: "Lost update",
@@ -28,11 +28,17 @@ export const { rules, anomalies } = defineRules({
       unreportedSnapshot: "Unreported snapshot",
       falseFailure: "False failure",
     },
+    specifics: {
+      lostUpdate: "a transaction must not overwrite a commit that its snapshot doesn't include",
+      twoLockHolders: "a key must be locked by at most one transaction at a time",
+      duplicateExecution: "a transaction must take effect at most once",
+      falseFailure: "a transaction that is reported as failed must never take effect",
+    },
   },
   atomicity: {
     class: "safety",
     invariant: [3, "atomicity"],
-    statement: "a transaction has the same outcome at every key",
+    statement: "a transaction must have the same outcome at every key",
     anomalies: {
       conflictingOutcomes: "Conflicting outcomes",
       forgottenOutcome: "Forgotten outcome",
@@ -49,13 +55,13 @@ export const { rules, anomalies } = defineRules({
   noEarlyAcknowledgment: {
     class: "safety",
     invariant: [4, "no early acknowledgment"],
-    statement: "a client is told of a commit only after the commit point",
+    statement: "a client must not be told of a commit before the commit point",
     anomalies: { earlyAcknowledgment: "Early acknowledgment" },
   },
   stableSnapshots: {
     class: "safety",
     invariant: [5, "stable snapshots"],
-    statement: "reading the same key at the same timestamp never yields two different values",
+    statement: "reading the same key at the same timestamp must always yield the same value",
     anomalies: {
       unstableSnapshot: "Unstable snapshot",
       wrongVersion: "Wrong version",
@@ -65,14 +71,14 @@ export const { rules, anomalies } = defineRules({
   determinism: {
     class: "safety",
     invariant: [6, "determinism"],
-    statement: "the same commands produce the same replies on every replica",
+    statement: "the same commands must produce the same replies on every replica",
     anomalies: { replicasDiverged: "Replicas diverged" },
   },
   liveness: {
     class: "progress",
     invariant: [7, "liveness"],
     statement:
-      "once the faults stop, every transaction commits, and only a conflict or an abort sets one back",
+      "a transaction must keep going unless it meets a conflict or is aborted, and must commit once the faults stop",
     anomalies: {
       blockedRead: "Blocked read",
       rejectedDuplicate: "Rejected duplicate",
@@ -91,7 +97,7 @@ export const { rules, anomalies } = defineRules({
   priority: {
     class: "progress",
     invariant: [8, "priority by age"],
-    statement: "an older transaction wounds a younger one, and a younger one waits for the lock TTL",
+    statement: "an older transaction must wound a younger one, and a younger one must wait for the lock TTL",
     anomalies: {
       lostPriority: "Lost priority",
       ignoredPriority: "Ignored priority",
@@ -104,7 +110,7 @@ export const { rules, anomalies } = defineRules({
   cost: {
     class: "cost",
     invariant: [9, "cost"],
-    statement: "a commit uses no more messages, log entries or message delays than the protocol requires",
+    statement: "a commit must use no more messages, log entries or message delays than the protocol requires",
     anomalies: {
       extraKey: "Extra key",
       lateAcknowledgment: "Late acknowledgment",
@@ -116,7 +122,7 @@ export const { rules, anomalies } = defineRules({
   noStaleReads: {
     class: "safety",
     invariant: [10, "no stale reads"],
-    statement: "a transaction sees every commit that was acknowledged before it began",
+    statement: "a transaction must see every commit that was acknowledged before it began",
     anomalies: {
       staleRead: "Stale read",
       uncertainRead: "Stale read within the uncertainty interval",
@@ -126,8 +132,7 @@ export const { rules, anomalies } = defineRules({
   },
   sqlSemantics: {
     class: "safety",
-    statement:
-      "a statement names every key that it needs, and has the result and the writes that SQL gives it",
+    statement: "a statement must name every key that it needs, and return and write what SQL specifies",
     anomalies: {
       missingKey: "Missing key",
       wrongStatementResult: "Wrong statement result",
@@ -136,7 +141,7 @@ export const { rules, anomalies } = defineRules({
   },
   stepLocks: {
     class: "progress",
-    statement: "a step takes no lock that would make its own transaction or another one fail needlessly",
+    statement: "a step must take no lock that would make its own transaction or another one fail needlessly",
     anomalies: {
       lockInReadOnlyStep: "Lock in a read-only step",
       snapshotReadLock: "Read lock at snapshot isolation",
@@ -144,7 +149,7 @@ export const { rules, anomalies } = defineRules({
   },
   wellFormedMessages: {
     class: "progress",
-    statement: "each message has the occasion, the fields and the recipient that protocol.ts gives it",
+    statement: "a node must send each message when, where and in the form that protocol.ts specifies",
     anomalies: {
       malformedReply: "Malformed reply",
       misdirectedMessage: "Misdirected message",
@@ -154,11 +159,12 @@ export const { rules, anomalies } = defineRules({
   costFormula: {
     class: "progress",
     statement: "commitCost counts what the protocol does",
+    isImplicit: true,
     anomalies: { wrongCost: "Wrong cost" },
   },
   classification: {
     class: "progress",
-    statement: "classifyHistory names the first anomaly whose definition applies",
+    statement: "classifyHistory must name the first anomaly whose definition applies",
     anomalies: { misclassifiedHistory: "Misclassified history" },
   },
 });

@@ -4,26 +4,26 @@ export const { rules, anomalies } = defineRules({
   indexConsistency: {
     class: "safety",
     invariant: [1, "index consistency"],
-    statement: "an index lists a document under a value if and only if a query for that value matches it",
+    statement: "an index must list a document under a value if and only if a query for that value matches it",
     anomalies: { wrongIndexKeys: "Wrong index keys" },
   },
   correctRouting: {
     class: "safety",
     invariant: [2, "correct routing"],
-    statement: "a query goes to a single shard only if it fixes the value of the shard key",
+    statement: "a query must not go to a single shard unless it fixes the value of the shard key",
     anomalies: { misroutedQuery: "Misrouted query" },
   },
   deterministicWinner: {
     class: "safety",
     invariant: [3, "deterministic winner"],
-    statement: "replicas pick the winner by the same rule, whatever order the leaves arrived in",
+    statement: "replicas must pick the winner by the same rule, whatever order the leaves arrived in",
     anomalies: { wrongWinner: "Wrong winner" },
   },
   noLostEdits: {
     class: "safety",
     invariant: [4, "no lost edits"],
     statement:
-      "an acknowledged edit is kept and passed on, and replaces exactly the leaves that it descends from",
+      "an acknowledged edit must be kept and passed on, and replace exactly the leaves that it descends from",
     anomalies: {
       lostEdit: "Lost edit",
       skippedRevision: "Skipped revision",
@@ -35,19 +35,19 @@ export const { rules, anomalies } = defineRules({
   convergence: {
     class: "progress",
     invariant: [5, "convergence"],
-    statement: "once the faults stop, all replicas end up with the same leaves and the same winner",
+    statement: "once the faults stop, all replicas must end up with the same leaves and the same winner",
     anomalies: { strandedRevision: "Stranded revision", noConvergence: "No convergence" },
   },
   noLocalConflicts: {
     class: "safety",
     invariant: [6, "no local conflicts"],
-    statement: "an edit either extends the leaf that its author read, or is rejected",
+    statement: "an edit must either extend the leaf that its author read, or be rejected",
     anomalies: { staleEdit: "Stale edit" },
   },
   incrementalReplication: {
     class: "cost",
     invariant: [7, "incremental replication"],
-    statement: "a replica sends only the revisions that its peer is missing",
+    statement: "a replica must send only the revisions that its peer is missing",
     anomalies: {
       redundantOffer: "Redundant offer",
       redundantRequest: "Redundant request",
@@ -57,13 +57,13 @@ export const { rules, anomalies } = defineRules({
   correctSlices: {
     class: "safety",
     invariant: [8, "correct slices"],
-    statement: "a slice returns one row's cells in order, without any that have been deleted",
+    statement: "a slice must return one row's cells in order, without any that have been deleted",
     anomalies: { wrongSlice: "Wrong slice", deletedCell: "Deleted cell returned" },
   },
   durability: {
     class: "safety",
     invariant: [9, "durability"],
-    statement: "a Get returns the latest write, even after crashes and compactions",
+    statement: "a Get must return the latest write, even after crashes and compactions",
     anomalies: {
       lostWrite: "Lost write",
       lostRecord: "Lost record",
@@ -77,7 +77,8 @@ export const { rules, anomalies } = defineRules({
   writeAmplification: {
     class: "cost",
     invariant: [10, "bounded write and space amplification"],
-    statement: "each value is written only a few times, and little garbage is kept",
+    statement:
+      "a store must flush and compact so that it writes each value only a few times, and keeps little garbage",
     anomalies: {
       writeAmplification: "Write amplification",
       spaceAmplification: "Space amplification",
@@ -88,14 +89,14 @@ export const { rules, anomalies } = defineRules({
   readAmplification: {
     class: "cost",
     invariant: [11, "bounded read amplification"],
-    statement: "a Get reads only SSTables that may contain the key, and recovery reads none",
+    statement: "a Get must read only SSTables that may contain the key, and recovery must read none",
     anomalies: { readAmplification: "Read amplification", slowRecovery: "Slow recovery" },
   },
   leveling: {
     class: "cost",
     invariant: [12, "leveling"],
     statement:
-      "a Get reads at most one SSTable per level, and a compaction rewrites only those that overlap its input",
+      "a Get must read at most one SSTable per level, and a compaction must rewrite only those that overlap its input",
     anomalies: {
       tooManyReads: "Too many SSTables read",
       overlappingSSTables: "Overlapping SSTables",
@@ -107,22 +108,23 @@ export const { rules, anomalies } = defineRules({
   correctQueries: {
     class: "safety",
     invariant: [13, "correct queries"],
-    statement: "a query matches exactly the documents that satisfy its conditions",
+    statement: "a query must match exactly the documents that satisfy its conditions",
     anomalies: { missedMatch: "Missed match", falseMatch: "False match" },
   },
   targetedQueries: {
     class: "progress",
-    statement: "isSingleShard recognizes a query that fixes the shard key",
+    statement: "isSingleShard must recognize a query that fixes the shard key",
     anomalies: { needlessScatter: "Needless scatter-gather" },
   },
   replies: {
     class: "progress",
-    statement: "every valid request is carried out, and gets a reply that echoes it",
+    statement: "every valid request must be carried out, and get a reply that identifies it",
     anomalies: { noReply: "No reply", strayReply: "Stray reply", needlessConflict: "Needless Conflict" },
   },
   wellFormedOutput: {
     class: "progress",
     statement: "messages and results have the form that the contract gives them",
+    isImplicit: true,
     anomalies: {
       malformedMessage: "Malformed message",
       malformedResult: "Malformed result",
@@ -131,7 +133,7 @@ export const { rules, anomalies } = defineRules({
   },
   distinctIndexKeys: {
     class: "cost",
-    statement: "an index lists a document once under each value",
+    statement: "an index must list a document only once under each value",
     anomalies: { duplicateIndexKey: "Duplicate index key" },
   },
 });

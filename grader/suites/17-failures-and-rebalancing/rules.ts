@@ -5,7 +5,7 @@ export const { rules, anomalies } = defineRules({
     class: "progress",
     invariant: [1, "probe accuracy"],
     statement:
-      "a probe fails if and only if it gets no Ack of its own, direct or relayed, for a whole period",
+      "a probe must fail if and only if it gets no Ack of its own, direct or relayed, for a whole period",
     anomalies: {
       wronglyFailedProbe: "Wrongly failed probe",
       unreportedProbe: "Unreported probe",
@@ -23,13 +23,13 @@ export const { rules, anomalies } = defineRules({
   constantLoad: {
     class: "cost",
     invariant: [2, "constant load"],
-    statement: "a member sends one probe per period, and asks for help only when it needs to",
+    statement: "a member must send one probe per period, and ask for help only when it needs to",
     anomalies: { excessLoad: "Excess load", extraPing: "Extra Ping", needlessHelper: "Needless helper" },
   },
   completeness: {
     class: "progress",
     invariant: [3, "eventual completeness and accuracy"],
-    statement: "once the faults stop, every live member learns exactly which members are dead",
+    statement: "once the faults stop, every live member must learn exactly which members are dead",
     anomalies: {
       undetectedFailure: "Undetected failure",
       falsePositive: "False positive",
@@ -44,13 +44,14 @@ export const { rules, anomalies } = defineRules({
   timeToRefute: {
     class: "progress",
     invariant: [4, "time to refute"],
-    statement: "a suspect has suspicionTimeoutMs to refute the suspicion",
+    statement: "a suspect must be given suspicionTimeoutMs to refute the suspicion",
     anomalies: { prematureVerdict: "Premature verdict" },
   },
   precedence: {
     class: "progress",
     invariant: [5, "precedence"],
-    statement: "newer updates override older ones, and only a member itself can refute an update about it",
+    statement:
+      "newer updates must override older ones, and only a member itself may refute an update about it",
     anomalies: {
       wrongPrecedence: "Wrong precedence",
       wrongGossip: "Wrong gossip",
@@ -60,7 +61,7 @@ export const { rules, anomalies } = defineRules({
   boundedGossip: {
     class: "cost",
     invariant: [6, "bounded gossip"],
-    statement: "a message carries at most maxPiggybacked updates, and no update is gossiped forever",
+    statement: "a message must carry at most maxPiggybacked updates, and no update may be gossiped forever",
     anomalies: {
       excessGossip: "Excess gossip",
       oversizedMessage: "Oversized message",
@@ -70,20 +71,20 @@ export const { rules, anomalies } = defineRules({
   noPrematureDrops: {
     class: "safety",
     invariant: [7, "no premature drops"],
-    statement: "a replica is never deleted while its shard still needs it",
+    statement: "a replica must not be deleted while its shard still needs it",
     anomalies: { prematureDrop: "Premature drop", underReplicated: "Under-replicated target" },
   },
   throttling: {
     class: "cost",
     invariant: [8, "throttling"],
-    statement: "no node takes part in more than maxTransfers transfers at once",
+    statement: "a node must take part in at most maxTransfers transfers at once",
     anomalies: { tooManyTransfers: "Too many transfers" },
   },
   balance: {
     class: "progress",
     invariant: [9, "balance"],
     statement:
-      "eventually every shard is fully replicated, and the replicas are spread evenly over the live nodes",
+      "every shard must end up fully replicated, with the replicas spread evenly over the live nodes",
     anomalies: {
       invalidTarget: "Invalid target",
       unbalancedPlacement: "Unbalanced placement",
@@ -98,36 +99,37 @@ export const { rules, anomalies } = defineRules({
   minimalMovement: {
     class: "cost",
     invariant: [10, "minimal movement"],
-    statement: "a join or a death causes few transfers beyond those that it makes unavoidable",
+    statement: "a join or a death must cause few transfers beyond those that it makes unavoidable",
     anomalies: { excessDataMovement: "Excess data movement", duplicateTransfer: "Duplicate transfer" },
   },
   localHealth: {
     class: "progress",
     invariant: [11, "local health"],
-    statement: "a member checks its own health, and reports no failures while it gets no Acks",
+    statement: "a member must check its own health, and report no failures while it gets no Acks",
     anomalies: { unhealthyAccuser: "Unhealthy accuser", missingHealthCheck: "Missing health check" },
   },
   integrity: {
     class: "safety",
     invariant: [12, "integrity"],
-    statement: "a node delivers a value at most once, and only if it was broadcast",
+    statement: "a node must deliver a value at most once, and only if it was broadcast",
     anomalies: { duplicateDelivery: "Duplicate delivery", spuriousDelivery: "Spurious delivery" },
   },
   validity: {
     class: "progress",
     invariant: [13, "validity"],
-    statement: "every survivor delivers every value that a survivor broadcast",
+    statement: "every survivor must deliver every value that a survivor broadcast",
     anomalies: { lostBroadcast: "Lost broadcast", lostAfterCrash: "Lost broadcast after a crash" },
   },
   agreement: {
     class: "progress",
     invariant: [14, "agreement"],
-    statement: "if one survivor delivers a value, they all do",
+    statement: "if one survivor delivers a value, they all must",
     anomalies: { partialBroadcast: "Partial broadcast" },
   },
   detectorFormulas: {
     class: "progress",
     statement: "timeouts and phi follow from the intervals between heartbeats",
+    isImplicit: true,
     anomalies: {
       wrongCount: "Wrong count of false positives",
       wrongTimeout: "Wrong timeout",
@@ -136,12 +138,12 @@ export const { rules, anomalies } = defineRules({
   },
   quorums: {
     class: "safety",
-    statement: "an operation is promised no more than its consistency level guarantees",
+    statement: "an answer must claim no more than the consistency level guarantees",
     anomalies: { falseQuorum: "False quorum", falseOverlap: "False overlap" },
   },
   levelFormulas: {
     class: "progress",
-    statement: "a consistency level requires no more replicas than its definition says",
+    statement: "a consistency level must require no more replicas than its definition says",
     anomalies: {
       missedQuorum: "Missed quorum",
       missedOverlap: "Missed overlap",
@@ -151,6 +153,7 @@ export const { rules, anomalies } = defineRules({
   wellFormed: {
     class: "progress",
     statement: "messages and results have the form that protocol.ts gives them",
+    isImplicit: true,
     anomalies: {
       malformedMessage: "Malformed message",
       misdirectedMessage: "Misdirected message",
@@ -159,7 +162,7 @@ export const { rules, anomalies } = defineRules({
   },
   shuffledRounds: {
     class: "convention",
-    statement: "each round of probes has a new random order",
+    statement: "each round of probes must have a new random order",
     anomalies: { fixedProbeOrder: "Fixed probe order" },
   },
 });

@@ -4,36 +4,37 @@ export const { rules, anomalies } = defineRules({
   outages: {
     class: "progress",
     invariant: [1, "outages"],
-    statement: "an outage is an interval in which some client is waiting and no request succeeds",
+    statement:
+      "an outage must be measured as an interval in which some client is waiting and no request succeeds",
     anomalies: { wrongOutageLength: "Wrong outage length" },
   },
   impact: {
     class: "progress",
     invariant: [2, "data loss and recovery"],
-    statement:
-      "a write is lost unless it or a later write explains the recovered value, and recovery ends with a new write",
+    statement: "a write must count as lost unless it or a later write explains the recovered value",
     anomalies: {
       lostWrites: "Wrong lostWrites",
       dataLossMs: "Wrong dataLossMs",
       recoveryMs: "Wrong recoveryMs",
     },
+    specifics: { recoveryMs: "recovery must count as complete only when a new write succeeds" },
   },
   totalCost: {
     class: "progress",
     invariant: [3, "total cost"],
-    statement: "a plan's cost includes whole machines, requests and staff time",
+    statement: "a plan's cost must include whole machines, requests and staff time",
     anomalies: { wrongMonthlyCost: "Wrong monthly cost" },
   },
   cheapestPlan: {
     class: "progress",
     invariant: [4, "cheapest plan"],
-    statement: "at every load, no plan is cheaper than the one that is named",
+    statement: "the plan that is named for a load must be the cheapest at that load",
     anomalies: { missedCheaperPlan: "Missed cheaper plan", malformedRanges: "Malformed ranges" },
   },
   linearizability: {
     class: "safety",
     invariant: [5, "linearizability"],
-    statement: "the gateways behave like one linearizable store, whatever their phases",
+    statement: "the gateways must behave like one linearizable store, whatever their phases",
     anomalies: {
       nonlinearizable: "Nonlinearizable history",
       possiblyStaleRead: "Possibly stale read",
@@ -47,19 +48,19 @@ export const { rules, anomalies } = defineRules({
   atMostOnce: {
     class: "safety",
     invariant: [6, "at-most-once writes"],
-    statement: "no write is applied twice or mistaken for another",
+    statement: "a write must never be applied twice, or mistaken for another",
     anomalies: { idCollision: "ID collision", duplicateWrite: "Duplicate write" },
   },
   finalAcknowledgments: {
     class: "safety",
     invariant: [7, "final acknowledgments"],
-    statement: "after acknowledging a step, a gateway never acts under an earlier one",
+    statement: "after acknowledging a step, a gateway must never act under an earlier one",
     anomalies: { notDrained: "Not drained", wrongPhase: "Wrong phase" },
   },
   liveness: {
     class: "progress",
     invariant: [8, "liveness"],
-    statement: "once the faults stop, every step is acknowledged and every request completes",
+    statement: "once the faults stop, every step must be acknowledged and every request must complete",
     anomalies: {
       noRetransmission: "No retransmission",
       stalledRequest: "Stalled request",
@@ -71,13 +72,13 @@ export const { rules, anomalies } = defineRules({
   completeBackfill: {
     class: "safety",
     invariant: [9, "complete backfill"],
-    statement: "when a backfill is acknowledged, the new store has every row",
+    statement: "a backfill must not be acknowledged until the new store has every row",
     anomalies: { incompleteBackfill: "Incomplete backfill" },
   },
   gatewayCost: {
     class: "cost",
     invariant: [10, "cost"],
-    statement: "an operation or a backfill takes no more store requests than it needs",
+    statement: "an operation or a backfill must make no more store requests than it needs",
     anomalies: {
       extraRequest: "Extra request",
       needlessScan: "Needless Scan",
@@ -87,13 +88,13 @@ export const { rules, anomalies } = defineRules({
   oneSourceOfTruth: {
     class: "safety",
     invariant: [11, "one source of truth"],
-    statement: "only one store assigns versions at a time",
+    statement: "the two stores must never assign versions at the same time",
     anomalies: { twoSources: "Two sources of truth" },
   },
   durability: {
     class: "safety",
     invariant: [12, "durability"],
-    statement: "no segment is overwritten, and an acknowledged record stays at its offset",
+    statement: "a segment must never be overwritten, and an acknowledged record must stay at its offset",
     anomalies: {
       lostRecord: "Lost record",
       unconditionalPut: "Unconditional put",
@@ -104,7 +105,7 @@ export const { rules, anomalies } = defineRules({
   exactlyOnce: {
     class: "safety",
     invariant: [13, "exactly-once appends"],
-    statement: "the log holds a writer's records in order, once each, and none that was refused",
+    statement: "the log must hold a writer's records in order, once each, and none that was refused",
     anomalies: {
       gap: "Gap in the log",
       wrongRecords: "Wrong records",
@@ -116,7 +117,7 @@ export const { rules, anomalies } = defineRules({
     class: "safety",
     invariant: [14, "fencing"],
     statement:
-      "epochs never decrease along the log, and a writer recovers every record before its first segment",
+      "epochs must never decrease along the log, and a writer must recover every record before its first segment",
     anomalies: {
       missingFence: "Missing fence",
       zombieWriter: "Zombie writer",
@@ -127,7 +128,7 @@ export const { rules, anomalies } = defineRules({
   logLiveness: {
     class: "progress",
     invariant: [15, "liveness"],
-    statement: "requests are retried, and once the faults stop, every Append is answered",
+    statement: "a writer must retry its requests, and answer every Append once the faults stop",
     anomalies: {
       stalledWriter: "Stalled writer",
       lateResult: "Late result",
@@ -138,7 +139,7 @@ export const { rules, anomalies } = defineRules({
   logCost: {
     class: "cost",
     invariant: [16, "cost"],
-    statement: "a writer batches its records, and takes no more requests or round trips than it needs",
+    statement: "a writer must batch its records, and use no more requests or round trips than it needs",
     anomalies: {
       needlessRequests: "Needless requests",
       earlyRetry: "Early retry",
@@ -151,8 +152,7 @@ export const { rules, anomalies } = defineRules({
   },
   wellFormedMessages: {
     class: "progress",
-    statement:
-      "each message has the fields and the recipient that protocol.ts gives it, and answers a request",
+    statement: "a node must send each message when, where and in the form that protocol.ts specifies",
     anomalies: {
       malformedMessage: "Malformed message",
       misdirectedMessage: "Misdirected message",
@@ -162,7 +162,7 @@ export const { rules, anomalies } = defineRules({
   },
   diskless: {
     class: "convention",
-    statement: "a log writer keeps nothing on its disk",
+    statement: "a log writer must keep nothing on its disk",
     anomalies: { diskWrite: "Disk write" },
   },
 });

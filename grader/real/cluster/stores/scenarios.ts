@@ -116,7 +116,7 @@ export function createMigrationScenario(steps: readonly MigrationStep[]): Scenar
       return {
         ...cluster,
         eventually: [
-          { anomaly: violationOf("after the faults, every step is confirmed"), check: isOver },
+          { anomaly: violationOf("after the faults, every step must be confirmed"), check: isOver },
           ...(cluster.eventually ?? []),
         ],
       };
@@ -139,7 +139,7 @@ function pickHotKeyOperation(value: string, random: Random): KvInput {
 }
 
 function linearizabilityInvariant(history: History<KvInput, Json>): Invariant {
-  return historyInvariant(violationOf("the store is linearizable"), () =>
+  return historyInvariant(violationOf("the store must be linearizable"), () =>
     linearizable(history.operations, kv),
   );
 }
@@ -167,8 +167,8 @@ export function createBankScenario(store: StoreDefinition): Scenario<ChapterModu
         },
       });
       const invariants = [
-        { anomaly: violationOf("every audit finds the correct total"), onEvent: () => missing },
-        historyInvariant(violationOf("transactions are strictly serializable"), () =>
+        { anomaly: violationOf("every audit must find the correct total"), onEvent: () => missing },
+        historyInvariant(violationOf("transactions must be strictly serializable"), () =>
           registerTransactions(history.operations, "strict-serializable"),
         ),
       ];
@@ -243,7 +243,7 @@ function buildCluster<Input, Output>(options: ClusterOptions<Input, Output>): Cl
     invariants,
     eventually: [
       {
-        anomaly: violationOf("after the faults, every client completes its requests"),
+        anomaly: violationOf("after the faults, every client must complete its requests"),
         check: () => busy() === undefined || `${busy()![0]} is still waiting.`,
       },
     ],
