@@ -9,6 +9,8 @@ const maxCalls = 20_000;
 let log: CallLog | undefined;
 /** The number of objects that have been given each name. */
 const nameCounts = new Map<string, number>();
+/** The first argument of each node that was constructed through {@link observeCalls}. */
+export const nodeConfigs = new WeakMap<object, unknown>();
 
 /** One line of a call log. Only `text` is set if it is a remark instead of a call. */
 export interface LoggedCall {
@@ -125,11 +127,11 @@ function observeFunction(name: string, callee: Callable, receiver: unknown): Cal
       recordCall(name, args, receiver === undefined, () => Reflect.apply(callee, receiver, args)),
     construct(_, args, newTarget) {
       const construct = () => Reflect.construct(callee, args, newTarget);
-      return (
-        typeof callee.prototype?.onMessage === "function"
-          ? construct()
-          : recordCall(`new ${name}`, args, false, construct)
-      ) as object;
+      if (typeof callee.prototype?.onMessage !== "function")
+        return recordCall(`new ${name}`, args, false, construct) as object;
+      const node: object = construct();
+      nodeConfigs.set(node, args[0]);
+      return node;
     },
   });
 }

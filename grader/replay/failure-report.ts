@@ -1,7 +1,7 @@
 import type { Anomaly } from "#lib/sim";
 import { buildFailureTrace, buildRecording } from "#lib/trace";
 import type { FailureCause, Mismatch, RunRecording } from "../runner/worker/journal.ts";
-import { isAboutLastCall, type LoggedCall, selectCalls } from "./call-log.ts";
+import { isAboutLastCall, type LoggedCall, nodeConfigs, selectCalls } from "./call-log.ts";
 import type { FailingRun } from "./failing-run.ts";
 import type { RunViewerData } from "./viewer/data.ts";
 
@@ -57,6 +57,7 @@ export function buildFailureReport(run: FailingRun, shown?: ShownCause): Failure
     ...run,
     failure,
     causeRows: shown?.rows ?? [],
+    configs: new Map([...trace.instances].map(([id, node]) => [id, nodeConfigs.get(node)])),
   });
   const isShort = mismatch && mismatch.expected.length + mismatch.actual.length <= 100;
   const caption = isShort ? `Expected ${mismatch.expected}, got ${mismatch.actual}` : anomaly?.name;

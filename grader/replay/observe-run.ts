@@ -14,44 +14,44 @@ import {
   listLineRows,
   pluralize,
   Trace,
+  type TraceLine,
 } from "#lib/trace";
 import { CallLog } from "./call-log.ts";
 import { PrintedOutput } from "./printed-output.ts";
+import { type EventFilter, type ListedEvent, selectEvents } from "./select-events.ts";
 
-/** A test may make millions of calls. Beyond this number, only the last ones and those that printed are listed. */
-const maxListedCalls = 500;
 const maxValueLength = 600;
 
 /**
- * Runs `action`, which may record into the trace that it is given. If it does, the lines are those of `formatTrace`.
- * Otherwise they list the calls that it made through `observeCalls`, and the events that it delivered to nodes.
- *
- * @param formatTrace Returns an optional header, followed by one string for each of the `formatTraceLines`.
+ * Runs `action`, which may record into the trace that it is given, or else run simulations, the last of which is listed.
+ * Otherwise the lines list the calls that it made through `observeCalls`, and the events that it delivered to nodes.
  */
 export async function observeRun<T>(
   action: (trace: Trace) => T | Promise<T>,
-  formatTrace: (trace: Trace) => readonly string[],
+  filter: EventFilter = {},
 ): Promise<{ result: T; lines: string[] }> {
-  const [trace, log, output] = [new Trace(), new CallLog(), new PrintedOutput()];
-  const handlers = new HandlerLog(log, trace);
+  const [log, output] = [new CallLog(), new PrintedOutput()];
+  const handlers = new HandlerLog(log, output);
   const getPosition = () => {
     const call = log.running.at(-1);
     // Anything else, such as a node's constructor, prints after the latest line.
     const line =
       (call ?? handlers.line) === undefined ? log.lines.length - 1 : Math.max(call ?? 0, handlers.line ?? 0);
-    return [trace.length, line, Number(call !== undefined && !handlers.isInHandler)].join();
+    return [handlers.trace.length, line, Number(call !== undefined && !handlers.isInHandler)].join();
   };
   setHandlerObserver(handlers);
   log.start();
   try {
-    const result = await output.capture(getPosition, () => action(trace));
+    const result = await output.capture(getPosition, () => action(handlers.trace));
     const groups = output.list().map(([position, lines]) => {
       const [rowCount = 0, line = 0, isInCall] = position.split(",").map(Number);
       return { rowCount, line, isInCall: isInCall === 1, lines };
     });
     const calls = log.lines.map(({ text }) => text);
-    if (trace.length === 0) return { result, lines: formatCalls(calls, handlers, groups) };
-    return { result, lines: insertOutput(formatTrace(trace), trace, calls, groups) };
+    const { trace, simulationCount } = handlers;
+    const events = trace.length === 0 ? listCalls(calls, handlers, groups) : listEvents(trace, calls, groups);
+    const header = simulationCount > 1 ? [`     The last of this test's ${simulationCount} runs:`] : [];
+    return { result, lines: [...header, ...selectEvents(events, filter)] };
   } finally {
     log.stop();
     setHandlerObserver(undefined);
@@ -69,59 +69,61 @@ interface OutputGroup {
   readonly lines: readonly string[];
 }
 
-/** Inserts each group of printed lines after the trace's line for the event that was being handled. */
-function insertOutput(
-  text: readonly string[],
-  trace: Trace,
-  calls: readonly string[],
-  groups: readonly OutputGroup[],
-): string[] {
+/** Lists the events of a trace, each with the lines that were printed between it and the next. */
+function listEvents(trace: Trace, calls: readonly string[], groups: readonly OutputGroup[]): ListedEvent[] {
   const rows = listLineRows(trace);
-  const lines: string[] = [];
+  const lines = formatTraceLines(trace, { maxValueLength });
   let next = 0;
-  const flushUpTo = (row: number) => {
+  const takePrintedBefore = (line: TraceLine | undefined) => {
+    const [row, printed] = [line ? (rows[line.number - 1] ?? 0) : trace.length, [] as string[]];
     for (let group = groups[next]; group && group.rowCount <= row; group = groups[++next]) {
       const event = group.rowCount > 0 ? trace.row(group.rowCount - 1) : undefined;
       // Neither a direct call nor a node's first start has a line in the trace.
-      if (group.isInCall) lines.push(`     ${calls[group.line] ?? ""}`);
+      if (group.isInCall) printed.push(`     ${calls[group.line] ?? ""}`);
       else if (event?.kind === "start")
-        lines.push(`     ${String(event.ms).padStart(5)} ms  ${event.actor} starts`);
-      lines.push(...group.lines);
+        printed.push(`     ${String(event.ms).padStart(5)} ms  ${event.actor} starts`);
+      printed.push(...group.lines);
     }
+    return printed;
   };
-  const events = formatTraceLines(trace);
-  const headerLength = text.length - events.length;
-  for (const [i, line] of text.entries()) {
-    const event = events[i - headerLength];
-    if (event) flushUpTo(rows[event.number - 1] ?? 0);
-    lines.push(line);
-  }
-  flushUpTo(trace.length);
-  return lines;
+  const numberWidth = Math.max(3, String(rows.length).length);
+  const whoWidth = lines.reduce((width, { who }) => Math.max(width, who.length), 0);
+  const start = { number: 0, lines: [], printed: takePrintedBefore(lines[0]), isNotable: true };
+  const events = lines.map(({ number, ms, who, what, note, kind, actor, peer = actor }, i) => {
+    const head = `${String(number).padStart(numberWidth)}  ${String(ms).padStart(5)} ms`;
+    const isBetweenServers = trace.nodes.has(actor) && trace.nodes.has(peer);
+    return {
+      number,
+      lines: [[head, who.padEnd(who ? whoWidth : 0), what, note].filter(Boolean).join("  ")],
+      printed: takePrintedBefore(lines[i + 1]),
+      isNotable: kind === "message" ? !isBetweenServers : !["timer", "send", "lost"].includes(kind),
+    };
+  });
+  return start.printed.length > 0 ? [start, ...events] : events;
 }
 
-function formatCalls(
+function listCalls(
   calls: readonly string[],
   { notes, runStarts }: HandlerLog,
   groups: readonly OutputGroup[],
-): string[] {
+): ListedEvent[] {
   const printed = new Map<number, string[]>();
   for (const { line, lines } of groups) printed.set(line, [...(printed.get(line) ?? []), ...lines]);
-  const lines = printed.get(-1) ?? [];
-  let omittedCount = 0;
-  for (const [i, call] of calls.entries()) {
-    if (i < calls.length - maxListedCalls && !printed.has(i)) {
-      omittedCount++;
-      continue;
-    }
-    if (omittedCount > 0) lines.push(`     … ${pluralize(omittedCount, "line")} omitted`);
-    omittedCount = 0;
-    if (runStarts.has(i)) lines.push("", `     A separate run, with a new ${runStarts.get(i)}:`);
-    const note = notes.get(i);
-    lines.push(`${String(i + 1).padStart(3)}  ${call}`, ...(printed.get(i) ?? []));
-    if (note) lines.push(`     └ ${note}`);
-  }
-  return lines;
+  const events = calls.map((call, i) => {
+    const heading = runStarts.has(i) ? ["", `     A separate run, with a new ${runStarts.get(i)}:`] : [];
+    const line = `${String(i + 1).padStart(3)}  ${call}`;
+    const effects = notes.has(i) ? [`     └ ${notes.get(i)}`] : [];
+    // A handler prints before its effects are applied.
+    const output = printed.get(i)?.concat(effects);
+    return {
+      number: i + 1,
+      lines: [...heading, line, ...(output ? [] : effects)],
+      printed: output ?? [],
+      isNotable: true,
+    };
+  });
+  const start = printed.get(-1);
+  return start ? [{ number: 0, lines: [], printed: start, isNotable: true }, ...events] : events;
 }
 
 /** Adds the events of nodes to a call log, unless the run records them in its trace. */
@@ -131,14 +133,26 @@ class HandlerLog implements HandlerObserver {
   /** The lines at which a test starts over, as it does for each crash point, and the node that it replaces. */
   readonly runStarts = new Map<number, string>();
   isInHandler = false;
+  trace = new Trace();
+  /** The number of simulations that the test has created without a trace. */
+  simulationCount = 0;
   readonly #startedNodes = new Set<string>();
   readonly #log: CallLog;
-  readonly #trace: Trace;
+  readonly #output: PrintedOutput;
   #current: { readonly node: string; readonly line: number } | undefined;
 
-  constructor(log: CallLog, trace: Trace) {
+  constructor(log: CallLog, output: PrintedOutput) {
     this.#log = log;
-    this.#trace = trace;
+    this.#output = output;
+  }
+
+  /** A test stops at its first failure, so only its last simulation is kept. Its events have the verdict's numbers. */
+  onSimulation(): Trace | undefined {
+    if (this.simulationCount === 0 && this.trace.length > 0) return undefined;
+    if (this.simulationCount++ === 0) return this.trace;
+    this.#output.discard((position) => !position.startsWith("0,"));
+    this.trace = new Trace();
+    return this.trace;
   }
 
   /** The index of the line of the handler that is running. */
@@ -148,7 +162,7 @@ class HandlerLog implements HandlerObserver {
 
   onEnter(event: ObservedEvent, ms: number): void {
     this.isInHandler = true;
-    if (this.#trace.length > 0) return;
+    if (this.trace.length > 0) return;
     this.#current = { node: event.node, line: this.#log.add(`${ms} ms  ${describeEvent(event)}`) };
     if (event.kind !== "start") return;
     if (this.#startedNodes.has(event.node)) {

@@ -1,17 +1,18 @@
 /* Finds and executes the run that `npm run replay` was asked for, in the command's own process or in a worker. */
 import { parseExplorationReplay } from "#lib/explore";
 import { parseReplay, run } from "#lib/nemesis";
-import { formatTrace, pluralize } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import { formatTestReplay, parseTestReplay, type TestName, type TestReplay } from "../runner/test-replay.ts";
 import { importSubmission } from "../runner/worker/chapter-modules.ts";
 import type { RunRecording, TestOutcome } from "../runner/worker/journal.ts";
 import { getSettings, setSettings } from "../runner/worker/settings.ts";
 import { runTest } from "../runner/worker/test-outcome.ts";
 import type { FailureReport } from "./failure-report.ts";
-import { execute, findTest, formatGeneratedTrace, loadChecks, recordShrunkRun } from "./generated-run.ts";
+import { execute, findTest, loadChecks, recordShrunkRun } from "./generated-run.ts";
 import { minimizeFailure, summarize } from "./minimize.ts";
 import { observeRun } from "./observe-run.ts";
 import { findExploration, findScenario, rerunExploration } from "./rerun.ts";
+import type { EventFilter } from "./select-events.ts";
 
 /** Identifies what to replay. */
 export interface ReplayTarget {
@@ -23,6 +24,7 @@ export interface ReplayTarget {
   /** The base seed, for a target that has no seed of its own. */
   readonly seed: number;
   readonly runs: number;
+  readonly filter?: EventFilter;
 }
 
 /** Why a replayed run failed. */
@@ -39,7 +41,7 @@ export interface ReplayedRun {
  * copy of the submission, in which breakpoints bind, before it calls `execute`.
  */
 export async function planReplay(
-  { slug, target, recording }: ReplayTarget,
+  { slug, target, recording, filter = {} }: ReplayTarget,
   prepareSearch: () => Promise<void>,
 ): Promise<{ replay: string; execute(): Promise<ReplayedRun> }> {
   let [replay, shrunk] = [typeof target === "string" ? target.trim() : "", recording];
@@ -48,16 +50,16 @@ export async function planReplay(
     ({ replay, recording: shrunk } = await findFailingRun(target, slug));
   }
   const test = parseTestReplay(replay);
-  if (test && test.run === undefined) return { replay, execute: () => replayTest(test, slug) };
+  if (test && test.run === undefined) return { replay, execute: () => replayTest(test, slug, filter) };
   if (test) {
     if (!shrunk) await prepareSearch();
     const decisions = shrunk ?? (await recordShrunkRun(test, slug));
-    return { replay, execute: () => replayGeneratedRun(test, slug, decisions) };
+    return { replay, execute: () => replayGeneratedRun(test, slug, decisions, filter) };
   }
   const exploration = parseExplorationReplay(replay);
-  if (exploration === undefined) return { replay, execute: () => replayScenario(replay, slug) };
+  if (exploration === undefined) return { replay, execute: () => replayScenario(replay, slug, filter) };
   await prepareSearch();
-  return { replay, execute: await planCounterexample(exploration, slug) };
+  return { replay, execute: await planCounterexample(exploration, slug, filter) };
 }
 
 /** Runs a test as grading would. Returns its shrunk failing run or, if there is none, the whole test. */
@@ -71,14 +73,14 @@ async function findFailingRun(
   return (failing === undefined ? undefined : await minimizeFailure(failing, slug)) ?? wholeTest;
 }
 
-async function replayTest(name: TestReplay, slug: string): Promise<ReplayedRun> {
+async function replayTest(name: TestReplay, slug: string, filter: EventFilter): Promise<ReplayedRun> {
   setSettings({ ...getSettings(), seed: name.base });
-  return await observeTest((await findTest(name, slug)).run);
+  return await observeTest((await findTest(name, slug)).run, filter);
 }
 
 /** Runs a test once, and returns its events or calls. */
-export async function observeTest(test: () => unknown): Promise<ReplayedRun> {
-  const { result, lines } = await observeRun(() => runTest(test), formatTrace);
+export async function observeTest(test: () => unknown, filter?: EventFilter): Promise<ReplayedRun> {
+  const { result, lines } = await observeRun(() => runTest(test), filter);
   return { lines, failure: result.status === "passed" ? undefined : result };
 }
 
@@ -86,22 +88,20 @@ async function replayGeneratedRun(
   test: TestReplay,
   slug: string,
   recording: RunRecording,
+  filter: EventFilter,
 ): Promise<ReplayedRun> {
   const checks = await loadChecks(test, slug);
   const check = checks[recording.check] ?? checks[0];
-  const { result, lines } = await observeRun(
-    (trace) => execute(check, recording.choices, trace),
-    formatGeneratedTrace,
-  );
+  const { result, lines } = await observeRun((trace) => execute(check, recording.choices, trace), filter);
   return { lines, failure: result.failure };
 }
 
-async function replayScenario(replayString: string, slug: string): Promise<ReplayedRun> {
+async function replayScenario(replayString: string, slug: string, filter: EventFilter): Promise<ReplayedRun> {
   const { scenario: name, ...options } = parseReplay(replayString);
   const [scenario, submission] = [await findScenario(name, slug), await importSubmission(slug)];
   const { result, lines } = await observeRun(
     (recorder) => run(scenario, submission, { ...options, recorder }),
-    formatTrace,
+    filter,
   );
   const { failure, eventCount, virtualMs, hash, completed } = result;
   const counts = `${pluralize(eventCount, "event")}, ${pluralize(completed, "completed operation")}`;
@@ -112,13 +112,17 @@ async function replayScenario(replayString: string, slug: string): Promise<Repla
 }
 
 /** Runs the model checker, and returns a function that follows the path of its counterexample. */
-async function planCounterexample(name: string, slug: string): Promise<() => Promise<ReplayedRun>> {
+async function planCounterexample(
+  name: string,
+  slug: string,
+  filter: EventFilter,
+): Promise<() => Promise<ReplayedRun>> {
   const { violation } = (await rerunExploration(name, slug)) ?? {};
   const failure = violation && summarize(violation);
   return async () => {
     if (!violation) return { lines: ["The model checker found no invariant violation."], failure };
     const options = (await findExploration(name, slug)).options(await importSubmission(slug));
-    const { lines } = await observeRun((trace) => violation.record(trace, options), formatTrace);
+    const { lines } = await observeRun((trace) => violation.record(trace, options), filter);
     return { lines, failure };
   };
 }

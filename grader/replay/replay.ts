@@ -80,7 +80,10 @@ async function planInProcess(
   const example = typeof target === "string" ? parseExampleName(target) : undefined;
   if (example === undefined) return await planReplay(request, prepareSearch);
   const runExample = await loadExample(root, slug, example);
-  return { replay: target as string, execute: (chapter) => observeTest(() => runExample(chapter)) };
+  return {
+    replay: target as string,
+    execute: (chapter) => observeTest(() => runExample(chapter), request.filter),
+  };
 }
 
 /** Replays a run like {@link replay}, but with the submission in the sandboxes of `grader`. */

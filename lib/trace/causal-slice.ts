@@ -3,7 +3,7 @@
  * at the level of events. The whole causal past is nearly the whole run, so each dependency has a length, and the lines
  * closest to the witnesses are taken until there is no more room.
  */
-import { getLineShape } from "./fold-repeats.ts";
+import { type FoldedRepeats, getLineShape } from "./fold-repeats.ts";
 import type { LineTopics } from "./line-topics.ts";
 import type { EventLine } from "./lines.ts";
 import type { Trace } from "./trace.ts";
@@ -19,6 +19,9 @@ export interface SliceRequest {
   readonly witnesses: ReadonlySet<EventLine>;
   /** Lines that probably matter although nothing points to them, such as faults. Later ones are closer. */
   readonly leads: readonly EventLine[];
+  /** The lines that put the nodes into their state, which are also taken regardless of the room. */
+  readonly milestones: readonly EventLine[];
+  readonly repeats: ReadonlyMap<EventLine, FoldedRepeats>;
   readonly maxHeight: number;
   measureHeight(line: EventLine): number;
 }
@@ -52,7 +55,8 @@ export function sliceTrace(request: SliceRequest): EventLine[] {
   const [taken, shapeCounts] = [new Set<EventLine>(), new Map<string, number>()];
   let room = request.maxHeight;
   const offer = (line: EventLine, distance: number) => {
-    if (!taken.has(line)) distances.set(line, Math.min(distance, distances.get(line) ?? distance));
+    if (!taken.has(line) && !graph.isIdle(line))
+      distances.set(line, Math.min(distance, distances.get(line) ?? distance));
   };
   const take = (line: EventLine, distance: number) => {
     taken.add(line);
@@ -63,21 +67,23 @@ export function sliceTrace(request: SliceRequest): EventLine[] {
   };
   for (const [i, line] of leads.toReversed().entries()) offer(line, lengths.lead + i * lengths.earlierLead);
   for (const line of witnesses) take(line, 0);
+  const last = lines.findLast((line) => witnesses.has(line));
   for (const witness of witnesses) {
     // The run ended with this handler, so what it sent is still in flight.
     const sent = graph.listChildren(witness).filter(({ row }) => row.kind === "send");
     const best = findMostRelevant(sent.toReversed(), request.topics);
-    if (best && !taken.has(best)) take(best, lengths.related);
+    if (best && !taken.has(best) && witness === last) take(best, lengths.related);
     // A message or a timer makes no sense without the event that produced it.
     const parent = graph.getParent(witness);
     const grandparent = parent?.row.kind === "timer" ? graph.getParent(parent) : undefined;
-    for (const line of [parent, grandparent])
+    // One tick of a periodic timer says nothing about the next.
+    for (const line of [parent, grandparent?.what === parent?.what ? undefined : grandparent])
       if (line && !taken.has(line)) take(line, distances.get(line) ?? 0);
   }
   // A wrong message often comes from a timer, and only reveals how the node handled its last input.
-  const last = lines.findLast((line) => witnesses.has(line));
   const input = last && graph.findLastChangingInput(last);
   if (input && !taken.has(input)) take(input, lengths.related);
+  for (const line of request.milestones) if (!taken.has(line)) take(line, lengths.lead);
   while (room > 0) {
     let [closest, minCost] = [undefined as EventLine | undefined, lengths.max];
     for (const [line, distance] of distances) {
@@ -91,6 +97,7 @@ export function sliceTrace(request: SliceRequest): EventLine[] {
 }
 
 class DependencyGraph {
+  readonly #idleLines = new Set<EventLine>();
   readonly #topics: LineTopics;
   readonly #parents = new Map<EventLine, EventLine>();
   readonly #children = new Map<EventLine, EventLine[]>();
@@ -99,7 +106,7 @@ class DependencyGraph {
   /** The rows of the events that changed a node's state. It is empty if the trace has no states. */
   readonly #changingRows: ReadonlySet<number>;
 
-  constructor({ trace, lines, topics }: SliceRequest) {
+  constructor({ trace, lines, topics, repeats }: SliceRequest) {
     this.#topics = topics;
     this.#changingRows = new Set(trace.states.map(({ row }) => row));
     const byRow = new Map(lines.map((line) => [line.row.number, line]));
@@ -117,6 +124,27 @@ class DependencyGraph {
       this.#shapes.set(line, getLineShape(line));
       if (kind !== "lost" && kind !== "send") this.#linesByActor.set(actor, ofActor).get(actor)?.push(line);
     }
+    const getText = (line: EventLine) => line.who + line.what;
+    const counts = new Map<string, number>();
+    for (const line of lines) counts.set(getText(line), (counts.get(getText(line)) ?? 0) + 1);
+    for (const line of trace.nodes.size > 1 ? lines.toReversed() : []) {
+      const { kind, actor, peer = actor } = line.row;
+      const isInternal =
+        ["timer", "message", "send"].includes(kind) && trace.nodes.has(actor) && trace.nodes.has(peer);
+      const isRoutine = kind === "send" || repeats.has(line) || (counts.get(getText(line)) ?? 0) > 2;
+      const isQuiet =
+        !this.hasChangedState(line) && this.listChildren(line).every((child) => this.isIdle(child));
+      if (isInternal && isRoutine && isQuiet) this.#idleLines.add(line);
+    }
+  }
+
+  /** Reports whether a line is like a heartbeat: it recurs between servers, and neither it nor its sequels change anything. */
+  isIdle(line: EventLine): boolean {
+    return this.#idleLines.has(line);
+  }
+
+  hasChangedState({ row, effects }: EventLine): boolean {
+    return effects.length > 0 || this.#changingRows.has(row.number);
   }
 
   getParent(line: EventLine): EventLine | undefined {
@@ -152,7 +180,7 @@ class DependencyGraph {
     for (const name of actors) {
       const earlier = (this.#linesByActor.get(name) ?? []).filter(({ row }) => row.number < number);
       for (const [skipped, other] of earlier.reverse().entries()) {
-        const isReadOnly = other.effects.length === 0 && !this.#changingRows.has(other.row.number);
+        const isReadOnly = !this.hasChangedState(other);
         const penalty =
           Math.min(lengths.maxSkipped, skipped * lengths.skipped) + Number(isReadOnly) * lengths.readOnly;
         // Among equally distant lines, the later one wins.

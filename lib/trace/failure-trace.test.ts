@@ -86,16 +86,17 @@ test("follows causes back from the violation, and says what the crash lost", () 
   ]);
   expect(lines).toMatchInlineSnapshot(`
     [
-      "     … 10 of 19 events omitted",
-      "  1    10 ms  c1 → n1  Put key = x, value = 7, note = "a long note that nobody need…  n1 writes row/x = { key: x, value: 7 }, last writer of this store = c1, unsynced",
+      "     … 9 of 19 events omitted",
+      "  1    10 ms  c1 → n1  Put key = x, value = 7, note = "a long note that nobody needs to read, and which makes every line…  n1 writes row/x = { key: x, value: 7 }, last writer of this store = c1, unsynced",
       "  2    10 ms  n1       ✗ crashes before its sync, and loses row/x and last writer of this store",
-      "  4    10 ms  c2 → n2  Put key = x, value = 7, note = "a long note that nobody need…  n2 writes row/x = { key: x, value: 7 }, last writer of this store = c2, syncs",
+      "  4    10 ms  c2 → n2  Put key = x, value = 7, note = "a long note that nobody needs to read, and which makes every line…  n2 writes row/x = { key: x, value: 7 }, last writer of this store = c2, syncs",
       "  6    20 ms  n1 → c1  PutReply key = x",
       " 11   210 ms  n1       restarts",
+      " 12   300 ms  n1       timer rest",
       " 16  1000 ms  c1 → n1  Get key = x",
       " 17  1000 ms  c2 → n2  Get key = x",
       " 18  1000 ms  n2 ⇢ c2  GetReply key = x, value = 7  still in flight",
-      " 20  1010 ms  n1 → c1  GetReply key = x, value = null  ← invariant violated",
+      " 20  1010 ms  n1 → c1  GetReply key = x, value = null  ← violation",
     ]
   `);
 });
@@ -126,7 +127,7 @@ test("shows the earlier events that are part of the violation, even without room
   const faults = [fault("crash", "n1", 1, 2)];
   const { trace, lines } = explainRun(faults, { maxHeight: 1 });
   expect(lines.join("\n")).not.toContain("c2 → n2");
-  expect(lines.at(-1)).toContain("← invariant violated");
+  expect(lines.at(-1)).toContain("← violation");
   const events = [...trace.rows()].filter(({ kind }) => /start|crash|message|timer/.test(kind));
   const earlier = [events.findIndex(({ kind, actor }) => kind === "message" && actor === "n2")];
   expect(explainRun(faults, { maxHeight: 1, failure: { earlier } }).lines.join("\n")).toContain(

@@ -8,10 +8,13 @@ import { formatValue } from "./format-value.ts";
 import { TraceLayout } from "./layout.ts";
 import { LineTopics } from "./line-topics.ts";
 import { buildLines, type EventLine } from "./lines.ts";
+import { MemoryChanges } from "./memory-changes.ts";
+import { findMilestones } from "./milestones.ts";
+import { describeSetup } from "./setup.ts";
 import type { Trace } from "./trace.ts";
-import { type AnyOperation, findWitnesses, listOperationTopics } from "./witnesses.ts";
+import { type AnyOperation, findWitnesses, getViolatingRow, listOperationTopics } from "./witnesses.ts";
 
-/** The facts about a failing run besides its trace. A `RunResult` has all of these fields but the last two. */
+/** The facts about a failing run besides its trace. A `RunResult` has all of these fields but the last three. */
 export interface FailureTraceOptions {
   /** The failure, whose subjects, earlier events and operations are shown. Its message is never read. */
   readonly failure?: Partial<Pick<Failure, "anomaly" | "about" | "earlier" | "operations">> | undefined;
@@ -21,6 +24,8 @@ export interface FailureTraceOptions {
   readonly injectedFaults?: readonly InjectedFault[];
   /** The rows that show the cause of the failure, if it is known. */
   readonly causeRows?: readonly number[];
+  /** The configuration of each node, which is the first argument of its constructor. */
+  readonly configs?: ReadonlyMap<string, unknown>;
   /**
    * The number of lines of an 80-column terminal to aim for. The events that prove the failure may take more.
    *
@@ -67,7 +72,7 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   const faultRows = new Set(faults.flatMap(({ rows }) => rows));
   const all = describeFaultLines(buildLines(trace), faults);
   // A client's timers only pace the workload.
-  const events = all.filter(
+  const events = dropFaultsOnDeadNodes(all).filter(
     ({ row }) => row.kind !== "timer" || trace.nodes.size === 0 || trace.nodes.has(row.actor),
   );
   const topics = new LineTopics(events, [...names]);
@@ -84,8 +89,24 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   );
   const isPinned = (line: EventLine) =>
     witnesses.has(line) || (faultRows.has(line.row.number) && line.row.kind !== "lost");
-  const { lines, repeats } = foldRepeats(past, trace.nodes, isPinned);
-  const layout = new TraceLayout({ trace, lines, repeats, names, subjects, witnesses, faults });
+  const memory = new MemoryChanges(trace);
+  const { lines, repeats } = foldRepeats(past, trace.nodes, isPinned, (line) => memory.hasChanged(line));
+  const last = getViolatingRow(trace);
+  const isStall = anomaly?.rule.class === "progress" && last?.kind !== "message";
+  // In a cluster, every heartbeat resets a timer.
+  const showsTimers =
+    trace.nodes.size === 1 && (isStall || lines.slice(-3).some(({ row }) => row.kind === "timer"));
+  const layout = new TraceLayout({
+    trace,
+    lines,
+    repeats,
+    names,
+    subjects,
+    witnesses,
+    faults,
+    memory,
+    showsTimers,
+  });
   const measureHeight = (line: EventLine) => layout.measureHeight(line);
   const unfolded = new Set(lines);
   const leads = findLeads(past, topics, [...subjects, ...about], witnesses, faultRows).filter((line) =>
@@ -93,14 +114,21 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   );
   // The events of a short run are all shown, since shrinking has removed most of those that don't matter.
   const isShort =
-    lines.length <= maxHeight && lines.reduce((sum, line) => sum + measureHeight(line), 0) <= 1.5 * maxHeight;
+    lines.length <= maxHeight && lines.reduce((sum, line) => sum + measureHeight(line), 0) <= 2 * maxHeight;
+  const milestones = isShort
+    ? []
+    : findMilestones({ trace, lines, repeats, witnesses, memory, names, isStall });
   const shown = isShort
     ? lines
-    : sliceTrace({ trace, lines, topics, witnesses, leads, maxHeight, measureHeight });
+    : sliceTrace({ trace, lines, topics, witnesses, leads, milestones, repeats, maxHeight, measureHeight });
   const omittedCount = shown.reduce((count, line) => count - 1 - (repeats.get(line)?.count ?? 0), all.length);
   const absent = subjects.filter((subject) => topics.listMentions(subject).length === 0);
   const rows = shown.map(({ row }) => row);
+  const configs = [...(options.configs ?? [])].filter(
+    ([node]) => trace.nodes.size === 1 || rows.some(({ actor }) => actor === node),
+  );
   const remarks = [
+    describeSetup(configs, showsTimers || rows.some(({ kind }) => kind === "timer"), names),
     omittedCount > 0 && `… ${omittedCount} of ${all.length} events omitted`,
     ...describeFaultsInForce(trace, rows),
     // A failure is often about something that should have happened.
@@ -116,8 +144,20 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   };
 }
 
-function formatRemarks(remarks: readonly (string | false)[]): string[] {
+function formatRemarks(remarks: readonly (string | false | undefined)[]): string[] {
   return remarks.flatMap((remark) => (remark ? `     ${remark}` : []));
+}
+
+/** Drops the faults, such as clock jumps, that hit a node after it has crashed for good. */
+function dropFaultsOnDeadNodes(lines: readonly EventLine[]): EventLine[] {
+  const deaths = new Map<string, number>();
+  for (const { row } of lines) {
+    if (row.kind === "crash") deaths.set(row.actor, row.number);
+    else if (row.kind === "restart") deaths.delete(row.actor);
+  }
+  return lines.filter(
+    ({ row }) => row.kind !== "fault" || row.number <= (deaths.get(row.actor) ?? row.number),
+  );
 }
 
 /** Rewords the line of each injected fault to say how long it lasted, and drops the lines that aren't events. */

@@ -100,7 +100,7 @@ function describeMessageFault(
   const isDroppedLater = last?.kind === "lost" && last.ms > (sent?.ms ?? 0);
   if (isDroppedLater) clauses.push(`is dropped at ${last.ms} ms: ${last.note}`);
   else if (last && !has("drop")) clauses.push(`arrives at ${ends.map(({ ms }) => ms).join(" and ")} ms`);
-  const what = sent ? `, ${truncateMessage(sent.payload, 50, about, new Set([from, to]))},` : "";
+  const what = sent ? `, ${truncateMessage(sent.payload, 50, about)},` : "";
   return {
     text: `the ${formatOrdinal(count + 1)} message from ${from} to ${to}${what} ${clauses.join(" and ")}`,
     row: sent?.number ?? index.length,
@@ -183,7 +183,7 @@ const participles: { readonly [verb: string]: string } = {
 
 function describePastEffect(row: TraceRow, about: TraceSubjects): string {
   if (row.kind === "sync") return "synced";
-  if (row.kind === "send") return `sent ${truncateMessage(row.payload, 30, about, new Set())} to ${row.peer}`;
+  if (row.kind === "send") return `sent ${truncateMessage(row.payload, 30, about)} to ${row.peer}`;
   if (row.kind === "log") return `logged "${row.note}"`;
   return truncateWrite(row.payload as DiskWrite, 40, about).replace(
     /^\w+/,

@@ -6,7 +6,7 @@ export interface FoldedRepeats {
   readonly untilMs: number;
   /** The other participants, if the lines are one message to or from several, instead of a message that recurs. */
   readonly others: readonly string[];
-  readonly direction?: "to" | "from";
+  readonly direction?: "to" | "from" | "on";
 }
 
 /** The lines that remain after folding, and the repeats of those that have any. */
@@ -30,6 +30,7 @@ export function foldRepeats(
   lines: readonly EventLine[],
   nodes: ReadonlySet<string>,
   isPinned: (line: EventLine) => boolean,
+  hasChangedMemory: (line: EventLine) => boolean,
 ): FoldedLines {
   const repeats = new Map<EventLine, FoldedRepeats>();
   const seen = new Set<string>();
@@ -47,11 +48,36 @@ export function foldRepeats(
     const firstLines = isLoss ? firstLosses : firstEvents;
     const first = firstLines.get(text);
     if (!first) firstLines.set(text, line);
-    if (!first || isPinned(line)) return true;
+    // A duplicate that changes something may be the bug.
+    if (!first || isPinned(line) || (kind === "message" && hasChangedMemory(line))) return true;
     repeats.set(first, { count: (repeats.get(first)?.count ?? 0) + 1, untilMs: ms, others: [] });
     return false;
   });
-  return { lines: foldBroadcasts(remaining, repeats, isPinned), repeats };
+  return {
+    lines: foldBroadcasts(foldOutages(remaining, repeats, isPinned), repeats, isPinned, hasChangedMemory),
+    repeats,
+  };
+}
+
+/** Folds the crashes, or the restarts, of several nodes at the same instant. */
+function foldOutages(
+  lines: readonly EventLine[],
+  repeats: Map<EventLine, FoldedRepeats>,
+  isPinned: (line: EventLine) => boolean,
+): EventLine[] {
+  let first: EventLine | undefined;
+  return lines.filter((line) => {
+    const { kind, ms, actor, lostWrites, interrupted } = line.row;
+    if (kind !== "crash" && kind !== "restart") return true;
+    const isPlain = !lostWrites && !interrupted;
+    if (!isPlain || isPinned(line) || first?.row.kind !== kind || first.row.ms !== ms) {
+      first = isPlain ? line : undefined;
+      return true;
+    }
+    const others = [...(repeats.get(first)?.others ?? []), actor];
+    repeats.set(first, { count: others.length, untilMs: ms, others, direction: "on" });
+    return false;
+  });
 }
 
 /** Folds consecutive lines in which one node sends the same message to several, or receives it from several. */
@@ -59,11 +85,13 @@ function foldBroadcasts(
   lines: readonly EventLine[],
   repeats: Map<EventLine, FoldedRepeats>,
   isPinned: (line: EventLine) => boolean,
+  hasChangedMemory: (line: EventLine) => boolean,
 ): EventLine[] {
   let first: EventLine | undefined;
   return lines.filter((line) => {
     const [{ kind, ms, actor, peer, note }, row] = [line.row, first?.row];
-    const isPlain = peer !== undefined && line.effects.length === 0 && !repeats.has(line);
+    const isPlain =
+      peer !== undefined && line.effects.length === 0 && !repeats.has(line) && !hasChangedMemory(line);
     const isAlike = first?.what === line.what && row?.kind === kind && row.ms === ms && row.note === note;
     const other = row?.actor === actor ? peer : row?.peer === peer ? actor : undefined;
     if (!first || !isPlain || !isAlike || other === undefined || first.who === line.who || isPinned(line)) {

@@ -4,7 +4,8 @@
  * A {@link Trace} is a recorder for the simulator. It stores one row per event or effect, each linked to the row that
  * caused it. {@link formatTrace} prints the whole run. {@link buildFailureTrace} explains a failing run: it describes
  * the injected faults and picks the few lines that led to the violation, by following the happened-before relation
- * (Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System", 1978) back from its witnesses.
+ * (Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System", 1978) back from its witnesses. It
+ * adds the nodes' configuration, and what each of those events changed in memory.
  *
  * {@link recordRun} and {@link buildRecording} return a run as a {@link Recording}, the plain JSON that drawings are
  * made from.
@@ -71,6 +72,6 @@ export type {
   Recording,
 } from "./recording.ts";
 export type { StateChange } from "./states.ts";
-export { Trace, type TraceRow } from "./trace.ts";
+export { Trace, type TraceRow, traceAs } from "./trace.ts";
 export { filterRecording, isEffect, trimRecording } from "./trim-recording.ts";
 export { containsWord } from "./truncate.ts";

@@ -3,27 +3,29 @@ import type { FaultDescription } from "./fault-text.ts";
 import type { FoldedRepeats } from "./fold-repeats.ts";
 import { formatValue, pluralize } from "./format-value.ts";
 import { duplicateMark, type EventLine, formatEffect, formatSource } from "./lines.ts";
+import type { MemoryChanges } from "./memory-changes.ts";
 import type { Trace, TraceRow } from "./trace.ts";
 import {
   containsWord,
+  shortenMessage,
   type TraceSubjects,
-  truncateMessage,
   truncateWrite,
   writeMentions,
 } from "./truncate.ts";
+import { getViolatingRow } from "./witnesses.ts";
 
 /**
  * The target widths of an event and of its effects. Each has its own, so that a long write never costs a message its
  * fields. Whoever displays a line wraps it.
  */
-const maxEventWidth = 88;
-const maxNoteWidth = 84;
+const maxEventWidth = 100;
+const maxNoteWidth = 92;
 /** The width of a witness that would otherwise lose a subject. */
 const maxWitnessWidth = 400;
 /** The room that an 80-column terminal typically leaves after the participants. */
 const typicalRoom = 48;
 /** The end of the line whose event violated an invariant. */
-export const violationMark = "← invariant violated";
+export const violationMark = "← violation";
 
 /** The run that a {@link TraceLayout} formats lines of. */
 export interface LayoutInput {
@@ -36,25 +38,33 @@ export interface LayoutInput {
   readonly subjects: readonly string[];
   readonly witnesses: ReadonlySet<EventLine>;
   readonly faults: readonly FaultDescription[];
+  readonly memory: MemoryChanges;
+  /** Whether to show the timers that handlers set and cancel. */
+  readonly showsTimers: boolean;
 }
 
 /**
- * Lays out a failure trace in columns: line number, time, participants, event and effects. Lines that are too long lose
- * their least important fields first.
+ * Lays out a failure trace in columns: line number, time, participants, event, effects and changes in memory. Values
+ * that are too long lose their least important parts first.
  */
 export class TraceLayout {
   readonly #input: LayoutInput;
-  readonly #constants: ReadonlyMap<string, TraceSubjects>;
+  readonly #timers: ReadonlyMap<number, ReadonlyMap<string, string>>;
+  /** The rows of the events whose handlers had an effect, or didn't finish. */
+  readonly #activeRows = new Set<number>();
   readonly #lostWrites: ReadonlySet<number>;
   readonly #violatingRow: number;
 
   constructor(input: LayoutInput) {
     const { trace, lines } = input;
     this.#input = input;
-    this.#constants = findConstantFields(lines);
+    this.#timers = describeTimers(trace);
+    for (const { cause, number, interrupted } of trace.rows())
+      this.#activeRows.add(interrupted ? number - 1 : cause);
+    // A handler that throws leaves nothing after its event.
+    this.#activeRows.add(trace.returnedRow === trace.length - 1 ? -1 : trace.length - 1);
     this.#lostWrites = new Set(lines.flatMap(({ row }) => row.lostWrites ?? []));
-    const last = trace.length > 0 ? trace.row(trace.length - 1) : undefined;
-    this.#violatingRow = last?.kind === "violation" ? last.cause : -1;
+    this.#violatingRow = getViolatingRow(trace)?.number ?? -1;
   }
 
   /** Estimates the number of terminal lines that a line takes. */
@@ -87,7 +97,7 @@ export class TraceLayout {
   #formatColumns(line: EventLine): string[] {
     const { names, subjects, witnesses } = this.#input;
     const formatWithin = (eventWidth: number, noteWidth: number) => [
-      this.#formatCrash(line.row) ?? fitWhat(line, eventWidth, names, this.#constants),
+      this.#formatCrash(line.row) ?? fitWhat(line, eventWidth, names),
       this.#formatNote(line, noteWidth),
     ];
     const isViolating = line.row.number === this.#violatingRow;
@@ -98,9 +108,24 @@ export class TraceLayout {
       subjects.filter((subject) => containsWord([line.who, ...texts].join(" "), subject)).length;
     const [what, note = ""] = countSubjects(long) > countSubjects(short) ? long : short;
     const source = isViolating ? formatSource(line.source) : "";
-    return [what + source + this.#formatRepeats(line), note, isViolating ? violationMark : ""].filter(
-      Boolean,
-    );
+    return [
+      what + source + this.#formatRepeats(line),
+      note,
+      this.#formatMemory(line),
+      isViolating ? violationMark : "",
+    ].filter(Boolean);
+  }
+
+  #formatMemory(line: EventLine): string {
+    const { memory, names } = this.#input;
+    const { kind, number, actor } = line.row;
+    const changes = memory.format(line, maxNoteWidth, names);
+    if (changes) return kind === "restart" ? `compared with before the crash: ${changes}` : changes;
+    const isHandled =
+      (kind === "message" || kind === "timer") && memory.isVisible(actor) && !line.row.components;
+    const isActive =
+      memory.hasChanged(line) || this.#activeRows.has(number) || this.#timers.get(number)?.size;
+    return isHandled && !isActive ? "no effect" : "";
   }
 
   #formatCrash({ kind, interrupted, lostWrites = [] }: TraceRow): string | undefined {
@@ -123,8 +148,18 @@ export class TraceLayout {
     const delayMs = this.#input.faults.find(({ rows }) => rows[0] === row.number)?.delayMs;
     const isLost = effects.some(({ number }) => this.#lostWrites.has(number));
     const isUnsynced = isLost && effects.at(-1)?.kind === "write";
-    const note = effects.length > 0 ? fitEffects(line, width, this.#input.names) : deliveryNote;
-    return [delayMs ? `✗ delayed by ${delayMs} ms` : "", isUnsynced ? `${note}, unsynced` : note]
+    const note =
+      effects.length > 0
+        ? fitEffects({ ...line, effects: dropRepeatedWrites(effects) }, width, this.#input.names)
+        : deliveryNote;
+    // A host's timers are mostly those of its components.
+    const showsTimers = this.#input.showsTimers && this.#input.trace.nodes.has(row.actor) && !row.components;
+    const timers = showsTimers ? [...new Set(this.#timers.get(row.number)?.values())] : [];
+    return [
+      delayMs ? `✗ delayed by ${delayMs} ms` : "",
+      isUnsynced ? `${note}, unsynced` : note,
+      [...timers.slice(0, 3), ...(timers.length > 3 ? ["…"] : [])].join(", "),
+    ]
       .filter(Boolean)
       .join("; ");
   }
@@ -132,6 +167,7 @@ export class TraceLayout {
   #formatRepeats(line: EventLine): string {
     const { count, untilMs, others = [], direction } = this.#input.repeats.get(line) ?? {};
     if (count === undefined) return "";
+    if (direction === "on") return ` (also ${others.join(", ")})`;
     if (direction) return ` (also ${direction} ${count <= 3 ? others.join(", ") : `${count} others`})`;
     return ` (×${count + 1}${untilMs === line.row.ms ? "" : `, until ${untilMs} ms`})`;
   }
@@ -146,19 +182,30 @@ export function nameWrite(change: DiskWrite): string {
   return change.write === "append" ? "a log entry" : "a truncation of its log";
 }
 
-function fitWhat(
-  { row, what }: EventLine,
-  room: number,
-  mentioned: TraceSubjects,
-  constants: ReadonlyMap<string, TraceSubjects>,
-): string {
-  const { payload, actor, peer = "" } = row;
-  if (!isMessage(row)) return what.length <= room ? what : `${what.slice(0, room - 1)}…`;
+function fitWhat({ row, what }: EventLine, room: number, about: TraceSubjects): string {
   // A line that fits may have had a long value truncated, and with it the part that the failure is about.
-  if (what.length <= room && !what.includes("…")) return what;
+  if (!isMessage(row) || (what.length <= room && !what.includes("…"))) return what;
   const mark = what.endsWith(duplicateMark) ? ` ${duplicateMark}` : "";
-  const redundant = new Set([actor, peer, ...(constants.get(getMessageType(payload)) ?? [])]);
-  return truncateMessage(payload, room - mark.length, mentioned, redundant) + mark;
+  return shortenMessage(row.payload, room, about) + mark;
+}
+
+/** Describes the last thing that each handler did to each of its timers, by the row of its event. */
+function describeTimers({ annotations }: Trace): Map<number, Map<string, string>> {
+  const [byRow, pending] = [new Map<number, Map<string, string>>(), new Map<string, string>()];
+  for (const { actor, cause = -1, effect } of annotations) {
+    if (!effect) continue;
+    const [texts, key] = [byRow.get(cause) ?? new Map<string, string>(), `${actor} ${effect.key}`];
+    if (effect.effect === "setTimer") {
+      const name = (effect.timer as { type?: unknown } | null)?.type ?? effect.timer;
+      pending.set(key, `timer ${formatValue(name, 30)}`);
+      texts.set(key, `sets ${pending.get(key)} for ${Math.ceil(effect.delayMs)} ms`);
+    } else if (pending.has(key)) {
+      texts.set(key, `cancels ${pending.get(key)}`);
+      pending.delete(key);
+    }
+    byRow.set(cause, texts);
+  }
+  return byRow;
 }
 
 /**
@@ -166,7 +213,7 @@ function fitWhat(
  */
 function fitEffects({ row, effects }: EventLine, room: number, about: TraceSubjects): string {
   const full = `${row.actor} ${effects.map(formatEffect).join(", ")}`;
-  if (full.length <= room && !full.includes("…")) return full;
+  if (full.length <= 1.5 * room && !full.includes("…")) return full;
   const isSubject = ({ kind, payload }: TraceRow) =>
     kind !== "write" || about.size === 0 || writeMentions(payload as DiskWrite, about);
   // A handler may write thousands of records, and only a few can fit.
@@ -189,43 +236,25 @@ function fitEffects({ row, effects }: EventLine, room: number, about: TraceSubje
   }
 }
 
+/** Drops each write that merely repeats the handler's previous one, as saving the same state twice does. */
+function dropRepeatedWrites(effects: readonly TraceRow[]): TraceRow[] {
+  let last = "";
+  const kept = effects.filter(({ kind, payload }) => {
+    const write = kind === "write" ? (payload as DiskWrite).write : undefined;
+    if (write !== "set" && write !== "delete") return true;
+    const previous = last;
+    last = JSON.stringify(payload);
+    return last !== previous;
+  });
+  return kept.filter(({ kind }, i) => kind !== "sync" || kept[i - 1]?.kind !== "sync");
+}
+
 /** Drops the last effect that is unrelated to the failure, or the last effect if all are related. */
 function dropOneEffect(rows: readonly TraceRow[], isSubject: (row: TraceRow) => boolean): TraceRow[] {
   const last = rows.findLastIndex((row) => !isSubject(row));
   return rows.filter((_, i) => i !== (last < 0 ? rows.length - 1 : last));
 }
 
-/**
- * Returns, for each message type that occurs at least three times, the fields whose value never varies, as
- * "name=value". These tell the reader little, so they are dropped first.
- */
-function findConstantFields(lines: readonly EventLine[]): Map<string, TraceSubjects> {
-  const seen = new Map<string, Map<string, Set<string>>>();
-  const counts = new Map<string, number>();
-  for (const { row } of lines) {
-    const { payload } = row;
-    if (!isMessage(row) || typeof payload !== "object" || payload === null) continue;
-    const type = getMessageType(payload);
-    const fields = seen.get(type) ?? new Map<string, Set<string>>();
-    seen.set(type, fields);
-    counts.set(type, (counts.get(type) ?? 0) + 1);
-    for (const [name, value] of Object.entries(payload)) {
-      fields.set(name, (fields.get(name) ?? new Set<string>()).add(formatValue(value)));
-    }
-  }
-  const isFrequent = ([type]: [string, unknown]) => (counts.get(type) ?? 0) >= 3;
-  return new Map(
-    [...seen].filter(isFrequent).map(([type, fields]) => {
-      const constant = [...fields].filter(([, texts]) => texts.size === 1);
-      return [type, new Set(constant.map(([name, texts]) => `${name}=${[...texts].join()}`))] as const;
-    }),
-  );
-}
-
 function isMessage({ kind }: TraceRow): boolean {
   return kind === "message" || kind === "lost" || kind === "send";
-}
-
-function getMessageType(payload: unknown): string {
-  return String((payload as { type?: unknown } | null | undefined)?.type);
 }

@@ -8,7 +8,7 @@ class SampleTrace extends Trace {
   #ms = 0;
 
   /** Adds a message that arrives 1 ms after the last one, and returns the row of its arrival. */
-  send(from: string, to: string, message: object, { cause = -1, isLost = false } = {}): number {
+  send(from: string, to: string, message: object, { cause = -1, isLost = false, memory = {} } = {}): number {
     const ms = ++this.#ms;
     const sent = this.add("send", ms, from, cause, to, message);
     const row = this.add(
@@ -20,7 +20,8 @@ class SampleTrace extends Trace {
       message,
       isLost ? "lost" : undefined,
     );
-    if (to.startsWith("n")) this.state(row, to, {}, new DiskImage());
+    if (to.startsWith("n")) this.state(row, to, memory, new DiskImage());
+    this.effects(row, [], 0);
     return row;
   }
 
@@ -135,4 +136,67 @@ test("a clock that is uncertain is described", () => {
   expect(trace.explain([])).toContain(
     "At 1 ms, n1's clock is 300 ms behind, and gives the interval [-599, 1].",
   );
+});
+
+test("a long value costs a message none of its other fields, and an envelope gives way to its contents", () => {
+  const trace = new SampleTrace();
+  const body = { type: "Get", key: "k7" };
+  const requests = Array.from({ length: 9 }, () => ({
+    caller: "a gateway with a long name",
+    attempt: 1,
+    body,
+  }));
+  trace.send("c1", "n1", { type: "Request", requests, term: 4 });
+  expect(trace.explain([])).toMatch(/requests = \[\{ type: Get, key: k7 \}, ….*\], term = 4$/);
+});
+
+test("an event shows what it changed in memory, and a restart what the node forgot", () => {
+  const trace = new SampleTrace({ states: true });
+  const create = () => ({ role: "follower", votes: [] as string[], locks: new Map<string, number>() });
+  const memory = create();
+  trace.state(trace.add("start", 0, "n1", -1), "n1", memory, new DiskImage());
+  Object.assign(memory, { role: "candidate", votes: ["p1"], locks: new Map([["k1", Number.NaN]]) });
+  trace.send("p1", "n1", { type: "Vote" }, { memory });
+  memory.votes.push("p1");
+  trace.send("p1", "n1", { type: "Vote" }, { memory });
+  trace.send("p2", "n1", { type: "Vote" }, { memory });
+  trace.state(trace.add("crash", 3, "n1", -1), "n1", undefined, new DiskImage());
+  trace.state(trace.add("restart", 3, "n1", -1), "n1", { ...memory, locks: new Map() }, new DiskImage());
+  // This handler throws, so it reports no effects.
+  trace.add("timer", 4, "n1", -1, undefined, "tick");
+  const configs = new Map([["n1", { members: ["n1"], hash: Math.abs }]]);
+  expect(trace.explain([], { configs }).split("\n")).toEqual([
+    "     Setup: members = [n1]",
+    "  1  1 ms  p1 → n1  Vote  role: follower → candidate, votes gains p1, locks[k1] = NaN",
+    "  2  2 ms  p1 → n1  Vote  votes gains p1",
+    "  3  3 ms  p2 → n1  Vote  no effect",
+    "  4  3 ms  n1       ✗ crashes",
+    "  5  3 ms  n1       restarts  compared with before the crash: locks[k1] is removed",
+    "  6  4 ms  n1       timer tick",
+  ]);
+});
+
+test("a reply from a timer is shown with the message that allowed it and the restart, but without noise", () => {
+  const trace = new SampleTrace({ states: true });
+  const memory = { unconfirmed: new Set(["k7"]) };
+  for (const node of ["n1", "n2", "n3"]) trace.add("crash", 0, node, -1);
+  trace.add("fault", 0, "n3", -1, undefined, undefined, "the clock of n3 jumps");
+  for (const node of ["n2", "n1"]) trace.add("restart", 0, node, -1);
+  trace.send("c1", "n1", { type: "Put", key: "k7" }, { memory });
+  memory.unconfirmed.clear();
+  trace.send("n2", "n1", { type: "Confirm" }, { memory });
+  for (let value = 0; value < 40; value++) {
+    trace.send("c2", "n2", { type: "Put", key: "k8", value });
+    trace.send("c2", "n1", { type: "Put", key: "k8", value }, { memory: { ...memory, value } });
+    trace.send("n2", "n1", { type: "Heartbeat" }, { memory: { ...memory, value } });
+  }
+  trace.send(
+    "n1",
+    "c1",
+    { type: "PutReply", key: "k7" },
+    { cause: trace.add("timer", 122, "n1", -1, undefined, "tick") },
+  );
+  const text = trace.explain(["k7"]);
+  expect(text).toMatch(/crashes \(also n2, n3\).*restarts \(also n1\).*Confirm {2}unconfirmed loses k7/s);
+  expect(text).not.toMatch(/Heartbeat|clock/);
 });

@@ -47,6 +47,14 @@ export interface TraceRow {
   readonly clock?: { readonly errorMs: number; readonly uncertaintyMs: number } | undefined;
 }
 
+const wrappedNodes = new WeakMap<object, object>();
+
+/** Makes traces show the state of `node` for `wrapper`, through which a test runs it. Returns `wrapper`. */
+export function traceAs<Wrapper extends object>(node: object, wrapper: Wrapper): Wrapper {
+  wrappedNodes.set(wrapper, node);
+  return wrapper;
+}
+
 const kinds: readonly RowKind[] = [
   "start",
   "restart",
@@ -83,6 +91,10 @@ export class Trace implements Recorder {
   readonly annotations: (Annotation & { readonly nextRow: number })[] = [];
   /** The actors that are nodes under test, as opposed to clients and to peers that a test plays. */
   readonly nodes = new Set<string>();
+  /** The latest incarnation of each of those nodes. */
+  readonly instances = new Map<string, object>();
+  /** The row of the last event whose handler returned, as opposed to throwing. */
+  returnedRow = -1;
   #kind = new Uint8Array(1024);
   #ms = new Float64Array(1024);
   #actor = new Uint16Array(1024);
@@ -141,13 +153,16 @@ export class Trace implements Recorder {
 
   /** Receives the effects of the event in `row`, which supply the `source` of the rows that follow. */
   effects(row: number, effects: readonly Effect[], appliedCount: number): void {
+    this.returnedRow = row;
     this.#effects.beginHandler(row, effects, appliedCount);
   }
 
   /** Records a node's state after the event in `row`, if `states` is on. `node` is undefined while the node is down. */
   state(row: number, actor: string, node: object | undefined, disk: DiskImage): void {
     this.nodes.add(actor);
-    this.#states?.record(row, actor, node, disk);
+    const instance = node && (wrappedNodes.get(node) ?? node);
+    if (instance) this.instances.set(actor, instance);
+    this.#states?.record(row, actor, instance, disk);
   }
 
   /** Records what a node's components received and emitted during the event in `row`. */

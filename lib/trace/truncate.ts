@@ -4,50 +4,50 @@ import { formatValue } from "./format-value.ts";
 /** The field names and values that a failure is about. Truncation keeps matching fields as long as it can. */
 export type TraceSubjects = ReadonlySet<string>;
 
-/** A formatted field. Its priority is 2 if the failure is about it, 0 if it is redundant, and otherwise 1. */
-interface RankedField {
-  readonly name: string;
-  readonly value: unknown;
-  readonly text: string;
-  readonly priority: number;
-  /** The parts of a nested value that the failure is about. No truncation makes `text` shorter than this. */
-  readonly excerpt?: string;
-}
+/** No value is shortened to less than this, because it would say nothing. */
+const minValueWidth = 36;
+/** The length up to which a value that mentions a subject may exceed its width. */
+const maxExcerptWidth = 200;
 
 /**
- * Formats a message in at most `width` characters, if possible. It first shortens long values, then drops null and
- * `redundant` fields, then drops fields from the end. Fields that match `about` are dropped last.
+ * Formats a message in about `width` characters, by shortening its long values. Any field may be the one that decides
+ * the outcome, so none is dropped.
  */
-export function truncateMessage(
+export function shortenMessage(message: unknown, width: number, about: TraceSubjects): string {
+  return formatTyped(message, width, about, (fields, room) => joinFields(shortenFields(fields, room, about)));
+}
+
+/** Formats a message in at most `width` characters, if possible. Fields that match `about` are dropped last. */
+export function truncateMessage(message: unknown, width: number, about: TraceSubjects): string {
+  return formatTyped(message, width, about, (fields, room) => truncateFields(fields, room, about));
+}
+
+function formatTyped(
   message: unknown,
   width: number,
   about: TraceSubjects,
-  redundant: TraceSubjects,
+  formatFields: (fields: object, room: number) => string,
 ): string {
-  if (typeof message !== "object" || message === null || Array.isArray(message)) {
-    return formatValue(message, Math.max(20, width));
-  }
+  if (!isContainer(message) || Array.isArray(message)) return shortenValue(message, width, about);
   const { type, ...fields } = message as { type?: unknown };
   const name = typeof type === "string" ? `${type} ` : "";
-  const fitted = truncateFields(fields, width - name.length, about, redundant);
-  return (name + fitted).trim();
+  return (name + formatFields(fields, width - name.length)).trim();
 }
 
 /** Formats a disk write in at most `width` characters, if possible. */
 export function truncateWrite(change: DiskWrite, width: number, about: TraceSubjects): string {
-  const none: TraceSubjects = new Set();
   switch (change.write) {
     case "set":
-      return `writes ${truncateFields(change.records, width - 7, about, none, true) || "nothing"}`;
+      return `writes ${truncateFields(change.records, width - 7, about, true) || "nothing"}`;
     case "delete": {
       const keys = change.records.join(", ");
       const maxLength = Math.max(12, Math.floor(width / 2));
       const deletion = `deletes ${keys.length > maxLength ? `${keys.slice(0, maxLength - 1)}…` : keys}`;
       if (Object.keys(change.set).length === 0) return deletion;
-      return `${deletion} and writes ${truncateFields(change.set, width - deletion.length - 12, about, none, true)}`;
+      return `${deletion} and writes ${truncateFields(change.set, width - deletion.length - 12, about, true)}`;
     }
     case "append":
-      return `appends ${truncateMessage(change.entry, width - 8, about, none)}`;
+      return `appends ${truncateMessage(change.entry, width - 8, about)}`;
     case "truncate":
       return `truncates its log from index ${change.index}`;
     case "dropHead":
@@ -55,90 +55,99 @@ export function truncateWrite(change: DiskWrite, width: number, about: TraceSubj
   }
 }
 
+interface FormattedField {
+  readonly name: string;
+  text: string;
+  readonly isSubject: boolean;
+}
+
+function joinFields(fields: readonly FormattedField[]): string {
+  return fields.map(({ name, text }) => (text ? `${name} = ${text}` : name)).join(", ");
+}
+
+/** Divides the room that the short values leave among the long ones. */
+function shortenFields(object: object, width: number, about: TraceSubjects): FormattedField[] {
+  const entries = Object.entries(object);
+  const lengths = entries.map(([, value]) => formatValue(value).length);
+  const short = lengths.filter((length) => length <= minValueWidth);
+  const used = [...short, ...entries.map(([name]) => name.length + 5)].reduce(
+    (sum, length) => sum + length,
+    0,
+  );
+  const share = Math.max(minValueWidth, Math.floor((width - used) / (entries.length - short.length || 1)));
+  return entries.map(([name, value]) => ({
+    name,
+    text: shortenValue(value, share, about),
+    isSubject: containsSubject(value, about) || [...about].some((subject) => containsWord(name, subject)),
+  }));
+}
+
 /**
- * Formats fields as `a = 1, b = 2, …`, shortening values and dropping fields until the text fits or only one field is
- * left. Disk records lose their values before any key is dropped.
+ * Formats fields as `a = 1, b = 2, …`, dropping them from the end until the text fits or only one is left. Disk records
+ * that the failure isn't about lose their long values first.
  */
-function truncateFields(
-  object: object,
-  width: number,
-  about: TraceSubjects,
-  redundant: TraceSubjects,
-  areRecords = false,
-): string {
-  if (Object.keys(object).length === 0) return "";
-  let fields = Object.entries(object).map(([name, value]) => rankField(name, value, about, redundant));
-  const count = fields.length;
-  const text = () =>
-    fields.map(({ name, text: value }) => (value ? `${name} = ${value}` : name)).join(", ") +
-    (fields.length < count ? ", …" : "");
-  const truncateTo = (maxLength: number, shouldTruncate: (field: RankedField) => boolean) => {
-    if (text().length <= width) return;
-    fields = fields.map((field) =>
-      shouldTruncate(field) ? { ...field, text: shortenValue(field, maxLength) } : field,
+function truncateFields(object: object, width: number, about: TraceSubjects, areRecords = false): string {
+  const all = shortenFields(object, width, about);
+  const fields = [...all];
+  const format = () => joinFields(fields) + (fields.length < all.length ? ", …" : "");
+  if (areRecords && all.length > 1)
+    for (const field of all.slice(0, 20).reverse())
+      if (!field.isSubject && field.text.length > 12 && format().length > width) field.text = "";
+  while (fields.length > 1 && (fields.length > width || format().length > width))
+    fields.splice(
+      fields.findLastIndex(({ isSubject }) => !isSubject),
+      1,
     );
-  };
-  truncateTo(30, ({ priority }) => priority < 2);
-  truncateTo(50, () => true);
-  if (areRecords) truncateTo(0, ({ priority }) => priority < 2);
-  if (areRecords) truncateTo(0, () => true);
-  while (text().length > width && fields.length > 1) {
-    const minPriority = Math.min(...fields.map(({ priority }) => priority));
-    const last = fields.findLastIndex(({ priority }) => priority === minPriority);
-    fields = fields.filter((_, i) => i !== last);
-  }
-  const [{ name }] = fields as [RankedField];
-  truncateTo(Math.max(8, width - name.length - 3 - (count > 1 ? 3 : 0)), (field) => field.text !== "");
-  return text();
+  return format();
 }
 
-/** Shortens a field's value, starting with the parts that its name repeats: "row/s1/k1 = { version: 2, … }". */
-function shortenValue({ name, value, text, excerpt }: RankedField, maxLength: number): string {
-  if (maxLength === 0) return "";
-  if (excerpt !== undefined && text.length > maxLength) return excerpt;
-  if (text.length <= maxLength || typeof value !== "object" || value === null || Array.isArray(value)) {
-    return formatValue(value, maxLength);
-  }
-  const informative = Object.entries(value).filter(([, item]) => !containsWord(name, formatValue(item)));
-  return formatValue(Object.fromEntries(informative), maxLength);
+/**
+ * Formats a value in about `width` characters. It omits whole parts instead of cutting the text off: first the elements
+ * that mention no subject and the envelopes around messages, and then ever shallower objects that mention none.
+ */
+export function shortenValue(value: unknown, width: number, about: TraceSubjects): string {
+  let text = formatValue(value, Number.POSITIVE_INFINITY);
+  for (let depth = 4; depth > 0 && text.length > width; depth--) text = formatExcerpt(value, depth, about);
+  const slack = containsSubject(value, about) ? maxExcerptWidth : isContainer(value) ? 2 * minValueWidth : 0;
+  const maxLength = Math.max(width, slack);
+  return text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`;
 }
 
-function rankField(
-  name: string,
-  value: unknown,
-  about: TraceSubjects,
-  redundant: TraceSubjects,
-): RankedField {
-  const text = formatValue(value);
-  const isSubject =
-    about.has(name) ||
-    containsSubject(value, about) ||
-    [...about].some((subject) => containsWord(name, subject));
-  const isRedundant = value === null || redundant.has(text) || redundant.has(`${name}=${text}`);
-  const priority = isSubject ? 2 : isRedundant ? 0 : 1;
-  if (!isNested(value) || !containsSubject(value, about)) return { name, value, text, priority };
-  const excerpt = formatExcerpt(value, about).replace(/^(.{119}).{2,}$/, "$1…");
-  return { name, value, text: text.endsWith("…") ? excerpt : text, priority, excerpt };
-}
-
-/** Formats a value, leaving out the elements of its collections that mention no subject: "[…, { key: x, value: 7 }]". */
-function formatExcerpt(value: unknown, about: TraceSubjects): string {
-  if (!isNested(value) || !containsSubject(value, about)) return formatValue(value);
-  const texts = Object.entries(value).map(([name, item]) => {
-    const isRelevant = about.has(name) || containsSubject(item, about);
-    if (Array.isArray(value)) return isRelevant ? formatExcerpt(item, about) : "…";
-    return isRelevant || !isContainer(item) ? `${name}: ${formatExcerpt(item, about)}` : "…";
+/** Formats a value as in "[…, { key: x, value: 7 }]". Below `depth`, only messages and what mentions a subject remain. */
+function formatExcerpt(value: unknown, depth: number, about: TraceSubjects): string {
+  const whole = formatValue(value);
+  if (!isContainer(value) || whole.length <= minValueWidth) return whole;
+  const isArray = Array.isArray(value);
+  const all = Object.entries(value).filter(([name]) => name !== "type" || !hasType(value));
+  const nested = all.filter(([, item]) => isContainer(item));
+  const message = nested.length === 1 && !isArray && !hasType(value) ? nested[0]?.[1] : undefined;
+  if (depth < 4 && hasType(message)) return formatExcerpt(message, depth, about);
+  const type = hasType(value) ? value.type : "";
+  const relevant = all.filter(
+    ([name, item]) => (!isArray && about.has(name)) || containsSubject(item, about),
+  );
+  if (depth <= 0 && relevant.length === 0)
+    return hasType(nested[0]?.[1])
+      ? formatExcerpt(nested[0][1], 0, about)
+      : type || (isArray ? "[…]" : "{…}");
+  const preferred = relevant.length > 0 ? relevant : all;
+  const isCollection = isArray || all.length > 10;
+  const kept = new Set(isCollection ? [preferred[0], preferred.at(depth > 1 ? -1 : 0)] : all);
+  const texts = all.map((entry) => {
+    if (!kept.has(entry)) return "…";
+    return (isArray ? "" : `${entry[0]}: `) + formatExcerpt(entry[1], isArray ? depth : depth - 1, about);
   });
   const joined = texts.filter((text, i) => text !== "…" || texts[i - 1] !== "…").join(", ");
-  return Array.isArray(value) ? `[${joined}]` : `{ ${joined} }`;
+  return isArray ? `[${joined}]` : `${type} { ${joined} }`.trim();
 }
 
-function isContainer(value: unknown): value is object {
+function hasType(value: unknown): value is { type: string } {
+  return isContainer(value) && typeof (value as { type?: unknown }).type === "string";
+}
+
+/** Reports whether a value is an object or an array. */
+export function isContainer(value: unknown): value is object {
   return typeof value === "object" && value !== null;
-}
-
-function isNested(value: unknown): value is object {
-  return isContainer(value) && (Array.isArray(value) || Object.values(value).some(isContainer));
 }
 
 /** Reports whether a write mentions one of the subjects, in a key or in a value. */
@@ -154,9 +163,12 @@ function listKeys(change: DiskWrite): string[] {
   return change.write === "delete" ? [...change.records, ...Object.keys(change.set)] : [];
 }
 
-function containsSubject(value: unknown, about: TraceSubjects): boolean {
+/** Reports whether a subject is one of a value's field names or primitive values, at any depth. */
+export function containsSubject(value: unknown, about: TraceSubjects): boolean {
   if (typeof value !== "object" || value === null) return about.has(String(value));
-  return Object.entries(value).some(([name, item]) => about.has(name) || containsSubject(item, about));
+  return Object.entries(value).some(
+    ([name, item]) => (!Array.isArray(value) && about.has(name)) || containsSubject(item, about),
+  );
 }
 
 /** Reports whether `part` occurs in `name` as a whole word. "row/s1/k1" contains "k1", but not "k". */

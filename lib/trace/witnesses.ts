@@ -3,7 +3,7 @@ import type { Operation } from "#lib/history";
 import type { RowKind } from "#lib/sim";
 import type { LineTopics } from "./line-topics.ts";
 import type { EventLine } from "./lines.ts";
-import type { Trace } from "./trace.ts";
+import type { Trace, TraceRow } from "./trace.ts";
 
 /** An operation of any history. */
 export type AnyOperation = Operation<unknown, unknown>;
@@ -24,6 +24,12 @@ function findEventRows(trace: Trace, events: readonly number[]): number[] {
   if (events.length === 0) return [];
   const rows = [...trace.rows()].filter(({ kind }) => eventKinds.has(kind));
   return events.flatMap((event) => rows[event]?.number ?? []);
+}
+
+/** Returns the event that violated an invariant, if a single one did. */
+export function getViolatingRow(trace: Trace): TraceRow | undefined {
+  const last = trace.length > 0 ? trace.row(trace.length - 1) : undefined;
+  return last?.kind === "violation" && last.cause >= 0 ? trace.row(last.cause) : undefined;
 }
 
 /** Returns the strings in the operations, which are their keys and values. */
@@ -69,7 +75,7 @@ export function findWitnesses(
   { subjects, earlier, operations, causeRows }: FailureEvidence,
 ): Set<EventLine> {
   const last = trace.length > 0 ? trace.row(trace.length - 1) : undefined;
-  const rows = new Set([...findEventRows(trace, earlier), last?.kind === "violation" ? last.cause : -1]);
+  const rows = new Set([...findEventRows(trace, earlier), getViolatingRow(trace)?.number]);
   const witnesses = new Set([
     ...lines.filter(({ row }) => rows.has(row.number)),
     ...operations.flatMap((operation) => findOperationLines(operation, trace, lines, topics)),

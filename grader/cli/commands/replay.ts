@@ -9,6 +9,7 @@ import { chaptersRoot } from "../../course/paths.ts";
 import { findFirstFailure, readFailures, type SavedFailures } from "../../replay/failure-store.ts";
 import { type ReplayOutput, type ReplayRequest, replay, replayInSandbox } from "../../replay/replay.ts";
 import { parseExampleName } from "../../replay/replay-example.ts";
+import type { EventFilter } from "../../replay/select-events.ts";
 import { wrap, wrapOutput } from "../../report/wrap.ts";
 import { parseTestName, parseTestReplay } from "../../runner/test-replay.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
@@ -18,6 +19,8 @@ import { readStudentCode, withStudentFolder } from "../replay-student.ts";
 import { openGrader, shouldSandbox, trustOption } from "../trust.ts";
 
 const options = {
+  events: { placeholder: "40-90 | all", description: "print every event in this range" },
+  about: { placeholder: "n1,k1", description: "print the events that mention all of these words" },
   against: {
     placeholder: "solutions | DIR",
     description: "run these files instead of the ones that were graded",
@@ -53,6 +56,7 @@ export async function command(args: string[]): Promise<number> {
     recording: saved?.recording,
     seed: saved?.seed ?? defaultSeed,
     runs: saved?.runs ?? defaultRuns,
+    filter: parseFilter(values),
   });
   const target = (parseTestName(name) ?? parseTestReplay(name))?.part ?? slug.slice(0, 2);
   return printOutput(
@@ -60,6 +64,21 @@ export async function command(args: string[]): Promise<number> {
     output,
     `✓ This run ${saved ? "now passes" : "passes"}. To try the others: npm run grade ${target}`,
   );
+}
+
+function parseFilter({ events, about }: ReplayFlags): EventFilter {
+  // PowerShell replaces the commas of an unquoted list with spaces.
+  const words = about?.split(/[, ]/).filter(Boolean);
+  if (words?.length === 0)
+    throw new UsageError("--about needs a node, a key or another word, as in --about=n1,k1");
+  if (events === undefined) return { about: words };
+  if (events === "all") return { about: words, range: [0, Number.MAX_SAFE_INTEGER] };
+  const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(events) ?? [];
+  if (first === undefined || Number(first) > Number(last))
+    throw new UsageError(
+      `"${events}" isn't a range of events. Use --events=40-90, --events=40 or --events=all`,
+    );
+  return { about: words, range: [Number(first), Number(last)] };
 }
 
 /** Replays a run on a submission in the gradebook. A test, part or chapter stands for a failure in the student's feedback. */
@@ -91,6 +110,7 @@ async function replayStudent(argument: string | undefined, flags: ReplayFlags): 
       target,
       seed: defaultSeed,
       runs: defaultRuns,
+      filter: parseFilter(flags),
     };
     const output = await replayUntrusted(request);
     const stored = `${displayPath(code.path)}/files`;

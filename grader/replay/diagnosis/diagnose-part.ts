@@ -15,7 +15,7 @@ import { SuspectRanking } from "./suspects.ts";
 import { createLeadTrial, sampleTrials } from "./trials.ts";
 
 /** The work that each stage may do, in steps. */
-const budgets = { sampling: 2_500_000, causes: 3_000_000, experiments: 3_500_000 };
+const budgets = { choosing: 12_000_000, sampling: 2_500_000, causes: 3_000_000, experiments: 3_500_000 };
 /** A run with more rows or calls than this is hard to read, so another failure is tried. */
 const maxClearLength = 80;
 const maxSuspects = 3;
@@ -101,19 +101,26 @@ function diagnoseTest(
   return cause ? { cause, suspects: [cause, ...guesses].slice(0, maxSuspects) } : { suspects: guesses };
 }
 
-/** Shrinks the first candidate and, if its run is still long, the second. Returns the shorter one. */
+/** Shrinks candidates until one has a short run. A later one has to be much shorter, because it tests a rarer case. */
 async function chooseLead({
   slug,
   candidates,
 }: DiagnosisRequest): Promise<{ index: number; run: FailingRun | undefined }> {
-  // The calls of a scripted test aren't shown.
-  const getLength = (run: FailingRun | undefined) =>
-    run ? run.trace.length || (run.recording && run.calls?.length) || 0 : Number.POSITIVE_INFINITY;
-  let best = { index: candidates[0]?.index ?? 0, run: undefined as FailingRun | undefined };
-  for (const { index, replay } of candidates) {
-    if (getLength(best.run) <= maxClearLength) break;
+  const budget = new WorkBudget(budgets.choosing);
+  let best = { index: candidates[0]?.index ?? 0, run: undefined as FailingRun | undefined, length: 1 / 0 };
+  for (const [i, { index, replay }] of candidates.entries()) {
+    if (best.length <= maxClearLength || (i >= 2 && budget.remaining <= 0)) break;
     const run = await minimizeFailure(replay, slug);
-    if (getLength(run) < getLength(best.run)) best = { index, run };
+    const length = run ? measureLength(run) : best.length;
+    if (length < best.length * (index < best.index ? 1 : 0.6)) best = { index, run, length };
   }
   return best;
+}
+
+function measureLength({ trace, recording, calls = [] }: FailingRun): number {
+  if (trace.length > 0) return trace.length;
+  // A run with neither events nor calls was too long to record.
+  if (calls.length === 0) return Number.MAX_SAFE_INTEGER;
+  // The calls of a scripted test aren't shown.
+  return recording ? calls.length : 0;
 }

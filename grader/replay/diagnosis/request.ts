@@ -23,7 +23,7 @@ export interface DiagnosisRequest {
     readonly hasFailed: boolean;
     readonly replay?: string | undefined;
   }[];
-  /** The failures that could lead the verdict, best first. The second is used if the first has a long run. */
+  /** The failures that could lead the verdict, best first. A later one is used if its run is much shorter. */
   readonly candidates: readonly { readonly index: number; readonly replay: string }[];
   /** Scales the budgets for ranking suspects. With 0, the failure is only shrunk. It defaults to 1. */
   readonly effort?: number;
@@ -63,9 +63,11 @@ export function planDiagnosis(slug: string, part: PartVerdict, seed: number): Di
     test !== lead &&
     canRerun(test) &&
     !test.isDeferred &&
-    test.outcome.anomaly?.name === lead.outcome.anomaly?.name &&
-    test.outcome.replay !== undefined;
-  const other = part.tests.find((test) => isAlike(test) && !isClusterFailure(test));
+    test.outcome.anomaly?.name === lead.outcome.anomaly?.name;
+  // A suite goes from ordinary cases to rare ones, and a fuzz test's run is usually the longest.
+  const others = part.tests
+    .filter(isAlike)
+    .sort((a, b) => Number(isClusterFailure(a)) - Number(isClusterFailure(b)));
   const isRunaway = ({ outcome }: TestVerdict) => outcome.anomaly?.name === commonAnomalies.runawayLoop.name;
   return {
     slug,
@@ -77,9 +79,10 @@ export function planDiagnosis(slug: string, part: PartVerdict, seed: number): Di
         ? [{ index, hasFailed: test.status === "failed", replay: test.outcome.replay }]
         : [],
     ),
-    candidates: [lead, other].flatMap((test) =>
-      test ? [{ index: part.tests.indexOf(test), replay: getReplay(test, seed) }] : [],
-    ),
+    candidates: [lead, ...others].map((test) => ({
+      index: part.tests.indexOf(test),
+      replay: getReplay(test, seed),
+    })),
     // The message already names the loop.
     ...(isRunaway(lead) && { effort: 0 }),
     ...(isLayerBlamed(part) && { effort: 0, omitsLines: true }),

@@ -1,5 +1,6 @@
 import { Stream } from "#lib/random";
 import { app, type NodeId, type SentMessage } from "#lib/sim";
+import { traceAs } from "#lib/trace";
 import type { CoordinatorMessage, Exercise, TransactionId } from "#protocol/10-two-phase-commit";
 import { assertEqual, assertThat, vary } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
@@ -96,9 +97,9 @@ export function withRepeatingRandom(node: CoordinatorNode): CoordinatorNode {
     cancelTimer: (timer) => ctx.cancelTimer(timer),
     log: (text) => ctx.log(text),
   });
-  return {
+  return traceAs(node, {
     onStart: (ctx) => node.onStart?.(wrap(ctx)),
     onMessage: (ctx, from, message) => node.onMessage(wrap(ctx), from, message),
     onTimer: (ctx, timer) => node.onTimer?.(wrap(ctx), timer),
-  };
+  });
 }

@@ -1,5 +1,6 @@
 import { type Query, type Row, toSql } from "#lib/query";
 import type { Effect, Node } from "#lib/sim";
+import { traceAs } from "#lib/trace";
 import {
   bytesOf,
   type Change,
@@ -134,7 +135,7 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
 
 /** Wraps a node so that every record it reads from its disk is added to `read`. */
 function recordReads(node: StoreNode, read: Map<string, unknown>, lastRead: LastRead): StoreNode {
-  return {
+  return traceAs(node, {
     onStart: (ctx) => {
       const get = ctx.disk.get.bind(ctx.disk);
       const counted = (key: string) => {
@@ -148,7 +149,7 @@ function recordReads(node: StoreNode, read: Map<string, unknown>, lastRead: Last
     },
     onMessage: (ctx, from, message) => node.onMessage(ctx, from, message),
     onTimer: (ctx, timer) => node.onTimer?.(ctx, timer),
-  };
+  });
 }
 
 export function account(id: string, city: string | null, balance: number): Change {

@@ -1,0 +1,57 @@
+/* Chooses the events that a replay prints. A run may have a hundred thousand, and a terminal keeps only a few pages. */
+import { containsWord, pluralize } from "#lib/trace";
+
+/** The events that the learner has asked for. */
+export interface EventFilter {
+  /** The numbers of the first and the last event. Every event in a range is printed, however many there are. */
+  readonly range?: readonly [first: number, last: number] | undefined;
+  /** Words, such as a node, a key or a type of message, all of which an event must mention. */
+  readonly about?: readonly string[] | undefined;
+}
+
+/** An event or a call in a replay. */
+export interface ListedEvent {
+  /** The event's number, or 0 for whatever precedes the first. */
+  readonly number: number;
+  readonly lines: readonly string[];
+  /** What the submission printed during the event. */
+  readonly printed: readonly string[];
+  /** Whether it is a fault, or a client's request or reply. */
+  readonly isNotable: boolean;
+}
+
+/** The length of the longest run that is printed whole. */
+const maxEvents = 120;
+/** The number of events of each kind that are taken from the end of a longer run. */
+const quotas = { any: 20, notable: 80, printing: 100 };
+
+/** Returns the lines of the selected events, followed by advice on seeing the others if any were left out unasked. */
+export function selectEvents(events: readonly ListedEvent[], { range, about = [] }: EventFilter): string[] {
+  const [first, last] = range ?? [0, Number.POSITIVE_INFINITY];
+  const matching = events.filter(({ number, lines, printed }) => {
+    const text = about.length > 0 ? [...lines, ...printed].join("\n") : "";
+    return first <= number && number <= last && about.every((word) => containsWord(text, word));
+  });
+  const lastNumber = events.at(-1)?.number ?? 0;
+  if (matching.length === 0 && (range || about.length > 0))
+    return [`     None of this run's ${pluralize(lastNumber, "event")} matches the filter.`];
+  const kept = new Set(
+    range || matching.length <= maxEvents
+      ? matching
+      : [
+          ...matching.slice(about.length > 0 ? -maxEvents : -quotas.any),
+          ...matching.filter(({ isNotable }) => isNotable).slice(-quotas.notable),
+          ...matching.filter(({ printed }) => printed.length > 0).slice(-quotas.printing),
+        ],
+  );
+  const lines = matching.flatMap((event) => (kept.has(event) ? [...event.lines, ...event.printed] : []));
+  if (kept.size === matching.length) return lines;
+  const total = pluralize(matching.length, about.length > 0 ? "matching event" : "event");
+  return [
+    ...lines,
+    "",
+    `These are ${kept.size} of ${total}: the end of the run, and the latest faults, client messages and printed lines. For others, add to the command:`,
+    `  -- --events=${Math.max(1, lastNumber - 100)}-${lastNumber}  (a range, or all)`,
+    "  -- --about=n1,k1  (those that mention all of these words)",
+  ];
+}

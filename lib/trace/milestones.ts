@@ -1,0 +1,89 @@
+/* Finds the events that put the nodes into the state in which they failed. No message links them to the failure. */
+import { type FoldedLines, getLineShape } from "./fold-repeats.ts";
+import type { EventLine } from "./lines.ts";
+import type { MemoryChanges } from "./memory-changes.ts";
+import type { Trace } from "./trace.ts";
+import type { TraceSubjects } from "./truncate.ts";
+
+/** The input of {@link findMilestones}. */
+export interface MilestoneSearch extends FoldedLines {
+  readonly trace: Trace;
+  readonly witnesses: ReadonlySet<EventLine>;
+  readonly memory: MemoryChanges;
+  readonly names: TraceSubjects;
+  /** Whether the failure is that something didn't happen. */
+  readonly isStall: boolean;
+}
+
+/** The most milestones of each kind. */
+const limits = { restarts: 2, inputs: 5, inputsOfOneType: 3, updates: 3 };
+
+/** Returns the restarts and the changes of state that the witnesses depend on. */
+export function findMilestones(search: MilestoneSearch): EventLine[] {
+  return [
+    ...findRestarts(search),
+    ...(search.trace.nodes.size === 1 ? findInputs(search) : findUpdates(search)),
+  ];
+}
+
+/** Finds the last crash and restart of each witness's node. In a cluster, those before the story begins rarely matter. */
+function findRestarts({ trace, lines, repeats, witnesses, isStall }: MilestoneSearch): EventLine[] {
+  const start =
+    isStall || trace.nodes.size === 1 || witnesses.size === 1
+      ? 0
+      : Math.min(...[...witnesses].map(({ number }) => number));
+  const outages = lines.filter(({ row }) => row.kind === "crash" || row.kind === "restart");
+  const findBefore = (kind: string, { number, row: { actor, peer } }: EventLine) =>
+    outages.findLast((line) => {
+      const nodes = [line.row.actor, ...(repeats.get(line)?.others ?? [])];
+      return (
+        line.row.kind === kind &&
+        line.number <= number &&
+        nodes.some((node) => node === actor || node === peer)
+      );
+    }) ?? [];
+  const restarts = new Set([...witnesses].flatMap((line) => findBefore("restart", line)));
+  return outages
+    .filter((line) => restarts.has(line) && line.number >= start)
+    .slice(-limits.restarts)
+    .flatMap((restart) => [findBefore("crash", restart), restart].flat());
+}
+
+/** Finds the events that changed a single node. Shrinking has removed most of those that the failure doesn't need. */
+function findInputs({ trace, lines, memory, isStall }: MilestoneSearch): EventLine[] {
+  const changing = lines
+    .filter((line) => line.row.kind !== "restart" && (line.effects.length > 0 || memory.hasChanged(line)))
+    .slice(-50);
+  const countLater = (line: EventLine, i: number) =>
+    changing.slice(i + 1).filter((other) => getLineShape(other) === getLineShape(line)).length;
+  const inputs = changing.filter((line, i) => countLater(line, i) < limits.inputsOfOneType);
+  // A node that falls silent has often failed to set a timer again.
+  const timer = isStall ? lines.findLast(({ row }) => row.kind === "timer") : undefined;
+  const sent = lines.find(
+    ({ row }) => row.kind === "message" && row.cause >= 0 && trace.row(row.cause).cause === timer?.row.number,
+  );
+  return [...inputs.slice(-limits.inputs), timer, sent].filter((line) => line !== undefined);
+}
+
+/**
+ * A message that a timer sends has no request to explain it. For each such witness, this finds the last messages that
+ * changed what its node knew about the failure's subjects.
+ */
+function findUpdates({ trace, lines, witnesses, memory, names }: MilestoneSearch): EventLine[] {
+  const about = new Set([...names].filter((name) => !trace.nodes.has(name)));
+  const updates = [...witnesses].flatMap(({ row }) => {
+    const send = row.kind === "message" && row.cause >= 0 ? trace.row(row.cause) : row;
+    const handler = send.kind === "send" && send.cause >= 0 ? trace.row(send.cause) : send;
+    if (handler.kind !== "timer") return [];
+    const earlier = lines.filter(
+      ({ row }) => row.kind === "message" && row.actor === handler.actor && row.number < handler.number,
+    );
+    const lastByPlace = new Map(
+      earlier
+        .slice(-200)
+        .flatMap((line) => memory.listPlaces(line, about).map((place) => [place, line] as const)),
+    );
+    return [...lastByPlace.values()];
+  });
+  return lines.filter((line) => updates.includes(line)).slice(-limits.updates);
+}
