@@ -89,6 +89,7 @@ function listEvents(trace: Trace, calls: readonly string[], groups: readonly Out
   const numberWidth = Math.max(3, String(rows.length).length);
   const whoWidth = lines.reduce((width, { who }) => Math.max(width, who.length), 0);
   const start = { number: 0, lines: [], printed: takePrintedBefore(lines[0]), isNotable: true };
+  const firstNumbers = new Map(lines.toReversed().map(({ what, number }) => [what, number]));
   const events = lines.map(({ number, ms, who, what, note, kind, actor, peer = actor }, i) => {
     const head = `${String(number).padStart(numberWidth)}  ${String(ms).padStart(5)} ms`;
     const isBetweenServers = trace.nodes.has(actor) && trace.nodes.has(peer);
@@ -96,7 +97,10 @@ function listEvents(trace: Trace, calls: readonly string[], groups: readonly Out
       number,
       lines: [[head, who.padEnd(who ? whoWidth : 0), what, note].filter(Boolean).join("  ")],
       printed: takePrintedBefore(lines[i + 1]),
-      isNotable: kind === "message" ? !isBetweenServers : !["timer", "send", "lost"].includes(kind),
+      isNotable:
+        kind === "message"
+          ? !isBetweenServers && firstNumbers.get(what) === number
+          : !["timer", "send", "lost"].includes(kind),
     };
   });
   return start.printed.length > 0 ? [start, ...events] : events;

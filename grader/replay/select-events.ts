@@ -16,14 +16,14 @@ export interface ListedEvent {
   readonly lines: readonly string[];
   /** What the submission printed during the event. */
   readonly printed: readonly string[];
-  /** Whether it is a fault, or a client's request or reply. */
+  /** Whether it is a fault, or a client's request or reply that isn't a repeat. */
   readonly isNotable: boolean;
 }
 
 /** The length of the longest run that is printed whole. */
 const maxEvents = 120;
 /** The number of events of each kind that are taken from the end of a longer run. */
-const quotas = { any: 20, notable: 80, printing: 100 };
+const quotas = { any: 20, notable: 60, printing: 100 };
 
 /** Returns the lines of the selected events, followed by advice on seeing the others if any were left out unasked. */
 export function selectEvents(events: readonly ListedEvent[], { range, about = [] }: EventFilter): string[] {
