@@ -1,5 +1,6 @@
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { MessageChannel, Worker } from "node:worker_threads";
 import { bundleTrapFinder } from "../../build/bundle-cache.mjs";
@@ -7,6 +8,7 @@ import { displayPath, findFile, listOverlayFiles, type Overlay } from "../../com
 import type { TrapRequest } from "../../compiler/traps/inspect-files.ts";
 import { listFilesToInspect, type TrapWarning } from "../../compiler/traps/warning.ts";
 import { buildTypeConfig } from "../../compiler/type-check.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { hasLoadError } from "../../report/failures.ts";
 import type { Grader, WorkOptions } from "../../runner/grader.ts";
 import type { ChapterVerdict } from "../../runner/score.ts";
@@ -44,8 +46,16 @@ export async function findWarnings(
   try {
     const bundle = await bundleTrapFinder();
     const config = buildTypeConfig(root, overlay, locate(files));
-    const readSources = () =>
-      locate([...listOverlayFiles(overlay), "protocol.ts"]).map((path) => readFileSync(path, "utf8"));
+    // Types also come from lib/ and from the layers, and no bundle's hash covers types.
+    const layers = Object.entries(config.compilerOptions.paths).flatMap(([name, paths]) =>
+      name.startsWith("#work/") ? paths.map(dirname) : [],
+    );
+    const paths = [
+      config.extends,
+      ...locate([...listOverlayFiles(overlay), "protocol.ts"]),
+      ...[join(projectRoot, "lib"), ...layers].flatMap(listSources),
+    ];
+    const readSources = () => paths.map((path) => readFileSync(path, "utf8"));
     const sources = readSources().join("\0");
     const inputs = { environment: bundle, settings: [config, sources] };
     const warnings =
@@ -61,6 +71,11 @@ export async function findWarnings(
     console.error(`The check for JavaScript's traps was skipped: ${(error as Error).message.split("\n")[0]}`);
     return [];
   }
+}
+
+function listSources(folder: string): string[] {
+  const files = readdirSync(folder, { recursive: true, encoding: "utf8" });
+  return files.filter((file) => /(?<!\.test)\.ts$/.test(file)).map((file) => join(folder, file));
 }
 
 async function askThread(bundle: string, config: TrapRequest, signal?: AbortSignal): Promise<TrapWarning[]> {

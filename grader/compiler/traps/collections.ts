@@ -11,6 +11,7 @@ import {
   listUses,
   matchBinary,
   matchCall,
+  resolveValue,
   type TrapRule,
   unwrap,
 } from "./syntax.ts";
@@ -129,6 +130,54 @@ const checkDiscardedCopy: TrapRule = (node, checker) => {
   return `${call.name}() returns a new array, and leaves this one unchanged. Assign the result.`;
 };
 
+const checkDiscardedString: TrapRule = (node, checker) => {
+  const call = matchCall(
+    node,
+    "concat",
+    "slice",
+    "substring",
+    "trim",
+    "padStart",
+    "toLowerCase",
+    "toUpperCase",
+  );
+  if (
+    !call ||
+    !ts.isExpressionStatement(node.parent) ||
+    !hasType(call.receiver, checker, ts.TypeFlags.StringLike)
+  )
+    return;
+  return `${call.name}() returns a new string, and leaves this one unchanged. Assign the result.`;
+};
+
+const checkDiscardedDefault: TrapRule = (node) => {
+  const call = ts.isExpressionStatement(node.parent) && matchCall(node, "push", "add", "set");
+  const [, fallback] = call ? matchBinary(unwrap(call.receiver), "??", "||") : [];
+  if (!fallback || !(ts.isArrayLiteralExpression(fallback) || ts.isNewExpression(fallback))) return;
+  return `Nothing stores this ${fallback.getText()}, so what you add to it is lost. Store it first.`;
+};
+
+const checkArrayOperator: TrapRule = (node, checker) => {
+  const [left, right] = matchBinary(node, "+", "+=");
+  if (left && right && [left, right].every((side) => getCollection(side, checker) === "array"))
+    return '+ turns arrays into strings, so [1] + [2] is "12". Use [...a, ...b].';
+  const slot = ts.isDeleteExpression(node) && node.expression;
+  if (!slot || !ts.isElementAccessExpression(slot) || getCollection(slot.expression, checker) !== "array")
+    return;
+  // An array that is indexed by an ID may be sparse on purpose.
+  if (!matchCall(resolveValue(slot.argumentExpression, checker), "indexOf", "findIndex")) return;
+  return "delete leaves a hole in an array, and doesn't change its length. Use splice(index, 1).";
+};
+
+const checkObjectSize: TrapRule = (node, checker) => {
+  if (!ts.isPropertyAccessExpression(node) || node.name.text !== "length") return;
+  const kind = getCollection(node.expression, checker);
+  if (kind) return kind === "array" ? undefined : `A ${kind} has no length, so this is undefined. Use size.`;
+  const isTable = (type: ts.Type) => type.getStringIndexType() && !type.getProperty("length");
+  if (!isAlways(checker.getTypeAtLocation(node.expression), isTable)) return;
+  return "An object has no length, so this is undefined. Use Object.keys(object).length.";
+};
+
 const checkArrayCreation: TrapRule = (node, checker) => {
   const call = matchCall(node, "fill", "map", "forEach");
   const [array, value] = [call && unwrap(call.receiver), call?.args[0]];
@@ -145,8 +194,16 @@ const checkArrayCreation: TrapRule = (node, checker) => {
   const advice = "Use Array.from({ length }, () => …).";
   if (call.name !== "fill")
     return `${call.name}() skips the empty slots of Array(length), so it never calls this function. ${advice}`;
-  if (!/^(\[\]$|\{\}$|new (Map|Set)\b)/.test(value.getText()) || ts.isPropertyAccessExpression(node.parent))
-    return;
+  if (ts.isPropertyAccessExpression(node.parent) || !hasType(value, checker, ts.TypeFlags.Object)) return;
+  // Sharing is harmless if the slots are only ever replaced.
+  const changesSlot = ({ parent: slot }: ts.Node) =>
+    ts.isElementAccessExpression(slot) &&
+    /^!?(\.(push|add|set)\(|(\.\w+|\[[^\]]+\])!?(\+\+|--| ?[-+]?=[^=]))/.test(
+      slot.getSourceFile().text.slice(slot.end),
+    );
+  const user = getConsumer(node);
+  const isChanged = ts.isVariableDeclaration(user) && listUses(user).some(changesSlot);
+  if (!isChanged && !/^(\[\]$|\{\}$|new (Map|Set)\b)/.test(value.getText())) return;
   return `fill() puts the same object in every slot, so changing one changes them all. ${advice}`;
 };
 
@@ -159,5 +216,9 @@ export const collectionRules: readonly TrapRule[] = [
   checkMapAsObject,
   checkEmptiness,
   checkDiscardedCopy,
+  checkDiscardedString,
+  checkDiscardedDefault,
+  checkArrayOperator,
+  checkObjectSize,
   checkArrayCreation,
 ];

@@ -1,9 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import ts from "typescript-js";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { projectRoot } from "../../course/paths.ts";
 import { buildTypeConfig } from "../type-check.ts";
+import { findTraps } from "./find-traps.ts";
 import { inspectFiles } from "./inspect-files.ts";
 import type { TrapWarning } from "./warning.ts";
 
@@ -66,6 +68,30 @@ const cases = [
   ["return (n ^ 99) % 7", "signed", "return ((n ^ 99) >>> 0) % 7"],
   ["return 2 ^ n", "**", "return n ^ (n >>> 2)"],
   ["if (!m.balances[name]) return", "0 is false", "if (!map.get(name)) return"],
+  ["const b = m.balances[name]; if (b) return", "0 is false", "return m.balances[name] || 0"],
+  ["for (const x of names) names.shift()", "skips", "for (const x of [...names]) names.shift()"],
+  ["names.forEach((x, i) => names.splice(i, 1))", "skips", "for (const x of names) return names.shift()"],
+  [
+    "for (let i = 0; i < names.length; i++) names.splice(i, 1)",
+    "skips",
+    "for (let i = 0; i < names.length; i++) names.splice(i--, 1)",
+  ],
+  ["names.forEach((x) => { return true; })", "ends neither", "names.forEach((x) => { return peer.send(); })"],
+  ["names.some((x) => { map.has(x); })", "braces", "names.forEach((x) => { if (x) return; })"],
+  ["map.forEach((key, value) => n++)", "value first", "map.forEach((value, key) => n++)"],
+  [`return \`k\${v}\``, "[object Object]", `return \`\${names} \${v.n} \${new Error()} \${pairs}\``],
+  ["m.balances[v] = 1", "As a key", "return String(unknown) + names.join()"],
+  ["return versions.join()", "[object Object]", 'return "k" + JSON.stringify(v)'],
+  ["return map.get(name) === null", "isn't null", "return map.get(name) == null"],
+  ["const a = Array(n).fill({ n }); a[0].n++", "same object", "const a = Array(n).fill({ n }); a[0] = v"],
+  ["name.trim()", "new string", "name = name.trim()"],
+  ["(maybe ?? []).push(1)", "is lost", "(maybe ??= []).push(1)"],
+  ["return names + names", "[...a, ...b]", "return name + names"],
+  ["delete names[names.indexOf(name)]", "hole", "delete names[n]"],
+  ["return m.balances.length", "Object.keys", "return name.length + unknown.length"],
+  ["return 0 < n < 9", "don't chain", "return 0 < n === n < 9"],
+  ["return 1 << 32", "wraps", "return 1n << 32n"],
+  ["return map.get(name) ?? 0 + 1", "applied last", "return map.get(name) ?? n + 1"],
 ] as const;
 
 const folder = mkdtempSync(join(tmpdir(), "traps-"));
@@ -87,6 +113,20 @@ beforeAll(() => {
 test.each(cases)("warns about %s", (wrong, phrase, right) => {
   const findMessage = (text: string) => warnings.find(({ code }) => code === toLine(text))?.message;
   expect([findMessage(wrong), findMessage(right)]).toEqual([expect.stringContaining(phrase), undefined]);
+});
+
+test("recognizes Python's integer division", () => {
+  const text = "let a = (1 + 2) // 2\nlet b = (1 + 1); // 2\n";
+  expect(inspect(text)).toMatchObject([{ line: 1, message: expect.stringContaining("starts a comment") }]);
+});
+
+test("a rule that throws costs no other warning", () => {
+  const program = ts.createProgram(
+    inspect("[1].sort();\n2 ^ 3;").map(({ file }) => file),
+    { noLib: true, types: [] },
+  );
+  program.getTypeChecker().getTypeAtLocation = () => expect.unreachable();
+  expect(findTraps(program, program.getRootFileNames())).toMatchObject([{ line: 2 }]);
 });
 
 test("follows imports, and quotes the line of the call in a chain", () => {

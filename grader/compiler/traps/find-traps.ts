@@ -1,11 +1,12 @@
 import ts from "typescript-js";
 import { collectionRules } from "./collections.ts";
+import { loopRules } from "./loops.ts";
 import { numberRules } from "./numbers.ts";
 import { objectRules } from "./objects.ts";
-import { isFromProtocol, listNodes } from "./syntax.ts";
+import { isFromProtocol, listNodes, type TrapRule } from "./syntax.ts";
 import type { TrapWarning } from "./warning.ts";
 
-const rules = [...collectionRules, ...objectRules, ...numberRules];
+const rules = [...collectionRules, ...loopRules, ...objectRules, ...numberRules];
 const maxCodeLength = 160;
 
 /**
@@ -33,7 +34,7 @@ function inspectFile(file: ts.SourceFile, checker: ts.TypeChecker): TrapWarning[
     (node) => ts.isExpression(node) || ts.isForInStatement(node) || ts.isSpreadAssignment(node),
   )) {
     for (const rule of rules) {
-      const message = rule(node, checker);
+      const message = applyRule(rule, node, checker);
       if (message === undefined) continue;
       // A chain of calls may start several lines above the method in question.
       const position = ts.isCallExpression(node) ? node.expression.end : node.getStart();
@@ -44,4 +45,13 @@ function inspectFile(file: ts.SourceFile, checker: ts.TypeChecker): TrapWarning[
     }
   }
   return [...warnings.values()];
+}
+
+function applyRule(rule: TrapRule, node: ts.Node, checker: ts.TypeChecker): string | undefined {
+  try {
+    return rule(node, checker);
+  } catch {
+    // Half-written code can surprise a rule or the checker. That must not cost the other warnings, or the editor's worker.
+    return undefined;
+  }
 }

@@ -101,10 +101,44 @@ const checkPower: TrapRule = (node) => {
   return "^ is exclusive or, so 2 ^ 3 is 1. For a power, use **.";
 };
 
+const checkForeignOperator: TrapRule = (node, checker) => {
+  const comparisons = ["<", "<=", ">", ">="];
+  if (
+    ts.isBinaryExpression(node) &&
+    hasOperator(node, ...comparisons) &&
+    hasOperator(node.left, ...comparisons)
+  )
+    return "Comparisons don't chain, so this compares true or false with the last value. Write a < b && b < c.";
+  if (Number(matchBinary(node, "<<", ">>", ">>>")[1]?.getText()) >= 32)
+    return "Shifts work on 32 bits, and the count wraps around, so 1 << 32 is 1. Use a power, such as 2 ** 32.";
+  const endsStatement =
+    ts.isVariableDeclaration(node.parent) ||
+    ts.isReturnStatement(node.parent) ||
+    ts.isExpressionStatement(node.parent);
+  if (!endsStatement || !/^ *\/\/ *2( *[-+] *1)?;? *\r?\n/.test(node.getSourceFile().text.slice(node.end)))
+    return;
+  if (
+    !/(\)|length|size)$/.test(node.getText()) ||
+    ts.isCallExpression(node) ||
+    !hasType(node, checker, ts.TypeFlags.Number)
+  )
+    return;
+  return "// starts a comment, and doesn't divide. Use Math.floor(a / b).";
+};
+
+const checkDefaultPrecedence: TrapRule = (node) => {
+  if (!ts.isBinaryExpression(node) || !hasOperator(node, "??", "||")) return;
+  const operators = hasOperator(node, "??") ? ["+", "-", "<", "<=", ">", ">="] : ["+"];
+  if (matchBinary(node.right, ...operators)[0]?.getText() !== "0") return;
+  const operator = node.operatorToken.getText();
+  return `${operator} is applied last, so all of ${node.right.getText()} is the default. Write (value ${operator} 0) in parentheses.`;
+};
+
 // In the learner's own tables, such as counters, zero and absent often do mean the same.
 const checkFalsyZero: TrapRule = (node, checker) => {
-  if (!ts.isElementAccessExpression(node) || !isCondition(node)) return;
-  const table = findDeclaration(node.expression, checker);
+  const entry = isCondition(node) && resolveValue(node, checker);
+  if (!entry || !ts.isElementAccessExpression(entry)) return;
+  const table = findDeclaration(entry.expression, checker);
   // A named type, such as a vector clock, may define absent entries as zero.
   if (
     !table ||
@@ -123,5 +157,7 @@ export const numberRules: readonly TrapRule[] = [
   checkNegativeIndex,
   checkRemainder,
   checkPower,
+  checkForeignOperator,
+  checkDefaultPrecedence,
   checkFalsyZero,
 ];

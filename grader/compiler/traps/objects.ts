@@ -180,6 +180,46 @@ const checkEqualsSigns: TrapRule = (node) => {
   return "A single = assigns, even in a condition. To compare, use ===.";
 };
 
+const checkObjectAsString: TrapRule = (node, checker) => {
+  const { parent } = node;
+  const isKey =
+    ts.isComputedPropertyName(parent) ||
+    (ts.isElementAccessExpression(parent) && parent.argumentExpression === node);
+  const isConverted =
+    isKey ||
+    (ts.isTemplateSpan(parent) && !ts.isTaggedTemplateExpression(parent.parent.parent)) ||
+    (ts.isCallExpression(parent) &&
+      parent.arguments[0] === node &&
+      parent.expression.getText() === "String") ||
+    (matchCall(parent.parent, "join", "toString")?.receiver === node &&
+      (getCollection(node, checker) || parent.getText().endsWith("toString"))) ||
+    matchBinary(parent, "+").some(ts.isStringLiteralLike);
+  if (!isConverted) return;
+  // An interface may stand for a class that has its own toString().
+  const isOpaque = (type: ts.Type) =>
+    type.flags & ts.TypeFlags.Object &&
+    (type.getProperties().length > 0 || type.getStringIndexType()) &&
+    !type.getProperties().some(({ name }) => /^(toString|stack|exec)$|toPrimitive/.test(name));
+  const [type, kind = "Object"] = [checker.getTypeAtLocation(node), getCollection(node, checker)];
+  const shown = kind === "array" ? type.getNonNullableType().getNumberIndexType() : type;
+  if (!shown || !isAlways(shown, isOpaque) || /\stoString\(/.test(node.getSourceFile().text)) return;
+  return `As a ${isKey ? "key" : "string"}, every such object becomes "[object ${kind === "array" ? "Object" : kind}]", whatever it holds. Build a string from its contents.`;
+};
+
+const checkNullLookup: TrapRule = (node, checker) => {
+  const [value, other] = matchBinary(node, "===", "!==");
+  if (!value || other?.kind !== ts.SyntaxKind.NullKeyword) return;
+  const call = matchCall(resolveValue(value, checker), "get", "find", "at", "pop", "shift");
+  const type = call && checker.getTypeAtLocation(value);
+  const has = (flag: ts.TypeFlags) => type?.isUnion() && type.types.some(({ flags }) => flags & flag);
+  if (!call || !has(ts.TypeFlags.Undefined) || has(ts.TypeFlags.Null | ts.TypeFlags.TypeParameter)) return;
+  if (
+    listNeighbors(node).some((each) => matchBinary(each, ...equalityOperators)[1]?.getText() === "undefined")
+  )
+    return;
+  return `${call.name}() returns undefined if it finds nothing, which isn't null. Compare it with undefined.`;
+};
+
 /** The rules about equality and methods. */
 export const objectRules: readonly TrapRule[] = [
   checkEquality,
@@ -188,4 +228,6 @@ export const objectRules: readonly TrapRule[] = [
   checkUncalled,
   checkLostThis,
   checkEqualsSigns,
+  checkObjectAsString,
+  checkNullLookup,
 ];
