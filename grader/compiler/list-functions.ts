@@ -10,7 +10,7 @@ import {
   parse,
   walk,
 } from "./ast.ts";
-import { functionTypes } from "./instrument.ts";
+import { functionTypes, loopTypes } from "./instrument.ts";
 
 /** A top-level function or a method. A closure counts as part of the function that contains it. */
 export interface FunctionOutline {
@@ -26,6 +26,9 @@ export interface FunctionOutline {
   readonly references: readonly string[];
   /** The parameters and variables that it never uses, apart from those whose name starts with an underscore. */
   readonly unusedVariables: readonly string[];
+  readonly hasLoop: boolean;
+  /** Whether all that it does is to pass an event on, perhaps according to its type. */
+  readonly onlyForwards: boolean;
 }
 
 /**
@@ -54,13 +57,20 @@ export function listFunctions(javaScript: string): FunctionOutline[] {
     const qualified = classNames.get(node) + name;
     const count = (nameCounts.get(qualified) ?? 0) + 1;
     nameCounts.set(qualified, count);
+    const nodes: AstNode[] = [];
+    walk(node, (each) => nodes.push(each));
     functions.push({
       name,
       fullName: count === 1 ? qualified : `${qualified} ${count}`,
       line: getLineNumber(javaScript, node.start),
       endLine: getLineNumber(javaScript, node.end),
       code: removeLayout(javaScript.slice(node.start, node.end)),
-      references: listReferences(node),
+      references: [...new Set(nodes.flatMap((each) => formatIdentifier(each) ?? []))],
+      hasLoop: nodes.some(({ type }) => loopTypes.has(type)),
+      onlyForwards:
+        name !== "onStart" &&
+        nodes.some(({ type }) => type === "CallExpression") &&
+        nodes.every(isForwarding),
       // A node with one kind of timer has no use for its argument.
       unusedVariables: name === "onTimer" ? [] : listUnusedVariables(node),
     });
@@ -83,8 +93,13 @@ function listUnusedVariables(root: AstNode): string[] {
   );
 }
 
-function listReferences(root: AstNode): string[] {
-  const names = new Set<string | undefined>();
-  walk(root, (node) => names.add(formatIdentifier(node)));
-  return [...names].filter((name) => name !== undefined);
+/** Returns whether a node can be part of a function that computes nothing, and only hands `ctx` to others. */
+function isForwarding(node: AstNode): boolean {
+  if (node.type === "CallExpression")
+    return getChildren(node, "arguments").some(({ name }) => name === "ctx");
+  if (node.type === "IfStatement") return /^(Binary|Logical|Call)/.test(getChild(node, "test")?.type ?? "");
+  if (node.type !== "BinaryExpression")
+    return !loopTypes.has(node.type) && !/^(Assignment|Update|Object|Array|Unary)Expression$/.test(node.type);
+  const left = getChild(node, "left");
+  return /^(type|timer|from)$/.test(String(left && (getChild(left, "property") ?? left).name));
 }

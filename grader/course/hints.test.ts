@@ -36,7 +36,7 @@ test.each([
   expect(findFailureHint(getPart(part), failure)?.text).toBe(text);
 });
 
-test("the hint about the failure comes first, and stays listed once it has been revealed", () => {
+test("the hint about the failure comes first, and replaces those about earlier failures", () => {
   const list = (failure: string | undefined, ...revealed: string[]) =>
     listHints(
       getPart("90.2"),
@@ -49,18 +49,30 @@ test("the hint about the failure comes first, and stays listed once it has been 
     "-Hint 2 of 3",
     "-Hint 3 of 3",
   ]);
-  expect(list("Reused ID", "Sync first.").slice(0, 2)).toEqual([
-    "+About an earlier failure",
-    "-About this failure",
-  ]);
+  expect(list("Reused ID", "Sync first.").slice(0, 2)).toEqual(["-About this failure", "-Hint 1 of 3"]);
   expect(list(undefined)).toHaveLength(3);
 });
 
-test("suspects are the first hint, unless the verdict has stated the cause", () => {
+test("suspects are the second hint, unless the verdict has stated the cause", () => {
   const suspects = [{ file: "a.ts", line: 3, function: "add", reason: "It ran last." }];
-  const [first] = listHints(getPart("90.2"), { anomaly: { name: "Stale read" }, suspects }, []);
-  expect(first?.text).toMatch(/^This is a guess.*\n\n1\. `add`, at a\.ts:3\. It ran last\.$/);
+  const [, second] = listHints(getPart("90.2"), { anomaly: { name: "Stale read" }, suspects }, []);
+  expect(second?.text).toMatch(/^This is a guess.*\n\n1\. `add`, at a\.ts:3\. It ran last\.$/);
   expect(listHints(getPart("90.2"), { suspects, cause: { isConfirmed: true } }, [])).toHaveLength(3);
+});
+
+test("only an exception in a node gets a hint about late messages", () => {
+  const getText = (hasNodes: boolean) =>
+    listHints(getPart("90.1"), { anomaly: { name: "Missing value" }, hasNodes }, [])[0]?.text;
+  expect([false, true].map((hasNodes) => getText(hasNodes)?.includes("message"))).toEqual([false, true]);
+});
+
+test("without a failure, the first hint is about the current stage", () => {
+  const part = { ...getPart("90.1"), stageHints: { 1: "Count." } };
+  const getText = (heading: string) => listHints(part, { stage: { heading, test: "it adds" } }, [])[0]?.text;
+  expect([getText("Stage 1: A"), getText("Stage 2: B")]).toEqual([
+    "Count.",
+    expect.stringContaining("it adds"),
+  ]);
 });
 
 test.each([

@@ -2,7 +2,7 @@
  * Chooses the hints for a part. Besides its three general hints, a part has hints about particular failures, which its
  * chapter's `hints.md` lists. One test can fail for many reasons, so these are selected by the failure's anomaly.
  */
-import type { FailureHint, PartRubric } from "./rubric.ts";
+import { type FailureHint, getStageNumber, type PartRubric } from "./rubric.ts";
 import { commonAnomalies } from "./rules.ts";
 
 /** The name of the file in a chapter's suite folder that holds its failure hints. */
@@ -12,14 +12,18 @@ export const failureHintsFile = "hints.md";
 const anyPart = "Any part";
 
 /** Hints for the failures that any code can cause. A chapter's own hints take precedence. */
-const commonHints: readonly FailureHint[] = [
+const commonHints: readonly (FailureHint & { readonly forNodes: string })[] = [
   {
     anomalies: [commonAnomalies.missingValue.name],
-    text: "Which lookup on that line can come up empty? Messages arrive late, twice, and after a restart, so the entry that you expect may be gone or may never have existed. A `!` or an `as` silences the compiler, but checks nothing.",
+    text: "Which lookup on that line can come up empty? Print its key or index. A missing key gives `undefined`, and so does an index that is negative, fractional or past the end. `this` is undefined in a method that was passed as a value. A `!` or an `as` silences the compiler, but checks nothing.",
+    forNodes:
+      "If the trace has a restart, or a message that is late or a duplicate, the entry may be gone by then.",
   },
   {
     anomalies: [commonAnomalies.runawayLoop.name],
-    text: "What changes on each iteration of that loop, and what ends it? Nothing else happens while your code runs, so a handler can't wait in a loop. It has to save its state, return, and continue at the next message or timer.",
+    text: "What changes on each iteration of that loop, and what ends it?",
+    forNodes:
+      "Nothing else happens while your code runs, so a handler can't wait in a loop. It has to save its state, return, and continue at the next message or timer.",
   },
 ];
 
@@ -42,12 +46,15 @@ export interface OfferedHint {
   readonly isRevealed: boolean;
 }
 
-/** The fields of a test's outcome that hints depend on. */
+/** What hints depend on: some fields of a test's outcome, and the learner's stage. */
 export interface HintedFailure {
   readonly anomaly?: { readonly name: string } | undefined;
   /** The verdict states a confirmed cause, which leaves nothing to guess. */
   readonly cause?: { readonly isConfirmed: boolean } | undefined;
   readonly suspects?: readonly SuspectedLine[] | undefined;
+  readonly hasNodes?: boolean | undefined;
+  /** The first unfinished stage, with the first of its tests that doesn't pass. */
+  readonly stage?: { readonly heading: string; readonly test: string } | undefined;
 }
 
 interface SuspectedLine {
@@ -66,12 +73,12 @@ export function formatSuspects(suspects: readonly SuspectedLine[]): string {
 }
 
 /**
- * Lists a part's hints in the order in which they are revealed: the suspects and the hint about the current failure, if
- * it has them, and then the general ones. Hints that were revealed for earlier failures stay in the list, at its start.
+ * Lists a part's hints in the order in which they are revealed: the one about the current failure or else about the
+ * current stage, the suspects, and then the general ones.
  */
 export function listHints(
-  part: Pick<PartRubric, "hints" | "failureHints">,
-  { anomaly, cause, suspects = [] }: HintedFailure,
+  part: Pick<PartRubric, "hints" | "failureHints" | "stageHints">,
+  { anomaly, cause, suspects = [], hasNodes, stage }: HintedFailure,
   revealed: readonly string[],
 ): OfferedHint[] {
   const offer = (label: string, text: string, key = text) => ({
@@ -80,16 +87,22 @@ export function listHints(
     key,
     isRevealed: revealed.includes(key),
   });
-  const current = anomaly && findFailureHint(part, anomaly.name);
-  const earlier = [...(part.failureHints ?? []), ...commonHints].filter(
-    (hint) => hint !== current && revealed.includes(hint.text),
-  );
+  const common = anomaly && commonHints.find(({ anomalies }) => anomalies.includes(anomaly.name));
+  // What a chapter says about an exception concerns its nodes.
+  const current = common && hasNodes === false ? common : anomaly && findFailureHint(part, anomaly.name);
+  const addition = common && current === common && hasNodes ? ` ${common.forNodes}` : "";
+  const stageHint = stage && part.stageHints?.[getStageNumber(stage.heading)];
+  const goal =
+    stage &&
+    !anomaly &&
+    `Get this test to pass next: ${stage.test}. The numbered hints are about the whole part, so you may not need them until a later stage.`;
+  const aboutStage = stageHint ?? goal;
   return [
-    ...earlier.map(({ text }) => offer("About an earlier failure", text)),
+    ...(current ? [offer("About this failure", current.text + addition, current.text)] : []),
+    ...(stage && aboutStage && !current ? [offer(stage.heading, aboutStage)] : []),
     ...(suspects.length > 0 && !cause?.isConfirmed
       ? [offer("Where to look", formatSuspects(suspects), `suspects of ${anomaly?.name}`)]
       : []),
-    ...(current ? [offer("About this failure", current.text)] : []),
     ...part.hints.map((text, i) => offer(`Hint ${i + 1} of ${part.hints.length}`, text)),
   ];
 }

@@ -34,6 +34,8 @@ export interface PartRubric {
   readonly teaches?: readonly string[];
   /** Three increasingly specific hints: a guiding question, the key idea, and the steps to take. */
   readonly hints: readonly [string, string, string];
+  /** Hints for the stages that `hints` say nothing about, by the stage's number. */
+  readonly stageHints?: { readonly [stage: number]: string };
   /** Hints about particular failures, from the chapter's `hints.md`. The first one that matches is offered. */
   readonly failureHints?: readonly FailureHint[];
 }
@@ -164,7 +166,8 @@ export function buildChecklist({ tests, headings = [] }: PartRubric): ChecklistS
 
 const unnumbered = Number.MAX_SAFE_INTEGER;
 
-function getStageNumber(heading: string): number {
+/** Returns the number in a heading such as "Stage 2: The source". Any other heading sorts last. */
+export function getStageNumber(heading: string): number {
   return Number(/^Stage (\d+): /.exec(heading)?.[1] ?? unnumbered);
 }
 

@@ -1,7 +1,9 @@
 import type { Anomaly } from "#lib/sim";
 import { buildFailureTrace, buildRecording } from "#lib/trace";
-import type { FailureCause, Mismatch, RunRecording } from "../runner/worker/journal.ts";
+import type { FailureCause, Mismatch, QuotedLine, RunRecording } from "../runner/worker/journal.ts";
+import { listProbedFiles } from "../runner/worker/probe-counters.ts";
 import { isAboutLastCall, type LoggedCall, nodeConfigs, selectCalls } from "./call-log.ts";
+import { CodeMap } from "./diagnosis/code-map.ts";
 import type { FailingRun } from "./failing-run.ts";
 import type { RunViewerData } from "./viewer/data.ts";
 
@@ -17,6 +19,8 @@ export interface FailureReport {
   readonly message: string;
   /** The location in the submission as "file:line", if it threw. */
   readonly where?: string;
+  /** The line at `where`, followed by the one that called it. */
+  readonly thrownAt?: readonly QuotedLine[];
   /** The failure trace, one line per event or call. */
   readonly trace: readonly string[];
   /** The line that caused the failure, if it is known. */
@@ -44,7 +48,11 @@ export function buildFailureReport(run: FailingRun, shown?: ShownCause): Failure
   // The engine's errors quote the expression that failed, which the compiler may have wrapped in a probe.
   const message = outcome.message.replace(/__probes\.\w+\(\.\.\.\)/g, "(intermediate value)");
   const cause = shown && { cause: shown.cause };
-  const details = { ...(anomaly && { anomaly }), ...(where && { where }), ...(recording && { recording }) };
+  const thrown = where && {
+    where,
+    thrownAt: new CodeMap(listProbedFiles()).quoteStack([where, outcome.caller]),
+  };
+  const details = { ...(anomaly && { anomaly }), ...thrown, ...(recording && { recording }) };
   const report = { message, mismatch, replay, ...details, ...cause };
   if (trace.length === 0) {
     const selected = isAboutLastCall(calls, mismatch)

@@ -1,7 +1,8 @@
 /* Formats the failures of a part for the terminal: one in full, and the others in a line or two per reason. */
 import { formatRule, pluralize } from "#lib/trace";
 import { findLeadFailure, isLoadError, type PartVerdict, type TestVerdict } from "../runner/score.ts";
-import type { FailureCause, TestOutcome } from "../runner/worker/journal.ts";
+import type { TestOutcome } from "../runner/worker/journal.ts";
+import { listQuotedLines } from "./quoted-lines.ts";
 import { cyan, red } from "./style.ts";
 import { terminalWidth, wrap, wrapHanging, wrapOutput } from "./wrap.ts";
 
@@ -42,7 +43,7 @@ export function formatLeadFailure(part: PartVerdict, earlier: readonly PartVerdi
   });
   const blocks = repeated
     ? [wrap(message, 4), wrap(`The cause is the same as in ${repeated.rubric.part}.`, 4)]
-    : [wrap(message, 4), wrapOutput(trace, 2), cause ? formatCause(cause) : []];
+    : [wrap(message, 4), wrapOutput(trace, 2), formatQuotes(test.outcome)];
   return [
     ...blocks.flatMap((block) => (block.length > 0 ? ["", ...block] : [])),
     "",
@@ -54,12 +55,14 @@ export function formatLeadFailure(part: PartVerdict, earlier: readonly PartVerdi
   ];
 }
 
-/** Formats the line that caused a failure, and the evidence. */
-export function formatCause({ file, line, function: name, code, reason }: FailureCause): string[] {
+/** Formats the lines that threw or caused a failure, and the evidence. */
+export function formatQuotes(outcome: TestOutcome): string[] {
   return [
-    `    ${cyan(`${file}:${line}`)}${name && `, in ${name}`}`,
-    ...wrapOutput([code], 8),
-    ...wrap(reason, 4),
+    ...listQuotedLines(outcome).flatMap(({ opening, file, line, function: name, code }) => [
+      `    ${opening}${cyan(`${file}:${line}`)}${name && `, in ${name}`}`,
+      ...wrapOutput([code], 8),
+    ]),
+    ...(outcome.cause ? wrap(outcome.cause.reason, 4) : []),
   ];
 }
 

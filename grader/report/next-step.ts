@@ -45,7 +45,7 @@ function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: Termi
   const warning = verdict.warnings?.find((found) => listPartFiles(rubric).includes(basename(found.file)));
   const step = warning
     ? `start with the warning about ${warning.file}:${warning.line}`
-    : `fix ${describeFixTarget(part, file, context)}`;
+    : describeFix(part, file, context);
   return `${step}${hasHint ? `, or get a hint: npm run hint ${rubric.part}` : "."}`;
 }
 
@@ -56,15 +56,18 @@ function describeUnwritten({ rubric, progress, tests }: PartVerdict): string {
   return `replace the call of todo("${todo}")${where ? `, at ${where}` : ""}.`;
 }
 
-/** Says where to look for the bug: in the file that the evidence points to, or else in the part's own. */
-function describeFixTarget(part: PartVerdict, ownFiles: string, { folder }: TerminalContext): string {
-  const { cause, suspects: [suspect] = [] } = findLeadFailure(part)?.outcome ?? {};
+/** Says where to look for the bug. It names a line to fix only if a change there was confirmed on the part's tests. */
+function describeFix(part: PartVerdict, ownFiles: string, { folder }: TerminalContext): string {
+  const { cause, thrownAt: [thrown] = [], suspects: [suspect] = [] } = findLeadFailure(part)?.outcome ?? {};
   const { part: name, spreads, file, also } = part.rubric;
-  if (cause) return `${name} at ${displayPath(join(folder, cause.file))}:${cause.line}`;
+  const known = cause?.caller ?? cause ?? thrown;
+  const location = known && `${displayPath(join(folder, known.file))}:${known.line}`;
+  if (cause?.isConfirmed) return `fix ${name} at ${location}`;
+  if (location) return `work back from ${location} to the bug in ${name}`;
   // With layers, nearly every run passes through every file, so the first suspect is often a mere dispatcher.
-  if (!suspect || part.layers) return `${name} in ${ownFiles}${spreads ? " or a related file" : ""}`;
+  if (!suspect || part.layers) return `fix ${name} in ${ownFiles}${spreads ? " or a related file" : ""}`;
   const isOnlyFile = suspect.file === file && !spreads && !also;
-  return `${name}${isOnlyFile ? "" : ", probably"} in ${displayPath(join(folder, suspect.file))}`;
+  return `fix ${name}${isOnlyFile ? "" : ", probably"} in ${displayPath(join(folder, suspect.file))}`;
 }
 
 /** Points to the chapter's next part or, after the last one, to a part that was left unfinished or to the next chapter. */

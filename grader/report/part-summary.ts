@@ -1,5 +1,5 @@
 import type { HintedFailure } from "../course/hints.ts";
-import { findLeadFailure, type PartVerdict } from "../runner/score.ts";
+import { findCurrentStage, findLeadFailure, type PartVerdict } from "../runner/score.ts";
 
 /** What is remembered about a part's latest verdict, whether the terminal or the book produced it. */
 export interface PartSummary {
@@ -15,7 +15,15 @@ export interface PartSummary {
 /** Reduces a verdict to what progress bars and hints need. */
 export function summarizePart(verdict: PartVerdict): PartSummary {
   const { rubric, status, points, layers, isPartial } = verdict;
-  const { anomaly, cause, suspects } = findLeadFailure(verdict)?.outcome ?? {};
-  const lead = { anomaly: anomaly && { name: anomaly.name }, cause, suspects };
+  const lead = summarizeFailure(verdict);
   return { part: rubric.part, status, ...(!isPartial && { points: points / 100 }), layers, lead };
+}
+
+/** Returns what the hints for one of a part's tests depend on. */
+export function summarizeFailure(verdict: PartVerdict, test = findLeadFailure(verdict)): HintedFailure {
+  const { anomaly, cause, suspects, hasNodes } = test?.outcome ?? {};
+  const current = findCurrentStage(verdict);
+  const next = verdict.tests.find(({ name, status }) => status !== "passed" && current?.tests.includes(name));
+  const stage = current && next && { heading: current.heading, test: next.name };
+  return { anomaly: anomaly && { name: anomaly.name }, cause, suspects, hasNodes, stage };
 }

@@ -3,16 +3,16 @@ import { listHints, type OfferedHint } from "../course/hints.ts";
 import { statePath } from "../course/paths.ts";
 import type { PartRubric } from "../course/rubric.ts";
 import { findBlockingPart } from "../runner/layer-findings.ts";
-import { findLeadFailure, type PartVerdict } from "../runner/score.ts";
+import type { PartVerdict } from "../runner/score.ts";
 import { writeFileAtomic } from "./json.ts";
-import type { PartSummary } from "./part-summary.ts";
+import { type PartSummary, summarizeFailure } from "./part-summary.ts";
 
 interface PartState extends Partial<PartSummary> {
   /** The keys of the hints that the learner has seen. */
   readonly revealed?: readonly string[];
 }
 
-type HintedPart = Pick<PartRubric, "part" | "hints" | "failureHints">;
+type HintedPart = Pick<PartRubric, "part" | "hints" | "failureHints" | "stageHints">;
 
 /** Returns the path of the store's file, whose name dates from when it held only hints. */
 export const getProgressPath = (root: string) => statePath(root, "hints.json");
@@ -45,7 +45,7 @@ export class ProgressStore {
   /** Returns the number of hints that the learner hasn't seen for a verdict, which need not have been recorded yet. */
   countUnseen(verdict: PartVerdict): number {
     const { rubric } = verdict;
-    const hints = listHints(rubric, findLeadFailure(verdict)?.outcome ?? {}, this.#getRevealed(rubric.part));
+    const hints = listHints(rubric, summarizeFailure(verdict), this.#getRevealed(rubric.part));
     return hints.filter(({ isRevealed }) => !isRevealed).length;
   }
 

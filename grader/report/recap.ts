@@ -1,6 +1,6 @@
 import { formatLayerAdvice } from "../runner/layer-findings.ts";
 import type { ChapterVerdict, PartVerdict } from "../runner/score.ts";
-import { formatBrief, formatCause, formatReplayCommand, listFailures } from "./failures.ts";
+import { formatBrief, formatQuotes, formatReplayCommand, listFailures } from "./failures.ts";
 import { bold, cyan } from "./style.ts";
 import { formatChapter, listTypeErrors, type TerminalContext } from "./terminal.ts";
 import { wrap, wrapHanging } from "./wrap.ts";
@@ -27,7 +27,8 @@ export function formatRecap(
   if (lines.length + footerHeight <= screenRows) return [];
   const [typeError] = listTypeErrors(verdict);
   const [warning] = verdict.warnings ?? [];
-  const { message, where, cause } = test.outcome;
+  const { message, where } = test.outcome;
+  const quotes = formatQuotes(test.outcome);
   return [
     "",
     ...wrap("Start here (scroll up for the details):", 2).map(bold),
@@ -35,7 +36,7 @@ export function formatRecap(
     ...(warning ? wrapHanging("    ! ", `${warning.file}:${warning.line} ${warning.message}`) : []),
     ...(typeError ? wrapHanging("    ! ", typeError) : []),
     ...formatBrief(message, maxMessageLines),
-    ...(cause ? formatCause(cause) : where ? [`    where    ${cyan(where)}`] : []),
+    ...(quotes.length > 0 ? quotes : where ? [`    where    ${cyan(where)}`] : []),
     ...formatReplayCommand(test),
   ];
 }

@@ -109,6 +109,17 @@ test("what is printed before a diagnosis has the score, and is the start of the 
   ).toEqual(early);
 });
 
+test("a line that only sent a message or threw is quoted with its caller, and isn't called the fix", () => {
+  const caller = { file: "add.ts", line: 9, function: "add", code: "carry(a);" };
+  for (const found of [{ cause: { ...cause, isConfirmed: false, caller } }, { thrownAt: [cause, caller] }]) {
+    const verdict = buildVerdict({ ...allTests(passed), one: { ...violated, ...found } });
+    expect(formatChapter(verdict, context).join("\n")).toContain(
+      `${cause.code}\n    called from add.ts:9, in add\n        carry(a);`,
+    );
+    expect(formatNextStep([verdict], () => context)).toMatch(/^Next: work back from /);
+  }
+});
+
 test("a suspect is never shown unasked, but its file is", () => {
   const verdict = buildVerdict({ ...allTests(passed), one: { ...violated, suspects: [cause] } });
   expect(formatChapter(verdict, context).join("\n")).not.toContain("carry");

@@ -98,3 +98,8 @@ test("the stream of a secure seed is the key stream of ChaCha20, in any order of
   }
   expect(new Stream(seed, "a").at(0)).not.toBe(new Stream(seed, "b").at(0));
 });
+
+test("an error names the method that was called", () => {
+  expect(() => new Stream(1).between(1, 0)).toThrow(/^between\(1, 0\)/);
+  expect(() => new Stream(1).pick([])).toThrow(/^pick\(\)/);
+});

@@ -101,6 +101,8 @@ export class Stream implements Random {
   }
 
   between(min: number, max: number): number {
+    if (!(max - min + 1 >= 1))
+      throw new RangeError(`between(${min}, ${max}) has no values to choose from: min must be at most max`);
     return min + this.int(max - min + 1);
   }
 
@@ -109,6 +111,8 @@ export class Stream implements Random {
   }
 
   pick<T>(items: readonly T[]): T {
+    if (!(items.length >= 1))
+      throw new RangeError("pick() has no values to choose from: it needs a nonempty array");
     return items[this.int(items.length)] as T;
   }
 

@@ -3,6 +3,7 @@ import { formatSuspects } from "../../course/hints.ts";
 import { commonAnomalies } from "../../course/rules.ts";
 import type { FailureExplanation } from "../../replay/explain-submission.ts";
 import type { PartReport, TestReport } from "../../report/json.ts";
+import { listQuotedLines } from "../../report/quoted-lines.ts";
 import { wrapOutput } from "../../report/wrap.ts";
 import { formatLayerAdvice, formatLayerNotices, formatSubstitutions } from "../../runner/layer-findings.ts";
 import { formatNextFunction, formatRemaining, formatWritten } from "../../runner/part-progress.ts";
@@ -62,7 +63,10 @@ export function formatPartText(part: PartReport, explanations: readonly FailureE
       ...failure.tests.map((name) => `✗ ${name}`),
       formatMessage(failure),
       ...wrapTrace(trace),
-      ...(cause ? [`${cause.file}:${cause.line}: ${cause.code}`, cause.reason] : []),
+      ...listQuotedLines(failure.explanation ?? {}).map(
+        ({ opening, file, line, code }) => `${opening}${file}:${line}: ${code}`,
+      ),
+      ...(cause ? [cause.reason] : []),
       ...(i === 0 && !cause?.isConfirmed && suspects.length > 0
         ? [`Where to look: ${formatSuspects(suspects)}`]
         : []),

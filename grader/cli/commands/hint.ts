@@ -10,11 +10,14 @@ import { parseArguments } from "../args.ts";
 
 /** Reveals the next hint for a part, which defaults to the first that failed in the last verdict. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals } = parseArguments("hint", args, {}, 1);
+  const options = {
+    seen: { description: "Repeats the hints that you have seen, and reveals none." },
+  } as const;
+  const { positionals, values } = parseArguments("hint", args, options, 1);
   const argument = positionals[0] ?? readFailures(chaptersRoot)?.first?.split("/")[0];
   if (argument === undefined) throw new UsageError("Specify a part: npm run hint 01.1.");
   const part = await choosePart(chaptersRoot, findTarget(chaptersRoot, argument));
-  for (const line of revealNextHint(chaptersRoot, part)) console.log(line);
+  for (const line of revealNextHint(chaptersRoot, part, values.seen)) console.log(line);
   return 0;
 }
 
@@ -31,16 +34,17 @@ export async function choosePart(root: string, { slug, parts }: ChapterTarget): 
   );
 }
 
-/** Marks the next hint as seen, and returns the lines of all the hints that have been seen, with the new one last. */
+/** Marks the next hint as seen, and returns its lines. If none is left, or with `onlyRepeats`, it returns those already seen. */
 export function revealNextHint(
   root: string,
-  rubric: Pick<PartRubric, "part" | "title" | "hints" | "failureHints">,
+  rubric: Pick<PartRubric, "part" | "title" | "hints" | "failureHints" | "stageHints">,
+  onlyRepeats = false,
 ): string[] {
   const store = new ProgressStore(root);
   const earlier = store.list(rubric).filter(({ isRevealed }) => isRevealed);
-  const next = store.revealNext(rubric);
-  const hints = [...earlier, ...(next ? [next] : [])];
-  const remaining = store.list(rubric).length - hints.length;
+  const next = onlyRepeats ? undefined : store.revealNext(rubric);
+  const hints = next ? [next] : earlier;
+  const remaining = store.list(rubric).filter(({ isRevealed }) => !isRevealed).length;
   const footer =
     remaining === 0 ? "That was the last hint." : `${remaining} left: npm run hint ${rubric.part}`;
   const blocking = store.findBlockingPart(rubric.part);
@@ -50,6 +54,7 @@ export function revealNextHint(
     "",
     ...(blocking ? [...wrap(warning, 2), ""] : []),
     ...hints.flatMap(({ label, text }) => [`  ${bold(label)}`, ...wrap(text, 4).map(styleCode), ""]),
-    next ? footer : "There are no more hints for this part.",
+    ...(next && earlier.length > 0 ? [`Earlier hints: npm run hint ${rubric.part} -- --seen`] : []),
+    next || remaining > 0 ? footer : "There are no more hints for this part.",
   ];
 }

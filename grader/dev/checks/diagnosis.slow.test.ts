@@ -61,13 +61,40 @@ test.each([
 ])("the cause of %s %s is confirmed, and is in the faulty function", async (part, name, reason) => {
   const result = await measureDiagnosis(grader, getWrongAnswer(part, name));
   expect(result.outcome?.cause?.reason).toMatch(reason);
+  expect(result.outcome?.cause?.isConfirmed).toBe(true);
   expect(isFaulty(result, result.outcome?.cause)).toBe(true);
+});
+
+async function diagnoseEdit(part: string, file: string, edit: (text: string) => string) {
+  const slug = findChapterSlug(part.slice(0, 2));
+  const [base, folder] = [solutionPath(projectRoot, slug), mkdtempSync(join(scratch, "edit-"))];
+  writeFileSync(join(folder, file), edit(readFileSync(join(base, file), "utf8")));
+  return (await measureDiagnosis(grader, { slug, part, overlay: [folder, base], base: [base] })).outcome;
+}
+
+test("an exception in a helper is quoted with its caller", async () => {
+  const outcome = await diagnoseEdit(
+    "01.1",
+    "server.ts",
+    (text) => `${text.replace("ctx.disk.sync();", "save();")}\nfunction save(disk) { disk.sync(); }`,
+  );
+  expect(outcome?.thrownAt).toMatchObject([{ function: "save" }, { code: "save();" }]);
+});
+
+test("a missing timer belongs to its handler, and not to the helper that sends the messages", async () => {
+  const handler = `export function onHeartbeatTimeout(raft, ctx) {
+    for (const peer of raft.config.members) if (raft.role === "leader" && peer !== ctx.self) sendTo(raft, ctx, peer);
+  }`;
+  const outcome = await diagnoseEdit("12.1", "replication.ts", (text) =>
+    text.replace(/export function onHeartbeatTimeout.*?\n}/s, handler),
+  );
+  expect(outcome?.cause).toMatchObject({ function: "onHeartbeatTimeout", isConfirmed: true });
 });
 
 test("a timer that would only hide the bug by polling isn't blamed", async () => {
   const { outcome } = await measureDiagnosis(grader, getWrongAnswer("08.5", "locks-never-released"));
   expect(outcome?.cause).toBeUndefined();
-  expect(outcome?.suspects).toHaveLength(3);
+  expect(outcome?.suspects?.length).toBeGreaterThan(0);
 });
 
 test("a bug that leaves no proof gets a suspect with a reason, and the same one every time", async () => {

@@ -1,9 +1,8 @@
 import type { Effect, ObservedEvent } from "#lib/sim";
 import type { Trace } from "#lib/trace";
-import type { FailureCause } from "../../runner/worker/journal.ts";
 import type { FailingRun } from "../failing-run.ts";
 import type { ShownCause } from "../failure-report.ts";
-import type { WorkBudget } from "../work-budget.ts";
+import { WorkBudget } from "../work-budget.ts";
 import type { CodeMap } from "./code-map.ts";
 import {
   findEventNumber,
@@ -18,7 +17,7 @@ import type { SuspectRanking } from "./suspects.ts";
 import { proposeTimers } from "./timer-repairs.ts";
 import { rerunTrial, type TrialRun, testRepair } from "./trials.ts";
 
-/** A cause that a rerun has confirmed, and the other tests whose failures the same repair fixes. */
+/** A cause whose repair fixes the failing run, and the other tests whose failures the same repair fixes. */
 export interface ConfirmedCause extends ShownCause {
   readonly fixedTests: readonly number[];
 }
@@ -28,7 +27,7 @@ const maxCalls = 2000;
 const repairTestLimits = { failing: 6, passing: 16 };
 
 /**
- * Returns the first repair that is confirmed: it fixes the failing run and the other sampled runs with the same anomaly,
+ * Returns the first repair that fixes the failing run and a few other sampled runs with the same anomaly,
  * breaks no passing run, and has no control that does as well. In a cluster, almost any change to the timing makes one
  * run pass, so a single rerun would prove little.
  */
@@ -61,17 +60,46 @@ export async function findCause(
       const { fixed, failing } = await testRepair(relevant, repair.control, budget, limits);
       if (fixed === failing) continue;
     }
-    const fixedTests: number[] = [];
-    for (const test of new Set(trials.map((trial) => trial.test))) {
-      const trial = trials.find((each) => each.test === test && each.hasFailed);
-      if (trial && (await fixes(trial, repair))) fixedTests.push(test);
-    }
+    const { isConfirmed, fixedTests } = await testOnPart(repair, lead, trials);
+    const reason = `${repair.reason}${isConfirmed ? "" : " That may not be the whole fix."}`;
     const last = repair.rows.at(-1);
     const event = last && findEventNumber(run.trace, last);
-    const cause = { ...describeCause(code, repair), isConfirmed: true, ...(event && { event }) };
+    const cause = {
+      ...code.quote(repair.source),
+      reason,
+      label: repair.label,
+      isConfirmed,
+      ...(event && { event }),
+    };
     return { cause, rows: repair.rows.map(({ number }) => number), fixedTests };
   }
   return undefined;
+}
+
+/** The steps for trying a repair on every test. Runs that no longer fail take longer than when they were sampled. */
+const confirmationSteps = 6_000_000;
+
+/**
+ * Repeats the sampled runs of every test with a repair. It is confirmed if no test that passed now fails, and none still
+ * has the lead's anomaly. Other anomalies may come from other bugs.
+ */
+async function testOnPart({ alteration }: ProposedRepair, lead: TrialRun, trials: readonly TrialRun[]) {
+  const tests = new Set(trials.map(({ test }) => test));
+  const fixedTests: number[] = [];
+  for (const test of tests) {
+    const runs = trials.filter((trial) => trial.test === test);
+    const failing = runs.filter(({ hasFailed }) => hasFailed);
+    const budget = new WorkBudget(confirmationSteps / tests.size);
+    const verdicts = new Set<string>();
+    for (const trial of failing.length > 0 ? failing : runs) {
+      const verdict = await rerunTrial(trial, alteration, budget);
+      if (verdict === "failed" && (!trial.hasFailed || trial.anomalyName === lead.anomalyName))
+        return { isConfirmed: false, fixedTests: [] };
+      verdicts.add(verdict);
+    }
+    if (failing.length > 0 && verdicts.has("passed") && !verdicts.has("failed")) fixedTests.push(test);
+  }
+  return { isConfirmed: true, fixedTests };
 }
 
 /** The least probability at which a guess is shown unasked. */
@@ -94,29 +122,17 @@ export function findForbiddenSend(
   if (!source || code.findFunction(source) !== first?.owner || (first?.probability ?? 0) < minConfidence)
     return undefined;
   const [type, event] = [getTypeName(payload, "message"), findEventNumber(trace, row)];
-  const reason = `This line sent the ${type} that the test rejected in event ${event}. The other evidence points to this function too.`;
+  const reason = `The ${type} that the test rejected in event ${event} was sent from here. The mistake may be earlier, in the code or the state that led to it.`;
+  const caller = source.callers.find(({ file, line }) => file !== source.file || line !== source.line);
   const cause = {
-    ...describeCause(code, { source, reason, label: `the test rejected this ${type}` }),
+    ...code.quote(source),
+    ...(caller && !code.findFunction(caller)?.onlyForwards && { caller: code.quote(caller) }),
+    reason,
+    label: `sent the ${type} that the test rejected`,
     isConfirmed: false,
     event,
   };
   return { cause, rows: [row.number] };
-}
-
-/** Adds the function and the text of a line to a statement about it. */
-function describeCause(
-  code: CodeMap,
-  { source, reason, label }: Pick<ProposedRepair, "source" | "reason" | "label">,
-): Omit<FailureCause, "isConfirmed"> {
-  const { file, line } = source;
-  return {
-    file,
-    line,
-    function: code.findFunction(source)?.name ?? "",
-    reason,
-    label,
-    code: code.quote(source),
-  };
 }
 
 /** A trace omits the effects that follow a forbidden message, so the run is watched once more. */

@@ -1,5 +1,5 @@
 /* The evidence that a probe is near the bug. README.md explains each clue. */
-import type { EffectSource } from "#lib/sim";
+import type { EffectSource, SourceLine } from "#lib/sim";
 import type { Trace } from "#lib/trace";
 import type { CodeMap, MappedFunction, MappedProbe } from "./code-map.ts";
 import type { ExperimentResult } from "./experiments.ts";
@@ -35,6 +35,8 @@ export interface PartObservations {
   /** The run that the verdict shows, and its events if it was recorded. */
   readonly lead: TrialRun;
   readonly trace: Trace | undefined;
+  /** The line at which that run threw an exception. */
+  readonly thrownAt: SourceLine | undefined;
   /** The other runs. */
   readonly trials: readonly TrialRun[];
   readonly experiments: ReadonlyMap<MappedProbe, ExperimentResult>;

@@ -1,6 +1,7 @@
 import type { SourceLine } from "#lib/sim";
 import type { CompiledFile } from "../../compiler/compile-files.ts";
 import type { ProbedFunction, ProbeKind } from "../../compiler/insert-probes.ts";
+import type { QuotedLine } from "../../runner/worker/journal.ts";
 
 /** A function of the submission. */
 export interface MappedFunction extends ProbedFunction {
@@ -43,10 +44,18 @@ export class CodeMap {
     );
   }
 
-  /** Returns the text of a line, without its indentation. */
-  quote({ file, line }: SourceLine): string {
+  /** Returns a line with its function and its text, which has no indentation. */
+  quote({ file, line }: SourceLine): QuotedLine {
     const source = this.#files.find((each) => each.file === file)?.probes?.source ?? "";
-    return (source.split("\n")[line - 1] ?? "").trim().slice(0, 200);
+    const code = (source.split("\n")[line - 1] ?? "").trim().slice(0, 200);
+    return { file, line, function: this.findFunction({ file, line })?.name ?? "", code };
+  }
+
+  /** Quotes the line that threw and then its caller, given as "path:line", as far as their source is known. */
+  quoteStack([location, ...callers]: readonly (string | undefined)[]): QuotedLine[] {
+    const [, path, line] = /^(.*):(\d+)$/.exec(location ?? "") ?? [];
+    const file = this.#files.find((each) => each.path === path && each.probes)?.file;
+    return file ? [this.quote({ file, line: Number(line) }), ...this.quoteStack(callers)] : [];
   }
 
   /** Returns the parts whose `todo` a function replaced or, if it is a helper, those of its callers. */

@@ -51,11 +51,12 @@ async function* runStages(request: DiagnosisRequest): AsyncGenerator<Diagnosis> 
   if (!lead) return;
   const confirmed =
     repeatable && (await findCause(code, repeatable, lead, trials, new WorkBudget(budgets.causes)));
-  const before = { request, code, lead, trace: run?.trace, trials, experiments: new Map() };
+  const thrownAt = plain?.thrownAt?.[0];
+  const before = { request, thrownAt, code, lead, trace: run?.trace, trials, experiments: new Map() };
   const likeliest = new SuspectRanking(before).listProbes().map(({ probe }) => probe);
   const experiments = await runExperiments(likeliest, lead, trials, effort * budgets.experiments);
   const ranking = new SuspectRanking({ ...before, experiments });
-  const shown = confirmed ?? (run && findForbiddenSend(code, run.trace, ranking));
+  const shown = confirmed ?? (thrownAt ? undefined : run && findForbiddenSend(code, run.trace, ranking));
   const explained = confirmed ? repeatable : run;
   const report = explained && shown ? buildFailureReport(explained, shown) : plain;
   const tests = request.tests
@@ -96,8 +97,8 @@ function diagnoseTest(
         !(owner.file === cause?.file && owner.name === cause.function) &&
         probes.some(({ probe }) => isUsed(probe.id)),
     )
-    .slice(0, maxSuspects)
-    .map((ranked) => ranking.describe(ranked));
+    .flatMap((ranked) => ranking.describe(ranked) ?? [])
+    .slice(0, maxSuspects);
   return cause ? { cause, suspects: [cause, ...guesses].slice(0, maxSuspects) } : { suspects: guesses };
 }
 

@@ -123,6 +123,7 @@ export function proposeSyncs({ code, trace, calls }: RepairContext): ProposedRep
     const location = frame === source ? "" : `, at ${source?.file}:${source?.line}`;
     const write = `write (${nameWrite(change).slice(0, 60)}${location})`;
     const isLate = includes(syncedLater, source) && !includes(neverSynced, source);
+    const others = group.slice(1).map(({ source }) => `${source?.file}:${source?.line}`);
     const fact = crash
       ? `The crash in ${citeEvent(trace, crash)} lost this ${write}, which wasn't synced${isLate ? " yet" : ""}.`
       : `The node went on without syncing this ${write}.`;
@@ -130,7 +131,7 @@ export function proposeSyncs({ code, trace, calls }: RepairContext): ProposedRep
       alteration: insertSyncs(group, 1),
       control: insertSyncs(group, -1),
       source: frame,
-      reason: `${fact} With a sync after it${group.length > 1 ? " and after the other unsynced writes" : ""}, the run passes.`,
+      reason: `${fact} With a sync after it${others.length > 0 ? ` and after ${others.join(", ")}` : ""}, the run passes.`,
       label: `${isLate ? "synced too late" : "never synced"}${crash ? ", and lost in the crash" : ""}`,
       rows: [row, crash].filter((each) => each !== undefined),
     };

@@ -107,8 +107,17 @@ export function applyDiagnosis(part: PartVerdict, { lead, report, tests }: Diagn
 function applyReport(test: TestVerdict, report: FailureReport | undefined): TestVerdict {
   if (!report) return test;
   const { viewerData, calls: _, ...details } = report;
-  if (test.outcome.replay !== undefined) return { ...test, outcome: { ...test.outcome, ...details } };
+  const outcome = { ...test.outcome, hasNodes: viewerData !== undefined };
+  if (outcome.replay !== undefined) return { ...test, outcome: { ...outcome, ...details } };
   // A scripted test's message already quotes the call of a function, so only the events of a node add anything.
-  const { trace, cause } = details;
-  return { ...test, outcome: { ...test.outcome, ...(viewerData && { trace }), ...(cause && { cause }) } };
+  const { trace, cause, thrownAt } = details;
+  return {
+    ...test,
+    outcome: {
+      ...outcome,
+      ...(thrownAt && { thrownAt }),
+      ...(viewerData && { trace }),
+      ...(cause && { cause }),
+    },
+  };
 }

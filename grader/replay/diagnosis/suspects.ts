@@ -4,7 +4,6 @@ import type { ProbeKind } from "../../compiler/insert-probes.ts";
 import type { Suspect } from "../../runner/worker/journal.ts";
 import { ClueFinder, clueWeights, type PartObservations, type ProbeClues, scoreRepair } from "./clues.ts";
 import type { MappedFunction, MappedProbe } from "./code-map.ts";
-import { listFrames } from "./repairs.ts";
 
 /** A function, and the estimated probability that it has the bug. */
 export interface RankedFunction {
@@ -57,17 +56,25 @@ export class SuspectRanking {
     return this.functions.flatMap(({ probes }) => probes).sort((a, b) => b.odds - a.odds);
   }
 
-  /** Picks a line of a function, and words the most specific evidence against it. */
-  describe(ranked: RankedFunction): Suspect {
+  /**
+   * Picks a line of a function, and words the most specific evidence against it. The result is undefined if all that can
+   * be said would also be true of correct code, such as that the function ran.
+   */
+  describe(ranked: RankedFunction): Suspect | undefined {
     const { owner } = ranked;
-    const [line, reason] =
-      this.#describeExperiment(ranked, true) ??
-      this.#describeCoverage(ranked) ??
-      this.#describeExperiment(ranked, false) ??
-      this.#describeRole(ranked);
-    const [unused] = owner.unusedVariables;
+    // Every failure passes through a dispatcher, and skipping its call hides a bug in the callee.
+    if (owner.onlyForwards && this.functions.length > 1) return undefined;
+    const unused = owner.unusedVariables.find((name) => !optionalParameters.includes(name));
     const remark = unused === undefined ? "" : ` The function never uses \`${unused}\`.`;
-    return { file: owner.file, line, function: owner.name, reason: reason + remark };
+    const [line = owner.line, evidence = ""] =
+      this.#describeExperiment(ranked, true) ??
+      this.#describeCoverage(ranked, 0.4) ??
+      this.#describeExperiment(ranked, false) ??
+      this.#describeCoverage(ranked, 0.15) ??
+      this.#describeRole(ranked) ??
+      [];
+    const reason = (evidence + remark).trim();
+    return reason ? { file: owner.file, line, function: owner.name, reason } : undefined;
   }
 
   /** Describes an alteration that fixes the failing run. With `isRepair`, it must also leave the passing runs intact. */
@@ -85,10 +92,11 @@ export class SuspectRanking {
     return [line, `The failing run passes if ${alterations[kind]}${others}.`];
   }
 
-  #describeCoverage({ probes }: RankedFunction): [number, string] | undefined {
+  /** Describes a probe whose share of the failing runs exceeds that of the passing ones by at least `minGap`. */
+  #describeCoverage({ probes }: RankedFunction, minGap: number): [number, string] | undefined {
     const { runs } = this.#finder;
     const found = probes.find(
-      ({ clues }) => runs.passing > 0 && clues.inFailingRuns - clues.inPassingRuns >= 0.4,
+      ({ clues }) => runs.passing > 0 && clues.inFailingRuns - clues.inPassingRuns >= minGap,
     );
     if (!found) return undefined;
     const { id, kind, line } = found.probe;
@@ -99,20 +107,22 @@ export class SuspectRanking {
     ];
   }
 
-  #describeRole({ owner, probes: [first] }: RankedFunction): [number, string] {
-    const { code } = this.#observations;
-    const frame = listFrames(this.#finder.lastEffect).find((each) => code.findFunction(each) === owner);
-    if (frame) return [frame.line, "This led to the last message or write before the test failed."];
-    if (first?.clues.recovers)
-      return [owner.line, "A node restarts in the failing run, and this function uses the disk."];
-    const { runs } = this.#finder;
-    const count = runs.countFailing(first?.probe.id ?? 0);
-    return [
-      first?.probe.line ?? owner.line,
-      `This ran in ${count} of ${pluralize(runs.failing, "failing run")}.`,
-    ];
+  #describeRole({ owner }: RankedFunction): [number, string] | undefined {
+    const { code, thrownAt } = this.#observations;
+    if (thrownAt && code.findFunction(thrownAt) === owner)
+      return [thrownAt.line, "This line threw the exception."];
+    const called = this.functions.filter(
+      (each) => !each.owner.onlyForwards && each.probes.some(({ clues }) => clues.inLeadRun),
+    );
+    const others = called.filter((each) => each.owner !== owner).map((each) => `\`${each.owner.name}\``);
+    if (others.length === called.length || others.length > 2) return undefined;
+    const exceptions = others.length > 0 ? `, apart from ${others.join(" and ")}` : "";
+    return [owner.line, `No other function of yours does any work in the failing run${exceptions}.`];
   }
 }
+
+/** The parameters that the stubs give to every handler, whether or not it needs them. */
+const optionalParameters = ["ctx", "from", "raft", "message", "timer"];
 
 /** The words for altering each kind of probe, and for hitting it. */
 const alterations: { readonly [kind in ProbeKind]?: string } = {

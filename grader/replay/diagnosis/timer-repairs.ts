@@ -47,7 +47,12 @@ export function proposeTimers(context: RepairContext): ProposedRepair[] {
         kind === "timer"
           ? `${node}'s ${name} fired in ${citeEvent(trace, row)}, and was never set again`
           : `A crash cancels all timers, and ${node} didn't set its ${name} again when it restarted in ${citeEvent(trace, row)}`;
-      const reason = `${fact}. With the timer set here, as it is at ${set.source.file}:${set.source.line}, the run passes.`;
+      const handler = context.code.findFunction(source)?.name ?? "this function";
+      const change =
+        kind === "timer"
+          ? "sets it again after sending its messages"
+          : "sets it whenever it was pending before the crash";
+      const reason = `${fact}. The run passes if ${handler} ${change}. It was last set at ${set.source.file}:${set.source.line}.`;
       return [
         {
           alteration: resetTimer(kind, type),
@@ -98,14 +103,20 @@ function isRecurring(setter: HandlerCall, firing: HandlerCall): boolean {
   return isStart || listSent(firing).some((type) => listSent(setter).includes(type));
 }
 
-/** Returns where the timer should be set: in `onStart`, or in the innermost function that ran only because it fired. */
+/**
+ * Returns where the timer should be set: in `onStart`, or in the function that handles it. A helper that also runs at other
+ * times would keep postponing it.
+ */
 function findMissingLine({ code }: RepairContext, { event, effects, set }: TimerEnd): SourceLine | undefined {
   const setterFrames = listFrames(set.source);
   if (event.kind === "restart")
     return code.functions.find(({ file, name }) => file === setterFrames.at(-1)?.file && name === "onStart");
-  const setters = setterFrames.map((frame) => code.findFunction(frame));
   const frames = listFrames((effects.find(({ effect }) => effect === "send") ?? effects[0])?.source);
-  return frames.find((frame) => !setters.includes(code.findFunction(frame)));
+  return frames.findLast((frame, i) => {
+    const [caller, callee] = [code.findFunction(frame), code.findFunction(frames[i - 1])];
+    const isDispatcher = caller?.onlyForwards || (caller?.name === "onTimer" && !caller.hasLoop);
+    return !(isDispatcher && callee && callee !== caller && code.listCallers(callee).length === 1);
+  });
 }
 
 function setsTimer(effects: readonly Effect[], type: string): boolean {

@@ -48,7 +48,9 @@ export function explainError(thrown: SerializedError): TestOutcome {
   const { replay, mismatch, thrown: thrownInRun } = (asserted && thrown.details) ?? {};
   const cause = asserted ? thrownInRun : { name, message, file: thrown.file };
   // After a stack overflow, the top frame points at the start of the function. The second points at the recursive call.
-  const where = findErrorLocation(thrown, isStackOverflow(cause) ? 1 : 0);
+  const frames = listErrorFrames(thrown);
+  const where = (isStackOverflow(cause) && frames[1]) || frames[0];
+  const caller = isStackOverflow(cause) ? undefined : frames.find((frame) => frame !== where);
   if (name === "NotImplemented") {
     const { part } = thrown;
     const todo = typeof part === "string" && /^\d\d\.\d{1,3}$/.test(part) && { todo: part };
@@ -81,6 +83,7 @@ export function explainError(thrown: SerializedError): TestOutcome {
   }
   return {
     ...outcome,
+    ...(outcome.where && caller && { caller }),
     ...(mismatch && message.length < maxMessageLength && { mismatch }),
     ...(replay !== undefined && { replay }),
     ...(typeof thrown.seeds?.run === "number" && { seeds: thrown.seeds }),
@@ -160,18 +163,18 @@ function getLocationField(text: string, where: string | undefined): { where?: st
   return where === undefined || text.includes(where) ? {} : { where };
 }
 
-/**
- * Returns the "file:line" of the topmost stack frame in the submission, after skipping `skipFrames` such frames if
- * there are enough. If the error has none, its causes are searched.
- */
-export function findErrorLocation(error: unknown, skipFrames = 0): string | undefined {
+/** Returns the "file:line" of the topmost stack frame in the submission. If the error has none, its causes are searched. */
+export function findErrorLocation(error: unknown): string | undefined {
+  return listErrorFrames(error)[0];
+}
+
+function listErrorFrames(error: unknown): string[] {
   for (let thrown = error as SerializedError | undefined, depth = 0; thrown && depth < 5; depth++) {
     const frames = listSubmissionFrames(thrown.stack);
-    const found = frames[skipFrames] ?? frames[0];
-    if (found) return found;
+    if (frames.length > 0) return frames;
     thrown = (thrown.error ?? thrown.cause) as SerializedError | undefined;
   }
-  return undefined;
+  return [];
 }
 
 /** Returns the stack frames that are in the submission. V8 writes "at f (path:1:2)", and Firefox "f@path:1:2". */

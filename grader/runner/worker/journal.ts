@@ -25,6 +25,12 @@ export interface TestOutcome {
   readonly suspects?: readonly Suspect[];
   /** The "file:line" in the submission where the error occurred. */
   readonly where?: string;
+  /** The "file:line" in the submission that called the function at `where`. */
+  readonly caller?: string;
+  /** The lines at `where` and `caller`, once the failure has been rerun. */
+  readonly thrownAt?: readonly QuotedLine[];
+  /** Whether that rerun involved a node, as opposed to functions alone. */
+  readonly hasNodes?: boolean;
   /** The replay string that reproduces the failing run. */
   readonly replay?: string;
   /** The seeds of the generated run that failed. Scoring turns them into a replay string. */
@@ -45,12 +51,18 @@ export interface Suspect extends SourceLine {
   readonly reason: string;
 }
 
-/** A line that is known to have caused a failure. */
-export interface FailureCause extends Suspect {
-  /** Whether a rerun has shown that repairing it fixes the failure. Otherwise, the line only committed the violation. */
-  readonly isConfirmed: boolean;
-  /** The text of the line. */
+/** A line of the submission, with its text and the name of the function that contains it. */
+export interface QuotedLine extends SourceLine {
+  readonly function: string;
   readonly code: string;
+}
+
+/** A line that is known to have played a part in a failure. */
+export interface FailureCause extends Suspect, QuotedLine {
+  /** Whether a change here was confirmed on the part's tests. Otherwise, the mistake may be elsewhere. */
+  readonly isConfirmed: boolean;
+  /** The line that called it, if it is in a helper. */
+  readonly caller?: QuotedLine;
   /** A few words to show next to the line in an editor. */
   readonly label: string;
   /** The number of the event at which the harm was done, if the failure has a trace. */

@@ -41,6 +41,9 @@ export default rubric({
         "Replica.#onRetry",
         "Replica.#onTimeout",
       ],
+      stageHints: {
+        1: "Two writes of one key reach a replica in the wrong order. Which row should it keep, and what must be on its disk before it acknowledges each?",
+      },
       hints: [
         "A response reaches your coordinator. What does it prove, and about which replica? Is that still true if it is a second old, or a duplicate?",
         "Track sets of replicas rather than counts, and never reuse an operation ID or a version. See “Count replicas, not messages”, “Operation IDs”, “Unique versions” and “Timeouts and unknown outcomes”.",
@@ -122,6 +125,9 @@ export default rubric({
       file: "anti-entropy.ts",
       also: ["replica.ts"],
       teaches: ["merkleTraffic"],
+      stageHints: {
+        1: "Two replicas have the same rows, but stored them in a different order. What makes their hashes agree? Which fields of a row must the hash cover?",
+      },
       hints: [
         "Two replicas have 4,000 rows each, and differ in one. What is the least that one must send for the other to narrow the search to a sixteenth of the rows?",
         "Descend the tree only where the hashes differ, and make sure that a row's hash covers everything that could differ. See “Anti-entropy with Merkle trees”.",

@@ -68,6 +68,9 @@ export default rubric({
       effort: { minutes: 105, difficulty: "medium" },
       file: "directory.ts",
       teaches: ["cachedMap"],
+      stageHints: {
+        1: "Two Assigns were both based on version 4 of the map. What happens to the second, and what must be on disk before the first is answered?",
+      },
       hints: [
         "Twenty requests are in flight to n1 when its shard is reassigned. What does your router send as the twenty WrongShards come back?",
         "Only the version can tell you which of two maps is newer. Compare the version in every WrongShard and MapReply with that of your cached map. See “Map versions”.",
@@ -105,6 +108,9 @@ export default rubric({
         "MigrationController.#onDropOk",
         "MigrationController.onTimer",
       ],
+      stageHints: {
+        1: "No shard moves yet. A client retries a write that your server applied just before it crashed. What on its disk shows that this is a duplicate?",
+      },
       hints: [
         "All three machines lose power at once, between any two effects of a handler. Which of them has the shard's last write on disk, and which of them believe that they may serve it?",
         "Four facts must each be durable before the next step begins, and the rest is retransmission. See “The handover protocol”.",

@@ -29,6 +29,9 @@ export default rubric({
       points: 22,
       effort: { minutes: 120, difficulty: "hard" },
       file: "participant.ts",
+      stageHints: {
+        1: "p1 has voted yes on a transfer, and a second Prepare names the same account. What does p1 reply? When does the balance change, and when is the account free again?",
+      },
       hints: [
         "p1 sends its yes, loses power, and restarts with empty memory. Then the Commit arrives. What does p1 need to know, and which of your lines made it durable before the vote left?",
         "Force a prepare record before voting yes, and derive the locks from those records. See “A yes vote is a promise” and “Strict two-phase locking”.",

@@ -24,6 +24,9 @@ export default rubric({
         "onRequestVoteReply",
         "onHeartbeatTimeout",
       ],
+      stageHints: {
+        1: "For `isQuorum`, count the members that are among the voters, and not the other way around. For `isUpToDate`, which log wins if one is longer, but the other ends in a later term? What if they are the same?",
+      },
       hints: hints.election,
     },
     {
@@ -34,6 +37,9 @@ export default rubric({
       file: "replication.ts",
       spreads: true,
       order: ["majorityIndex", "onAppendEntries", "onPropose", "onAppendEntriesReply"],
+      stageHints: {
+        1: "Four members have stored the log up to 3, 10, 7 and 9. What is the highest index that more than half of them have, and where is it once the numbers are sorted?",
+      },
       hints: hints.replication,
     },
     {

@@ -134,7 +134,7 @@ function ChecklistItem({
       <button type="button" aria-current={isSelected} onClick={() => onSelectTest(title)}>
         {content}
       </button>
-      {isSelected && <Hints part={part} test={result} />}
+      {isSelected && verdict && <Hints part={verdict} test={result} />}
     </li>
   );
 }

@@ -1,18 +1,18 @@
 import MarkdownIt from "markdown-it";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { listHints } from "../../course/hints.ts";
-import type { PartRubric } from "../../course/rubric.ts";
-import type { TestVerdict } from "../../runner/score.ts";
+import { summarizeFailure } from "../../report/part-summary.ts";
+import type { PartVerdict, TestVerdict } from "../../runner/score.ts";
 import { readStoredJson, writeStored } from "../client/storage.ts";
 
 const markdown = new MarkdownIt();
 
 /** Renders the hints that the reader has revealed for a part and one of its failures, and a button for the next one. */
-export function Hints({ part, test }: { part: PartRubric; test: TestVerdict }) {
-  const key = `hints/${part.part}`;
+export function Hints({ part, test }: { part: PartVerdict; test: TestVerdict }) {
+  const key = `hints/${part.rubric.part}`;
   const readRevealed = () => Object.values(readStoredJson<string[]>(key) ?? []);
   const [revealed, setRevealed] = useState(readRevealed);
-  const hints = listHints(part, test.outcome, revealed);
+  const hints = listHints(part.rubric, summarizeFailure(part, test), revealed);
   const [next, ...later] = hints.filter(({ isRevealed }) => !isRevealed);
   const reveal = (hintKey: string) => {
     // Another tab may have revealed hints in the meantime.

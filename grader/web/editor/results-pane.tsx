@@ -5,6 +5,7 @@ import { formatRule, pluralize } from "#lib/trace";
 import type { PartRubric } from "../../course/rubric.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
 import type { PassingRun } from "../../replay/passing-run.ts";
+import { listQuotedLines } from "../../report/quoted-lines.ts";
 import {
   formatLayerFaults,
   formatLayerNotices,
@@ -192,7 +193,7 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
   const printed = state?.result.printed[test.id] ?? [];
   const { plot, cause } = test.outcome;
   // Shrinking changes a run, and with it the message.
-  const { message, anomaly, where, mismatch: compared } = report ?? test.outcome;
+  const { message, anomaly, where, thrownAt, mismatch: compared } = report ?? test.outcome;
   const run = report?.viewerData;
   const mismatch = report && compared;
   const title = isLoadError(test) ? "Your code couldn't be loaded" : anomaly?.name || "The test failed";
@@ -214,7 +215,7 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
           <LinkedText text={title} onGoTo={onGoTo} />
         </h3>
         <p>
-          <LinkedText text={where ? `${text} ${where}` : text} onGoTo={onGoTo} />
+          <LinkedText text={where && !thrownAt?.length ? `${text} ${where}` : text} onGoTo={onGoTo} />
         </p>
         {run && mismatch && <CallView calls={undefined} mismatch={mismatch} />}
         {!isLoadError(test) && (
@@ -223,14 +224,7 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
           </p>
         )}
       </article>
-      {cause && (
-        <p class="cause">
-          <LinkedText
-            text={`exercises/${workspace.slug}/${cause.file}:${cause.line} ${cause.reason}`}
-            onGoTo={onGoTo}
-          />
-        </p>
-      )}
+      <QuotedLines {...{ cause, thrownAt, link }} />
       {run && state && <RunView {...{ run, link, cause }} texts={state.texts} />}
       <div class="failure-details">
         {plot && <TradeoffChart tradeoff={plot} measured={plot.measured} />}
@@ -249,6 +243,25 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
         )}
       </div>
     </section>
+  );
+}
+
+/** Links to the lines that threw or caused a failure. The editor marks the cause, so its reason replaces its text. */
+function QuotedLines({ link, ...outcome }: Parameters<typeof listQuotedLines>[0] & { link: RunLink }) {
+  const lines = listQuotedLines(outcome);
+  if (lines.length === 0) return null;
+  return (
+    <div class="cause">
+      {lines.map(({ opening, file, line, code }) => (
+        <div>
+          <LinkedText
+            text={`${opening}exercises/${link.workspace.slug}/${file}:${line} ${opening ? "" : outcome.cause?.reason}`}
+            onGoTo={link.onGoTo}
+          />
+          {opening && <code>{code}</code>}
+        </div>
+      ))}
+    </div>
   );
 }
 
