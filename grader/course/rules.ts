@@ -2,13 +2,15 @@
  * Declares the rules that code is graded on. Each chapter lists its own in `rules.ts`, and its suite reports a failure by
  * naming one of their anomalies. Points, hints and wrong answers depend on that name, and never on the message.
  */
-import type { Anomaly, Rule, RuleClass } from "#lib/sim";
+import type { Anomaly, MessageCitation, Rule, RuleClass } from "#lib/sim";
 import { findSharedClass } from "./shared-anomalies.ts";
 
 /** An anomaly as it is declared, which has no subjects yet. */
 export interface DeclaredAnomaly extends Anomaly {
   /** Returns the anomaly with the keys, IDs and nodes that it happened to. Missing ones are left out. */
   of(...subjects: readonly (string | number | undefined)[]): Anomaly;
+  /** Returns the anomaly with the earlier messages that prove it, which the failure trace will show. */
+  citing(...citations: readonly MessageCitation[]): DeclaredAnomaly;
 }
 
 /** A rule as its author writes it. */
@@ -118,18 +120,18 @@ function assertSharedClasses(
     );
 }
 
-function declareAnomaly(name: string, rule: Rule): DeclaredAnomaly {
+function declareAnomaly(name: string, rule: Rule, proof?: Pick<Anomaly, "citations">): DeclaredAnomaly {
   // A subject may come from a submission's message, so it can have any type.
   const isPresent = (subject: unknown) => typeof subject === "string" || typeof subject === "number";
   const of: DeclaredAnomaly["of"] = (...subjects) => ({
     name,
     rule,
     subjects: subjects.filter(isPresent).map(String),
+    ...proof,
   });
+  const citing: DeclaredAnomaly["citing"] = (...citations) => declareAnomaly(name, rule, { citations });
   // An anomaly is copied between threads, which fails for an enumerable function.
-  return Object.defineProperty({ name, rule, subjects: [] }, "of", {
-    value: of,
-  }) as unknown as DeclaredAnomaly;
+  return Object.defineProperties(of(), { of: { value: of }, citing: { value: citing } }) as DeclaredAnomaly;
 }
 
 function assertDistinct(what: string, values: readonly (string | number)[]): void {

@@ -10,8 +10,8 @@ export interface FailingRun extends Partial<Pick<RunResult, "nodes" | "history" 
   readonly replay: string;
   /** The failure as a test reports it. */
   readonly outcome: TestOutcome;
-  /** The events and operations that prove the failure, if it was found in a simulation or by the model checker. */
-  readonly witnesses?: Pick<Failure, "about" | "earlier" | "operations">;
+  /** The events, operations and messages that prove the failure. The anomaly in `outcome` has no citations. */
+  readonly witnesses?: Partial<Pick<Failure, "anomaly" | "about" | "earlier" | "operations">>;
   /** The events. It is empty if the run involved no node, and then `calls` lists its calls of the submission. */
   readonly trace: Trace;
   readonly calls?: readonly LoggedCall[];

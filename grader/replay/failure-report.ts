@@ -60,7 +60,8 @@ export function buildFailureReport(run: FailingRun, shown?: ShownCause): Failure
       : selectCalls(calls, anomaly?.subjects ?? []);
     return { ...report, ...formatCalls(calls, selected) };
   }
-  const failure = { ...run.witnesses, message, ...(anomaly && { anomaly }) };
+  const citations = run.witnesses?.anomaly?.citations ?? [];
+  const failure = { ...run.witnesses, message, ...(anomaly && { anomaly: { ...anomaly, citations } }) };
   const { lines, faults, events } = buildFailureTrace(trace, {
     ...run,
     failure,

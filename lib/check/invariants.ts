@@ -201,7 +201,14 @@ export class PropertyMonitor {
     if (violation !== undefined) {
       // A learner's property returns only a message, so this is the one way to tell which facts it relied on.
       const text = typeof violation === "string" ? violation : violation.text;
-      const quoted = this.#known(fact.key).filter((other) => text.includes(describeFact(other)));
+      const consulted = new Set([fact.key]);
+      this.#property.check(fact, (key) => {
+        consulted.add(key);
+        return this.#known(key);
+      });
+      const quoted = [...consulted]
+        .flatMap(this.#known)
+        .filter((other) => text.includes(describeFact(other)));
       this.earlierEvents = quoted.map((other) => this.#eventIndexes.get(other) as number);
       return violation;
     }

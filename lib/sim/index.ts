@@ -86,6 +86,7 @@ export type { AnyApplication, AnyNode, Application, PendingEvent, SimulationOpti
 export {
   type Anomaly,
   formatAnomaly,
+  type MessageCitation,
   omitAnomalyName,
   type Rule,
   type RuleClass,

@@ -23,6 +23,22 @@ export interface Rule {
   readonly isImplicit?: true;
 }
 
+/**
+ * Identifies a message that is part of a failure's proof. It is looked up in the trace, so a check needn't remember when
+ * it saw the message.
+ *
+ * @example
+ * const vote: MessageCitation = { sender: "n1", type: "RequestVoteReply", term: 4, voteGranted: true };
+ */
+export interface MessageCitation {
+  readonly sender?: string;
+  readonly receiver?: string;
+  /** Selects the last message that matches instead of the first. */
+  readonly isLast?: true;
+  /** Fields of the message, or of one object inside it. An undefined value matches nothing. */
+  readonly [field: string]: unknown;
+}
+
 /** One way of violating a rule, and the things that it happened to. It is plain data. */
 export interface Anomaly {
   /** The name, such as "Lost commit", which is unique within a chapter. It is empty if the rule says everything. */
@@ -30,6 +46,8 @@ export interface Anomaly {
   readonly rule: Rule;
   /** The keys, IDs and nodes involved, as they appear in the run. */
   readonly subjects: readonly string[];
+  /** The earlier messages that the failure trace must show. */
+  readonly citations?: readonly MessageCitation[];
 }
 
 /**

@@ -80,6 +80,7 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
     subjects: [...subjects, ...about],
     earlier,
     operations,
+    citations: anomaly?.citations ?? [],
     causeRows,
   });
   // Nothing after the last witness can have caused it, but a message that it sent may be the violation.

@@ -20,7 +20,7 @@ class SampleTrace extends Trace {
       message,
       isLost ? "lost" : undefined,
     );
-    if (to.startsWith("n")) this.state(row, to, memory, new DiskImage());
+    if (/^n\d$/.test(to)) this.state(row, to, memory, new DiskImage());
     this.effects(row, [], 0);
     return row;
   }
@@ -47,6 +47,23 @@ test("the first and the last use of a subject are shown, however much happened a
   trace.addPuts("k8", 500);
   expect(trace.explain(["k7"]).match(/key = k7/g)).toHaveLength(2);
   expect(trace.explain([])).not.toContain("k7");
+});
+
+test("an operation is found although its client shares an application with others", () => {
+  const trace = new SampleTrace();
+  trace.send("n1's app", "n1", { type: "Submit" });
+  trace.send("n1", "n1's app", { type: "Result" });
+  trace.addPuts("k8", 100);
+  const history = History.of([["ann", null, 1, 2]]);
+  expect(trace.fail().explain([], { history, failure: { operations: [0] } })).toMatch(/Submit.*Result$/s);
+});
+
+test("an unanswered operation is shown with the end of the run", () => {
+  const trace = new SampleTrace();
+  trace.send("c2", "n1", { type: "Submit" });
+  trace.addPuts("k8", 100);
+  const history = History.of([["c2", null, 1, null]]);
+  expect(trace.fail().explain([], { history, failure: { operations: [0] } })).toMatch(/Submit.*value = 99/s);
 });
 
 test("the message has no influence on the trace", () => {

@@ -1,6 +1,6 @@
 /* Finds the lines of a trace that prove a failure, from which the search for its causes starts. */
 import type { Operation } from "#lib/history";
-import type { RowKind } from "#lib/sim";
+import type { MessageCitation, RowKind } from "#lib/sim";
 import type { LineTopics } from "./line-topics.ts";
 import type { EventLine } from "./lines.ts";
 import type { Trace, TraceRow } from "./trace.ts";
@@ -14,6 +14,7 @@ export interface FailureEvidence {
   /** The indexes of events. */
   readonly earlier: readonly number[];
   readonly operations: readonly AnyOperation[];
+  readonly citations: readonly MessageCitation[];
   readonly causeRows: readonly number[];
 }
 
@@ -48,8 +49,11 @@ function findOperationLines(
   lines: readonly EventLine[],
   topics: LineTopics,
 ): EventLine[] {
+  const isProcess = (actor: string) => actor === process || actor === `${process}'s app`;
+  // Several clients may share one application, and then the trace doesn't know their names.
+  const isNamed = lines.some(({ row }) => isProcess(row.actor) || isProcess(row.peer ?? ""));
   const isClient = (actor: string) =>
-    actor === `${process}'s app` || (actor === process && !trace.nodes.has(actor));
+    !trace.nodes.has(actor) && (isNamed ? isProcess(actor) : actor.endsWith("'s app"));
   const requests = lines.filter(({ row }) => {
     const send =
       (row.kind === "message" || row.kind === "lost") && row.cause >= 0 ? trace.row(row.cause) : row;
@@ -64,15 +68,41 @@ function findOperationLines(
   return [request, reply].filter((line) => line !== undefined);
 }
 
+function isObject(value: unknown): value is { readonly [field: string]: unknown } {
+  return typeof value === "object" && value !== null;
+}
+
+function matchesPattern(value: unknown, pattern: unknown): boolean {
+  if (!isObject(pattern)) return pattern !== undefined && value === pattern;
+  return (
+    isObject(value) && Object.keys(pattern).every((field) => matchesPattern(value[field], pattern[field]))
+  );
+}
+
+/** Returns the line of a cited message, preferring one that arrived. */
+function findCitedLine(
+  { sender, receiver, isLast, ...fields }: MessageCitation,
+  lines: readonly EventLine[],
+): EventLine | undefined {
+  const hasFields = (value: unknown): boolean =>
+    isObject(value) && (matchesPattern(value, fields) || Object.values(value).some(hasFields));
+  const matches = lines.filter(({ row: { kind, actor, peer, payload } }) => {
+    const [from, to] = kind === "send" ? [actor, peer] : [peer, actor];
+    return kind !== "timer" && (sender ?? from) === from && (receiver ?? to) === to && hasFields(payload);
+  });
+  if (isLast) matches.reverse();
+  return matches.find(({ row }) => row.kind === "message") ?? matches[0];
+}
+
 /**
- * Returns the lines that must be shown: those of the violation, of the failure's earlier events and operations and of
- * its cause, and one for each subject.
+ * Returns the lines that must be shown: those of the violation, of the events, operations and messages that it cites and
+ * of its cause, and one for each subject.
  */
 export function findWitnesses(
   trace: Trace,
   lines: readonly EventLine[],
   topics: LineTopics,
-  { subjects, earlier, operations, causeRows }: FailureEvidence,
+  { subjects, earlier, operations, citations, causeRows }: FailureEvidence,
 ): Set<EventLine> {
   const last = trace.length > 0 ? trace.row(trace.length - 1) : undefined;
   const rows = new Set([...findEventRows(trace, earlier), getViolatingRow(trace)?.number]);
@@ -80,7 +110,9 @@ export function findWitnesses(
     ...lines.filter(({ row }) => rows.has(row.number)),
     ...operations.flatMap((operation) => findOperationLines(operation, trace, lines, topics)),
   ]);
-  if (witnesses.size === 0) {
+  // The story of a request that went unanswered doesn't end with the request.
+  const isUnanswered = operations.length === 1 && witnesses.size === 1 && !getViolatingRow(trace);
+  if (witnesses.size === 0 || isUnanswered) {
     // A test stops at the event after which its check fails. A simulation is stuck or has ended badly, and the node that
     // is at fault may have been silent for a long time.
     const named = subjects.filter((subject) => trace.nodes.has(subject));
@@ -95,6 +127,9 @@ export function findWitnesses(
   for (const line of lines)
     if ([line.row, ...line.effects].some(({ number }) => causeRows.includes(number))) witnesses.add(line);
   const lastNumber = Math.max(0, ...[...witnesses].map(({ number }) => number));
+  const citable = lines.filter(({ number, row }) => number <= lastNumber || row.kind === "message");
+  for (const line of citations.flatMap((citation) => findCitedLine(citation, citable) ?? []))
+    witnesses.add(line);
   for (const subject of subjects) {
     const mentions = topics.listMentions(subject);
     if (mentions.some((line) => witnesses.has(line))) continue;

@@ -80,6 +80,15 @@ describe("registers", () => {
     expect(linearizable(history, kv)).toMatchObject({ witness: { operations: [0, 1, 2] } });
   });
 
+  test("the witness of a stale read omits later reads of the new value", () => {
+    const history = buildHistory(
+      ["c1", put(2), 20, 31],
+      ["c2", get(), 35, 40, null],
+      ["c3", get(), 50, 60, 2],
+    );
+    expect(linearizable(history, kv)).toMatchObject({ witness: { operations: [0, 1] } });
+  });
+
   test("a stale read of the initial value", () => {
     const history = buildHistory(["c1", put(2), 20, 31], ["c2", get(), 35, 40, null]);
     expect(explain(history, kv)).toMatchInlineSnapshot(

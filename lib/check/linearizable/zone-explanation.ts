@@ -46,7 +46,7 @@ export class ZoneExplainer<Input, Output, State> {
     const text = failed
       ? `Read of a failed write: ${this.#formatResponse(read)}, but ${failed.process} was told that its write of that value had failed.`
       : `Thin-air read: ${this.#formatResponse(read)}, but no client wrote that value.`;
-    return this.#createWitness(text, [read]);
+    return { text, operations: [...(failed ? [failed.id] : []), this.#operationAt(read).id] };
   }
 
   /** Explains a read that returned before the write of its value was invoked. */
@@ -65,8 +65,8 @@ export class ZoneExplainer<Input, Output, State> {
     const indices = [older, newer].flatMap((zone) => [
       this.#writes[zone.value] as number,
       zone.firstResponseBy,
-      zone.lastInvocationBy,
     ]);
+    indices.push(older.lastInvocationBy);
     const staleRead = `Stale read: ${this.#formatResponse(older.lastInvocationBy)} although ${this.#formatFirstResponse(newer)}, before that read began.`;
     if (older.value === 0)
       return this.#createWitness(
@@ -83,7 +83,7 @@ export class ZoneExplainer<Input, Output, State> {
     const olderFirst = this.#formatSequence(older, newer);
     return this.#createWitness(
       `Conflicting write order: ${newerFirst}. But ${olderFirst}. Both orders can't hold, because ${this.#formatZoneValue(older)} was written only once.`,
-      indices,
+      [...indices, newer.lastInvocationBy],
     );
   }
 

@@ -85,14 +85,16 @@ function checkIds(state: ClientState, event: SimEvent): Violation | undefined {
     const counterBefore = state.counterById.get(requestId);
     if (counterBefore !== undefined && counterBefore !== counter) {
       return {
-        anomaly: anomalies.reusedId.of(event.node, requestId),
+        anomaly: anomalies.reusedId.citing({ sender: event.node, requestId }).of(event.node, requestId),
         text: `${event.node} sent request ${requestId} for ${counter}, after using the same ID for ${counterBefore}`,
       };
     }
     const idBefore = state.idByCounter.get(counter);
     if (idBefore !== undefined && idBefore !== requestId) {
       return {
-        anomaly: anomalies.changedId.of(event.node, counter),
+        anomaly: anomalies.changedId
+          .citing({ sender: event.node, requestId: idBefore })
+          .of(event.node, counter),
         text: `${event.node} sent the call for ${counter} as request ${idBefore}, and then as request ${requestId}`,
       };
     }
@@ -141,7 +143,9 @@ function checkOutcome(
       (done.outcome === "fail" && reply?.type === "Rejected");
     if (!isCorrect && state.inFlight.has(done.callId)) {
       return {
-        anomaly: classifyOutcome(done, reply && toOutcome(reply)).of(done.callId),
+        anomaly: classifyOutcome(done, reply && toOutcome(reply))
+          .citing({ receiver: event.node, requestId: id })
+          .of(done.callId),
         text: `${event.node} reported "${done.outcome}" with value ${done.value} for ${done.callId}, but the server had replied ${actual}`,
       };
     }

@@ -72,7 +72,9 @@ function checkOutcome(
     }
     if (original.outcome !== message.outcome || original.value !== message.value) {
       return {
-        anomaly: classifyOutcome(message, original).of(message.client, message.requestId),
+        anomaly: classifyOutcome(message, original)
+          .citing({ ...original, sender: backend })
+          .of(message.client, message.requestId),
         text: `${event.node} altered ${backend}'s response to ${describeRequest(message)}. Expected "${original.outcome}" with value ${original.value}, got "${message.outcome}" with value ${message.value}`,
       };
     }

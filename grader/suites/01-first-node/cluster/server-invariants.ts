@@ -120,7 +120,9 @@ function requireIdenticalReplies(server: NodeId): Invariant {
         const before = replies.get(name) ?? text;
         if (before !== text && adds.has(name)) {
           return {
-            anomaly: anomalies.changedReply.of(to, reply.requestId),
+            anomaly: anomalies.changedReply
+              .citing({ receiver: to, requestId: reply.requestId })
+              .of(to, reply.requestId),
             text: `${server} replied ${before} to ${to}'s request ${reply.requestId}, but ${text} to its duplicate`,
           };
         }

@@ -1,4 +1,4 @@
-import type { Anomaly, Invariant, NodeId, Violation } from "#lib/sim";
+import type { Anomaly, Invariant, MessageCitation, NodeId, Violation } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Append, BrokerReply, BrokerRequest, Fetch, Poll } from "#protocol/03-leader-follower";
 import { anomalies } from "../rules.ts";
@@ -11,6 +11,8 @@ export interface Call {
   readonly request: BrokerRequest;
   /** The lowest offset that the reply to an append or a fetch may have. */
   readonly minOffset: number;
+  /** The call whose reply revealed `minOffset`. */
+  readonly predecessor: Call | undefined;
   /** The offset with which an append was acknowledged. */
   offset?: number;
 }
@@ -18,10 +20,18 @@ export interface Call {
 /** The requests for one partition, and the replies that clients have received. */
 class PartitionHistory {
   /** The revealed records by offset. The array has holes where nothing has been revealed. */
-  readonly slots: { readonly value: string; readonly source: string; owner?: Call }[] = [];
+  readonly slots: {
+    readonly value: string;
+    readonly source: string;
+    readonly revealedBy: Call;
+    owner?: Call;
+  }[] = [];
   /** For each value, how many more records may have it. */
   readonly unplaced = new Map<string, number>();
-  readonly groups = new Map<string, { revealed: number; readonly requested: Set<number> }>();
+  readonly groups = new Map<
+    string,
+    { revealed: number; revealedBy?: Call; readonly requested: Set<number> }
+  >();
   appendCount = 0;
 
   getGroup(name: string) {
@@ -32,6 +42,16 @@ class PartitionHistory {
 }
 
 const quote = JSON.stringify;
+
+/** Cites the request of each call, and its reply. */
+function citeCalls(...calls: readonly (Call | undefined)[]): MessageCitation[] {
+  return calls
+    .filter((call) => call !== undefined)
+    .flatMap(({ client, request: { type, id } }) => [
+      { sender: client, type, id },
+      { receiver: client, type: replyTypes[type], id },
+    ]);
+}
 
 /** Judges each reply as a client receives it, including late and duplicate ones. It never sees the brokers. */
 export class LogChecker {
@@ -54,7 +74,8 @@ export class LogChecker {
     }
     if (request.type === "Commit") history.getGroup(request.group).requested.add(request.offset);
     const minOffset = "group" in request ? history.getGroup(request.group).revealed : history.slots.length;
-    return { client, request, minOffset };
+    const latest = "group" in request ? history.getGroup(request.group) : history.slots.at(-1);
+    return { client, request, minOffset, predecessor: latest?.revealedBy };
   }
 
   /** Checks a reply, and returns whether the run may go on. `call` is undefined if the client never used that ID. */
@@ -73,13 +94,13 @@ export class LogChecker {
     if (reply.type === "Appended") this.#checkAppend(call, request as Append, reply.offset);
     if (reply.type === "Fetched") this.#checkFetch(call, request as Fetch, reply.offset);
     if (reply.type === "Polled") {
-      const { partition, offset } = request as Poll;
+      const { offset } = request as Poll;
       for (const [i, value] of reply.values.entries())
-        this.#reveal(partition, offset + i, value, `${call.client} polled`);
+        this.#reveal(call, offset + i, value, `${call.client} polled`);
     }
     if (reply.type === "Committed" && request.type === "Commit") {
       const group = this.#getPartition(request.partition).getGroup(request.group);
-      group.revealed = Math.max(group.revealed, request.offset);
+      if (request.offset > group.revealed) [group.revealed, group.revealedBy] = [request.offset, call];
     }
     return this.#violation === undefined;
   }
@@ -88,31 +109,32 @@ export class LogChecker {
     const subject = `${call.client}'s append ${id} of ${quote(value)} to partition ${partition}`;
     if (call.offset !== undefined && call.offset !== offset)
       this.#fail(
-        anomalies.twoOffsets.of(call.client, id, value),
+        anomalies.twoOffsets.citing(...citeCalls(call)).of(call.client, id, value),
         `${subject} was acknowledged at offset ${call.offset}, and again at ${offset}.`,
       );
     call.offset = offset;
-    this.#reveal(partition, offset, value, `${call.client} was told that it had appended`);
+    this.#reveal(call, offset, value, `${call.client} was told that it had appended`);
     const slot = this.#getPartition(partition).slots[offset];
     if (!slot) return;
     slot.owner ??= call;
     if (slot.owner !== call) {
       const other = `${slot.owner.client}'s append ${slot.owner.request.id}`;
       this.#fail(
-        anomalies.sharedOffset.of(call.client, id, value),
+        anomalies.sharedOffset.citing(...citeCalls(slot.owner, call)).of(call.client, id, value),
         `${subject} got offset ${offset}, which already belongs to ${other}.`,
       );
     }
     if (offset < call.minOffset) {
       const reason = `offset ${call.minOffset - 1} was revealed before it was sent`;
       this.#fail(
-        anomalies.reorderedAppend.of(call.client, id, value),
+        anomalies.reorderedAppend.citing(...citeCalls(call.predecessor, call)).of(call.client, id, value),
         `${subject} got offset ${offset}, although ${reason}.`,
       );
     }
   }
 
-  #reveal(partition: number, offset: number, value: string, source: string): void {
+  #reveal(call: Call, offset: number, value: string, source: string): void {
+    const { partition } = call.request;
     const { slots, unplaced, appendCount } = this.#getPartition(partition);
     const slot = slots[offset];
     if (slot?.value === value) return;
@@ -120,7 +142,7 @@ export class LogChecker {
     const remaining = unplaced.get(value);
     if (slot) {
       this.#fail(
-        anomalies.changedRecord.of(value, slot.value),
+        anomalies.changedRecord.citing(...citeCalls(slot.revealedBy, call)).of(value, slot.value),
         `${claim}, but earlier ${slot.source} ${quote(slot.value)} there.`,
       );
     } else if (remaining === undefined) {
@@ -128,7 +150,7 @@ export class LogChecker {
     } else if (remaining === 0) {
       const earlier = slots.findIndex((other) => other?.value === value);
       this.#fail(
-        anomalies.duplicateRecord.of(value),
+        anomalies.duplicateRecord.citing(...citeCalls(slots[earlier]?.revealedBy, call)).of(value),
         `${claim}, but that record is already at offset ${earlier}.`,
       );
     } else if (offset >= appendCount) {
@@ -138,11 +160,12 @@ export class LogChecker {
       );
     } else {
       unplaced.set(value, remaining - 1);
-      slots[offset] = { value, source };
+      slots[offset] = { value, source, revealedBy: call };
     }
   }
 
-  #checkFetch({ client, minOffset }: Call, { partition, group: name }: Fetch, offset: number): void {
+  #checkFetch(call: Call, { partition, group: name }: Fetch, offset: number): void {
+    const { client, minOffset } = call;
     const group = this.#getPartition(partition).getGroup(name);
     const claim = `${client} fetched ${offset} for group ${quote(name)} in partition ${partition}`;
     if (!group.requested.has(offset))
@@ -152,10 +175,10 @@ export class LogChecker {
       );
     if (offset < minOffset)
       this.#fail(
-        anomalies.regressedOffset.of(client, name),
+        anomalies.regressedOffset.citing(...citeCalls(call.predecessor, call)).of(client, name),
         `${claim}, but ${minOffset} was acknowledged or fetched before it asked.`,
       );
-    group.revealed = Math.max(group.revealed, offset);
+    if (offset > group.revealed) [group.revealed, group.revealedBy] = [offset, call];
   }
 
   #getPartition(index: number): PartitionHistory {

@@ -76,7 +76,7 @@ export class FailoverChecker {
     if (other === node) return undefined;
     if (other !== undefined)
       return {
-        anomaly: anomalies.splitBrain.of(other, node),
+        anomaly: anomalies.splitBrain.citing({ sender: other, type: "Promoted", epoch }).of(other, node),
         text: `${other} and ${node} both lead epoch ${epoch}.`,
       };
     this.#leaders.set(epoch, node);
@@ -94,16 +94,17 @@ export class FailoverChecker {
     if (this.#leaders.get(epoch) !== leader) {
       const actual = this.#leaders.get(epoch) ?? "no server";
       return {
-        anomaly: anomalies.falseLeader.of(node, leader),
+        anomaly: anomalies.falseLeader.citing({ type: "Promoted", epoch }).of(node, leader),
         text: `${node} reported that ${leader} leads epoch ${epoch}, but ${actual} does.`,
       };
     }
     const lost = (this.#lost.get(epoch) ?? []).filter((order) => !this.#excused.has(order));
     if (possibleLoss) for (const order of lost) this.#excused.add(order);
     if (lost.length > 0 && !possibleLoss) {
+      const proof = [{ id: lost[0] }, { type: "Accepted", id: lost[0] }, { type: "Promoted", epoch }];
       const sample = `${lost.slice(0, 3).join(", ")}${lost.length > 3 ? ", …" : ""}`;
       const text = `${node} reported that ${leader} leads epoch ${epoch} with no loss, but ${leader} lacks ${lost.length === 1 ? "an acknowledged order" : `${lost.length} acknowledged orders`}: ${sample}.`;
-      return { text, anomaly: anomalies.lostWrites.of(leader, ...lost.slice(0, 3)) };
+      return { text, anomaly: anomalies.lostWrites.citing(...proof).of(leader, ...lost.slice(0, 3)) };
     }
     const { syncFollowers, allowLoss } = this.#options;
     if (syncFollowers === 0 && !possibleLoss) {

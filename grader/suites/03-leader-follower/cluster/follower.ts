@@ -117,7 +117,7 @@ class FollowerChecker implements Invariant {
     const before = this.#flushedLsns.get(node) ?? 0;
     if (message.type === "StartReplication" && message.after < before) {
       const text = `${node} acknowledged LSN ${before}, but now starts replication after LSN ${message.after}.`;
-      return { text, anomaly: anomalies.lostEntries.of(node) };
+      return { text, anomaly: anomalies.lostEntries.citing({ sender: node, flushed: before }).of(node) };
     }
     const lsn =
       message.type === "Status" ? message.flushed : message.type === "StartReplication" ? message.after : 0;
@@ -145,6 +145,6 @@ class FollowerChecker implements Invariant {
     if (lsn <= log.length && value === expected) return undefined;
     const name = JSON.stringify(key);
     const text = `${node} served a read of ${name} at LSN ${lsn}. Expected ${JSON.stringify(expected)}, got ${JSON.stringify(value)}.`;
-    return { text, anomaly: anomalies.divergedReplica.of(node, key), about: [key] };
+    return { text, anomaly: anomalies.divergedReplica.of(node, key), operations: [id] };
   }
 }

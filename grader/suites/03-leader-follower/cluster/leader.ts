@@ -47,7 +47,10 @@ export function createLeaderCluster(setting: ScenarioContext, plan: LeaderCluste
             (operation) => operation.outcome === "info" && operation.invokedMs >= plan.faultsEndMs,
           );
           if (lost)
-            return `${lost.process} sent ${formatEntry(lost.input)} at ${lost.invokedMs} ms, after the faults had stopped, and got no WriteAck within 2 s.`;
+            return {
+              text: `${lost.process} sent ${formatEntry(lost.input)} at ${lost.invokedMs} ms, after the faults had stopped, and got no WriteAck within 2 s.`,
+              operations: [lost.id],
+            };
           return clients.every((client) => client.isDone) || "a client still has writes to send.";
         },
       },
@@ -150,7 +153,7 @@ class LeaderChecker implements Invariant {
     const holders = followers.filter((follower) => readFollowerLsn(sim.disk(follower)) >= lsn);
     if (holders.length < this.#plan.syncFollowers) {
       const text = `n1 acknowledged ${formatEntry(operation.input)} at LSN ${lsn}. The followers that had flushed it: expected at least ${this.#plan.syncFollowers}, got ${holders.join(", ") || "none"}.`;
-      return { text, anomaly: anomalies.earlyAck.of(operation.input.key), about: [operation.input.key] };
+      return { text, anomaly: anomalies.earlyAck.of(operation.input.key), operations: [id] };
     }
     return this.#recordEntry(lsn, operation.input);
   }
@@ -160,7 +163,7 @@ class LeaderChecker implements Invariant {
     this.#entries[lsn] ??= { key, value };
     if (!before || (before.key === key && before.value === value)) return undefined;
     const text = `n1 first used LSN ${lsn} for ${formatEntry(before)}, and then for ${formatEntry({ key, value })}.`;
-    return { text, anomaly: anomalies.unstableLog.of(before.key, key), about: [before.key, key] };
+    return { text, anomaly: anomalies.unstableLog.of(before.key, key, before.value ?? undefined) };
   }
 
   /** Checks a snapshot, provided that the leader has revealed every entry that it covers. */

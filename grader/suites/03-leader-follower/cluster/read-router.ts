@@ -1,4 +1,4 @@
-import { historyInvariant, type SessionInput, sessions } from "#lib/check";
+import { historyInvariant, type SessionInput, sessions, type Witness } from "#lib/check";
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Invariant, Json, NodeId, SimEvent, Violation } from "#lib/sim";
@@ -60,7 +60,10 @@ export function createRouterCluster(setting: ScenarioContext, plan: RouterCluste
         check: () => {
           const open = history.operations.find((operation) => operation.outcome === "open");
           if (open)
-            return `${open.process}'s ${open.input.type} of ${open.input.key} has been pending since ${open.invokedMs} ms.`;
+            return {
+              text: `${open.process}'s ${open.input.type} of ${open.input.key} has been pending since ${open.invokedMs} ms.`,
+              operations: [open.id],
+            };
           return clients.every((client) => client.isDone) || "an application still has requests to send.";
         },
       },
@@ -151,11 +154,11 @@ class ReadChecker implements Invariant {
       this.#readCount++;
       const about = [this.#keys.get(sent.id) ?? node];
       const violation = this.#checkMonotonic(node, sent);
-      if (violation) return { text: violation, anomaly: anomalies.brokenSession.of(node, ...about), about };
+      if (violation) return { ...violation, anomaly: anomalies.brokenSession.of(node, ...about), about };
       const bound = this.#bounds.get(sent.id);
       if (!bound || sent.lsn >= bound.minLsn) continue;
       const text = `${node} knew of LSN ${bound.knownLsn} when it got a read with maxLag = ${bound.maxLag}. Expected a result at LSN ${bound.minLsn} or later, got one at LSN ${sent.lsn}.`;
-      return { text, anomaly: anomalies.exceededLag.of(node, ...about), about };
+      return { text, anomaly: anomalies.exceededLag.of(node, ...about), operations: [sent.id] };
     }
     return undefined;
   }
@@ -164,7 +167,7 @@ class ReadChecker implements Invariant {
    * Detects a non-monotonic pair of reads, which gives an earlier and shorter report than the history
    * checker.
    */
-  #checkMonotonic(node: NodeId, now: GetReply): string | undefined {
+  #checkMonotonic(node: NodeId, now: GetReply): Witness | undefined {
     const key = this.#keys.get(now.id);
     if (key === undefined) return undefined; // The application ignores duplicate replies.
     this.#keys.delete(now.id);
@@ -172,7 +175,10 @@ class ReadChecker implements Invariant {
     this.#lastReplies.set(`${node} ${key}`, now);
     if (!last || now.lsn >= last.lsn || now.value === last.value) return undefined;
     const formatRead = ({ value, lsn }: GetReply) => `${key} = ${JSON.stringify(value)} at LSN ${lsn}`;
-    return `${node}'s application read ${formatRead(last)}, and then ${formatRead(now)}.`;
+    return {
+      text: `${node}'s application read ${formatRead(last)}, and then ${formatRead(now)}.`,
+      operations: [last.id, now.id],
+    };
   }
 
   onEnd(): Violation | undefined {

@@ -106,12 +106,18 @@ function livenessCheck(
       check: () => {
         const open = history.operations.find(({ outcome }) => outcome === "open");
         if (open)
-          return `${open.process}'s ${formatAction(open.input)}, invoked at ${open.invokedMs} ms, never got a reply.`;
+          return {
+            text: `${open.process}'s ${formatAction(open.input)}, invoked at ${open.invokedMs} ms, never got a reply.`,
+            operations: [open.id],
+          };
         const failed = history.operations.find(
           (operation) => operation.invokedMs >= healedMs && operation.outcome !== "ok",
         );
         if (failed)
-          return `${failed.process}'s ${formatAction(failed.input)} began at ${failed.invokedMs} ms, with no faults active. Expected ok, got ${formatOutcome(failed)}.`;
+          return {
+            text: `${failed.process}'s ${formatAction(failed.input)} began at ${failed.invokedMs} ms, with no faults active. Expected ok, got ${formatOutcome(failed)}.`,
+            operations: [failed.id],
+          };
         return (
           [...clients.values()].every((client) => client.isDone) || "a client hasn't finished its workload."
         );

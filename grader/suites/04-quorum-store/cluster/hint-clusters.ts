@@ -1,5 +1,6 @@
 import { History } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
+import type { Violation } from "#lib/sim";
 import type { Exercise } from "#protocol/04-quorum-store";
 import { anomalies } from "../rules.ts";
 import { always, Client, getScriptedKey, type Step } from "./clients.ts";
@@ -38,11 +39,14 @@ export function sloppyCluster(
   };
 }
 
-function findUndeliveredHint(prober: Prober, monitor: InvariantMonitor): true | string {
+function findUndeliveredHint(prober: Prober, monitor: InvariantMonitor): true | Violation {
   for (const { intendedReplica, key, version } of monitor.ackedHints) {
     const row = prober.lastRowOf(intendedReplica, key);
     if (row && !isOlder(row.version, version)) continue;
-    return `a fallback node acknowledged ${key} ${formatVersion(version)} for ${intendedReplica}, which still has ${formatRow(row)}.`;
+    return {
+      text: `a fallback node acknowledged ${key} ${formatVersion(version)} for ${intendedReplica}, which still has ${formatRow(row)}.`,
+      anomaly: anomalies.undeliveredHint.citing({ type: "HintAck", intendedReplica, key, version }).of(key),
+    };
   }
   return true;
 }
@@ -91,6 +95,7 @@ export function twoReplicasPartitioned(scenarioCtx: ScenarioContext): Cluster<Ex
           if (failed)
             return {
               anomaly: anomalies.stalledOperation.of(key),
+              operations: [failed.id],
               text: `with n2 and n3 partitioned, expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`,
             };
           if (nowMs < healMs) return "n2 and n3 are still partitioned.";

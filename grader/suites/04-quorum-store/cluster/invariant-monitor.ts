@@ -66,9 +66,9 @@ export class InvariantMonitor {
     return [{ anomaly: anomalies.staleRead, onEvent }];
   }
 
-  #report(anomaly: DeclaredAnomaly, text: string, key: string): void {
+  #report(anomaly: DeclaredAnomaly, text: string, key: string, ...operations: number[]): void {
     if (this.#config.sloppy && sloppyAnomalies.includes(anomaly)) return;
-    this.#violation ??= { anomaly: anomaly.of(key), text, about: [key] };
+    this.#violation ??= { anomaly: anomaly.of(key), text, operations };
   }
 
   #watch(event: SimEvent): void {
@@ -91,7 +91,7 @@ export class InvariantMonitor {
     else this.#onReadReply(node, reply);
     if (this.#repliedIds.has(reply.id)) {
       const text = `${node} had already replied ${formatOutcome({ outcome })} to ${formatAction(input)}, and now replies ${reply.outcome}.`;
-      this.#report(anomalies.secondReply, text, input.key);
+      this.#report(anomalies.secondReply, text, input.key, reply.id);
     }
     this.#repliedIds.add(reply.id);
   }
@@ -125,14 +125,14 @@ export class InvariantMonitor {
     if (this.#values.has(name) && known === value) return;
     if (this.#values.has(name)) {
       const text = `${sender} sent ${key} = ${formatValueOrNull(value)} with version ${formatVersion(version)}, which belongs to ${key} = ${formatValueOrNull(known ?? null)}.`;
-      return this.#report(anomalies.reusedVersion, text, key);
+      return this.#report(anomalies.reusedVersion.citing({ key, version, value: known }), text, key);
     }
     this.#values.set(name, value);
     if (value === null) return this.#onTombstone(sender, key, version);
     const first = this.#versions.get(`${key} ${value}`);
     if (first) {
       const text = `${sender} changed the version of ${key} = ${value}. Expected ${formatVersion(first)}, got ${formatVersion(version)}.`;
-      return this.#report(anomalies.changedVersion, text, key);
+      return this.#report(anomalies.changedVersion.citing({ key, version: first, value }), text, key);
     }
     this.#versions.set(`${key} ${value}`, version);
     const put = this.#history.operations.find(
@@ -197,7 +197,8 @@ export class InvariantMonitor {
       const now = row ? `${formatValueOrNull(row.value)}, version ${formatVersion(row.version)}` : "no row";
       const isLost = known.hasCrashed && !known.threats.some((threat) => versionsEqual(threat, row?.version));
       const text = `${node} had ${known.how} ${key} = ${formatValueOrNull(known.value ?? null)}, version ${formatVersion(known.version)}, but ${isLost ? "has crashed since, and " : ""}now returns ${now}.`;
-      return this.#report(isLost ? anomalies.lostWrite : anomalies.regressedReplica, text, key);
+      const anomaly = isLost ? anomalies.lostWrite : anomalies.regressedReplica;
+      return this.#report(anomaly.citing({ sender: node, key, version: known.version }), text, key);
     }
     if (row) this.#recordRow(node, key, row.version, "returned");
   }
@@ -234,20 +235,20 @@ export class InvariantMonitor {
     if (holders.size < w) {
       const where = holders.size > 0 ? `only on ${[...holders].sort().join(" and ")}` : "on no node";
       const text = `${node} acknowledged ${formatAction(input)}, version ${formatVersion(version)}, with W = ${w}, but the write is known to be durable ${where}.`;
-      this.#report(anomalies.writeWithoutQuorum, text, key);
+      this.#report(anomalies.writeWithoutQuorum, text, key, id);
     }
     const before = this.#acknowledgedBefore(operation).find(
       (operation) => !isOlder(operation.output?.version, version),
     );
     if (before) {
       const text = `${before.process}'s ${formatAction(before.input)} was acknowledged at ${before.returnedMs} ms with version ${formatVersion(before.output?.version)}. ${node}'s ${formatAction(input)} began at ${operation.invokedMs} ms. Expected a newer version, got ${formatVersion(version)}.`;
-      this.#report(anomalies.lowVersion, text, key);
+      this.#report(anomalies.lowVersion, text, key, before.id, id);
     }
   }
 
-  #reportFailedWrite({ process, input }: KeyOperation, sender: NodeId): void {
+  #reportFailedWrite({ id, process, input }: KeyOperation, sender: NodeId): void {
     const text = `${process} reported that ${formatAction(input)} failed, but ${sender} has sent the value to another node, where a client could read it.`;
-    this.#report(anomalies.falseFailure, text, input.key);
+    this.#report(anomalies.falseFailure, text, input.key, id);
   }
 
   #acknowledgedBefore({ input, invokedAt }: KeyOperation): KeyOperation[] {
@@ -273,7 +274,7 @@ export class InvariantMonitor {
       if (version === null && this.#mayBePurged(key, before)) continue;
       const isResurrection = write.input.op === "delete" && value !== null;
       const text = `${write.process}'s ${formatAction(write.input)} was acknowledged at ${write.returnedMs} ms with version ${formatVersion(before)}, but ${situation}`;
-      this.#report(isResurrection ? anomalies.resurrection : anomalies.staleRead, text, key);
+      this.#report(isResurrection ? anomalies.resurrection : anomalies.staleRead, text, key, write.id, id);
     }
   }
 }

@@ -257,14 +257,15 @@ export class LocalStore {
       return;
     }
     const outcome = describeOutcome(actual);
+    const proof = [{ ...row }, { sender: self, key: row.key, version: row.version }];
     if (!anomaly && actual && threats.some((threat) => rowsEqual(threat, actual)))
       fail(
-        anomalies.regressedReplica.of(row.key, self),
+        anomalies.regressedReplica.citing(...proof, { ...actual }).of(row.key, self),
         `${commitment.describe()}, and later received the older row ${formatRow(actual)}. ${outcome}`,
       );
     const hasCrashed = commitment.incarnation !== node.incarnation;
     const history = `${commitment.describe()}${hasCrashed ? ", and later crashed and restarted" : ""}`;
-    if (anomaly) fail(anomaly.of(row.key, self), `${history}. ${outcome}`);
+    if (anomaly) fail(anomaly.citing(...proof).of(row.key, self), `${history}. ${outcome}`);
     const endMs = this.#findGracePeriod(row)?.earliestMs ?? Number.POSITIVE_INFINITY;
     if (row.value === null && !actual && (Number.isFinite(endMs) || !hasCrashed)) {
       const status = Number.isFinite(endMs)
@@ -273,7 +274,7 @@ export class LocalStore {
       fail(anomalies.shortGracePeriod.of(row.key, self), `${history}. ${status}. ${outcome}`);
     }
     fail(
-      (hasCrashed ? anomalies.lostWrite : anomalies.regressedReplica).of(row.key, self),
+      (hasCrashed ? anomalies.lostWrite : anomalies.regressedReplica).citing(...proof).of(row.key, self),
       `${history}. ${outcome}`,
     );
   }

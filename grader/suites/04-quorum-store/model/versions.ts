@@ -88,7 +88,7 @@ export class VersionRules {
     const { request } = matching.at(-1) as ClientOperation;
     if (earlier.length >= matching.length)
       fail(
-        anomalies.changedVersion.of(row.key),
+        anomalies.changedVersion.citing({ sender: self, key: row.key, value: row.value }).of(row.key),
         `${self} gave ${formatRequest(request)} the version ${formatVersion(earlier.at(-1)?.row.version)}, and has now used ${formatVersion(row.version)} for it. Expected each write to keep one version`,
       );
     const possible = matching.filter(({ reply }) => reply?.message.outcome !== "fail");

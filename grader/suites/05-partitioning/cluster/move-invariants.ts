@@ -62,11 +62,19 @@ export function monotonicMapVersions(directory: NodeId): Invariant {
         const before = seen.get(map.version);
         if (before && canonical(before.owners) !== canonical(map.owners)) {
           const text = `${directory} issued two different maps as version ${map.version}. The first had ${formatMap(before)}, and the second has ${formatMap(map)}.`;
-          return { anomaly: anomalies.reusedVersion.of(directory), text, about: mapMessageTypes };
+          return {
+            anomaly: anomalies.reusedVersion.citing({ map: before }).of(directory),
+            text,
+            about: mapMessageTypes,
+          };
         }
         if (map.version < newest) {
           const text = `${directory} returned version ${map.version} of the map after it had already returned version ${newest}.`;
-          return { anomaly: anomalies.lostMapUpdate.of(directory), text, about: mapMessageTypes };
+          return {
+            anomaly: anomalies.lostMapUpdate.citing({ map: { version: newest } }).of(directory),
+            text,
+            about: mapMessageTypes,
+          };
         }
         seen.set(map.version, map);
         newest = map.version;
@@ -113,7 +121,12 @@ export function appliedAtMostOnce(): Invariant {
               ? `${once} A stale duplicate arrived after ${client}'s seq ${last}, and ${what}. Expected no reply.`
               : `${once} When a duplicate arrived, ${what}.`;
           const anomaly = wasReapplied ? anomalies.appliedTwice : anomalies.unrecognizedDuplicate;
-          return { anomaly: anomaly.of(key, client), text, about: [key, "Handover", "Activate"] };
+          const proof = [seq, last].map((seq) => ({ receiver: client, type: "Done", seq }));
+          return {
+            anomaly: anomaly.citing(...proof).of(key, client),
+            text,
+            about: [key, "Handover", "Activate"],
+          };
         }
         replies.set(name, { node: event.node, value: message.value });
         newest.set(session, Math.max(seq, last));
@@ -153,7 +166,9 @@ export function singleOwner(owners: ShardMap["owners"]): Invariant {
           : `was activated as its owner in map version ${owner.version}`;
       const text = `${event.node} served ${message.client}'s ${formatCommand(message)} in shard ${shard}, but ${owner.node} ${since}.`;
       return {
-        anomaly: anomalies.secondOwner.of(shard, event.node, owner.node),
+        anomaly: anomalies.secondOwner
+          .citing({ type: "Activate", shard, version: owner.version })
+          .of(shard, event.node, owner.node),
         text,
         about: [message.key, "Handover", "Activate", "Drop"],
       };

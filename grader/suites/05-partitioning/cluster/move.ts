@@ -82,7 +82,11 @@ export function moveCluster(setting: ScenarioContext, plan: MovePlan): Cluster<E
           if (!open)
             return clients.every((actor) => actor.isDone) || "a client didn't finish its operations.";
           const text = `${open.process}'s ${open.input.op} of ${open.input.key}, invoked at ${open.invokedMs} ms, never got a reply.`;
-          return { anomaly: anomalies.stuckOperation.of(open.process, open.input.key), text };
+          return {
+            anomaly: anomalies.stuckOperation.of(open.process, open.input.key),
+            text,
+            operations: [open.id],
+          };
         },
       },
     ],

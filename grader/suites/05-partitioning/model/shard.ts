@@ -111,7 +111,9 @@ export class ShardModel {
     if (call.isOpen) return this.#complete(call, value);
     if (call.op === "get" || isRepeat) return;
     fail(
-      anomalies.unrecognizedDuplicate.of(call.key, call.client),
+      anomalies.unrecognizedDuplicate
+        .citing({ client: call.client, seq: call.seq })
+        .of(call.key, call.client),
       `${describeCall(call)} had already been applied. Expected the original reply, with the previous value ${formatValue(call.result)}, got ${formatValue(value)}`,
     );
   }

@@ -78,7 +78,10 @@ export function createCpCluster(setting: ScenarioContext, plan: CpPlan): Cluster
             (op) => op.invokedMs >= healedMs && !isOkOrPending(op.outcome),
           );
           if (failed)
-            return `${failed.process}'s ${failed.input.type} began at ${failed.invokedMs} ms, after the faults had stopped. Expected ok, got ${failed.outcome}.`;
+            return {
+              text: `${failed.process}'s ${failed.input.type} began at ${failed.invokedMs} ms, after the faults had stopped. Expected ok, got ${failed.outcome}.`,
+              operations: [failed.id],
+            };
           return (
             [...clients.values()].every((client) => client.isDone) ||
             "a client hasn't finished its operations."
@@ -121,13 +124,14 @@ export function createPartitionedCluster(
       {
         anomaly: anomalies.stalledRequest,
         onEnd() {
-          for (const { process, input, outcome, invokedMs, returnedMs } of history.operations) {
+          for (const { id, process, input, outcome, invokedMs, returnedMs } of history.operations) {
             const [before, after] = [groupAt(invokedMs, process), groupAt(returnedMs ?? invokedMs, process)];
             if (before !== after) continue; // The partition changed during the request.
             const isMajority = before.length > 2;
             const text = `at ${invokedMs} ms, ${process} could reach ${before.length - 1} of its 4 peers. Expected its ${input.type} to ${isMajority ? "succeed" : "time out"}, got ${outcome}.`;
             const anomaly = isMajority ? anomalies.stalledRequest : anomalies.noQuorum;
-            if (isMajority !== (outcome === "ok")) return { anomaly: anomaly.of(process), text };
+            if (isMajority !== (outcome === "ok"))
+              return { anomaly: anomaly.of(process), text, operations: [id] };
           }
           return undefined;
         },

@@ -76,7 +76,7 @@ export class InventorySpecification {
     if (answer === type) return undefined;
     if (answer) {
       const text = `${region} answered ${id} again. Expected ${answer}, as before, got ${type}.`;
-      return report(anomalies.changedAnswer, text);
+      return report(anomalies.changedAnswer.citing({ type: answer, id }), text);
     }
     entry.answer = type;
     if (request.type === "Restock") this.#knownUnits += request.quantity;

@@ -50,7 +50,7 @@ export class WriteHistory {
       );
       if (entry)
         return {
-          anomaly: anomalies.resurrection.of(entry.node, String(value)),
+          anomaly: anomalies.resurrection.of(entry.node, String(value), String(entry.update.value)),
           text: `${entry.node} acknowledged replacing ${JSON.stringify(value)} with ${JSON.stringify(entry.update.value)}, but the final siblings include ${JSON.stringify(value)}.`,
         };
     }

@@ -1,4 +1,4 @@
-import type { Invariant, NodeId, SimEvent, Violation } from "#lib/sim";
+import type { Invariant, MessageCitation, NodeId, SimEvent, Violation } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { GetReply, Siblings, StoreMessage, Version } from "#protocol/08-clocks";
 import { anomalies } from "../rules.ts";
@@ -11,6 +11,8 @@ interface WriteRecord {
   readonly ancestors: ReadonlySet<string>;
   /** The number of times that its Put was delivered. */
   arrivals: number;
+  /** The reply to its Put, once the Put has been delivered. */
+  reply?: MessageCitation;
   /** The replicas that have acknowledged it. */
   readonly acknowledgedBy: Set<NodeId>;
 }
@@ -100,6 +102,7 @@ class RequestTracker implements Invariant {
     const written = this.#writes.get(request.value);
     if (!written) return;
     written.arrivals++;
+    written.reply ??= { receiver: from as NodeId, type: "PutReply", requestId: request.requestId };
     this.#puts.set(id, written);
   }
 }
@@ -114,7 +117,13 @@ function noLostWrites(writes: WriteTracker, requests: RequestTracker): Invariant
         const lost = writes.findLost(acknowledged, reply.values);
         if (lost === undefined) continue;
         const text = `${event.node} acknowledged ${key} = ${lost}, but now returns ${formatValues(reply.values)}. No client that wrote a returned value had read ${lost}.`;
-        return { anomaly: anomalies.lostWrite.of(event.node, key, lost), text, about: [key] };
+        return {
+          anomaly: anomalies.lostWrite
+            .citing({ type: "Put", value: lost }, { type: "PutReply", ...writes.get(lost)?.reply })
+            .of(event.node, key, lost),
+          text,
+          about: [key],
+        };
       }
       return undefined;
     },
@@ -137,7 +146,13 @@ function noResurrection(writes: WriteTracker, requests: RequestTracker): Invaria
           const newer = reply.values.find((other) => writes.knew(other, value));
           if (newer === undefined) continue;
           const text = `${event.node} returned ${formatValues(reply.values)} for ${key}, but ${newer} superseded ${value}.`;
-          return { anomaly: anomalies.resurrection.of(event.node, key, value), text, about: [key] };
+          return {
+            anomaly: anomalies.resurrection
+              .citing({ type: "Put", value }, { type: "Put", value: newer })
+              .of(event.node, key, value),
+            text,
+            about: [key],
+          };
         }
       }
       return undefined;

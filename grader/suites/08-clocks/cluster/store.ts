@@ -65,7 +65,9 @@ export function createStoreCluster(setting: ScenarioContext, plan: StorePlan): C
             const lost = writes.findLost(writes.listAcknowledged(key), values);
             if (lost)
               return {
-                anomaly: anomalies.lostWrite.of(key, lost),
+                anomaly: anomalies.lostWrite
+                  .citing({ type: "Put", value: lost }, { type: "PutReply", ...writes.get(lost)?.reply })
+                  .of(key, lost),
                 text: `${key} = ${lost} was acknowledged and never superseded, but the replicas converged on ${values.join(" and ") || "nothing"}.`,
               };
           }

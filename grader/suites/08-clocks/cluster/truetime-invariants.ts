@@ -102,7 +102,8 @@ export class TimestampOrder implements Invariant {
   }
 
   #report(anomaly: DeclaredAnomaly, text: string, about: readonly string[]): void {
-    this.#violation ??= { text, about, anomaly: anomaly.of(...about) };
+    const proof = about.flatMap((txn) => ["Transact", "Committed"].map((type) => ({ type, txn })));
+    this.#violation ??= { text, anomaly: anomaly.citing(...proof).of(...about) };
   }
 }
 

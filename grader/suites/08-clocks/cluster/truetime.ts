@@ -52,7 +52,10 @@ export function createTransactionCluster(setting: ScenarioContext, plan: Transac
         check: () => {
           const open = history.operations.find(({ outcome }) => outcome === "open");
           if (open)
-            return `${open.input.transact.txn} was submitted at ${open.invokedMs} ms and never acknowledged.`;
+            return {
+              text: `${open.input.transact.txn} was submitted at ${open.invokedMs} ms and never acknowledged.`,
+              about: [open.input.transact.txn],
+            };
           return clients.every(({ isDone }) => isDone) || "a client didn't finish its transactions.";
         },
       },

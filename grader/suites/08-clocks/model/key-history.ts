@@ -139,7 +139,10 @@ export class KeyHistory {
           `${this.#self} gossiped ${formatVersion(version)} for the key ${formatValue(this.#key)}. Expected ${expected}`,
         );
       if (earlier !== value)
-        report(anomalies.reusedDot, `a new dot, since it gossiped ${formatValue(earlier)} with that one`);
+        report(
+          anomalies.reusedDot.citing({ dot, value: earlier }),
+          `a new dot, since it gossiped ${formatValue(earlier)} with that one`,
+        );
       if (dots.has(name)) report(anomalies.duplicateVersion, "it once in the message, got it twice");
       if (dot.counter > getEntry(versionVector, dot.node))
         report(anomalies.uncoveredDot, `a version vector that covers it, got ${formatValue(versionVector)}`);

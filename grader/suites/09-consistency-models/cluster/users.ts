@@ -185,7 +185,10 @@ export function createGatewayCluster(setting: ScenarioContext, workload: UserWor
             ({ invokedMs, outcome }) => invokedMs >= healedMs && outcome !== "ok" && outcome !== "open",
           );
           if (failed)
-            return `${failed.process}'s ${failed.input.type} of ${failed.input.key} began at ${failed.invokedMs} ms, with no faults active. Expected ok, got ${failed.outcome === "info" ? "unknown" : failed.outcome}.`;
+            return {
+              text: `${failed.process}'s ${failed.input.type} of ${failed.input.key} began at ${failed.invokedMs} ms, with no faults active. Expected ok, got ${failed.outcome === "info" ? "unknown" : failed.outcome}.`,
+              operations: [failed.id],
+            };
           return users.every((user) => user.isDone) || "a user's requests are still unfinished.";
         },
       },

@@ -1,7 +1,7 @@
 import type { RegisterStep } from "#lib/check";
 import type { History, Operation } from "#lib/history";
 import type { Random } from "#lib/random";
-import type { Application, Context, Json, NodeId } from "#lib/sim";
+import type { Application, Context, Json, NodeId, Violation } from "#lib/sim";
 import type { Action, Placement, Posting, ReadResult, SubmitResult } from "#protocol/10-two-phase-commit";
 import type { Message } from "./invariants.ts";
 
@@ -46,7 +46,7 @@ export class BankClients implements Application<Message, ClientTimer> {
   readonly observations: Observation[] = [];
   committed = 0;
   /** A description of the first full audit with a wrong total. */
-  wrongTotal: string | undefined;
+  wrongTotal: Violation | undefined;
   /** A description of the first commit whose results were incomplete. */
   missingResult: string | undefined;
   readonly #plans: readonly ClientPlan[];
@@ -164,7 +164,10 @@ export class BankClients implements Application<Message, ClientTimer> {
     const isFullAudit = "audit" in request && request.audit.length === Object.keys(this.#placement).length;
     const total = reads.reduce((sum, { balance }) => sum + balance, 0);
     if (isFullAudit && total !== this.#total)
-      this.wrongTotal ??= describeWrongTotal(ref, reads, total, this.#total);
+      this.wrongTotal ??= {
+        text: describeWrongTotal(ref, reads, total, this.#total),
+        operations: [operation.id],
+      };
     this.#complete(ctx, client, "ok", output);
   }
 

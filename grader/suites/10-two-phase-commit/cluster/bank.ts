@@ -162,7 +162,7 @@ function exactlyOnce(clients: readonly BankClients[]): Invariant {
           text: describeWrongBalance(read, writer, expected),
           anomaly: anomalies.wrongBalance.of(read.account),
           about: [read.account],
-          operations: [read.operation.id],
+          operations: [...(writer ? [writer.operation.id] : []), read.operation.id],
         };
       }
       return undefined;

@@ -96,7 +96,15 @@ function stableNumbers(): Invariant {
         const key = canonical([node, effect.to, message.seq]);
         const [earlier, contents] = [published.get(key), `${message.action} ${message.sagaId}`];
         if (earlier !== undefined && earlier !== contents)
-          return `event ${message.seq} from ${node} to ${effect.to} was ${earlier}, and is now ${contents}.`;
+          return {
+            text: `event ${message.seq} from ${node} to ${effect.to} was ${earlier}, and is now ${contents}.`,
+            anomaly: anomalies.reusedNumber.citing({
+              sender: node,
+              receiver: effect.to,
+              type: "SagaEvent",
+              seq: message.seq,
+            }),
+          };
         published.set(key, contents);
       }
       return undefined;
@@ -131,7 +139,11 @@ function sagaCluster(
         anomaly: anomalies.stuckSaga,
         check() {
           const stuck = sagas.find(({ sagaId }) => !ledger.outcomes.has(sagaId));
-          if (stuck) return `saga ${stuck.sagaId} never finished, although its application kept asking.`;
+          if (stuck)
+            return {
+              text: `saga ${stuck.sagaId} never finished, although its application kept asking.`,
+              about: [stuck.sagaId],
+            };
           return ledger.balances.size === accounts.length || "a service didn't answer GetBalance.";
         },
       },

@@ -220,7 +220,7 @@ export class ServiceContract {
     const earlier = link.published.get(seq) ?? cause;
     if (earlier !== cause)
       reject(
-        anomalies.reusedNumber,
+        anomalies.reusedNumber.citing({ receiver: peer, seq, sagaId: earlier.sagaId }),
         `, which was its number for ${formatValue(earlier.sagaId)}. Expected a new number, since ${peer} would discard this as a duplicate`,
       );
     if ((cause.outputSeq ?? seq) !== seq)

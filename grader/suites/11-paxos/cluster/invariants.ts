@@ -77,7 +77,10 @@ function chosenValuePersists(phase2Quorum: number): SafetyProperty<LeaderMessage
             canonical(value) !== canonical(chosen.value),
         );
         if (!other) continue;
-        return `${formatValue(chosen.value)} was chosen for ${fact.key} in ballot ${formatBallot(chosen.ballot)}, but ${other.node} proposed ${formatValue(other.value)} in ballot ${formatBallot(other.ballot)}.`;
+        return {
+          text: `${formatValue(chosen.value)} was chosen for ${fact.key} in ballot ${formatBallot(chosen.ballot)}, but ${other.node} proposed ${formatValue(other.value)} in ballot ${formatBallot(other.ballot)}.`,
+          about: [formatBallot(chosen.ballot), formatBallot(other.ballot)],
+        };
       }
       return undefined;
     },

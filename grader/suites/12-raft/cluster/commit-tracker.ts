@@ -46,7 +46,11 @@ export class CommitTracker {
     }
     if (index <= applied) {
       const text = `${id} applied ${JSON.stringify(command)} at index ${index}, although it had already applied its log through index ${applied} since it last started.`;
-      return { anomaly: anomalies.repeatedEntry.of(id, String(command)), text, about };
+      return {
+        anomaly: anomalies.repeatedEntry.citing({ sender: id, index: applied }).of(id, String(command)),
+        text,
+        about,
+      };
     }
     for (let skipped = applied + 1; skipped < index; skipped++) {
       const between = server.entryAt(skipped);
@@ -65,7 +69,7 @@ export class CommitTracker {
     const { id, applied } = server;
     if (index < applied) {
       const text = `${id} rolled its application back to the state after entry ${index}, although it had already applied entry ${applied}.`;
-      return { anomaly: anomalies.rollback.of(id), text };
+      return { anomaly: anomalies.rollback.citing({ sender: id, index: applied }).of(id), text };
     }
     server.applied = index;
     return undefined;
@@ -112,7 +116,13 @@ export class CommitTracker {
       const commit = this.#commits[from + offset];
       if (!commit || commit.term !== entry.term || server.has(from + offset, commit.term, false)) continue;
       const text = `${server.id} truncated entry ${from + offset}, ${describeEntry(entry)} from term ${entry.term}, but that entry is committed: ${commit.by} has already applied it.`;
-      return { anomaly: anomalies.lostEntries.of(server.id, commit.by), text, ...traceFilter(entry) };
+      return {
+        anomaly: anomalies.lostEntries
+          .citing({ sender: commit.by, index: from + offset })
+          .of(server.id, commit.by),
+        text,
+        ...traceFilter(entry),
+      };
     }
     return undefined;
   }
@@ -126,7 +136,9 @@ export class CommitTracker {
       : `its log ends at index ${leader.end - 1}`;
     const text = `${leader.id} leads term ${term}, and ${instead}. But entry ${index}, ${describeEntry(commit.entry)} from term ${commit.term}, is committed: ${commit.by} applied it in term ${commit.inTerm}.`;
     return {
-      anomaly: anomalies.incompleteLeader.of(leader.id, commit.by),
+      anomaly: anomalies.incompleteLeader
+        .citing({ sender: commit.by, index }, { type: "BecameLeader", term })
+        .of(leader.id, commit.by),
       text,
       ...traceFilter(commit.entry),
     };

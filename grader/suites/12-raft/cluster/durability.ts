@@ -76,7 +76,7 @@ export class DurabilityChecker {
           ? "since its first start"
           : `since it sent ${previous.type} for term ${previous.term}`;
       const text = `${server.id} sent ${whom} ${type} for term ${term}, but it has persisted nothing ${before}. A crash would make it forget term ${term}.`;
-      return { anomaly: anomalies.termNotDurable.of(server.id), text };
+      return { anomaly: anomalies.termNotDurable.citing({ receiver: server.id, term }).of(server.id), text };
     }
     this.#sentTerms.set(server.id, {
       term,

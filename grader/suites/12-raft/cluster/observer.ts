@@ -116,7 +116,10 @@ export class ClusterObserver {
     if (change.write === "append") return this.#onAppend(server, server.end - 1);
     if (change.write === "truncate" && leads !== undefined && change.index < end && end > server.first) {
       const text = `${id} leads term ${leads}, but it truncated entries ${change.index} to ${end - 1} from its own log.`;
-      return { anomaly: anomalies.truncatedLeaderLog.of(id), text };
+      return {
+        anomaly: anomalies.truncatedLeaderLog.citing({ type: "BecameLeader", term: leads }).of(id),
+        text,
+      };
     }
     if (change.write === "dropHead" && change.index > 1 && change.index - 1 > this.lastCommitted) {
       const text = `${id} compacted its log through entry ${change.index - 1}, but no server has applied anything beyond entry ${this.lastCommitted}, so the rest may be uncommitted.`;

@@ -195,7 +195,9 @@ export class ServerState {
           ? [anomalies.termRegression, `sent a message for term ${this.sentTerm}`]
           : [anomalies.ignoredTerm, `seen term ${this.minTerm}`];
       fail(
-        anomaly.of(self),
+        anomaly
+          .citing(term < this.sentTerm ? { sender: self, term: this.sentTerm } : { term: this.minTerm })
+          .of(self),
         `${self} has already ${evidence}. Expected its ${type} to carry at least that term, got ${term}`,
       );
     }

@@ -99,9 +99,13 @@ export class VoterRules {
     const state = this.#state;
     const earlier = state.votes.get(term) ?? candidate;
     if (earlier !== candidate) {
+      const vote =
+        earlier === self ? { type: "RequestVote" } : { type: "RequestVoteReply", voteGranted: true };
       const name = (id: NodeId) => (id === self ? "itself" : id);
       fail(
-        anomalies.doubleVote.of(...new Set([self, earlier, candidate])),
+        anomalies.doubleVote
+          .citing({ sender: self, term, ...vote })
+          .of(...new Set([self, earlier, candidate])),
         `${self} voted for ${name(earlier)} in term ${term}, and has now voted for ${name(candidate)} in the same term. Expected at most one vote per term`,
       );
     }

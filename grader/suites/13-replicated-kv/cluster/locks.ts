@@ -91,7 +91,9 @@ function checkAppends(apps: readonly AppendingApp[]): Invariant {
       const missing = confirmed.find(({ key, item }) => !longest.get(key)?.items.includes(item));
       return (
         missing && {
-          anomaly: anomalies.lostUpdate.of(missing.key, missing.item),
+          anomaly: anomalies.lostUpdate
+            .citing({ type: "Appended", item: missing.item })
+            .of(missing.key, missing.item),
           text: `${missing.item} was acknowledged, but the store never confirmed it in ${missing.key}.`,
         }
       );

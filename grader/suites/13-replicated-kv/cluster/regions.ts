@@ -169,7 +169,8 @@ export function createRegions(plan: RegionPlan): Cluster<Exercise> {
         check: () => {
           for (const { open, isDone, region } of clients) {
             const [oldest] = open.values();
-            if (oldest) return `${describeRequest(oldest)} still has no reply.`;
+            if (oldest)
+              return { text: `${describeRequest(oldest)} still has no reply.`, operations: [oldest.id] };
             if (!isDone) return `the application in ${region} has more requests to send.`;
           }
           return true;

@@ -155,7 +155,10 @@ export function storeCluster(setting: ScenarioContext, plan: StorePlan): Cluster
         check: () => {
           const open = history.operations.find(({ outcome }) => outcome === "open");
           if (open)
-            return `${open.process}'s ${open.input.type} of ${open.input.key}, sent at ${open.invokedMs} ms, still has no reply.`;
+            return {
+              text: `${open.process}'s ${open.input.type} of ${open.input.key}, sent at ${open.invokedMs} ms, still has no reply.`,
+              operations: [open.id],
+            };
           return checkAllDone([...clients]);
         },
       },

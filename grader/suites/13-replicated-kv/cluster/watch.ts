@@ -49,7 +49,9 @@ class Watcher implements Application<ServerMessage, "again"> {
       if (known && canonical(known) !== canonical(change)) {
         this.violation ??= {
           about: [known.key, change.key],
-          anomaly: anomalies.conflictingRevisions.of(known.key, change.key, from),
+          anomaly: anomalies.conflictingRevisions
+            .citing({ ...known, receiver: this.#self })
+            .of(known.key, change.key, from),
           text: `${this.#self} received ${formatChange(known)} as revision ${change.revision}, but ${from} now reports it as ${formatChange(change)}.`,
         };
       }
@@ -154,7 +156,9 @@ function findEarlyExpiry({ committed }: ReplicatedLog): Violation | undefined {
       if (ms < put.ms + ttlMs * (1 - drift))
         return {
           about: [entry.key],
-          anomaly: anomalies.prematureExpiry.of(entry.key),
+          anomaly: anomalies.prematureExpiry
+            .citing({ op: "put", key: entry.key, value: put.value }, { ...entry })
+            .of(entry.key),
           text: `${formatChange({ ...put, key: entry.key })} was put at ${put.ms} ms ${put.ttlMs ? `with ttlMs = ${ttlMs}` : "without a TTL"}, and an Expire for it committed at ${ms} ms.`,
         };
       latest.set(entry.key, { revision: ++revision, value: null, ms });

@@ -1,7 +1,7 @@
 import type { RegisterStep } from "#lib/check";
 import type { History, Operation } from "#lib/history";
 import type { Random } from "#lib/random";
-import type { Application, Context, Json, SimEvent } from "#lib/sim";
+import type { Application, Context, Json, SimEvent, Violation } from "#lib/sim";
 import { parse, type SqlRow } from "#lib/sql";
 import { formatValue } from "#lib/trace";
 import type { Executed, GatewayMessage, InteractiveOptions, Timestamp } from "#protocol/14-distributed-sql";
@@ -59,7 +59,7 @@ export interface BankClientsOptions {
 export class BankClients implements Application<GatewayMessage, Wake> {
   committedCount = 0;
   /** Describes the first audit that found the wrong total, if any. */
-  auditFailure: string | undefined;
+  auditFailure: Violation | undefined;
   readonly #options: BankClientsOptions;
   readonly #clients: readonly BankClient[];
   #isUp = true;
@@ -189,7 +189,10 @@ export class BankClients implements Application<GatewayMessage, Wake> {
       if (statement.type !== "Select" || statement.sum !== "balance" || results[i] === total) return;
       const rows = results.find((result) => Array.isArray(result)) as readonly SqlRow[] | undefined;
       const breakdown = rows?.map(({ id, balance }) => `${id} = ${formatValue(balance)}`).join(", ");
-      this.auditFailure ??= `audit ${requestId} counted ${formatValue(results[i])}${breakdown ? ` (${breakdown})` : ""}, but the bank should hold ${total}.`;
+      this.auditFailure ??= {
+        text: `audit ${requestId} counted ${formatValue(results[i])}${breakdown ? ` (${breakdown})` : ""}, but the bank should hold ${total}.`,
+        about: [requestId],
+      };
     });
   }
 }

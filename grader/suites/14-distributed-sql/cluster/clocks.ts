@@ -67,7 +67,9 @@ export function buildPhoneCall(context: ScenarioContext): Cluster<Exercise> {
     },
   });
   const bobSeesTransfer: Invariant = {
-    anomaly: anomalies.staleRead.of("accounts/B"),
+    anomaly: anomalies.staleRead
+      .citing({ sender: "g1", type: "Executed" }, { receiver: "g2", type: "Execute" })
+      .of("accounts/B"),
     onEvent({ node, inApp, message }) {
       const reply = message as GatewayMessage | undefined;
       if (node !== "g2" || !inApp || reply?.type !== "Executed") return undefined;

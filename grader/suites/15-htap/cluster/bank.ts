@@ -139,7 +139,10 @@ class AckDurability implements Invariant {
       const message = effect.message as StoreMessage;
       if (message.type !== "Fetch") continue;
       if (message.after < position)
-        return `${node} acknowledged position ${position}, but is now fetching the entries after ${message.after}, which the row store has discarded.`;
+        return {
+          text: `${node} acknowledged position ${position}, but is now fetching the entries after ${message.after}, which the row store has discarded.`,
+          anomaly: this.anomaly.citing({ sender: node, after: position }),
+        };
       position = message.after;
     }
     this.#positions.set(node, position);

@@ -128,7 +128,9 @@ function findStrandedEdit(users: readonly User[]): Violation | undefined {
         const leaves = other.seen.get(id) ?? [];
         if (!leaves.some(({ history }) => history.includes(revision)))
           return {
-            anomaly: anomalies.strandedRevision.of(id, revision, other.self),
+            anomaly: anomalies.strandedRevision
+              .citing({ type: "Edited", revision })
+              .of(id, revision, other.self),
             text: `${self} acknowledged revision ${revision} of ${id}, but it isn't in the history of any leaf at ${other.self}.`,
           };
       }

@@ -50,7 +50,10 @@ export function storeCluster(
         check: () => {
           const open = history.operations.find(({ outcome }) => outcome === "open");
           if (open)
-            return `the ${open.input.type} of ${open.input.key} has been waiting for a reply since ${open.invokedMs} ms.`;
+            return {
+              text: `the ${open.input.type} of ${open.input.key} has been waiting for a reply since ${open.invokedMs} ms.`,
+              operations: [open.id],
+            };
           return client.isDone || "the application hasn't finished its requests.";
         },
       },

@@ -59,7 +59,7 @@ export class BroadcastSpec implements Invariant {
     const firstMs = record.deliveredMs.get(node);
     if (firstMs !== undefined) {
       const text = `${node} delivered ${quote(value)} at ${firstMs} ms, and again at ${ms} ms.`;
-      return { anomaly: this.anomaly.of(node, value), text, about: [value] };
+      return { anomaly: this.anomaly.citing({ sender: node, type, value }).of(node, value), text };
     }
     record.deliveredMs.set(node, ms);
     this.deliveryCount++;
@@ -88,7 +88,9 @@ export class BroadcastSpec implements Invariant {
       const missing = witness && this.#describeMissing(record);
       if (missing)
         return {
-          anomaly: anomalies.partialBroadcast.of(value, witness),
+          anomaly: anomalies.partialBroadcast
+            .citing({ sender: witness, type: "Deliver", value })
+            .of(value, witness),
           text: `${record.origin} broadcast ${quote(value)} and later crashed. ${witness} delivered it, but ${missing} never did.`,
         };
     }

@@ -107,7 +107,9 @@ export class MemberCluster {
             text: `${other} is dead, but ${id} hasn't reported it down.`,
           }
         : {
-            anomaly: anomalies.falsePositive.of(id, other),
+            anomaly: anomalies.falsePositive
+              .citing({ sender: id, type: "Down", node: other, isLast: true })
+              .of(id, other),
             text: `${other} is alive, but ${id} still lists it as dead.`,
           };
     }
@@ -202,7 +204,9 @@ function checkLocalHealth(): Invariant {
       // Allow two periods, because a slow clock stretches them.
       if (!failure || (last !== undefined && last > ms - 2 * defaultConfig.periodMs)) return undefined;
       return {
-        anomaly: anomalies.unhealthyAccuser.of(node, failure.message.node),
+        anomaly: anomalies.unhealthyAccuser
+          .citing({ receiver: node, type: "Ack", isLast: true })
+          .of(node, failure.message.node),
         text: `${node} reported a failed probe of ${failure.message.node}, but it has had no Ack from any member ${last === undefined ? "so far" : `since ${last} ms`}, so it may itself be isolated.`,
       };
     },

@@ -90,7 +90,7 @@ function checkSuspicionTimeout(): Invariant {
       if (!early) return undefined;
       const { node: suspect } = early.message;
       return {
-        anomaly: anomalies.prematureVerdict.of(node, suspect),
+        anomaly: anomalies.prematureVerdict.citing({ type: "ProbeFailed", node: suspect }).of(node, suspect),
         text: `${node} declared ${suspect} dead at ${ms} ms, but ${firstFailureMs.has(suspect) ? `the first probe of it failed only at ${firstFailureMs.get(suspect)} ms` : "no probe of it has failed"}, and suspicionTimeoutMs is ${defaultConfig.suspicionTimeoutMs}.`,
       };
     },

@@ -100,7 +100,7 @@ function findLostRecord(store: ObjectStore, { appends }: LogHistory): Violation 
     if (result?.type !== "Appended" || log[result.offset] === record) continue;
     const actual = JSON.stringify(log[result.offset]) ?? "nothing";
     return {
-      anomaly: anomalies.lostRecord.of(writer, record),
+      anomaly: anomalies.lostRecord.citing({ record }, { ...result, sender: writer }).of(writer, record),
       text: `${writer} acknowledged "${record}" at offset ${result.offset}, but the log has ${actual} there.`,
     };
   }
@@ -118,7 +118,9 @@ function findExtraRecord(store: ObjectStore, { appends }: LogHistory): Violation
   const refused = appends.find(({ record, result }) => result?.type === "Fenced" && log.includes(record));
   return (
     refused && {
-      anomaly: anomalies.falseFailure.of(refused.writer, refused.record),
+      anomaly: anomalies.falseFailure
+        .citing({ ...refused.result, sender: refused.writer })
+        .of(refused.writer, refused.record),
       text: `${refused.writer} answered Fenced for "${refused.record}", which is in the log.`,
     }
   );

@@ -92,7 +92,7 @@ class SingleSourceOfTruth implements Invariant {
       if (output.to === config.new) this.#firstWriter ??= node;
       else if (this.#firstWriter && !this.#appliedIds.has(output.message.id))
         return {
-          anomaly: this.anomaly.of(node, this.#firstWriter),
+          anomaly: this.anomaly.citing({ receiver: config.new, type: "Write" }).of(node, this.#firstWriter),
           text: `${node} sent a Write to the old store after ${this.#firstWriter} had sent one to the new store. Both stores are assigning versions, so different values can get the same one.`,
         };
     }
