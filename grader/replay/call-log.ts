@@ -129,11 +129,21 @@ function observeFunction(name: string, callee: Callable, receiver: unknown): Cal
       const construct = () => Reflect.construct(callee, args, newTarget);
       if (typeof callee.prototype?.onMessage !== "function")
         return recordCall(`new ${name}`, args, false, construct) as object;
+      // The node may modify its configuration.
+      const config = copyData(args[0]);
       const node: object = construct();
-      nodeConfigs.set(node, args[0]);
+      nodeConfigs.set(node, config);
       return node;
     },
   });
+}
+
+/** Copies the arrays and plain objects in a value, to a depth that is enough for a configuration. */
+function copyData(value: unknown, depth = 4): unknown {
+  if (typeof value !== "object" || value === null || depth === 0) return value;
+  if (Array.isArray(value)) return value.map((item) => copyData(item, depth - 1));
+  if (Object.getPrototypeOf(value) !== Object.prototype) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, copyData(item, depth - 1)]));
 }
 
 function recordCall(

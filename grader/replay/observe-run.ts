@@ -31,27 +31,41 @@ export async function observeRun<T>(
   filter: EventFilter = {},
 ): Promise<{ result: T; lines: string[] }> {
   const [log, output] = [new CallLog(), new PrintedOutput()];
-  const handlers = new HandlerLog(log, output);
+  const handlers = new HandlerLog(log);
   const getPosition = () => {
     const call = log.running.at(-1);
     // Anything else, such as a node's constructor, prints after the latest line.
     const line =
       (call ?? handlers.line) === undefined ? log.lines.length - 1 : Math.max(call ?? 0, handlers.line ?? 0);
-    return [handlers.trace.length, line, Number(call !== undefined && !handlers.isInHandler)].join();
+    return [
+      handlers.runNumber,
+      handlers.trace.length,
+      line,
+      Number(call !== undefined && !handlers.isInHandler),
+    ].join();
   };
   setHandlerObserver(handlers);
   log.start();
   try {
     const result = await output.capture(getPosition, () => action(handlers.trace));
-    const groups = output.list().map(([position, lines]) => {
-      const [rowCount = 0, line = 0, isInCall] = position.split(",").map(Number);
-      return { rowCount, line, isInCall: isInCall === 1, lines };
+    const all = output.list().map(([position, lines]) => {
+      const [run = 0, rowCount = 0, line = 0, isInCall] = position.split(",").map(Number);
+      return { run, rowCount, line, isInCall: isInCall === 1, lines };
     });
     const calls = log.lines.map(({ text }) => text);
-    const { trace, simulationCount } = handlers;
+    const { trace, runNumber } = handlers;
+    const groups = all.filter(({ run }) => run === runNumber);
+    const earlier = all
+      .filter(({ run }) => run < runNumber)
+      .map(({ run, lines }) => ({
+        number: 0,
+        lines: [`     in run ${run}`],
+        printed: lines,
+        isNotable: false,
+      }));
     const events = trace.length === 0 ? listCalls(calls, handlers, groups) : listEvents(trace, calls, groups);
-    const header = simulationCount > 1 ? [`     The last of this test's ${simulationCount} runs:`] : [];
-    return { result, lines: [...header, ...selectEvents(events, filter)] };
+    const header = runNumber > 1 ? [`     The events are those of run ${runNumber}, this test's last.`] : [];
+    return { result, lines: [...header, ...selectEvents([...earlier, ...events], filter)] };
   } finally {
     log.stop();
     setHandlerObserver(undefined);
@@ -138,25 +152,29 @@ class HandlerLog implements HandlerObserver {
   readonly runStarts = new Map<number, string>();
   isInHandler = false;
   trace = new Trace();
-  /** The number of simulations that the test has created without a trace. */
-  simulationCount = 0;
+  /** The number of the run that `trace` belongs to. A test may create several simulations. */
+  runNumber = 1;
+  #isSimulating = false;
   readonly #startedNodes = new Set<string>();
   readonly #log: CallLog;
-  readonly #output: PrintedOutput;
   #current: { readonly node: string; readonly line: number } | undefined;
 
-  constructor(log: CallLog, output: PrintedOutput) {
+  constructor(log: CallLog) {
     this.#log = log;
-    this.#output = output;
   }
 
   /** A test stops at its first failure, so only its last simulation is kept. Its events have the verdict's numbers. */
   onSimulation(): Trace | undefined {
-    if (this.simulationCount === 0 && this.trace.length > 0) return undefined;
-    if (this.simulationCount++ === 0) return this.trace;
-    this.#output.discard((position) => !position.startsWith("0,"));
+    this.#endSimulation();
+    this.#isSimulating = this.trace.length === 0;
+    return this.#isSimulating ? this.trace : undefined;
+  }
+
+  #endSimulation(): void {
+    if (!this.#isSimulating) return;
+    this.#isSimulating = false;
+    this.runNumber++;
     this.trace = new Trace();
-    return this.trace;
   }
 
   /** The index of the line of the handler that is running. */
@@ -164,7 +182,8 @@ class HandlerLog implements HandlerObserver {
     return this.#current?.line;
   }
 
-  onEnter(event: ObservedEvent, ms: number): void {
+  onEnter(event: ObservedEvent, ms: number, harness?: ObservedHarness): void {
+    if (harness) this.#endSimulation();
     this.isInHandler = true;
     if (this.trace.length > 0) return;
     this.#current = { node: event.node, line: this.#log.add(`${ms} ms  ${describeEvent(event)}`) };

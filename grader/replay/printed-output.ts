@@ -43,11 +43,6 @@ export class PrintedOutput {
     });
   }
 
-  /** Forgets what was printed at some positions. */
-  discard(isObsolete: (position: string) => boolean): void {
-    for (const position of this.#groups.keys()) if (isObsolete(position)) this.#groups.delete(position);
-  }
-
   #print(position: string, method: string, values: unknown[]): void {
     const group = this.#groups.get(position) ?? { lines: [], count: 0 };
     if (group.count >= maxPrintsPerPosition) {

@@ -68,6 +68,7 @@ function foldOutages(
   let first: EventLine | undefined;
   return lines.filter((line) => {
     const { kind, ms, actor, lostWrites, interrupted } = line.row;
+    if (kind === "message" || kind === "timer") first = undefined;
     if (kind !== "crash" && kind !== "restart") return true;
     const isPlain = !lostWrites && !interrupted;
     if (!isPlain || isPinned(line) || first?.row.kind !== kind || first.row.ms !== ms) {

@@ -50,8 +50,6 @@ export interface LayoutInput {
 export class TraceLayout {
   readonly #input: LayoutInput;
   readonly #timers: ReadonlyMap<number, ReadonlyMap<string, string>>;
-  /** The rows of the events whose handlers had an effect, or didn't finish. */
-  readonly #activeRows = new Set<number>();
   readonly #lostWrites: ReadonlySet<number>;
   readonly #violatingRow: number;
 
@@ -59,10 +57,6 @@ export class TraceLayout {
     const { trace, lines } = input;
     this.#input = input;
     this.#timers = describeTimers(trace);
-    for (const { cause, number, interrupted } of trace.rows())
-      this.#activeRows.add(interrupted ? number - 1 : cause);
-    // A handler that throws leaves nothing after its event.
-    this.#activeRows.add(trace.returnedRow === trace.length - 1 ? -1 : trace.length - 1);
     this.#lostWrites = new Set(lines.flatMap(({ row }) => row.lostWrites ?? []));
     this.#violatingRow = getViolatingRow(trace)?.number ?? -1;
   }
@@ -117,14 +111,14 @@ export class TraceLayout {
   }
 
   #formatMemory(line: EventLine): string {
-    const { memory, names } = this.#input;
+    const { trace, memory, names } = this.#input;
     const { kind, number, actor } = line.row;
     const changes = memory.format(line, maxNoteWidth, names);
-    if (changes) return kind === "restart" ? `compared with before the crash: ${changes}` : changes;
+    if (changes)
+      return kind === "restart" ? `${actor}'s memory, compared with before the crash: ${changes}` : changes;
     const isHandled =
       (kind === "message" || kind === "timer") && memory.isVisible(actor) && !line.row.components;
-    const isActive =
-      memory.hasChanged(line) || this.#activeRows.has(number) || this.#timers.get(number)?.size;
+    const isActive = memory.hasChanged(line) || !trace.rowsWithoutEffects.has(number);
     return isHandled && !isActive ? "no effect" : "";
   }
 
@@ -184,7 +178,8 @@ export function nameWrite(change: DiskWrite): string {
 
 function fitWhat({ row, what }: EventLine, room: number, about: TraceSubjects): string {
   // A line that fits may have had a long value truncated, and with it the part that the failure is about.
-  if (!isMessage(row) || (what.length <= room && !what.includes("…"))) return what;
+  if (what.length <= room && !what.includes("…")) return what;
+  if (!isMessage(row)) return what.length <= maxWitnessWidth ? what : `${what.slice(0, maxWitnessWidth)}…`;
   const mark = what.endsWith(duplicateMark) ? ` ${duplicateMark}` : "";
   return shortenMessage(row.payload, room, about) + mark;
 }

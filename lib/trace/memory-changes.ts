@@ -14,19 +14,44 @@ interface Difference {
   readonly isMembership?: boolean;
 }
 
+/** Matches what `inspectState` leaves in place of a value that may hide state. */
+const opaqueValue = /"(\(a function\)|\(the same object again\)|Weak(Map|Set|Ref))"/;
+
 /** The changes to memory in a trace that was recorded with `states`. */
 export class MemoryChanges {
   readonly #fieldsByRow = new Map<number, Difference[]>();
-  readonly #fields = new Map<string, Map<string, unknown>>();
+  readonly #differences = new Map<number, Difference[]>();
+  readonly #visibleNodes = new Set<string>();
 
   constructor(trace: Trace) {
+    const memories = new Map<string, Map<string, unknown>>();
     for (const { row, actor, where, field, value } of trace.states) {
-      // Skipping the crash compares a restarted node with its last incarnation, which shows what it forgot.
-      if (where === "disk" || trace.row(row).kind === "crash") continue;
-      const fields = this.#fields.get(actor) ?? new Map<string, unknown>();
-      const change = { path: [toStep(field)], before: fields.get(field), after: value };
-      this.#fieldsByRow.set(row, [...(this.#fieldsByRow.get(row) ?? []), change]);
-      this.#fields.set(actor, fields.set(field, value));
+      if (where === "disk") continue;
+      const fields = memories.get(actor) ?? new Map<string, unknown>();
+      const changes = this.#fieldsByRow.get(row) ?? [];
+      changes.push({ path: [toStep(field)], before: fields.get(field), after: value });
+      this.#fieldsByRow.set(row, changes);
+      memories.set(actor, fields.set(field, value));
+    }
+    for (const [node, fields] of memories)
+      if (!opaqueValue.test(JSON.stringify([...fields]))) this.#visibleNodes.add(node);
+    this.#mergeCrashesIntoRestarts(trace);
+  }
+
+  /** Compares each restarted node with its last incarnation, which shows what it forgot. */
+  #mergeCrashesIntoRestarts(trace: Trace): void {
+    const losses = new Map<string, Difference[]>();
+    for (const { kind, number, actor } of trace.rows()) {
+      const changes = this.#fieldsByRow.get(number) ?? [];
+      if (kind === "crash") {
+        losses.set(actor, changes);
+        this.#fieldsByRow.delete(number);
+      } else if (kind === "restart" && changes.length > 0) {
+        const byField = new Map(losses.get(actor)?.map((loss) => [loss.path[0], loss]));
+        for (const { path, after } of changes)
+          byField.set(path[0], { path, before: byField.get(path[0])?.before, after });
+        this.#fieldsByRow.set(number, [...byField.values()]);
+      }
     }
   }
 
@@ -37,8 +62,7 @@ export class MemoryChanges {
 
   /** Reports whether a node's fields hold its state, as they may not if a closure could. */
   isVisible(node: string): boolean {
-    const values = [...(this.#fields.get(node)?.values() ?? [])];
-    return values.length > 0 && !values.includes("(a function)");
+    return this.#visibleNodes.has(node);
   }
 
   /** Formats an event's changes in about `width` characters. It omits those that the event's writes already show. */
@@ -64,9 +88,13 @@ export class MemoryChanges {
   }
 
   #list(row: number): Difference[] {
-    return (this.#fieldsByRow.get(row) ?? []).flatMap(({ path, before, after }) =>
-      listDifferences(path, before, after),
-    );
+    const differences =
+      this.#differences.get(row) ??
+      (this.#fieldsByRow.get(row) ?? []).flatMap(({ path, before, after }) =>
+        listDifferences(path, before, after),
+      );
+    this.#differences.set(row, differences);
+    return differences;
   }
 }
 
@@ -107,7 +135,10 @@ function formatChange(change: Difference, width: number, about: TraceSubjects): 
 
 function listDifferences(path: readonly string[], before: unknown, after: unknown): Difference[] {
   if (before === after) return [];
-  const [old, current] = [unwrap(before), unwrap(after)];
+  // A record whose only key is capitalized looks like an instance, until its keys change.
+  const isSameClass =
+    !isContainer(before) || !isContainer(after) || Object.keys(before).join() === Object.keys(after).join();
+  const [old, current] = [unwrap(before, isSameClass), unwrap(after, isSameClass)];
   if (old instanceof Map && current instanceof Map)
     return [...new Set([...old.keys(), ...current.keys()])].flatMap((step) =>
       listDifferences([...path, step], old.get(step), current.get(step)),
@@ -126,19 +157,21 @@ function listDifferences(path: readonly string[], before: unknown, after: unknow
 
 /** Subtracts one multiset from another. A duplicate that was added to an array may well be the bug. */
 function subtract(items: readonly unknown[], others: readonly unknown[]): unknown[] {
-  const remaining = others.map((item) => JSON.stringify(item));
+  const counts = new Map<string, number>();
+  for (const key of others.map((item) => JSON.stringify(item))) counts.set(key, (counts.get(key) ?? 0) + 1);
   return items.filter((item) => {
-    const index = remaining.indexOf(JSON.stringify(item));
-    if (index >= 0) remaining.splice(index, 1);
-    return index < 0;
+    const key = JSON.stringify(item);
+    const count = counts.get(key) ?? 0;
+    counts.set(key, count - 1);
+    return count <= 0;
   });
 }
 
 /** Removes one level of `inspectState`'s encoding. Sets become arrays, and maps and objects become maps by step. */
-function unwrap(value: unknown): unknown {
+function unwrap(value: unknown, mayBeInstance = true): unknown {
   if (!isContainer(value) || Array.isArray(value)) return value;
   const entries = Object.entries(value);
-  const [name = "", contents] = entries.length === 1 ? (entries[0] ?? []) : [];
+  const [name = "", contents] = mayBeInstance && entries.length === 1 ? (entries[0] ?? []) : [];
   if (name === "Map" && Array.isArray(contents) && contents.every(Array.isArray))
     return new Map(contents.map(([key, item]) => [`[${formatValue(toPlain(key))}]`, item]));
   if (/^[A-Z][a-z]/.test(name) && isContainer(contents)) return unwrap(contents);

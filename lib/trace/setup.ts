@@ -37,9 +37,9 @@ function isTuning(name: string, value: unknown): boolean {
   return [name, ...(isContainer(value) ? Object.keys(value) : [])].some((key) => key.endsWith("Ms"));
 }
 
-/** Reports whether a value is plain data. A node may have modified its configuration, even into a cycle. */
+/** Reports whether a value is plain data. */
 function isData(value: unknown, depth = 0): boolean {
   if (!isContainer(value)) return typeof value !== "function";
   const isPlain = Array.isArray(value) || Object.getPrototypeOf(Object.getPrototypeOf(value) ?? {}) === null;
-  return isPlain && depth < 6 && Object.values(value).every((item) => isData(item, depth + 1));
+  return isPlain && depth < 4 && Object.values(value).every((item) => isData(item, depth + 1));
 }

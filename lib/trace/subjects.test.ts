@@ -188,7 +188,7 @@ test("an event shows what it changed in memory, and a restart what the node forg
     "  2  2 ms  p1 → n1  Vote  votes gains p1",
     "  3  3 ms  p2 → n1  Vote  no effect",
     "  4  3 ms  n1       ✗ crashes",
-    "  5  3 ms  n1       restarts  compared with before the crash: locks[k1] is removed",
+    "  5  3 ms  n1       restarts  n1's memory, compared with before the crash: locks[k1] is removed",
     "  6  4 ms  n1       timer tick",
   ]);
 });

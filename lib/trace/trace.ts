@@ -93,8 +93,8 @@ export class Trace implements Recorder {
   readonly nodes = new Set<string>();
   /** The latest incarnation of each of those nodes. */
   readonly instances = new Map<string, object>();
-  /** The row of the last event whose handler returned, as opposed to throwing. */
-  returnedRow = -1;
+  /** The rows of the events whose handlers returned without requesting any effect. */
+  readonly rowsWithoutEffects = new Set<number>();
   #kind = new Uint8Array(1024);
   #ms = new Float64Array(1024);
   #actor = new Uint16Array(1024);
@@ -153,7 +153,7 @@ export class Trace implements Recorder {
 
   /** Receives the effects of the event in `row`, which supply the `source` of the rows that follow. */
   effects(row: number, effects: readonly Effect[], appliedCount: number): void {
-    this.returnedRow = row;
+    if (effects.length === 0) this.rowsWithoutEffects.add(row);
     this.#effects.beginHandler(row, effects, appliedCount);
   }
 

@@ -11,10 +11,14 @@ const maxExcerptWidth = 200;
 
 /**
  * Formats a message in about `width` characters, by shortening its long values. Any field may be the one that decides
- * the outcome, so none is dropped.
+ * the outcome, so none is dropped unless there are dozens.
  */
 export function shortenMessage(message: unknown, width: number, about: TraceSubjects): string {
-  return formatTyped(message, width, about, (fields, room) => joinFields(shortenFields(fields, room, about)));
+  return formatTyped(message, width, about, (fields, room) =>
+    Object.keys(fields).length > 24
+      ? truncateFields(fields, 2 * room, about)
+      : joinFields(shortenFields(fields, room, about)),
+  );
 }
 
 /** Formats a message in at most `width` characters, if possible. Fields that match `about` are dropped last. */
