@@ -44,8 +44,18 @@ test("SELECT can read one row, all rows or a sum", () => {
   ]);
 });
 
+test.each(["-- hello", "--", "/* it's\nover */"])(
+  "skips the final comment %j, but none in a string",
+  (comment) => {
+    expect(parse(`SELECT * FROM t WHERE id = '--'; ${comment}`)).toEqual([
+      { type: "Select", table: "t", id: "--" },
+    ]);
+  },
+);
+
 test.each([
-  ["DROP TABLE t", 'after "": expected CREATE TABLE, INSERT, UPDATE or SELECT, got DROP'],
+  ["DROP TABLE t", "Unsupported SQL: expected CREATE TABLE, INSERT, UPDATE or SELECT, got DROP"],
+  ["BEGIN; UPDATE t SET a = 1 WHERE id = 1; -- COMMIT", "BEGIN has no COMMIT"],
   ["UPDATE t SET a = 1", 'after "SET a = 1": expected WHERE, got end of input'],
   ["SELECT a FROM t", 'after "SELECT": expected *, got a'],
   ["UPDATE t SET a = b WHERE id = 1", 'after "t SET a =": expected a value, got b'],

@@ -3,20 +3,24 @@ import type { Assignment, Insert, Select, SqlRow, Statement, Update } from "./st
 import { Tokenizer } from "./tokenizer.ts";
 
 /**
- * Parses the text of a transaction into statements. `BEGIN`, `TRANSACTION`, `COMMIT` and semicolons are
- * skipped.
+ * Parses the text of a transaction into statements. The whole text is one transaction, so `BEGIN` and `COMMIT`
+ * are optional.
  *
  * The primary key column must be named `id`. Its values are converted to strings, so `WHERE id = 7` refers to
  * the row with the ID `"7"`.
  *
- * @throws `MisuseError` if the text is not in the supported subset of SQL.
+ * @throws `MisuseError` if the text is not in the supported subset of SQL, or has a `BEGIN` without a `COMMIT`.
  */
 export function parse(sql: string): Statement[] {
   const tokens = new Tokenizer(sql);
   const statements: Statement[] = [];
-  const ignoredTokens = [";", "BEGIN", "TRANSACTION", "COMMIT"];
-  while (!tokens.isAtEnd)
-    if (!ignoredTokens.some((token) => tokens.accept(token))) statements.push(...parseStatement(tokens));
+  let isOpen = false;
+  while (!tokens.isAtEnd) {
+    if (tokens.accept("BEGIN")) isOpen = true;
+    else if (tokens.accept("COMMIT")) isOpen = false;
+    else if (!tokens.accept(";") && !tokens.accept("TRANSACTION")) statements.push(...parseStatement(tokens));
+  }
+  if (isOpen) throw new MisuseError("BEGIN has no COMMIT: send the whole transaction in one text");
   return statements;
 }
 

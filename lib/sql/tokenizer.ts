@@ -6,10 +6,10 @@ export class Tokenizer {
   #position = 0;
 
   constructor(sql: string) {
-    // This skips whitespace and comments, then captures a string literal, number, identifier or punctuation
-    // character. A regular expression is mutable, so as a module constant it would be shared by all nodes.
-    const tokenPattern = /\s*(?:--[^\n]*\s*)*('(?:[^']|'')*'|\d+(?:\.\d+)?|[a-z_]\w*|\S)/giy;
-    for (const match of sql.trim().matchAll(tokenPattern)) this.#tokens.push(match[1] as string);
+    // This matches a comment, or captures a string literal, number, identifier or punctuation character. A
+    // regular expression is mutable, so as a module constant it would be shared by all nodes.
+    const tokenPattern = /--[^\n]*|\/\*.*?\*\/|('(?:[^']|'')*'|\d+(?:\.\d+)?|[a-z_]\w*|\S)/gis;
+    for (const [, token] of sql.matchAll(tokenPattern)) if (token) this.#tokens.push(token);
   }
 
   get isAtEnd(): boolean {
@@ -23,7 +23,7 @@ export class Tokenizer {
     return isNext;
   }
 
-  /** Consumes the next token, and throws a syntax error unless it equals `expected`. */
+  /** Consumes the next token, and throws unless it equals `expected`. */
   expect(expected: string): void {
     if (!this.accept(expected)) this.fail(expected);
   }
@@ -32,7 +32,7 @@ export class Tokenizer {
    * Consumes and returns the next token. `expected` describes it in the error thrown at the end of the input.
    */
   next(expected: string): string {
-    return this.#tokens[this.#position++] ?? this.fail(expected);
+    return this.#tokens[this.#position++] ?? this.fail(expected, 1);
   }
 
   /** Consumes a table or column name and returns it in lowercase. */
@@ -56,12 +56,15 @@ export class Tokenizer {
     return keywordValue === undefined ? this.fail("a value", 1) : keywordValue;
   }
 
-  /** Throws a syntax error for the next token, or for the one `back` tokens before it. */
+  /**
+   * Throws an error for the next token, or for the one `back` tokens before it. The text may well be valid
+   * SQL, so the error doesn't call it a syntax error.
+   */
   fail(expected: string, back = 0): never {
     const at = this.#position - back;
     const context = this.#tokens.slice(Math.max(0, at - 4), at).join(" ");
     throw new MisuseError(
-      `SQL syntax error after "${context}": expected ${expected}, got ${this.#tokens[at] ?? "end of input"}`,
+      `Unsupported SQL${context && ` after "${context}"`}: expected ${expected}, got ${this.#tokens[at] ?? "end of input"}`,
     );
   }
 }
