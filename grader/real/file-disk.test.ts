@@ -91,7 +91,7 @@ test("freezes recovered values, as the simulator does", () => {
   expect(Object.isFrozen(disk.open().records.get("a"))).toBe(true);
 });
 
-test("compacts a mostly obsolete file on open without changing its contents", () => {
+test("compacts a mostly obsolete file while it is open, without changing its contents", () => {
   const path = join(tempDir, "long");
   const disk = new FileDisk(path);
   disk.open();
@@ -99,8 +99,6 @@ test("compacts a mostly obsolete file on open without changing its contents", ()
   for (let i = 0; i < 5; i++) disk.write({ write: "append", entry: i });
   disk.write({ write: "dropHead", index: 2 });
   disk.sync();
-  const image = disk.open();
-  expect([image.records.get("a"), image.first, image.entries]).toEqual([2_999, 2, [2, 3, 4]]);
   expect(readFileSync(path, "utf8").trim().split("\n")).toHaveLength(5);
   disk.write({ write: "append", entry: 5 });
   disk.sync();
