@@ -3,8 +3,7 @@ import { once } from "node:events";
 import { readdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
-import pg from "pg";
-import { afterAll, expect, inject, test } from "vitest";
+import { afterAll, expect, inject, test, vi } from "vitest";
 import { projectRoot } from "../../course/paths.ts";
 import { isAlive } from "../../runner/is-alive.ts";
 import { detectEtcdVersion } from "./compare/etcd.ts";
@@ -68,7 +67,7 @@ test("stays available and linearizable when the leader is killed", async () => {
   );
 });
 
-test("a paused leader is replaced, and steps down when it resumes", async () => {
+test("a paused leader is replaced, and steps down when it resumes, and a kill from outside is no error", async () => {
   const terminal = new ClusterProcess("12");
   terminal.type("pause leader");
   await terminal.waitForOutput(/leads.* after the loss of n\d/);
@@ -78,6 +77,8 @@ test("a paused leader is replaced, and steps down when it resumes", async () => 
   await terminal
     .waitForOutput(new RegExp(`${paused} +port \\d+ +follows`))
     .finally(() => clearInterval(polling));
+  for (const pid of listChildren(terminal.child)) process.kill(pid, "SIGKILL");
+  await terminal.waitForOutput(/n1 was killed from outside/);
   terminal.type("quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
 });
@@ -118,13 +119,12 @@ test("members detect that a node has failed, and that it has rejoined", async ()
 });
 
 test.each(inject("tier") === "full" ? ["14", "19"] : ["14"])(
-  "in chapter %s, a transfer commits atomically when a node is killed between BEGIN and COMMIT",
+  "in chapter %s, a transfer commits atomically when a node is killed before COMMIT, and its gateway at the commit point",
   async (chapter) => {
     const terminal = new ClusterProcess(chapter);
     await terminal.waitForOutput(/Type help/);
     const port = Number(/psql .* -p (\d+)/.exec(terminal.output)?.[1]);
-    const client = new pg.Client({ host: "127.0.0.1", port, user: "ann" });
-    await client.connect();
+    let client = await connect(port);
     await client.query("CREATE TABLE accounts (id TEXT PRIMARY KEY, balance DECIMAL)");
     await client.query("INSERT INTO accounts (id, balance) VALUES ('A', 500), ('B', 500)");
     await client.query("BEGIN");
@@ -135,7 +135,12 @@ test.each(inject("tier") === "full" ? ["14", "19"] : ["14"])(
     terminal.type(`kill ${other}`, "status");
     await terminal.waitForOutput(new RegExp(`${other} .* down`));
     await client.query("UPDATE accounts SET balance = balance + 100 WHERE id = 'B'");
-    await client.query("COMMIT");
+    terminal.type(`start ${other}`, "kill gateway after primary");
+    await terminal.waitForOutput(/will be killed/);
+    await expect(client.query("COMMIT")).rejects.toThrow();
+    terminal.type("locks");
+    await terminal.waitForOutput(/accounts\/B on s1: locked .* to write \(B,600\), primary accounts\/A/);
+    client = await connect(Number(/another node: .* -p (\d+)/.exec(terminal.output)?.[1]));
     const { rows } = await client.query("SELECT * FROM accounts");
     expect(rows).toEqual([
       { id: "A", balance: "400" },
@@ -167,6 +172,11 @@ test("chapter 19's database keeps a row when its replica moves and two of its th
   terminal.type(`kill ${from} ${other}`, "status");
   await terminal.waitForOutput(new RegExp(`${other} .* down`));
   expect(await runSql(client, "SELECT id FROM t")).toBe("3");
+  terminal.type(`kill ${ids.find((id) => !members.includes(id))}`);
+  await vi.waitFor(
+    () => expect(client.query("SELECT 1")).rejects.toThrow("group time has no majority"),
+    120_000,
+  );
   await client.end();
   terminal.type("quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);

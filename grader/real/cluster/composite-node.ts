@@ -50,8 +50,10 @@ export interface NodeStatus {
   readonly rank: number;
   /** Whether the node can serve or redirect clients, which usually means that it knows a leader. */
   readonly isReady: boolean;
-  /** Where the replicas were when the cluster started, if they can be moved. */
+  /** Where the replicas were when the cluster started, in the SQL stores. */
   readonly placement?: GroupPlacement;
+  /** The term of each group that the node leads, in the SQL stores. */
+  readonly terms?: { readonly [group: string]: number };
 }
 
 /** Creates a node that builds its program at startup, and routes each message and timer to the right component. */

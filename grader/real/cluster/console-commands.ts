@@ -1,4 +1,5 @@
 import { UsageError } from "../../course/chapters.ts";
+import { commitHelp } from "./commit/phases.ts";
 
 /** A parsed line of console input. "leader" and "all" have been expanded to node IDs. */
 export type ConsoleCommand =
@@ -37,11 +38,13 @@ const stepHelp = [
 const moveHelp = ["move s1 n2 n5", "move s1's replica from n2 to n5"] as const;
 
 const formatHelpLine = ([usage, description]: readonly [string, string]) =>
-  `  ${usage.padEnd(24)}${description}`;
+  `  ${usage.padEnd(31)}${description}`;
 /** The help text for the commands that every cluster supports. */
 export const helpLines: readonly string[] = commandHelp.map(formatHelpLine);
 /** The help text for the steps of chapter 18's migration. */
 export const stepHelpLines: readonly string[] = stepHelp.map(formatHelpLine);
+/** The help text for the SQL stores. */
+export const commitHelpLines: readonly string[] = commitHelp.map(formatHelpLine);
 /** The help text for chapter 19's moves. */
 export const moveHelpLine = formatHelpLine(moveHelp);
 

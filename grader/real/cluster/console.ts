@@ -1,8 +1,10 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { pluralize } from "#lib/trace";
 import { UsageError } from "../../course/chapters.ts";
+import { describeAim, parseCommitCommand } from "./commit/phases.ts";
 import {
   type ConsoleCommand,
+  commitHelpLines,
   helpLines,
   moveHelpLine,
   parseConsoleCommand,
@@ -10,6 +12,8 @@ import {
 } from "./console-commands.ts";
 import { MigrationOperator, resendIntervalMs } from "./operator.ts";
 import { moveRetryMs, ReplicaMover } from "./replica-mover.ts";
+import { SqlConsole } from "./sql-console.ts";
+import { databaseStore } from "./stores/database-store.ts";
 import { migrationStore, placeStore } from "./stores/migration-store.ts";
 import { getStore } from "./stores/registry.ts";
 import type { StoreDefinition } from "./stores/store.ts";
@@ -33,6 +37,8 @@ const passiveCommands: ReadonlySet<ConsoleCommand["type"]> = new Set([
 /** The interactive session behind `npm run cluster`: it owns the processes and clients, and executes commands. */
 export class ClusterConsole {
   readonly supervisor: Supervisor;
+  /** It is undefined unless the store speaks SQL. */
+  readonly sql: SqlConsole | undefined;
   load: WorkloadRunner | undefined;
   /** The first error that brought a node down, if any. */
   fatalError: string | undefined;
@@ -41,7 +47,7 @@ export class ClusterConsole {
   readonly #store: StoreDefinition;
   /** Drives chapter 18's migration. It is undefined for other chapters. */
   readonly #operator: MigrationOperator | undefined;
-  /** Moves chapter 19's replicas. It is undefined for other chapters. */
+  /** Tracks the replicas of a SQL store, and moves those of chapter 19. */
   #mover: ReplicaMover | undefined;
   readonly #implemented: readonly string[];
   #retryTimer: NodeJS.Timeout | undefined;
@@ -61,13 +67,22 @@ export class ClusterConsole {
     if (this.#store === migrationStore)
       this.#operator = new MigrationOperator(placeStore("new", this.supervisor.ids));
     this.#implemented = options.implemented;
+    if (this.#store.language === "SQL")
+      this.sql = new SqlConsole({
+        supervisor: this.supervisor,
+        getPlacement: () => this.#mover?.placement ?? {},
+        kill: (id) => this.#stop("kill", [id]),
+        print,
+      });
   }
 
   /**
-   * Starts the nodes and waits until all are ready. On timeout it returns normally, so that the user can investigate at
-   * the prompt.
+   * Starts the nodes and the SQL engine, and waits until all are ready. If the nodes time out, it returns normally, so
+   * that the user can investigate at the prompt.
    */
   async open(): Promise<void> {
+    if (this.sql) this.#print("Starting the nodes and the SQL engine, which takes longer the first time…");
+    const engineStart = this.sql && this.supervisor.engine.start();
     await this.supervisor.open();
     let timedOut = false;
     const timer = setTimeout(() => {
@@ -83,11 +98,18 @@ export class ClusterConsole {
       });
     }
     clearTimeout(timer);
+    const engineError = this.fatalError === undefined ? await engineStart : undefined;
+    if (engineError) throw new UsageError(`The cluster can't start, because ${engineError}`);
   }
 
   /** Executes one line of input. Returns false if the session should end. */
   async execute(line: string): Promise<boolean> {
     try {
+      const sqlCommand = this.sql && parseCommitCommand(line.replace(/\s#.*/, ""));
+      if (sqlCommand) {
+        await this.sql?.execute(sqlCommand);
+        return true;
+      }
       const command = parseConsoleCommand(line, this.supervisor.ids, this.supervisor.leader);
       if (command && !passiveCommands.has(command.type))
         this.#lastAction = { line: line.trim(), ms: performance.now() };
@@ -103,6 +125,7 @@ export class ClusterConsole {
   /** Stops the clients and nodes. Requests in flight get a limited grace period, as they hang without a majority. */
   async close(): Promise<void> {
     clearInterval(this.#retryTimer);
+    this.sql?.close();
     const drained = this.load?.stop();
     if (drained) await Promise.race([drained, pause(drainTimeoutMs, undefined, { ref: false })]);
     await this.supervisor.close();
@@ -132,6 +155,7 @@ export class ClusterConsole {
           ]),
       ...(this.#operator ? [this.#operator.status] : []),
       ...(this.#mover?.formatStatus() ?? []),
+      ...(this.sql?.aim ? [`${describeAim(this.sql.aim)} Type heal to cancel.`] : []),
       ...(this.#activeFaults.size === 0
         ? []
         : [`Network faults (type heal to clear): ${[...this.#activeFaults].join(", ")}`]),
@@ -168,7 +192,8 @@ export class ClusterConsole {
       }
       case "heal":
         this.#activeFaults.clear();
-        return supervisor.heal();
+        supervisor.heal();
+        return await this.sql?.setAim(undefined);
       case "load":
         return await this.#setClientCount(command.amount);
       case "step":
@@ -181,7 +206,8 @@ export class ClusterConsole {
       case "status":
         return this.formatStatus().forEach(this.#print);
       case "help":
-        if (this.#mover) this.#print(moveHelpLine);
+        if (this.sql) commitHelpLines.forEach(this.#print);
+        if (this.#store === databaseStore) this.#print(moveHelpLine);
         return [...(this.#operator ? stepHelpLines : []), ...helpLines].forEach(this.#print);
     }
   }
@@ -189,8 +215,10 @@ export class ClusterConsole {
   async #stop(action: "kill" | "pause", ids: readonly string[]): Promise<void> {
     const { supervisor } = this;
     const ms = performance.now();
-    if (supervisor.leader !== undefined && ids.includes(supervisor.leader))
-      this.#lostLeader = { id: supervisor.leader, ms };
+    const leader = ids.find((id) =>
+      this.sql ? supervisor.nodes.get(id)!.status?.rank : id === supervisor.leader,
+    );
+    if (leader !== undefined) this.#lostLeader = { id: leader, ms };
     this.load?.onceAllKeysWritten(() =>
       this.#print(`Clients wrote every key again, ${formatElapsed(ms)} after the loss of ${ids.join(", ")}`),
     );
@@ -215,7 +243,8 @@ export class ClusterConsole {
 
   #startMove(group: string, from: string, to: string): void {
     const [mover, { ids }] = [this.#mover, this.supervisor];
-    if (!mover) throw new UsageError("Only npm run cluster 19 can move a replica.");
+    if (!mover || this.#store !== databaseStore)
+      throw new UsageError("Only npm run cluster 19 can move a replica.");
     if (!this.#implemented.includes("19.6"))
       throw new UsageError(
         "Moving a replica requires part 19.6. Implement it first: see `npm run grade 19`.",
@@ -242,6 +271,15 @@ export class ClusterConsole {
     else await this.load.stop();
   }
 
+  #suggestRepair(id: string): string {
+    const moves = this.#implemented.includes("19.6")
+      ? (this.#mover?.suggestMoves(id, this.supervisor.ids) ?? [])
+      : [];
+    return moves.length > 0
+      ? `Rebuild its replicas on other nodes: ${moves.join(", ")}`
+      : "Go on without this node, or quit and start a new cluster.";
+  }
+
   #isReady(): boolean {
     const processes = [...this.supervisor.nodes.values()];
     return processes.every(({ state, status }) => state === "up" && status?.isReady === true);
@@ -251,6 +289,11 @@ export class ClusterConsole {
     this.#wake();
     const { id } = event;
     if (event.type === "up") return;
+    if (event.type === "held") return this.sql?.onHeld(id, event.progress);
+    if (event.type === "killed")
+      return this.#print(`${id} was killed from outside. Restart it with: start ${id}`);
+    if (event.type === "disk failed")
+      return this.#print(`${id} stopped: ${event.text} ${this.#suggestRepair(id)}`);
     if (event.type === "confirmed") {
       const { confirmation } = event;
       const step =

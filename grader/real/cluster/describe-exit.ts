@@ -6,3 +6,11 @@ export function describeExit(stderr: string, code: number | null, signal: string
   const lastLine = stderr.trim().split("\n").at(-1);
   return lastLine ? `${ending}: ${lastLine.slice(0, 200)}` : ending;
 }
+
+/**
+ * Returns whether a node that ended without reporting an error was killed from outside. Windows has no signals, so there
+ * the only evidence is that the process said nothing.
+ */
+export function wasKilled(stderr: string, signal: string | null): boolean {
+  return signal === null ? stderr.trim() === "" : signal === "SIGKILL" || signal === "SIGTERM";
+}

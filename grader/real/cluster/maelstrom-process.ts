@@ -12,7 +12,7 @@ export async function runMaelstromNode(config: Omit<StoreProcessConfig, "folder"
   const child = fork(program, [], { execArgv: [], stdio: ["inherit", "inherit", "inherit", "ipc"] });
   killWithParent(child);
   child.on("message", (message: NodeProcessMessage) => {
-    if (message.type === "fault") console.error(message.reason);
+    if ("reason" in message) console.error(message.reason);
   });
   child.send({ ...config, folder, maelstrom: true } satisfies MaelstromNodeConfig);
   const [status] = (await once(child, "exit")) as [number | null];

@@ -77,7 +77,8 @@ test("a node with a flipped bit on its disk stops, and the console names the fil
   const line = text.split("\n").findIndex((record) => record.includes('"1000"')) + 1;
   writeFileSync(path, text.replace('"1000"', '"9000"'));
   await session.execute("start n1");
-  await vi.waitUntil(() => session.fatalError, pollOptions);
-  expect(printed.at(-1)).toContain(`n1 crashed: ${path} is damaged: line ${line},`);
+  await vi.waitUntil(() => printed.at(-1)?.includes("damaged"), pollOptions);
+  expect(session.fatalError).toBeUndefined();
+  expect(printed.at(-1)).toContain(`n1 stopped: ${path} is damaged: line ${line},`);
   expect(printed.at(-1)).not.toContain("\n");
 });

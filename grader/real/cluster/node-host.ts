@@ -8,6 +8,8 @@ import { instantiateSubmission, loadSubmission } from "../../runner/worker/modul
 import { FileDisk } from "../file-disk.ts";
 import { NodeRuntime } from "../node-runtime.ts";
 import type { ClientRequest } from "./api/store-client.ts";
+import { describeOutage, type GroupOutages, listNeededGroups } from "./commit/outages.ts";
+import type { DatabaseProbe } from "./commit/probe.ts";
 import type { NodeStatus } from "./composite-node.ts";
 import type { NodeConfirmation, StoreProcessConfig } from "./node-protocol.ts";
 import { getStore } from "./stores/registry.ts";
@@ -27,6 +29,8 @@ export interface NodeHostOptions {
   readonly members: readonly NodeId[];
   /** The path of the file that backs the node's disk. */
   readonly disk: string;
+  /** Observes the gateway and the shards of a SQL store. */
+  readonly probe?: DatabaseProbe;
   /** Sends a message to another node. */
   readonly send: (to: NodeId, message: unknown) => void;
   readonly onStatus: (status: NodeStatus) => void;
@@ -37,6 +41,8 @@ export interface NodeHostOptions {
 }
 
 const timeoutMs = { keys: 2_000, SQL: 20_000, none: 0 };
+/** How long a SQL request waits for a group that is known to be unavailable. */
+const outageTimeoutMs = 4_000;
 
 /**
  * Runs one node of a store in this process, and matches its responses to local clients. The caller provides the
@@ -45,6 +51,8 @@ const timeoutMs = { keys: 2_000, SQL: 20_000, none: 0 };
 export class NodeHost {
   readonly runtime: NodeRuntime;
   readonly disk: FileDisk;
+  /** The groups that this node can't use, according to the console. */
+  outages: GroupOutages = {};
   readonly #timeoutMs: number;
   readonly #waiting = new Map<string, (reply: StoreResponse) => void>();
 
@@ -79,7 +87,7 @@ export class NodeHost {
   }
 
   static async start(options: NodeHostOptions): Promise<NodeHost> {
-    const host = new NodeHost(await instantiateChapters(options.config), options);
+    const host = new NodeHost(await instantiateChapters(options.config, options.probe), options);
     await host.runtime.start();
     return host;
   }
@@ -94,17 +102,24 @@ export class NodeHost {
     return (input) =>
       new Promise((resolve) => {
         const finish = (response: HostResponse) => {
-          clearTimeout(timer);
+          clearInterval(timer);
           this.#waiting.delete(client);
           if ("unknown" in response) [client, seq] = [createClientId(), 0];
           resolve(response);
         };
         const giveUp = (reason: string) =>
           finish({ unknown: `${reason}: the request may or may not take effect` });
-        const timer = setTimeout(
-          () => giveUp(`no response within ${this.#timeoutMs / 1_000} s`),
-          this.#timeoutMs,
-        );
+        let waitedMs = 0;
+        const intervalMs = Math.min(outageTimeoutMs, this.#timeoutMs);
+        const timer = setInterval(() => {
+          waitedMs += intervalMs;
+          if (!("sql" in input)) giveUp(`no response within ${this.#timeoutMs / 1_000} s`);
+          else if (
+            waitedMs >= this.#timeoutMs ||
+            listNeededGroups(input).some((group) => this.outages[group])
+          )
+            finish({ unknown: describeOutage(input, this.outages) });
+        }, intervalMs);
         this.#waiting.set(client, (reply) => {
           if (reply.type === "Done") finish({ output: reply.output });
           else if (reply.type === "Redirect") finish({ leader: reply.leader });
@@ -116,13 +131,18 @@ export class NodeHost {
 }
 
 /** Loads a fresh module instance of each chapter, and returns the exports by chapter slug. */
-async function instantiateChapters({ submissions, protocols }: StoreProcessConfig): Promise<ChapterModules> {
+async function instantiateChapters(
+  { slug, submissions, protocols }: StoreProcessConfig,
+  probe: DatabaseProbe | undefined,
+): Promise<ChapterModules> {
   const exports: { [slug: string]: unknown } = {};
   for (const submission of submissions) {
     const protocol = loadBundle(protocols[submission.slug]!, (name) => libModules[name]);
     await loadSubmission(submission, { ...libModules, ...splitProtocolBundle(submission.slug, protocol) });
+    const isProbed = probe && submission.slug === slug && getStore(slug).language === "SQL";
+    const instance = isProbed ? probe.instantiate(slug) : await instantiateSubmission(submission.slug);
     // Merge in the protocol's exports. Stores can't import them directly, because a handout may omit the chapter.
-    exports[submission.slug] = Object.assign({}, await instantiateSubmission(submission.slug), protocol);
+    exports[submission.slug] = Object.assign({}, instance, protocol);
   }
   return exports;
 }

@@ -5,6 +5,7 @@ import { setOutputListener } from "../../runner/worker/console.ts";
 import { FileDiskError } from "../file-disk.ts";
 import { listen } from "./api/listener.ts";
 import type { RequestExecutor } from "./api/store-client.ts";
+import { DatabaseProbe } from "./commit/probe.ts";
 import { serveMaelstrom } from "./maelstrom.ts";
 import { NodeHost } from "./node-host.ts";
 import type {
@@ -45,7 +46,11 @@ function exitWithError(reason: string, isNotStarted = false): void {
 /** Reports an error from outside the submission. A failure of the disk or of a system call needs no stack trace. */
 function exitWithException(error: unknown): void {
   if (!(error instanceof Error)) return exitWithError(String(error));
-  exitWithError(error instanceof FileDiskError || "syscall" in error ? error.message : String(error.stack));
+  if (error instanceof FileDiskError)
+    process.send?.({ type: "disk failed", reason: error.message } satisfies NodeProcessMessage, () =>
+      process.exit(1),
+    );
+  else exitWithError("syscall" in error ? error.message : String(error.stack));
 }
 
 /**
@@ -61,7 +66,15 @@ async function run(config: ClusterNodeConfig): Promise<void> {
   const { self, peerPorts, clientPorts, folder } = config;
   setOutputListener((line) => sendToSupervisor({ type: "printed", line }));
   const links = new PeerLinks(self, peerPorts, config.peerSecret);
+  let holdId = 0;
+  const probe = new DatabaseProbe(({ isHeld, startTs }) => {
+    if (!isHeld) return;
+    const message = { type: "held", holdId, progress: probe.listProgress(startTs) } as const;
+    // The phase may depend on a write of the current batch, so wait until that has been synced.
+    process.nextTick(sendToSupervisor, message);
+  });
   const host = await NodeHost.start({
+    probe,
     config,
     self,
     members: Object.keys(peerPorts),
@@ -79,6 +92,8 @@ async function run(config: ClusterNodeConfig): Promise<void> {
     const execute = host.createClient();
     return async (request) => {
       const response = await execute(request);
+      if ("output" in response && "sql" in request)
+        return { ...response, progress: probe.listProgress(request.interactive?.startTs) };
       if (!("leader" in response)) return response;
       return { port: response.leader === null ? null : (clientPorts[response.leader] ?? null) };
     };
@@ -90,7 +105,17 @@ async function run(config: ClusterNodeConfig): Promise<void> {
     if ("linkFaults" in message) links.setFaults(message.linkFaults);
     else if ("pause" in message) blockUntilResumed();
     else if ("engineCallId" in message) engine.onReply(message);
-    else runtime.receive(app, message);
+    else if ("outages" in message) host.outages = message.outages;
+    else if ("inspect" in message)
+      sendToSupervisor({
+        type: "inspected",
+        queryId: message.queryId,
+        reports: probe.inspect(message.inspect),
+      });
+    else if ("hold" in message) {
+      holdId = message.hold.id;
+      probe.holdAfter(message.hold.after);
+    } else runtime.receive(app, message);
   });
   sendToSupervisor({ type: "ready" });
   setInterval(() => {

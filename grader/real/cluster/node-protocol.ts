@@ -1,6 +1,8 @@
 import type { NodeId } from "#lib/sim";
 import type { MoveReplica, ReplicaMoved } from "#protocol/19-your-database";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
+import type { GroupOutages } from "./commit/outages.ts";
+import type { CommitPhase, CommitProgress, KeyReport, ShardQuery } from "./commit/phases.ts";
 import type { NodeStatus } from "./composite-node.ts";
 import type { GatewayConfirmation, OperatorInstruction } from "./operator.ts";
 import type { LinkFault, PortMap } from "./peer-links.ts";
@@ -40,16 +42,25 @@ export type ConsoleInstruction = OperatorInstruction | MoveReplica;
 /** A node's acknowledgment of a `ConsoleInstruction`. */
 export type NodeConfirmation = GatewayConfirmation | ReplicaMoved;
 
+/** The phase after which gateways must hold the next commit, if any. `id` tells one aim from the next. */
+export interface CommitHold {
+  readonly id: number;
+  readonly after: CommitPhase | undefined;
+}
+
 /** The first IPC message that a node process receives. */
 export type NodeProcessConfig = ClusterNodeConfig | MaelstromNodeConfig;
 
 /**
  * A later IPC message to a node process: the faults on its outgoing links, a request to freeze until a byte arrives on
- * its standard input, a response from the SQL engine, or an instruction from the console.
+ * its standard input, a response from the SQL engine, or news, a query or an instruction from the console.
  */
 export type SupervisorMessage =
   | { readonly linkFaults: { readonly [to: NodeId]: LinkFault } }
   | { readonly pause: true }
+  | { readonly hold: CommitHold }
+  | { readonly outages: GroupOutages }
+  | { readonly inspect: ShardQuery; readonly queryId: number }
   | EngineReplyMessage
   | ConsoleInstruction;
 
@@ -67,6 +78,10 @@ export type NodeProcessMessage =
   | { readonly type: "status"; readonly status: NodeStatus }
   | { readonly type: "confirmed"; readonly confirmation: NodeConfirmation }
   | { readonly type: "metrics"; readonly metrics: NodeMetrics }
+  | { readonly type: "held"; readonly holdId: number; readonly progress: readonly CommitProgress[] }
+  | { readonly type: "inspected"; readonly queryId: number; readonly reports: readonly KeyReport[] }
+  /** The process is about to exit, through no fault of the submission. */
+  | { readonly type: "disk failed"; readonly reason: string }
   /** Carries one line of the submission's console output. */
   | { readonly type: "printed"; readonly line: string }
   /** The process is about to exit with an error. `isNotStarted` is true if the submission reached a `todo()`. */

@@ -86,7 +86,13 @@ export class PeerLinks {
 
   #write(to: NodeId, line: string): void {
     const socket = this.#sockets.get(to);
-    if (socket?.readyState === "open" && socket.writableLength < maxBufferedBytes) socket.write(line);
+    if (socket?.readyState !== "open" || socket.writableLength >= maxBufferedBytes) return;
+    // The messages that one batch of events has for a peer share a system call, and then a sync at that peer.
+    if (!socket.writableCorked) {
+      socket.cork();
+      process.nextTick(() => socket.uncork());
+    }
+    socket.write(line);
   }
 
   #connect(to: NodeId): void {

@@ -5,7 +5,7 @@ import { UsageError } from "../../course/chapters.ts";
 /** The interval at which a move is requested again, each time from another node. */
 export const moveRetryMs = 250;
 
-/** Tracks where chapter 19's replicas are, and admits only the moves that its protocol allows. It does no I/O. */
+/** Tracks where a SQL store's replicas are, and admits only the moves that chapter 19 allows. It does no I/O. */
 export class ReplicaMover {
   /** The requests that the caller must keep sending. */
   pending: readonly MoveReplica[] = [];
@@ -16,11 +16,33 @@ export class ReplicaMover {
     this.#members = new Map(Object.entries(placement));
   }
 
+  /** The members of each group that has no move in progress. */
+  get placement(): GroupPlacement {
+    return Object.fromEntries(
+      [...this.#members].filter(([group]) => !this.pending.some((move) => move.group === group)),
+    );
+  }
+
   formatStatus(): string[] {
     const groups = [...this.#members].map(
       ([group, members]) => `${group} on ${members.toSorted().join(" ")}`,
     );
     return [groups.join(", "), ...this.pending.map(({ requestId }) => `"${requestId}" is in progress`)];
+  }
+
+  /** Returns the commands that would move a node's replicas to some of `nodes`. */
+  suggestMoves(from: NodeId, nodes: readonly NodeId[]): string[] {
+    return Object.entries(this.placement).flatMap(([group, members]) => {
+      const to = nodes.find((id) => !this.#hasJoined(group, id));
+      return to && members.includes(from) ? [`move ${group} ${from} ${to}`] : [];
+    });
+  }
+
+  #hasJoined(group: GroupId, id: NodeId): boolean {
+    return (
+      this.#members.get(group)!.includes(id) ||
+      this.#completed.some((move) => move.group === group && move.from === id)
+    );
   }
 
   /** @throws UsageError if the move isn't allowed. */
@@ -34,7 +56,7 @@ export class ReplicaMover {
       throw new UsageError(`A replica of ${group} is already moving. Wait until that move is complete.`);
     if (!members.includes(from))
       throw new UsageError(`${from} has no replica of ${group}: expected one of ${members.join(", ")}.`);
-    if (members.includes(to) || this.#completed.some((move) => move.group === group && move.from === to))
+    if (this.#hasJoined(group, to))
       throw new UsageError(`${to} is or was a member of ${group}. Choose a node that has never been one.`);
     // No move can be made twice, so the command is a unique ID.
     const requestId = `move ${group} ${from} ${to}`;

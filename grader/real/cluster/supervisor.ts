@@ -1,14 +1,16 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { randomUUID } from "node:crypto";
+import { on } from "node:events";
 import type { NodeId } from "#lib/sim";
 import { bundleProgram } from "../../build/bundle-cache.mjs";
 import { createTempFolder, removeFolder } from "../temp-folders.ts";
+import type { CommitPhase, KeyReport, ShardQuery } from "./commit/phases.ts";
 import type { NodeStatus } from "./composite-node.ts";
-import { describeExit } from "./describe-exit.ts";
+import { describeExit, wasKilled } from "./describe-exit.ts";
 import { killWithParent } from "./kill-with-parent.ts";
 import type {
   ClusterNodeConfig,
-  ConsoleInstruction,
+  CommitHold,
   NodeConfirmation,
   NodeMetrics,
   NodeProcessMessage,
@@ -19,6 +21,8 @@ import type { LinkFault, PortMap } from "./peer-links.ts";
 import { type PortRange, reservePorts } from "./port-range.ts";
 import { EngineProcess } from "./sql/engine-process.ts";
 import { createEngineServer } from "./sql/engine-relay.ts";
+
+const inspectionTimeoutMs = 10_000;
 
 /** The last known state of a node process. */
 export interface ProcessStatus {
@@ -32,11 +36,13 @@ export interface ProcessStatus {
 /** A notification from the supervisor about one node. "not started" means that the submission reached a `todo()`. */
 export type SupervisorEvent =
   | {
-      readonly type: "status" | "printed" | "crashed" | "not started";
+      readonly type: "status" | "printed" | "crashed" | "not started" | "disk failed";
       readonly id: NodeId;
       readonly text: string;
     }
   | { readonly type: "confirmed"; readonly id: NodeId; readonly confirmation: NodeConfirmation }
+  | (NodeProcessMessage & { readonly type: "held"; readonly id: NodeId })
+  | { readonly type: "killed"; readonly id: NodeId }
   | { readonly type: "up"; readonly id: NodeId };
 
 /** The configuration of a `Supervisor`. `count` is the number of nodes. */
@@ -48,16 +54,18 @@ export interface SupervisorOptions extends Omit<StoreProcessConfig, "folder"> {
 /** Manages a cluster's node processes: starts, kills and pauses them, injects network faults, and cleans up. */
 export class Supervisor {
   readonly nodes = new Map<NodeId, ProcessStatus>();
+  readonly engine = new EngineProcess();
   clientPorts: PortMap = {};
   readonly #options: SupervisorOptions;
   readonly #folder = createTempFolder();
   readonly #processes = new Map<NodeId, ChildProcess>();
   readonly #linkFaults = new Map<NodeId, Map<NodeId, LinkFault>>();
-  readonly #engine = new EngineProcess();
   readonly #peerSecret = randomUUID();
   #peerPorts: PortMap = {};
   #ports: PortRange | undefined;
   #program = "";
+  #hold: CommitHold = { id: 0, after: undefined };
+  #queryCount = 0;
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
@@ -102,7 +110,7 @@ export class Supervisor {
     child.stderr?.on("data", (text) => {
       stderrTail = `${stderrTail}${text}`.slice(-20_000);
     });
-    const onEngineCall = createEngineServer(this.#engine, (reply) => child.connected && child.send(reply));
+    const onEngineCall = createEngineServer(this.engine, (reply) => child.connected && child.send(reply));
     child.on("message", (message: NodeProcessMessage) =>
       message.type === "engineCall" ? onEngineCall(message) : this.#onMessage(id, message),
     );
@@ -112,8 +120,9 @@ export class Supervisor {
       if (this.#processes.get(id) !== child) return;
       this.#processes.delete(id);
       if (node.state === "down") return;
-      node.state = "down";
-      onEvent({ type: "crashed", id, text: describeExit(stderrTail, code, signal) });
+      Object.assign(node, { state: "down", status: undefined });
+      if (wasKilled(stderrTail, signal)) onEvent({ type: "killed", id });
+      else onEvent({ type: "crashed", id, text: describeExit(stderrTail, code, signal) });
     });
     child.send({
       ...config,
@@ -123,6 +132,7 @@ export class Supervisor {
       clientPorts: this.clientPorts,
       folder: this.#folder,
     } satisfies ClusterNodeConfig);
+    this.#send(id, { hold: this.#hold });
     this.#sendLinkFaults(id);
   }
 
@@ -163,18 +173,48 @@ export class Supervisor {
     }
   }
 
+  /** Returns whether a link loses every message. */
+  isCut(from: NodeId, to: NodeId): boolean {
+    const fault = this.#linkFaults.get(from)?.get(to);
+    return fault?.isCut === true || fault?.lossRate === 1;
+  }
+
+  /** Releases every gateway. Given a phase, each then holds its next commit there, even if its node starts later. */
+  async holdCommits(after: CommitPhase | undefined): Promise<void> {
+    this.#hold = { id: this.#hold.id + 1, after };
+    for (const id of this.ids) this.#send(id, { hold: this.#hold });
+    // Messages arrive in order, so any answer shows that the hold is in place.
+    if (after) await Promise.all(this.ids.map((id) => this.inspect(id, { type: "locks" })));
+  }
+
+  /** Asks a node about its replicas. Resolves to undefined if it isn't running or doesn't answer. */
+  async inspect(id: NodeId, query: ShardQuery): Promise<readonly KeyReport[] | undefined> {
+    const [child, queryId] = [this.#processes.get(id), ++this.#queryCount];
+    if (!child || this.nodes.get(id)!.state !== "up") return undefined;
+    this.#send(id, { inspect: query, queryId });
+    try {
+      for await (const [message] of on(child, "message", {
+        signal: AbortSignal.timeout(inspectionTimeoutMs),
+      }))
+        if (message.type === "inspected" && message.queryId === queryId) return message.reports;
+    } catch {
+      // The node has died or is stuck, which `status` shows.
+    }
+    return undefined;
+  }
+
   heal(): void {
     this.#linkFaults.clear();
     for (const id of this.ids) this.#sendLinkFaults(id);
   }
 
   /** Sends an instruction to a node. It is dropped unless the node is up. */
-  instruct(id: NodeId, instruction: ConsoleInstruction): void {
+  instruct(id: NodeId, instruction: SupervisorMessage): void {
     if (this.nodes.get(id)!.state === "up") this.#send(id, instruction);
   }
 
   async close(): Promise<void> {
-    this.#engine.close();
+    this.engine.close();
     await Promise.all(this.ids.map((id) => this.kill(id)));
     this.#ports?.release();
     await removeFolder(this.#folder);
@@ -207,6 +247,11 @@ export class Supervisor {
         return;
       case "printed":
         return onEvent({ type: "printed", id, text: message.line });
+      case "held":
+        return message.holdId === this.#hold.id ? onEvent({ ...message, id }) : undefined;
+      case "disk failed":
+        Object.assign(node, { state: "down", status: undefined });
+        return onEvent({ type: message.type, id, text: message.reason });
       case "fault":
         node.state = "down";
         return onEvent({ type: message.isNotStarted ? "not started" : "crashed", id, text: message.reason });

@@ -1,4 +1,5 @@
 import type { Json } from "#lib/sim";
+import type { CommitProgress } from "../commit/phases.ts";
 import type { StoreRequest } from "../stores/store.ts";
 
 /** A request from a protocol front end to the store: a key-value operation, or statements for a SQL gateway. */
@@ -6,7 +7,8 @@ export type ClientRequest = StoreRequest["input"];
 
 /** The store's response, which a front end translates into its own protocol. */
 export type ClientResponse =
-  | { readonly output: Json }
+  /** `progress` lists the phases that a commit had completed by the time of the reply. */
+  | { readonly output: Json; readonly progress?: readonly CommitProgress[] }
   /** The request had no effect. `port` belongs to the node to retry on, and is null if no leader is known. */
   | { readonly port: number | null }
   /** The request may or may not take effect. The string explains why the outcome is unknown. */

@@ -136,6 +136,8 @@ export function formatKeyReports(query: ShardQuery, reports: readonly KeyReport[
   const versions = reports
     .flatMap(({ key, versions }) => versions.map((version) => ({ key, ...version })))
     .sort((one, other) => other.commitTs - one.commitTs)
+    // A table that was dropped or truncated leaves its rows behind, under other keys.
+    .filter(({ key }, _, [newest]) => key === newest!.key)
     .map(({ key, commitTs, row }) => `${formatKeys([key])}: ${formatRow(row)} committed at ${commitTs}`);
   const lines = [...locks, ...(query.type === "versions" ? versions : [])];
   if (lines.length === 0) return [query.type === "locks" ? "No locks." : `No versions of ${query.row}.`];

@@ -15,7 +15,8 @@ export class LearnerStore implements StoreUnderTest {
     this.#supervisor = new Supervisor({
       ...options,
       onEvent: (event) => {
-        if (event.type === "crashed" || event.type === "not started")
+        if (event.type === "killed") this.fatalError ??= `${event.id} was killed from outside`;
+        if (event.type === "crashed" || event.type === "not started" || event.type === "disk failed")
           this.fatalError ??= `${event.id}: ${event.text}`;
       },
     });

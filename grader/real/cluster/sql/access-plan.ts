@@ -1,3 +1,4 @@
+import { listAssignedColumns } from "./classify.ts";
 import type { AccessPlan, TableAccess } from "./engine-protocol.ts";
 import type { EngineTable } from "./engine-schema.ts";
 import { createUnsupportedError } from "./wire.ts";
@@ -18,12 +19,14 @@ export type PlanNode = { readonly Plans?: readonly PlanNode[] } & {
  * resolved. A primary key that equals constants needs only those rows, and any other access needs the whole table.
  */
 export function findAccesses(
+  sql: string,
   root: PlanNode,
   tables: readonly EngineTable[],
-): Pick<AccessPlan, "tables" | "locksReads" | "isUpsert"> {
+): Pick<AccessPlan, "tables" | "locksReads" | "isUpsert" | "skipsConstraints"> {
   const accesses = new Map<EngineTable, TableAccess>();
   let locksReads = false;
   let isUpsert = false;
+  let skipsConstraints = false;
   const addAccess = (table: EngineTable, ids: TableAccess["ids"], isWritten: boolean) => {
     const earlier = accesses.get(table) ?? { ids: [], isWritten: false };
     accesses.set(table, {
@@ -46,12 +49,15 @@ export function findAccesses(
     }
     const hasSimpleKey = table.isRoutable || table.primaryIndex === null;
     if (hasSimpleKey && !table.hasMultiRowConstraints) return addAccess(table, [], true);
+    skipsConstraints =
+      listAssignedColumns(sql, table.name)?.every((name) => table.freeColumns.includes(name)) ?? false;
+    if (skipsConstraints) return addAccess(table, [], true);
     // Constraints are checked outside the plan, and cascades may write any table that foreign keys lead to.
     locksReads = true;
     for (const related of listConnectedTables(table, tables)) addAccess(related, "all", true);
   };
   visit(root);
-  return { tables: [...accesses.values()], locksReads, isUpsert };
+  return { tables: [...accesses.values()], locksReads, isUpsert, skipsConstraints };
 }
 
 function listConnectedTables(table: EngineTable, tables: readonly EngineTable[]): Set<EngineTable> {

@@ -8,6 +8,7 @@ import {
   type Node,
   parseSync,
   type RangeVar,
+  type ResTarget,
   type TransactionStmt,
   type TruncateStmt,
   type VacuumRelation,
@@ -86,7 +87,7 @@ function classify(node: Node, sql: string): Classification {
     return reject("SKIP LOCKED or NOWAIT", "Locks are taken only at COMMIT, so there are none to skip.");
   if (tree.includes('"concurrent":true'))
     return reject("CONCURRENTLY", "Leave it out. No statement blocks another here.");
-  if (queryNodes.includes(type)) return { kind: "query" };
+  if (queryNodes.includes(type)) return { kind: "query", sql: adaptPsqlQuery(sql) };
   if ("CopyStmt" in node) return classifyCopy(node.CopyStmt, sql);
   if ("TruncateStmt" in node) return classifyTruncate(node.TruncateStmt);
   if ("RenameStmt" in node && renamableObjects.includes(node.RenameStmt.renameType ?? ""))
@@ -102,7 +103,12 @@ function classify(node: Node, sql: string): Classification {
     );
     return { kind: "noOp", tag: is_vacuumcmd ? "VACUUM" : "ANALYZE", tables };
   }
-  if ("CreateStmt" in node || "ViewStmt" in node || "IndexStmt" in node) return { kind: "ddl" };
+  if ("CreateStmt" in node || "ViewStmt" in node) return { kind: "ddl" };
+  if ("IndexStmt" in node)
+    return {
+      kind: "ddl",
+      notice: "an index speeds up nothing here: only a lookup by primary key avoids a scan of all shards",
+    };
   if ("DropStmt" in node && droppableObjects.includes(node.DropStmt.removeType ?? "")) return { kind: "ddl" };
   if ("AlterTableStmt" in node) return classifyAlterTable(node.AlterTableStmt);
   if ("TransactionStmt" in node) return classifyTransaction(node.TransactionStmt);
@@ -110,16 +116,38 @@ function classify(node: Node, sql: string): Classification {
   if ("VariableShowStmt" in node) return { kind: "show", name: node.VariableShowStmt.name!.toLowerCase() };
   if ("DeallocateStmt" in node) return { kind: "deallocate", name: node.DeallocateStmt.name };
   if ("ExplainStmt" in node) {
-    const { options, query } = node.ExplainStmt;
-    const [keyword] = /^\s*explain\b/i.exec(sql) ?? [];
-    if (options || !keyword || !queryNodes.includes(Object.keys(query!)[0]!))
-      return reject("this form of EXPLAIN", "Use EXPLAIN without options, or SET workbook.trace = on.");
-    return { kind: "explain", querySql: " ".repeat(keyword.length) + sql.slice(keyword.length) };
+    const { options = [], query } = node.ExplainStmt;
+    const [keyword, analyze] = /^\s*explain\b(\s+analy[sz]e\b|\s*\(\s*analy[sz]e\s*\))?/i.exec(sql) ?? [];
+    if (!keyword || options.length !== (analyze ? 1 : 0) || !queryNodes.includes(Object.keys(query!)[0]!))
+      return reject("this form of EXPLAIN", "Use EXPLAIN, EXPLAIN ANALYZE, or SET workbook.trace = on.");
+    return {
+      kind: "explain",
+      querySql: " ".repeat(keyword.length) + sql.slice(keyword.length),
+      isAnalyze: analyze !== undefined,
+    };
   }
   return reject(
     `this statement: ${sql.trim().split(/\s+/).slice(0, 3).join(" ")}`,
     hints[type] ?? defaultHint,
   );
+}
+
+/** Adapts the queries behind `\l` and `\dt+`. The engine knows no sizes, and has renamed a column that psql 15 and 16 use. */
+function adaptPsqlQuery(sql: string): string {
+  if (!/^SELECT\s+(d\.datname as|n\.nspname as) ".*\nFROM pg_catalog\.pg_(database d|class c)\n/s.test(sql))
+    return sql;
+  return sql
+    .replace("d.daticulocale", "d.datlocale")
+    .replace(/pg_catalog\.pg_(table|database)_size\([\w.]+\)/, "NULL::bigint");
+}
+
+/** Returns the columns that a statement assigns, if it is an UPDATE of `table` itself that writes nothing else. */
+export function listAssignedColumns(sql: string, table: string): string[] | undefined {
+  const node = parseStatements(sql)[0]?.stmt;
+  if (!node || !("UpdateStmt" in node)) return undefined;
+  const { relation, withClause, targetList = [] } = node.UpdateStmt;
+  if (withClause || relation?.relname !== table) return undefined;
+  return targetList.map((target) => (target as { ResTarget: ResTarget }).ResTarget.name!);
 }
 
 function quoteTable({ schemaname, relname }: RangeVar): string {

@@ -49,6 +49,26 @@ test("a point query reads one shard, and a scan reads all of them", async () => 
   expect(await runSql(traced, "EXPLAIN SELECT count(*) FROM users")).toBe("Scan users on s1, s2, s3");
 });
 
+test("an update of an unconstrained column needs only its row, and its commit is traced", async () => {
+  const traced = await connect(cluster.clientPorts.n2);
+  await traced.query(`CREATE TABLE tree (id INT PRIMARY KEY, parent INT REFERENCES tree, name TEXT UNIQUE, n INT);
+    CREATE VIEW swapped AS SELECT id, name AS n FROM tree; INSERT INTO tree VALUES (1, 2, 'a', 0), (2, 1, 'b', 0)`);
+  const notices: string[] = [];
+  traced.on("notice", ({ message = "" }) => notices.push(message));
+  expect(
+    await runSql(traced, "SET workbook.trace = on; EXPLAIN ANALYZE UPDATE tree SET n = 1 WHERE id = 1"),
+  ).toContain("Result: UPDATE 1");
+  expect(notices).toContain("prewrite: locked tree/1 on s2, (schema) on s2");
+  expect(await runSql(traced, "UPDATE tree SET n = 2, parent = 9 WHERE id = 1")).toBe("23503");
+  expect(await runSql(traced, "UPDATE tree SET id = 9 WHERE id = 1")).toBe("23503");
+  expect(await runSql(traced, "UPDATE swapped SET n = 'b' WHERE id = 1")).toBe("23505");
+  await traced.query("CREATE UNIQUE INDEX ON tree (abs(n))");
+  expect(await runSql(traced, "UPDATE tree SET n = -1 WHERE id = 2")).toBe("23505");
+  await traced.query("BEGIN; UPDATE users SET name = name WHERE user_id = 1");
+  await client.query("DROP VIEW swapped");
+  expect(await runSql(traced, "COMMIT"), "a serializable writer conflicts with any DDL").toBe("40001");
+});
+
 test("prepared statements take typed parameters, and are rejected once their result type changes", async () => {
   await client.query("CREATE TABLE p (id INT PRIMARY KEY, amount DECIMAL, data BYTEA)");
   await client.query("INSERT INTO p VALUES ($1, $2, $3)", [1, "100.50", Buffer.from([255, 0])]);
@@ -81,7 +101,8 @@ test.each([
   "SELECT name FROM pg_prepared_statements",
   "SELECT n_live_tup FROM pg_stat_user_tables",
   "SELECT 1 INTO copied UNION SELECT 2",
-  "EXPLAIN ANALYZE DELETE FROM users",
+  "EXPLAIN ANALYZE VERBOSE DELETE FROM users",
+  "SELECT convert_to('é', 'LATIN1')",
   "SET search_path = other",
   "SET client_encoding = 'LATIN1'",
   "LISTEN news",
@@ -203,7 +224,12 @@ test("the engine stops a query at its deadline", async () => {
     settings: [],
   };
   const args = [scope, createPlainQuery(runaway), "execute"];
-  const response = await engine.send({ method: "run", args }, new AbortController().signal);
+  const [response, nextError] = await Promise.all([
+    engine.send({ method: "run", args }, new AbortController().signal),
+    engine.start(),
+  ]);
+  // The request behind it goes to a new process, where on a busy machine it may miss the deadline too.
+  expect(nextError ?? "ran for more").toContain("ran for more");
   engine.close();
   expect("error" in response && new SqlError(response.error).code).toBe("57014");
 });
@@ -215,7 +241,18 @@ describe.skipIf(missingPostgres !== undefined && !process.env.CI)("PostgreSQL's 
   const runClient = (program: string, ...args: string[]) => runPostgresClient(cluster, program, ...args);
 
   test("psql lists and describes tables", async () => {
-    const output = await runClient("psql", "-X", "-v", "ON_ERROR_STOP=1", "-c", "\\dt", "-c", "\\d users");
+    const output = await runClient(
+      "psql",
+      "-X",
+      "-v",
+      "ON_ERROR_STOP=1",
+      "-c",
+      "\\dt+",
+      "-c",
+      "\\l",
+      "-c",
+      "\\d users",
+    );
     expect(output).toMatch(/public \| users +\| table/);
     expect(output).toMatch(/balance \| numeric.*"users_pkey" PRIMARY KEY/s);
   });

@@ -12,93 +12,110 @@ const createErrorResponse = (code: string, message: string): EngineResponse => (
 });
 const canceled = createErrorResponse("57014", "canceling statement due to user request");
 
+interface PendingCall {
+  readonly request: EngineRequest;
+  readonly signal: AbortSignal;
+  readonly resolve: (response: EngineResponse) => void;
+}
+
 /**
- * Runs the SQL engine in a child process, which starts with the first request and serves one at a time.
+ * Runs the SQL engine in a child process, which starts on demand and serves requests in order. They are pipelined, or
+ * the engine would sit idle for a round trip after each.
  *
  * PGlite can't be interrupted, so a statement that is canceled or exceeds the deadline is stopped by killing the process.
  * No session notices but its own, because the engine holds no state that the next request can't restore.
  */
 export class EngineProcess {
   readonly #deadlineMs: number;
+  /** Once the process is ready, it has been sent all of these, and is running the first. */
+  readonly #calls: PendingCall[] = [];
   #child: ChildProcess | undefined;
-  #queue: Promise<unknown> = Promise.resolve();
-  #isClosed = false;
+  #state: "down" | "starting" | "ready" | "closed" = "down";
+  #stopWatching = () => {};
 
   constructor(deadlineMs = defaultDeadlineMs) {
     this.#deadlineMs = deadlineMs;
   }
 
-  /** Sends a request once the earlier ones have finished. Failures of the process become error responses. */
+  /** Sends a request. Failures of the process become error responses. */
   send(request: EngineRequest, signal: AbortSignal): Promise<EngineResponse> {
-    const response = this.#queue
-      .then(() => this.#call(request, signal))
-      .catch(({ message }: Error) => createErrorResponse("58000", `the SQL engine failed: ${message}`));
-    this.#queue = response;
-    return response;
+    return new Promise((resolve) => {
+      if (signal.aborted || this.#state === "closed") return resolve(canceled);
+      this.#calls.push({ request, signal, resolve });
+      if (this.#state === "down") this.#launch();
+      if (this.#state !== "ready") return;
+      this.#child!.send(request);
+      if (this.#calls.length === 1) this.#watchFirstCall();
+    });
+  }
+
+  /** Starts the process ahead of the first request. Resolves once it is ready, or to the reason why it failed. */
+  async start(): Promise<string | undefined> {
+    const response = await this.send({ method: "parse", args: [""] }, new AbortController().signal);
+    return "error" in response && this.#state !== "closed" ? new SqlError(response.error).message : undefined;
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.#kill();
+    for (const { resolve } of this.#calls.splice(0)) resolve(canceled);
+    this.#abandon(canceled);
+    this.#state = "closed";
   }
 
-  async #call(request: EngineRequest, signal: AbortSignal): Promise<EngineResponse> {
-    const child = this.#child ?? (await this.#start());
-    if (signal.aborted) return canceled;
-    child.send(request);
-    const response = await receive(child, signal, this.#deadlineMs);
-    if (response !== undefined) return response as EngineResponse;
-    this.#kill();
-    if (signal.aborted) return canceled;
-    return createErrorResponse(
-      "57014",
-      `canceling statement because it ran for more than ${this.#deadlineMs / 1000} s`,
-    );
-  }
-
-  async #start(): Promise<ChildProcess> {
-    const program = await bundleProgram("sql-engine");
-    if (this.#isClosed) throw new Error("the cluster is shutting down");
-    const child = fork(program, [], {
-      execArgv: [],
-      serialization: "advanced",
-      stdio: ["ignore", "ignore", "pipe", "ipc"],
-    });
-    killWithParent(child);
-    this.#child = child;
-    // Writing to a process that has just died fails, and the "close" event reports its death.
-    child.on("error", () => {});
-    child.on("close", () => {
-      if (this.#child === child) this.#child = undefined;
-    });
-    await receive(child);
-    return child;
-  }
-
-  #kill(): void {
-    this.#child?.kill("SIGKILL");
-    this.#child = undefined;
-  }
-}
-
-/** Resolves to the child's next message, or to undefined if the signal aborts or the time runs out first. Rejects if the child exits. */
-function receive(child: ChildProcess, signal?: AbortSignal, timeoutMs?: number): Promise<unknown> {
-  return new Promise((resolve, reject) => {
-    let stderr = "";
-    const onData = (text: Buffer) => {
-      stderr += text;
+  #launch(): void {
+    const fail = (reason: string) =>
+      this.#abandon(createErrorResponse("58000", `the SQL engine failed: ${reason}`));
+    const spawn = (program: string) => {
+      if (this.#state === "closed") return;
+      const child = fork(program, [], {
+        execArgv: [],
+        serialization: "advanced",
+        stdio: ["ignore", "ignore", "pipe", "ipc"],
+      });
+      killWithParent(child);
+      this.#child = child;
+      let stderr = "";
+      child.stderr?.on("data", (text) => {
+        stderr += text;
+      });
+      // Writing to a process that has just died fails, and the "close" event reports its death.
+      child.on("error", () => {});
+      child.on("close", (code, signal) => this.#child === child && fail(describeExit(stderr, code, signal)));
+      child.on("message", (message: EngineResponse | "ready") => {
+        if (this.#child !== child) return;
+        [this.#state, stderr] = ["ready", ""];
+        if (message === "ready") for (const { request } of this.#calls) child.send(request);
+        else this.#calls.shift()!.resolve(message);
+        this.#watchFirstCall();
+      });
     };
-    const onClose = (code: number | null, exitSignal: string | null) =>
-      reject(new Error(describeExit(stderr, code, exitSignal)));
-    const onAbort = () => finish(undefined);
-    const timer = timeoutMs === undefined ? undefined : setTimeout(onAbort, timeoutMs).unref();
-    const finish = (message: unknown) => {
+    this.#state = "starting";
+    bundleProgram("sql-engine")
+      .then(spawn)
+      .catch(({ message }: Error) => fail(message));
+  }
+
+  #watchFirstCall(): void {
+    this.#stopWatching();
+    const signal = this.#calls[0]?.signal;
+    if (!signal) return;
+    const tooSlow = `canceling statement because it ran for more than ${this.#deadlineMs / 1000} s`;
+    const stop = () => this.#abandon(signal.aborted ? canceled : createErrorResponse("57014", tooSlow));
+    if (signal.aborted) return stop();
+    const timer = setTimeout(stop, this.#deadlineMs).unref();
+    signal.addEventListener("abort", stop);
+    this.#stopWatching = () => {
       clearTimeout(timer);
-      child.off("message", finish).off("close", onClose).stderr?.off("data", onData);
-      signal?.removeEventListener("abort", onAbort);
-      resolve(message);
+      signal.removeEventListener("abort", stop);
     };
-    child.on("message", finish).on("close", onClose).stderr?.on("data", onData);
-    signal?.addEventListener("abort", onAbort);
-  });
+  }
+
+  /** Kills the process, fails the call that it was running, and passes the others to a new one. */
+  #abandon(response: EngineResponse): void {
+    if (this.#state === "closed") return;
+    this.#stopWatching();
+    this.#child?.kill("SIGKILL");
+    [this.#child, this.#state] = [undefined, "down"];
+    this.#calls.shift()?.resolve(response);
+    if (this.#calls.length > 0) this.#launch();
+  }
 }

@@ -78,6 +78,8 @@ export interface AccessPlan {
   readonly locksReads: boolean;
   /** Whether the statement has an ON CONFLICT clause. */
   readonly isUpsert: boolean;
+  /** Whether it is an UPDATE that can't affect its table's constraints on other rows, which therefore aren't loaded. */
+  readonly skipsConstraints?: boolean;
   /** The length of the catalog that the plan is valid for. */
   readonly catalogVersion: number;
 }
@@ -126,7 +128,7 @@ export interface TransactionModes {
 /** A statement, classified by how the front end handles it. `offset` counts the characters of the client's text before `sql`. */
 export type SqlCommand = { readonly sql: string; readonly offset: number } & (
   | { readonly kind: "query" | "commit" | "rollback" }
-  | { readonly kind: "ddl"; readonly truncatedTables?: readonly string[] }
+  | { readonly kind: "ddl"; readonly truncatedTables?: readonly string[]; readonly notice?: string }
   | { readonly kind: "copy"; readonly table: string }
   /** A statement that has nothing to do here, except to check that its tables exist. */
   | {
@@ -134,7 +136,7 @@ export type SqlCommand = { readonly sql: string; readonly offset: number } & (
       readonly tag: "CREATE SCHEMA" | "VACUUM" | "ANALYZE";
       readonly tables: readonly string[];
     }
-  | { readonly kind: "explain"; readonly querySql: string }
+  | { readonly kind: "explain"; readonly querySql: string; readonly isAnalyze: boolean }
   | { readonly kind: "show" | "savepoint" | "release" | "rollbackTo"; readonly name: string }
   /** `value` is undefined for RESET. */
   | { readonly kind: "set"; readonly name: string; readonly value: string | undefined; readonly tag: string }

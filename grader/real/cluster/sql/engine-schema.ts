@@ -14,6 +14,8 @@ export interface EngineTable {
   readonly isRoutable: boolean;
   /** Whether the table has a constraint that involves several rows, other than its primary key. */
   readonly hasMultiRowConstraints: boolean;
+  /** The columns that no key, foreign key or exclusion constraint depends on. One with an expression may depend on any. */
+  readonly freeColumns: readonly string[];
   /** The tables that share a foreign key with this one. */
   readonly relatedTables: readonly string[];
   /**
@@ -72,6 +74,10 @@ SELECT relname AS name, format('public.%I', relname) AS "sqlName", storage_name 
   routable AS "isRoutable", relchecks AS "checkCount",
   EXISTS (SELECT FROM pg_constraint WHERE c.oid IN (conrelid, confrelid) AND contype IN ('x', 'f'))
     OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisunique AND NOT indisprimary) AS "hasMultiRowConstraints",
+  ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0
+    AND NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f' AND attnum = ANY (conkey))
+    AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND (indisunique OR indisexclusion)
+      AND (attnum = ANY (indkey) OR indexprs IS NOT NULL OR indpred IS NOT NULL))) AS "freeColumns",
   ARRAY(SELECT other.relname FROM pg_constraint, pg_class other
     WHERE contype = 'f' AND c.oid IN (conrelid, confrelid) AND other.oid IN (conrelid, confrelid)) AS "relatedTables",
   ARRAY(SELECT concat_ws(' ', 'column', attnum, attisdropped) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0
@@ -105,6 +111,8 @@ export const engineSetupSql = `
 CREATE ROLE ${initialClientRole};
 GRANT CREATE ON SCHEMA public TO ${initialClientRole};
 REVOKE TEMP ON DATABASE postgres FROM PUBLIC;
+-- Each conversion is in a shared library that PGlite crashes on.
+DELETE FROM pg_conversion;
 CREATE SCHEMA engine;
 CREATE TABLE engine.relations (relation oid PRIMARY KEY, storage_name text);
 ${registerRelations};

@@ -41,6 +41,7 @@ export class SqlEngine implements EngineMethods {
   #tables: readonly EngineTable[] = [];
   /** The length of the catalog after each table was created or last rewritten, by storage name. */
   readonly #tableVersions = new Map<string, number>();
+  #hasSequences = false;
   #statementCount = 0;
   /** The current names of the clients' one role and one database. */
   #names = { user: initialClientRole, database: "postgres" };
@@ -98,7 +99,11 @@ export class SqlEngine implements EngineMethods {
       const loadedIds = plan.tables.map(({ storageName }, i) =>
         this.#load(findTable(tables, storageName)!, rows[i]!),
       );
-      this.#setSequences(sequences);
+      const hasSequences = this.#hasSequences || scope.pending.length > 0 || entry !== undefined;
+      const findAdvanced = () => (hasSequences ? this.#findAdvancedSequences(sequences) : new Map());
+      if (hasSequences) this.#setSequences(sequences);
+      // PostgreSQL checks even an unchanged foreign key if the row was inserted in the same transaction, as ours are.
+      if (plan.skipsConstraints) this.#postgres.query("SET LOCAL session_replication_role = replica");
       this.#postgres.query("SAVEPOINT statement");
       this.#becomeClient(scope);
       let messages: Buffer;
@@ -112,7 +117,7 @@ export class SqlEngine implements EngineMethods {
           messages: Buffer.alloc(0),
           error: error.response,
           changes: [],
-          sequences: this.#findAdvancedSequences(sequences),
+          sequences: findAdvanced(),
         };
       }
       // A read-only transaction can't become writable again, but it has nothing to report either.
@@ -132,14 +137,14 @@ export class SqlEngine implements EngineMethods {
             ? this.#findChanges(table, rows[i]!, loadedIds[i]!, hiddenKeyPrefix)
             : new Map();
         }),
-        sequences: this.#findAdvancedSequences(sequences),
+        sequences: findAdvanced(),
       };
     });
   }
 
   #planQuery(query: BoundQuery, tables: readonly EngineTable[]): Omit<AccessPlan, "catalogVersion"> {
     const root = query.copy ? this.#explainCopy(query.copy.table) : this.#explain(query);
-    return { ...findAccesses(root, tables), createdTables: [] };
+    return { ...findAccesses(query.sql, root, tables), createdTables: [] };
   }
 
   /** COPY has no plan, but needs the same rows as any other insert. */
@@ -151,14 +156,15 @@ export class SqlEngine implements EngineMethods {
   }
 
   #explain(query: BoundQuery): PlanNode {
-    // Report errors from the statement itself, so that their positions refer to the client's text.
-    this.#postgres.run(query, "statement");
     this.#postgres.query("SET LOCAL enable_seqscan = off", "SET LOCAL enable_bitmapscan = off");
-    const sql = `EXPLAIN (FORMAT JSON, VERBOSE, COSTS OFF) ${query.sql}`;
-    const [[json] = []] = decodeRows(
-      this.#postgres.run({ ...query, sql, resultFormats: encodeInt16(0) }, "execute"),
-    );
-    return (JSON.parse(json!) as [{ Plan: PlanNode }])[0].Plan;
+    const prefix = "EXPLAIN (FORMAT JSON, VERBOSE, COSTS OFF) ";
+    try {
+      const explain = { ...query, sql: prefix + query.sql, resultFormats: encodeInt16(0) };
+      const [[json] = []] = decodeRows(this.#postgres.run(explain, "execute"));
+      return (JSON.parse(json!) as [{ Plan: PlanNode }])[0].Plan;
+    } catch (error) {
+      throw error instanceof SqlError ? error.shiftPosition(-prefix.length) : error;
+    }
   }
 
   /** Tries DDL on the empty tables. It needs the rows of each table that gains a requirement, and none of a dropped one. */
@@ -262,6 +268,7 @@ export class SqlEngine implements EngineMethods {
       this.#postgres.query("COMMIT");
       this.#catalog.push(entry);
       this.#tables = this.#listTables();
+      this.#hasSequences = this.#postgres.query("SELECT 1 FROM engine.sequences").length > 0;
       for (const table of this.#tables)
         if (hasNewRequirements(findTable(before, table.storageName), table))
           this.#tableVersions.set(table.storageName, this.#catalog.length);

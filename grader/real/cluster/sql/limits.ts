@@ -31,7 +31,7 @@ const descriptions = {
   ],
   rowsReadByWriter: [
     `a transaction that writes can read at most ${formatCount(maxRowsReadByWriter)} rows`,
-    "Select rows by primary key. A write to a table with a UNIQUE constraint, a foreign key or a composite key reads all of it.",
+    "Select rows by primary key. A write to a table with a UNIQUE constraint, a foreign key or a composite key reads all of it, unless it only updates other columns.",
   ],
   partitionRows: [
     `each of a table's three partitions can hold at most ${formatCount(maxPartitionRows)} rows`,

@@ -77,6 +77,8 @@ export class EmbeddedPostgres {
     const response = messages.find((message) => getType(message) === "E");
     if (!response) return messages.filter((message) => "tTnDCN".includes(getType(message)));
     const error = new SqlError(response);
+    if (error.message.startsWith("default conversion function for encoding"))
+      throw createUnsupportedError("encodings other than UTF8");
     const [, name] = /^permission denied for function (.*)/.exec(error.message) ?? [];
     if (name === undefined) throw error;
     throw createUnsupportedError(

@@ -14,6 +14,8 @@ import {
 
 /** How often a transaction of which the client has seen nothing is attempted, before its 40001 is reported. */
 const maxAttempts = 20;
+/** The limits of a connection's cache of parsed texts, which saves BEGIN and COMMIT a trip to the engine. */
+const parseCache = { entries: 500, textLength: 500 };
 
 interface PreparedStatement {
   /** The statement, or undefined if its text was empty. */
@@ -39,6 +41,7 @@ export class QueryProtocol {
   readonly #callEngine: EngineCaller;
   readonly #readCopyData: CopyDataReader;
   #statements = new Map<string, PreparedStatement>();
+  readonly #parsed = new Map<string, readonly SqlCommand[]>();
   readonly #portals = new Map<string, Portal>();
   /** After an error, the client expects its messages to be discarded until the next Sync. */
   #isDiscarding = false;
@@ -69,7 +72,7 @@ export class QueryProtocol {
       this.#statements = new Map(statements);
       try {
         for (const message of batch) if (!this.#isDiscarding) await this.#handle(message, responses);
-        if (!isFlush && session.status === "I") await session.commit();
+        if (!isFlush && session.status === "I") responses.push(...(await session.commit()));
       } catch (thrown) {
         const error = SqlError.from(thrown);
         const isUnseen = wasIdle && commitCount === session.commitCount && !this.#hasResponded;
@@ -99,16 +102,24 @@ export class QueryProtocol {
 
   /** Adds to `responses` as it goes, because the results of earlier statements are sent even if a later one fails. */
   async #runSimpleQuery(sql: string, responses: Buffer[]): Promise<void> {
-    const commands = await this.#callEngine("parse", sql);
+    const commands = await this.#parseText(sql);
     if (commands.length === 0) responses.push(encodeMessage("I"));
     for (const command of commands) {
       const query =
         command.kind === "copy" ? await this.#receiveCopy(command, responses) : createPlainQuery(command.sql);
       const messages = await this.#execute(command, query);
       // Outside a transaction block, the last "UPDATE 1" tells the client that the transaction has committed.
-      if (command === commands.at(-1) && this.#session.status === "I") await this.#session.commit();
+      if (command === commands.at(-1) && this.#session.status === "I")
+        messages.splice(-1, 0, ...(await this.#session.commit()));
       for (const message of messages) if (getType(message) !== "n") responses.push(message);
     }
+  }
+
+  async #parseText(sql: string): Promise<readonly SqlCommand[]> {
+    const commands = this.#parsed.get(sql) ?? (await this.#callEngine("parse", sql));
+    if (this.#parsed.size === parseCache.entries) this.#parsed.clear();
+    if (sql.length <= parseCache.textLength) this.#parsed.set(sql, commands);
+    return commands;
   }
 
   async #receiveCopy(command: SqlCommand & { kind: "copy" }, responses: Buffer[]): Promise<BoundQuery> {
@@ -144,7 +155,7 @@ export class QueryProtocol {
   async #parse(name: string, sql: string, parameterTypes: Buffer): Promise<Buffer[]> {
     if (name !== "" && this.#statements.has(name))
       throw SqlError.create("42P05", `prepared statement "${name}" already exists`);
-    const [command, extra] = await this.#callEngine("parse", sql);
+    const [command, extra] = await this.#parseText(sql);
     if (extra) throw SqlError.create("42601", "cannot insert multiple commands into a prepared statement");
     if (command?.kind === "copy")
       throw createUnsupportedError("COPY in a prepared statement", "Send it as a simple query.");

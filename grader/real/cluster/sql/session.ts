@@ -1,5 +1,6 @@
 import type { Timestamp } from "#protocol/14-distributed-sql";
 import type { RequestExecutor } from "../api/store-client.ts";
+import { describeProgress } from "../commit/phases.ts";
 import {
   type BoundQuery,
   createPlainQuery,
@@ -25,6 +26,7 @@ import {
   encodeInt16,
   encodeMessage,
   encodeReport,
+  MessageReader,
   quoteLiteral,
   SqlError,
 } from "./wire.ts";
@@ -106,7 +108,7 @@ export class SqlSession {
       case "noOp":
         return await this.#skip(command);
       case "explain":
-        return await this.#explain({ ...query, sql: command.querySql });
+        return await this.#explain(command, { ...query, sql: command.querySql });
       case "show":
         return await this.#transaction.runInEngine(query, this.#setStatements, "execute");
       case "set":
@@ -140,11 +142,11 @@ export class SqlSession {
     }
   }
 
-  /** Commits the open transaction, if there is one. The session is idle afterward, even if the commit fails. */
-  async commit(): Promise<void> {
+  /** Commits the open transaction, if any, and returns its trace. The session is idle afterward, even if the commit fails. */
+  async commit(): Promise<Buffer[]> {
     const [transaction, settings] = [this.#current, this.#settings];
     this.rollBack();
-    if (!transaction) return;
+    if (!transaction) return [];
     try {
       await transaction.commit();
     } catch (error) {
@@ -155,6 +157,11 @@ export class SqlSession {
     this.#priorityTs = undefined;
     this.#settings = settings;
     this.#committedSettings = settings;
+    if (settings.values.get("workbook.trace") !== "on") return [];
+    const lines = transaction.store.progress.map(describeProgress);
+    if (transaction.store.progress.at(-1)?.phase === "primary")
+      lines.push("secondaries: the other keys commit in the background");
+    return lines.map((line) => encodeReport("NOTICE", "00000", line));
   }
 
   /** Discards the open transaction. Its writes never reached the store, so there is nothing to undo there. */
@@ -186,6 +193,8 @@ export class SqlSession {
     const { store } = this.#transaction;
     store.shardsRead.clear();
     const messages = await this.#transaction.execute(command, query, this.#setStatements);
+    if (command.kind === "ddl" && command.notice)
+      messages.unshift(encodeReport("NOTICE", "00000", command.notice));
     if (this.#settings.values.get("workbook.trace") !== "on") return messages;
     const shards = [...store.shardsRead].sort().join(", ") || "none";
     return [
@@ -194,7 +203,7 @@ export class SqlSession {
     ];
   }
 
-  async #explain(query: BoundQuery): Promise<Buffer[]> {
+  async #explain(command: CommandOfKind<"explain">, query: BoundQuery): Promise<Buffer[]> {
     const { tables } = await this.#transaction.plan(query, this.#setStatements);
     const lines = tables.flatMap(({ name, ids, isWritten }) => [
       ...(ids === "all"
@@ -202,8 +211,17 @@ export class SqlSession {
         : ids.map((id) => `Get ${name}/${id} on s${getPartition(id)}`)),
       ...(isWritten ? [`Buffer writes to ${name} until COMMIT`] : []),
     ]);
+    if (lines.length === 0) lines.push("No shard is read");
+    if (command.isAnalyze) {
+      const messages = await this.#transaction.execute(
+        command,
+        { ...query, resultFormats: encodeInt16(0) },
+        this.#setStatements,
+      );
+      lines.push(`Result: ${new MessageReader(messages.at(-1)!).readString()}`);
+    }
     // The engine encodes the result in the format that the client asked for.
-    const literals = (lines.length > 0 ? lines : ["No shard is read"]).map(quoteLiteral);
+    const literals = lines.map(quoteLiteral);
     const result = createPlainQuery(`SELECT unnest(ARRAY[${literals}]) AS "QUERY PLAN"`);
     const messages = await this.#transaction.runInEngine(
       { ...result, resultFormats: query.resultFormats },
@@ -281,7 +299,7 @@ export class SqlSession {
     const warnings =
       this.status === "I" ? [encodeReport("WARNING", "25P01", "there is no transaction in progress")] : [];
     const commits = kind === "commit" && this.status !== "E";
-    if (commits) await this.commit();
+    if (commits) warnings.push(...(await this.commit()));
     else this.rollBack();
     return [...warnings, encodeComplete(commits ? "COMMIT" : "ROLLBACK")];
   }

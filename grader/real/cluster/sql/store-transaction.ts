@@ -1,8 +1,9 @@
 import type { Select, Statement } from "#lib/sql";
 import type { InteractiveOptions, Table, Timestamp } from "#protocol/14-distributed-sql";
 import type { RequestExecutor } from "../api/store-client.ts";
+import type { CommitProgress } from "../commit/phases.ts";
 import type { SqlOutput } from "../stores/store.ts";
-import { catalogTable, getGroup, metadataGroup } from "./key-layout.ts";
+import { catalogTable, getGroup, getPartitionTable, metadataGroup, partitions } from "./key-layout.ts";
 import {
   createLimitError,
   maxPartitionRows,
@@ -36,6 +37,12 @@ const toKey = ({ table, id }: RowSelection) => (id === undefined ? table : `${ta
 const markerPrefix = "\0";
 
 /**
+ * Every transaction reads the catalog, and read locks are exclusive, so locking its row would allow one commit at a time.
+ * Instead, the lock is striped: each shard has this many rows, of which a writer locks one, and DDL writes all.
+ */
+const schemaLockStripes = 16;
+
+/**
  * An interactive transaction on the learner's database, whose rows are opaque strings. It reads from one snapshot and buffers
  * its writes. To commit, it submits all of its reads and writes to the gateway, so the learner's code alone decides the outcome.
  */
@@ -47,6 +54,8 @@ export class StoreTransaction {
   priorityTs: undefined | Timestamp;
   /** The shards whose rows have been fetched. The caller may clear this. */
   readonly shardsRead = new Set<string>();
+  /** The phases that the commit had completed when it was acknowledged. */
+  progress: readonly CommitProgress[] = [];
   readonly #execute: RequestExecutor;
   readonly #reads = new Map<string, Select>();
   readonly #fetched: ValuesByTable = new Map();
@@ -127,20 +136,46 @@ export class StoreTransaction {
       byteCount += sum(rows.map(([id, value]) => Buffer.byteLength(id + (value ?? ""))));
     }
     if ([...this.#writes.values()].every(({ size }) => size === 0)) return;
-    const lookups = this.#listReadsToRepeat().filter(
-      ({ table, id }) => id !== undefined && table !== catalogTable,
-    );
+    const lookups = this.#listReadsToRepeat().filter(({ id }) => id !== undefined);
     if (rowCount + lookups.length > maxWrittenRows) throw createLimitError("writtenRows");
     if (byteCount > maxWrittenBytes) throw createLimitError("writtenBytes");
     const fetchedCounts = [...this.#fetched].map(([table, rows]) => (table === catalogTable ? 0 : rows.size));
     if (sum(fetchedCounts) > maxRowsReadByWriter) throw createLimitError("rowsReadByWriter");
   }
 
-  /** Leaves out the lookups of written rows, because a write reads and locks its row anyway. */
+  /** Leaves out the catalog, and the lookups of written rows, because a write reads and locks its row anyway. */
   #listReadsToRepeat(): Select[] {
     return [...this.#reads.values()].filter(
-      ({ table, id }) => id === undefined || !getTable(this.#writes, table).has(id),
+      ({ table, id }) =>
+        table !== catalogTable && (id === undefined || !getTable(this.#writes, table).has(id)),
     );
+  }
+
+  /** Returns the statements that lock the schema: for DDL everywhere, and otherwise on the shard of `writtenTable`. */
+  #lockSchema(writtenTable: string): Statement[] {
+    if (![...this.#reads.values()].some(({ table }) => table === catalogTable)) return [];
+    const tables = partitions.map((partition) => getPartitionTable(catalogTable, partition));
+    if (getTable(this.#writes, catalogTable).size === 0) {
+      const table = tables.find((each) => getGroup(each) === getGroup(writtenTable))!;
+      return [{ type: "Select", table, id: String(Math.floor(this.startTs!) % schemaLockStripes) }];
+    }
+    const ids = Array.from({ length: schemaLockStripes }, (_, i) => String(i));
+    const value = String(this.startTs);
+    return tables.flatMap((table): Statement[] => [
+      { type: "CreateTable", table },
+      ...ids.map((id) => this.#toWrite(table, id, value, getTable(this.#fetched, catalogTable).size > 0)),
+    ]);
+  }
+
+  #toWrite(
+    table: string,
+    id: string,
+    value: string | null,
+    exists = getTable(this.#fetched, table).has(id),
+  ): Statement {
+    return exists
+      ? { type: "Update", table, id, set: [{ column: "value", to: value }] }
+      : { type: "Insert", table, id, row: { id, value } };
   }
 
   /** Creates a table at commit, unless it exists. */
@@ -161,18 +196,17 @@ export class StoreTransaction {
   async commit(): Promise<void> {
     const creations = this.#createdTables.map((table): Statement => ({ type: "CreateTable", table }));
     const writes = [...this.#writes].flatMap(([table, rows]) =>
-      [...rows].map(
-        ([id, value]): Statement =>
-          getTable(this.#fetched, table).has(id)
-            ? { type: "Update", table, id, set: [{ column: "value", to: value }] }
-            : { type: "Insert", table, id, row: { id, value } },
-      ),
+      [...rows].map(([id, value]) => this.#toWrite(table, id, value)),
     );
     if (writes.length === 0) return;
     this.checkLimits();
-    const results = await this.#submit([...this.#listReadsToRepeat(), ...creations, ...writes], "08007");
+    // Gateways take the first key as the primary, which should be a row that the user knows.
+    const results = await this.#submit(
+      [...creations, ...writes, ...this.#listReadsToRepeat(), ...this.#lockSchema(writes[0]!.table)],
+      "08007",
+    );
     // The same snapshot must give the same rows, so this takes a bug or a deliberately weakened database.
-    if (results.slice(-writes.length).includes(0))
+    if (results.slice(creations.length, creations.length + writes.length).includes(0))
       throw SqlError.create(
         "XX001",
         "your database committed only part of this transaction",
@@ -188,13 +222,17 @@ export class StoreTransaction {
     };
     const response = await this.#execute({ sql, interactive });
     if (!("output" in response)) {
-      const hint = "A shard needs two of its three replicas. Type `status` in the cluster's console.";
+      const reason = "unknown" in response ? response.unknown : "this node is unavailable";
+      const role = reason.includes(`group ${metadataGroup}`)
+        ? `Every transaction needs the ${metadataGroup} group, which issues timestamps. `
+        : "";
       throw SqlError.create(
         timeoutCode,
-        "unknown" in response ? response.unknown : "this node is unavailable",
-        hint,
+        timeoutCode === "08007" ? `the transaction may or may not commit: ${reason}` : reason,
+        `${role}Type \`status\` in the cluster's console.`,
       );
     }
+    this.progress = response.progress ?? [];
     const reply = response.output as unknown as SqlOutput;
     if (reply.type === "SerializationFailure")
       throw createSerializationError("it conflicts with a concurrent transaction");

@@ -36,7 +36,7 @@ function createAnnouncer(
 }
 
 function createProgram(config: StoreNodeConfig): CompositeProgram {
-  const { Database, placeGroups } = config.modules["19-your-database"] as Exercise;
+  const { Database, FastDatabase, placeGroups } = config.modules["19-your-database"] as Exercise;
   const nodes = config.members;
   const groups = placeGroups(replicaGroups, nodes, Math.min(replicationFactor, nodes.length));
   const elections: Elections = new Map();
@@ -54,13 +54,15 @@ function createProgram(config: StoreNodeConfig): CompositeProgram {
       ctx.send(app, toStoreResponse(reply));
   };
   const raft = getRaftSettings(config);
-  const node = new Database({ ...getGatewayConfig(config), nodes, groups, raft, snapshotEntries });
+  const Server = config.isImplemented("19.7") ? FastDatabase : Database;
+  const node = new Server({ ...getGatewayConfig(config), nodes, groups, raft, snapshotEntries });
   const database = new NodeComponent(node, { name: "database", peers: nodes, onOutput });
   return {
     components: [announcer, database],
     get status() {
       const led = replicaGroups.filter((group) => elections.get(group)?.isWon);
-      return { ...describeLeaders(led, elections.size === replicaGroups.length), placement: groups };
+      const terms = Object.fromEntries(led.map((group) => [group, elections.get(group)!.term]));
+      return describeLeaders(terms, elections.size === replicaGroups.length, groups);
     },
     onRequest(ctx, message) {
       const request = message as StoreRequest | MoveReplica;

@@ -2,6 +2,7 @@
 
 import type { Json } from "#lib/sim";
 import type { Execute, GatewayConfig } from "#protocol/14-distributed-sql";
+import type { GroupPlacement } from "#protocol/19-your-database";
 import type { NodeStatus } from "../composite-node.ts";
 import { metadataGroup, shardRanges } from "../sql/key-layout.ts";
 import type { SqlInput, SqlOutput, StoreNodeConfig, StoreRequest, StoreSuccess } from "./store.ts";
@@ -22,8 +23,13 @@ export function toStoreResponse(reply: SqlOutput): StoreSuccess {
   return { type: "Done", client, output: reply as unknown as Json };
 }
 
-/** Returns the status of a node that leads the groups in `led`. */
-export function describeLeaders(led: readonly string[], isReady: boolean): NodeStatus {
+/** Returns the status of a node that leads the groups in `terms`. */
+export function describeLeaders(
+  terms: NonNullable<NodeStatus["terms"]>,
+  isReady: boolean,
+  placement: GroupPlacement,
+): NodeStatus {
+  const led = Object.keys(terms);
   const text = led.length > 0 ? `leads ${led.join(", ")}` : isReady ? "serves" : "knows no leader";
-  return { type: "NodeStatus", text, rank: led.length, isReady };
+  return { type: "NodeStatus", text, rank: led.length, isReady, terms, placement };
 }

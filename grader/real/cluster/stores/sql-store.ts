@@ -69,9 +69,9 @@ class SqlProgram implements CompositeProgram {
   }
 
   get status(): NodeStatus {
-    const led = this.#replicas.filter(({ isLeader }) => isLeader).map(({ name }) => name);
+    const led = this.#replicas.filter(({ isLeader }) => isLeader).map(({ name, term }) => [name, term]);
     const isReady = this.#replicas.every(({ leader }) => leader !== null);
-    return describeLeaders(led, isReady);
+    return describeLeaders(Object.fromEntries(led), isReady, Object.fromEntries(this.#placement));
   }
 
   onRequest(ctx: HostContext, message: unknown): void {
