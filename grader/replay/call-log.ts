@@ -1,9 +1,13 @@
 import { containsWord, formatValue } from "#lib/trace";
 import type { Mismatch } from "../runner/worker/journal.ts";
+import { areProbesSuspended } from "../runner/worker/probe-counters.ts";
 
 const maxValueLength = 600;
 /** The number of calls at which a log gives up, because a test of costs can make millions. */
 const maxCalls = 20_000;
+
+/** Matches the methods of the exercises' data structures that only read. Any other may change its object. */
+const queryMethod = /^(owner|preferenceList|shards|get|scan|time|changesFrom|phi|stateOf)$/;
 
 /** The log that is recording, if any. */
 let log: CallLog | undefined;
@@ -21,8 +25,10 @@ export interface LoggedCall {
   /** The value that the call returned, unless that is undefined or an object with methods. */
   readonly result?: string;
   readonly threw?: true;
-  /** Whether the call created an object with methods. */
-  readonly isCreation?: true;
+  /** The name of the object with methods that the call created, or was made on. */
+  readonly object?: string;
+  /** Whether the call created that object, or may have changed it. */
+  readonly isChange?: boolean;
   /** Whether the call neither creates an object with methods nor is made on one. */
   readonly isStateless?: boolean;
 }
@@ -75,9 +81,13 @@ export function isAboutLastCall(calls: readonly LoggedCall[], mismatch: Mismatch
 /** The number of characters of calls that a report aims for, which is about 15 lines. */
 const maxShownLength = 1000;
 
+/** The number of changes beyond which a sequence is too long to follow. Only the scripted tests of scale reach it. */
+const maxShownChanges = 40;
+const maxShownQueries = 6;
+
 /**
  * Returns the indexes of the calls that explain a failure: the last one, which revealed it, the last that mentions each
- * subject, and as there is room, those that created an object, mention a subject, or came latest.
+ * subject, and every change to the objects involved. As there is room, it adds those that mention a subject or came latest.
  */
 export function selectCalls(calls: readonly LoggedCall[], subjects: readonly string[]): number[] {
   const latestFirst = calls.map((_, index) => calls.length - 1 - index);
@@ -89,12 +99,24 @@ export function selectCalls(calls: readonly LoggedCall[], subjects: readonly str
     ...latestFirst.slice(0, 1),
     ...mentions.flatMap((indexes) => indexes.slice(0, 1)),
   ]);
-  const creations = latestFirst.filter((index) => calls[index]?.isCreation).slice(0, 2);
+  // The last two calls may be a comparison of two objects.
+  const objects = new Set([...selected, calls.length - 2].map((index) => calls[index]?.object));
+  const isInvolved = (index: number) => objects.has(calls[index]?.object);
+  const allChanges = latestFirst.filter((index) => calls[index]?.isChange);
+  // Objects may pass values to each other, as clocks do, so a short run keeps the changes to all of them.
+  const changes = allChanges.length <= 15 ? allChanges : allChanges.filter(isInvolved);
+  if (changes.length > 0 && changes.length <= maxShownChanges) {
+    const relevant = mentions.find((indexes) => indexes.length > 0) ?? latestFirst;
+    const queries = relevant.filter((index) => isInvolved(index) && !calls[index]?.isChange);
+    return [...new Set([...selected, ...changes, ...queries.slice(0, maxShownQueries)])].sort(
+      (a, b) => a - b,
+    );
+  }
   // A short call takes a whole line too.
   const measure = (index: number) => Math.max(70, getText(index).length);
   let room = [...selected].reduce((rest, index) => rest - measure(index), maxShownLength);
   for (const index of new Set([
-    ...creations,
+    ...changes.slice(-1),
     ...mentions.sort((a, b) => a.length - b.length).flat(),
     ...latestFirst,
   ])) {
@@ -153,7 +175,7 @@ function recordCall(
   call: () => unknown,
 ): unknown {
   // Reruns that aren't recorded need no wrappers.
-  if (!log) return call();
+  if (!log || areProbesSuspended()) return call();
   const { lines, running } = log;
   if (lines.length >= maxCalls && running.length === 0) {
     // The last calls matter most, so the first ones alone would mislead.
@@ -164,7 +186,9 @@ function recordCall(
   // Format the arguments first, because the call may modify them or throw.
   const format = (value: unknown) => formatValue(value, maxValueLength);
   const input = `${name}(${args.map(format).join(", ")})`;
-  const index = lines.push({ text: `${input} threw`, input, threw: true, isStateless }) - 1;
+  const [object = "", method] = name.split(".");
+  const target = method !== undefined && { object, isChange: !queryMethod.test(method) };
+  const index = lines.push({ text: `${input} threw`, input, threw: true, isStateless, ...target }) - 1;
   let result: unknown;
   running.push(index);
   try {
@@ -178,12 +202,13 @@ function recordCall(
       text: returned ? `${input} = ${returned.result}` : input,
       input,
       ...returned,
+      ...target,
       isStateless,
     };
     return result;
   }
   const objectName = nameObject(name);
-  lines[index] = { text: `${objectName} = ${input}`, input, isCreation: true };
+  lines[index] = { text: `${objectName} = ${input}`, input, object: objectName, isChange: true };
   return new Proxy(
     {},
     {

@@ -78,7 +78,7 @@ export class Choices implements Random {
    * Calls `generate` from `min` to `max` times, and returns the results. The shrinker can remove any element, which it
    * can't do with a hand-written loop.
    *
-   * @param lengths With "logarithmic", the length is distributed as in {@link size}.
+   * @param lengths With "logarithmic", the length is distributed as in {@link size}. With "max", only shrinking lowers it.
    * @example
    * const latencies = random.list(1, 1000, () => random.size(0, 60_000), "logarithmic");
    */
@@ -86,12 +86,14 @@ export class Choices implements Random {
     min: number,
     max: number,
     generate: (index: number) => T,
-    lengths: "uniform" | "logarithmic" = "uniform",
+    lengths: "uniform" | "logarithmic" | "max" = "uniform",
   ): T[] {
     const scripted = this.#script[this.#position++];
     const scripts = typeof scripted === "object" ? scripted : [];
-    const draw = (random: Random) =>
-      lengths === "uniform" ? random.between(min, max) : min + drawLogUniform(random, max - min);
+    const draw = (random: Random) => {
+      if (lengths === "max") return max;
+      return lengths === "uniform" ? random.between(min, max) : min + drawLogUniform(random, max - min);
+    };
     const length = this.#stream ? draw(this.#stream) : Math.min(max, Math.max(min, scripts.length));
     const outerRecorded = this.recorded;
     const outerScript = this.#script;

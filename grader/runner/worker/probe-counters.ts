@@ -71,6 +71,11 @@ export function chargeProbeHits(count: number): void {
   hitCount += count;
 }
 
+/** Returns whether {@link withoutProbes} is running an action, which is then no part of the run being observed. */
+export function areProbesSuspended(): boolean {
+  return isSuspended;
+}
+
 /** Runs an action whose hits are neither counted nor altered, such as loading another instance of the submission. */
 export function withoutProbes<T>(action: () => T): T {
   isSuspended = true;

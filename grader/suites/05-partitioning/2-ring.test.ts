@@ -7,6 +7,7 @@ import {
   assertEqual,
   assertThat,
   callEach,
+  chargeProbeHits,
   checkModel,
   measureCost,
   reportProgress,
@@ -20,23 +21,31 @@ import { checkTokenCollisions } from "./unit/collisions.ts";
 
 const { createRing }: Exercise = work;
 
-// # Ownership
+// # Stage 1: Ownership
 
 test("rings with the same members agree, whatever their history", () =>
-  checkModel((random) => new RingModel(work, random, { hasTwin: true }), { runs: 40, steps: 24 }));
+  checkModel((random, trace) => new RingModel(work, random, trace, { hasTwin: true }), {
+    runs: 40,
+    steps: 24,
+  }));
 
 test("every key has an owner, and moves only to a node that joins or from one that leaves", () =>
-  checkModel((random) => new RingModel(work, random, {}), { runs: 80, steps: 24 }));
+  checkModel((random, trace) => new RingModel(work, random, trace, {}), { runs: 80, steps: 24 }));
+
+// # Stage 4: Token collisions
 
 test("rings agree even if two nodes have a token at the same position", () => checkTokenCollisions(work));
 
-// # Preference lists
+// # Stage 2: Preference lists
 
 test("a preference list has distinct members, which keep their order as nodes join and leave", () =>
-  checkModel((random) => new RingModel(work, random, { hasPreferenceLists: true, hasTwin: true }), {
-    runs: 80,
-    steps: 24,
-  }));
+  checkModel(
+    (random, trace) => new RingModel(work, random, trace, { hasPreferenceLists: true, hasTwin: true }),
+    {
+      runs: 80,
+      steps: 24,
+    },
+  ));
 
 test("a preference list can name every node of a large ring", () => {
   const nodes = makeNodeIds(300);
@@ -46,12 +55,12 @@ test("a preference list can name every node of a large ring", () => {
     assertThat(
       count === nodes.length,
       anomalies.invalidList.of(key),
-      `a ring has ${nodes.length} nodes with 16 tokens each. For all of them in the preference list of ${key}, expected ${nodes.length} distinct nodes, got ${count}`,
+      `a ring has ${nodes.length} nodes with 16 tokens each. Expected preferenceList("${key}", ${nodes.length}) to return all ${nodes.length}, got ${count}`,
     );
   }
 });
 
-// # Balance
+// # Stage 3: Balance
 
 test("every node owns 1 ± 4/√V times its fair share", () => {
   const prefix = vary("key-");
@@ -80,7 +89,7 @@ test("every node owns 1 ± 4/√V times its fair share", () => {
       assertThat(
         Math.abs(count / ideal - 1) <= tolerance,
         anomalies.skew.of(node ?? undefined),
-        `with ${virtualNodes} tokens per node, ${node} owns ${(count / ideal).toFixed(2)} times its fair share of the keys. Expected 1 ± ${(4 / Math.sqrt(virtualNodes)).toFixed(2)}`,
+        `on a ring of ${nodes.length} nodes with ${virtualNodes} tokens each, ${node} owns ${count} of ${keys.length} keys, which is ${(count / ideal).toFixed(2)} times its fair share. Expected 1 ± ${(4 / Math.sqrt(virtualNodes)).toFixed(2)}, which needs every token at a position of its own, scattered over the whole ring`,
       );
     }
   }
@@ -111,8 +120,10 @@ function makeNodeIds(count: number, prefix = "n"): NodeId[] {
 function buildRing(virtualNodes: number, nodes: readonly NodeId[], create = createRing): Ring {
   const ring = create(virtualNodes);
   for (const [i, node] of nodes.entries()) {
-    // A ring that sorts on every join spends its time in built-ins, where no steps are counted.
+    // A ring that sorts on every join spends its time in built-ins, where no steps are counted. Both the watchdog
+    // and the diagnosis, which skips long runs, need to know.
     if (i * virtualNodes >= 2_000) reportProgress(`${i} of ${nodes.length} nodes were added to a ring`);
+    chargeProbeHits(10 * i * virtualNodes);
     ring.add(node);
   }
   return ring;

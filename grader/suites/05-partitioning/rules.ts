@@ -15,7 +15,11 @@ export const { rules, anomalies } = defineRules({
     class: "cost",
     invariant: [2, "monotonicity"],
     statement: "a key must move only to a node that joins, or from one that leaves",
-    anomalies: { needlessMovement: "Needless movement" },
+    anomalies: { needlessMovement: "Needless movement", reorderedNodes: "Reordered nodes" },
+    specifics: {
+      reorderedNodes:
+        "when a node joins or leaves, the others must keep their order in every preference list",
+    },
   },
   balance: {
     class: "cost",

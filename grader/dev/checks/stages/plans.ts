@@ -64,6 +64,7 @@ export const stagePlans: { readonly [part: string]: { readonly [file: string]: S
   "04.5": { "hints.ts": { 1: ["*"], 2: ["assignFallbacks"] } },
   "04.6": { "anti-entropy.ts": { 1: ["leafOf", "merkleTree"], 2: ["*"] } },
   "04.7": { "write-back.ts": { 1: ["*"] } },
+  "05.2": { "ring.ts": { 1: ["*"], 2: ["preferenceList"] } },
   "05.4": { "directory.ts": { 1: ["Directory"], 2: ["Router"] } },
   "05.5": {
     "server.ts": {

@@ -103,7 +103,7 @@ export class OutgoingMigration extends MigrationModel {
     if (node.gradesMinorRules && batch.rows.length > config.rowsPerMessage) {
       fail(
         anomalies.oversizedBatch.of(shard.id),
-        `expected at most ${config.rowsPerMessage} rows (rowsPerMessage), got ${batch.rows.length}`,
+        `n1 sent too many rows in one message. Expected at most ${config.rowsPerMessage} rows (rowsPerMessage), got ${batch.rows.length}`,
       );
     }
     for (const row of batch.rows) {
@@ -143,7 +143,7 @@ export class OutgoingMigration extends MigrationModel {
         if (version <= (acknowledged ?? -1)) continue;
         fail(
           anomalies.prematureHandover.of(key, shard.id, peer),
-          `n1 sent it for ${this.name}, in which it had sent row version ${version} of ${formatValue(key)}. Expected it to wait for a RowsOk for that version in this migration, but from ${peer} it had ${acknowledged === undefined ? "none for that key" : `one only for version ${acknowledged}`}`,
+          `n1 sent the Handover for ${this.name}, in which it had sent row version ${version} of ${formatValue(key)}. Expected it to wait for a RowsOk for that version in this migration, but from ${peer} it had ${acknowledged === undefined ? "none for that key" : `one only for version ${acknowledged}`}`,
         );
       }
       shard.handOver(this.#newestRows, sessions);

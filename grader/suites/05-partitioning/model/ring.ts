@@ -1,16 +1,10 @@
-import type { NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { type Anomaly, canonical, type NodeId } from "#lib/sim";
+import { formatValue, pluralize, type Trace } from "#lib/trace";
 import type { Exercise, Ring } from "#protocol/05-partitioning";
-import {
-  assertEqual,
-  type Choices,
-  drawKeys,
-  drawNodeIds,
-  fail,
-  type ObjectModel,
-} from "../../../testkit/index.ts";
+import { type Choices, drawKeys, drawNodeIds, fail, type ObjectModel } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { formatKey } from "../unit/keys.ts";
+import { explainPositions, type RingLookup } from "./ring-positions.ts";
 
 /** The parts of a ring's contract that a test checks, in addition to its owners. */
 export interface RingFeatures {
@@ -26,7 +20,7 @@ export interface RingFeatures {
 export class RingModel implements ObjectModel {
   readonly events = {
     add: { weight: 3, run: () => this.#add(this.#random.pick(this.#nodes)) },
-    addAll: { weight: 0.2, run: () => this.#nodes.map((node) => this.#add(node)) },
+    addAll: { weight: 0.2, run: () => this.#bulkNodes.map((node) => this.#add(node)) },
     remove: { weight: 2, run: () => this.#remove(this.#random.pick(this.#nodes)) },
     lookUp: { weight: 3, run: () => this.#lookUp() },
   };
@@ -36,12 +30,17 @@ export class RingModel implements ObjectModel {
   readonly #tokensPerNode: number;
   readonly #ring: Ring;
   readonly #nodes: readonly NodeId[];
+  /** The nodes that `addAll` adds. They are drawn up front, because shrinking tries the outermost lists first. */
+  readonly #bulkNodes: readonly NodeId[];
   readonly #keys: readonly string[];
   readonly #members = new Set<NodeId>();
   /** For each key, the results of the last lookup and the members at that time. */
-  readonly #previous = new Map<string, { readonly ranking: NodeId[]; readonly members: Set<NodeId> }>();
+  readonly #previous = new Map<string, RingLookup>();
+  /** Whether a learner will see this run, which makes it worth explaining. */
+  readonly #isShown: boolean;
 
-  constructor(work: Exercise, random: Choices, features: RingFeatures) {
+  constructor(work: Exercise, random: Choices, trace: Trace | undefined, features: RingFeatures) {
+    this.#isShown = trace !== undefined;
     [this.#work, this.#random, this.#features] = [work, random, features];
     this.#tokensPerNode = random.size(1, 32);
     this.#ring = work.createRing(this.#tokensPerNode);
@@ -49,7 +48,22 @@ export class RingModel implements ObjectModel {
     this.#nodes = [
       ...new Set([`${prefix}1`, `${prefix}11`, ...drawNodeIds(random, random.size(1, 24), prefix)]),
     ];
-    this.#keys = drawKeys(random, 6, { allowUnusual: true });
+    this.#bulkNodes = this.#keepAll(this.#nodes);
+    // The empty key goes first, because a failure that shrinks to it looks like a special case.
+    const keys = drawKeys(random, 6, { allowUnusual: true });
+    this.#keys = this.#keepAll(keys.sort((a, b) => Number(b === "") - Number(a === "")));
+  }
+
+  /** Returns all the items in a fresh run, but lets shrinking drop any of them, from the first on. */
+  #keepAll<T>(items: readonly T[]): T[] {
+    const draw = (i: number) =>
+      items.at(-1 - this.#random.biasedInt(items.length, () => items.length - 1 - i)) as T;
+    return this.#random.list(0, items.length, draw, "max");
+  }
+
+  #fail(anomaly: Anomaly, text: string, key: string, lookups: readonly RingLookup[]): never {
+    const positions = this.#isShown ? explainPositions(this.#work, this.#tokensPerNode, key, lookups) : "";
+    fail(anomaly, `${text}.${positions}`);
   }
 
   #add(node: NodeId): void {
@@ -63,7 +77,9 @@ export class RingModel implements ObjectModel {
   }
 
   #describe(): string {
-    return this.#members.size === 0 ? "an empty ring" : `a ring of ${[...this.#members].join(", ")}`;
+    return this.#members.size === 0
+      ? "an empty ring"
+      : `a ring with the members ${formatValue([...this.#members], 200)}`;
   }
 
   #lookUp(): void {
@@ -75,16 +91,21 @@ export class RingModel implements ObjectModel {
       // The list comes first, since a ring that sorts lazily must do so for either method.
       const list = count === undefined ? undefined : this.#getPreferenceList(key, count);
       const owner = this.#ring.owner(key);
+      const members = [...this.#members];
       if (size === 0 ? owner !== null : !this.#members.has(owner as NodeId)) {
-        fail(
+        const hasLeft = this.#nodes.includes(owner as NodeId);
+        const text = `owner(${formatKey(key)}) returned ${formatValue(owner)} on ${this.#describe()}${hasLeft ? `, although ${owner} had been removed` : ""}. Expected ${size === 0 ? "null" : "one of the members"}`;
+        this.#fail(
           anomalies.invalidOwner.of(key),
-          `the owner of ${formatKey(key)} on ${this.#describe()}: expected ${size === 0 ? "null" : "a member"}, got ${formatValue(owner)}`,
+          text,
+          key,
+          hasLeft ? [] : [{ ranking: [undefined], members }],
         );
       }
       if (list?.length && list[0] !== owner) {
         fail(
           anomalies.invalidList.of(key),
-          `the preference list of ${formatKey(key)} is ${list.join(", ")}. Expected it to start with the owner, ${owner}`,
+          `the preference list of ${formatKey(key)} is ${formatValue(list)}. Expected it to start with the key's owner, ${owner}`,
         );
       }
       // Needless movement must not hide a disagreement, which is worse, from the test that looks only for that.
@@ -101,22 +122,40 @@ export class RingModel implements ObjectModel {
       fail(anomalies.invalidList.of(key), `${summary}. Expected a list of members`);
     if (new Set(list).size < list.length)
       fail(anomalies.colocatedReplicas.of(key), `${summary}, which puts two replicas on the same node`);
-    if (list.length !== length)
-      fail(anomalies.invalidList.of(key), `${summary}. Expected a list of length ${length}`);
+    if (list.length !== length) {
+      const lookups =
+        list.length < length ? [{ ranking: [...list, undefined], members: [...this.#members] }] : [];
+      const text = `${summary}. Expected ${pluralize(length, "node")}, got ${list.length}`;
+      this.#fail(anomalies.invalidList.of(key), text, key, lookups);
+    }
     return list;
   }
 
   #checkRanking(key: string, ranking: NodeId[]): void {
     const previous = this.#previous.get(key);
-    this.#previous.set(key, { ranking, members: new Set(this.#members) });
+    const current = { ranking, members: [...this.#members] };
+    this.#previous.set(key, current);
     if (!previous) return;
-    const before = previous.ranking.filter((node) => this.#members.has(node));
-    const after = ranking.filter((node) => previous.members.has(node));
-    if (before.every((node, i) => i >= after.length || after[i] === node)) return;
-    fail(
-      anomalies.needlessMovement.of(key),
-      `${formatKey(key)} was placed on ${previous.ranking.join(", ")} by a ring of ${[...previous.members].join(", ")}, and is placed on ${ranking.join(", ")} by ${this.#describe()}. Keys may move only to a node that joined or from one that left`,
-    );
+    const before = previous.ranking.filter((node) => this.#members.has(node as NodeId));
+    const after = ranking.filter((node) => previous.members.includes(node));
+    const i = before.findIndex((node, i) => i < after.length && after[i] !== node);
+    if (i < 0) return;
+    const changes = [
+      ...current.members.filter((node) => !previous.members.includes(node)).map((node) => `${node} joined`),
+      ...previous.members.filter((node) => !this.#members.has(node)).map((node) => `${node} left`),
+    ];
+    const when = changes.length > 0 ? `after ${changes.join(" and ")}` : "with the same members as before";
+    const [anomaly, text] =
+      before[i] === previous.ranking[0] && after[i] === ranking[0]
+        ? [
+            anomalies.needlessMovement,
+            `${formatKey(key)} moved from ${before[i]} to ${after[i]}, although both were members before and after`,
+          ]
+        : [
+            anomalies.reorderedNodes,
+            `${before[i]} and ${after[i]} changed places in the preference list of ${formatKey(key)}. It began with ${formatValue(previous.ranking)}, and now begins with ${formatValue(ranking)}`,
+          ];
+    this.#fail(anomaly.of(key), `${when}, ${text}`, key, [previous, current]);
   }
 
   finish(): void {
@@ -130,8 +169,14 @@ export class RingModel implements ObjectModel {
     const look = (ring: Ring, key: string) =>
       this.#features.hasPreferenceLists ? ring.preferenceList(key, order.length) : ring.owner(key);
     for (const key of this.#keys) {
-      const label = `the placement of ${formatKey(key)} on ${this.#describe()}, compared with a new ring that they joined in the order ${order.join(", ")}`;
-      assertEqual(look(this.#ring, key), look(twin, key), anomalies.divergentRings.of(key), label);
+      const [first, second] = [look(this.#ring, key), look(twin, key)];
+      if (canonical(first) === canonical(second)) continue;
+      this.#fail(
+        anomalies.divergentRings.of(key),
+        `two rings with the members ${formatValue([...this.#members], 200)} disagree on the ${this.#features.hasPreferenceLists ? "preference list" : "owner"} of ${formatKey(key)}. The first returned ${formatValue(first)}, but a new ring, to which only those members were added, returned ${formatValue(second)}`,
+        key,
+        [first, second].map((result) => ({ ranking: [result ?? undefined].flat(), members: order })),
+      );
     }
   }
 }

@@ -83,7 +83,7 @@ export class ShardModel {
     if (!call.versions.includes(version)) {
       fail(
         anomalies.wrongMapVersion.of(call.key, call.client),
-        `WrongShard must echo the request's map version. For ${describeCall(call)}, expected ${call.versions.at(-1)}, got ${version}`,
+        `n1 answered ${describeCall(call)} with WrongShard. Expected it to echo the request's map version, ${call.versions.at(-1)}, got ${version}`,
       );
     }
     call.rejectionCredits = Math.max(0, call.rejectionCredits - 1);

@@ -10,11 +10,14 @@ import { type Exercise, fnv1a, type Ring } from "#protocol/05-partitioning";
 import { assertEqual, callEach, createMany, vary } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
-/** Returns the string that a ring hashes to place a node's first token. */
-type TokenLabel = (node: NodeId) => string;
+/** Returns the string that a ring hashes to place a node's token, by default its first. */
+export type TokenLabel = (node: NodeId, index?: number) => string;
 
-const labels = [..."#:-/|_@.,; \0", "::", ""].flatMap((separator) =>
-  [0, 1].flatMap((i): TokenLabel[] => [(node) => node + separator + i, (node) => i + separator + node]),
+export const tokenLabels = [..."#:-/|_@.,; \0", "::", ""].flatMap((separator) =>
+  [0, 1].flatMap((first): TokenLabel[] => [
+    (node, i = 0) => node + separator + (first + i),
+    (node, i = 0) => first + i + separator + node,
+  ]),
 );
 const batchSize = 2_000;
 /** A uniform hash has no collision among this many IDs with a probability of e⁻¹⁸. */
@@ -33,12 +36,16 @@ export function checkTokenCollisions({ createRing, hashKey }: Exercise): void {
     for (const [a, b] of pair ? [pair, [pair[1], pair[0]] as const] : []) {
       const assertAgree = (ring: Ring, twin: Ring, history: string) => {
         for (const key of keys) {
-          const text = `the IDs ${a} and ${b} were picked to make their tokens collide. The owner of ${key} on a ring with one token per node, which ${a} and then ${b} joined, ${history}`;
+          const text = `the IDs ${a} and ${b} were picked to make their tokens collide. They joined a ring in that order, with one token each. The owner of ${key}, ${history}`;
           assertEqual(ring.owner(key), twin.owner(key), anomalies.tokenCollision.of(key, a, b), text);
         }
       };
       resetStepBudget();
-      assertAgree(buildRing([a, b]), buildRing([b, a]), "compared with one that they joined in reverse");
+      assertAgree(
+        buildRing([a, b]),
+        buildRing([b, a]),
+        "which must be the same as if they had joined in reverse",
+      );
       assertAgree(buildRing([a, b], b), buildRing([a]), `after ${b} has left`);
       assertAgree(buildRing([a, b], a), buildRing([b]), `after ${a} has left`);
     }
@@ -52,7 +59,9 @@ export function checkTokenCollisions({ createRing, hashKey }: Exercise): void {
 function findLabel(ring: Ring): TokenLabel {
   const nodes = createMany((i) => `n${i + 1}`, 12);
   for (const node of nodes) ring.add(node);
-  return labels.find((label) => nodes.every((node) => ring.owner(label(node)) === node)) ?? ((node) => node);
+  return (
+    tokenLabels.find((label) => nodes.every((node) => ring.owner(label(node)) === node)) ?? ((node) => node)
+  );
 }
 
 function findCollision(hash: (text: string) => number, label: TokenLabel): [NodeId, NodeId] | undefined {
