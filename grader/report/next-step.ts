@@ -38,7 +38,7 @@ function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: Termi
     return `read ${formatChapterPath(verdict.rubric.chapter)}, section ${rubric.part}, and ${describeUnwritten(part)}`;
   if (status === "in-progress")
     return `${part.typeErrors.length > 0 && part.progress?.next.state !== "leftover" ? "fix the type errors, and then " : ""}${describeUnwritten(part)}`;
-  if (hasLoadError(part)) return "fix the error above. No test can run until your code loads.";
+  if (hasLoadError(part)) return "fix the error above. The tests that need this code can't run until then.";
   if (listTypeErrors(verdict).length > 0)
     return "fix the type errors first. They cost no points, but they often explain the failures.";
   const hasHint = context.isOwnSubmission && context.hintsLeft(part) > 0;

@@ -195,7 +195,7 @@ test("a load error is shown once, with a count of the other tests", () => {
   // The hints are about the algorithm, so they would be wasted on a syntax error.
   expect(text).not.toContain("hint");
   expect(formatNextStep([verdict], () => withHints)).toBe(
-    "Next: fix the error above. No test can run until your code loads.",
+    "Next: fix the error above. The tests that need this code can't run until then.",
   );
   expect(text).toContain("\n    ✗ 2 more tests fail for the same reason.\n");
   expect(text.match(/\b(two|three)\b/g)).toBe(null);

@@ -171,7 +171,7 @@ test("any number of calls may be in flight, for any length of time", () => {
     assertThat(
       failed === undefined && results.length === amounts.length,
       anomalies.missingOutcome,
-      `${situation}, and then s1 answered every request. Expected one Done with ok for each call, got ${results.length} in all${failed === undefined ? "" : `, and ${byId.get(`call-${failed}`)?.outcome ?? "none"} for call-${failed}`}`,
+      `${situation}, and then s1 answered every request. Expected one Done with the outcome "ok" for each call, got ${results.length} in all${failed === undefined ? "" : `, and ${byId.get(`call-${failed}`)?.outcome ?? "none"} for call-${failed}`}`,
     );
   };
   const amounts = createMany(call);

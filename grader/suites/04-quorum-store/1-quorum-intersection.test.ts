@@ -41,7 +41,7 @@ test("quorums intersect exactly when W + R > N", () =>
       guaranteesOf(config).quorumsIntersect,
       expected,
       anomalies.wrongIntersection,
-      `with ${formatConfig(config)}, ${situation}. quorumsIntersect`,
+      `with ${formatConfig(config)}, ${situation}. The result of quorumsIntersect`,
     );
   }));
 
@@ -105,7 +105,7 @@ test("hasQuorumAfterLoss assumes the worst failures", () =>
       hasQuorumAfterLoss([...zoneSizes], quorumSize, zonesLost, extraLost),
       survivors >= quorumSize,
       anomalies.wrongZoneLoss,
-      `the zones have ${zoneSizes.join(", ")} replicas, and the quorum is ${quorumSize}. Losing ${pluralize(zonesLost, "zone")} and ${pluralize(extraLost, "other replica")} leaves ${survivors} in the worst case. hasQuorumAfterLoss`,
+      `the numbers of replicas per zone are [${zoneSizes.join(", ")}], and the quorum is ${quorumSize}. Losing ${pluralize(zonesLost, "zone")} and ${pluralize(extraLost, "other replica")} leaves ${survivors} in the worst case. The result of hasQuorumAfterLoss`,
     );
   }));
 
@@ -154,7 +154,7 @@ test("a quorum counts distinct members, and needs no more than its size", () =>
       assertThat(
         actual === expected,
         actual === true ? anomalies.miscountedQuorum : anomalies.missedQuorum,
-        `the quorum is ${quorumSize} of ${members.join(", ")}, and the responders are [${responders.join(", ")}]. isQuorum: expected ${expected}, got ${actual}`,
+        `the quorum is ${quorumSize} of the members [${members.join(", ")}], and the responders are [${responders.join(", ")}]. isQuorum: expected ${expected}, got ${actual}`,
       );
     },
     { runs: 400 },

@@ -35,7 +35,7 @@ function createClockModel(random: Choices, readWeight: number): ObjectModel {
     assertThat(
       ts > Math.max(last, received),
       anomalies.timestampInversion,
-      `${call} ${last ? `followed an event at ${last}` : "was the first event"}. Expected more than ${Math.max(last, received)}, got ${ts}`,
+      `${call} ${last ? `followed an event with the timestamp ${last}` : "was the first event"}. Expected a timestamp above ${Math.max(last, received)}, got ${ts}`,
     );
     assertThat(
       ts > maxRead,
@@ -91,13 +91,13 @@ test("clocks don't share state", () => {
   assertThat(
     arrival > far,
     anomalies.timestampInversion,
-    `a message was sent at ${far}. Expected its receive to be later, got ${arrival}`,
+    `a message had the timestamp ${far}. Expected receive() to return a larger one, got ${arrival}`,
   );
   const ts = other.local();
   assertThat(
     ts < far,
     anomalies.sharedCounter,
-    `one clock received a message sent at ${far}, and another clock, which received nothing, jumped too. Expected its first timestamp to be below ${far}, got ${ts}`,
+    `one clock received a message with the timestamp ${far}, and another clock, which received nothing, jumped too. Expected its first timestamp to be below ${far}, got ${ts}`,
   );
 });
 

@@ -56,12 +56,12 @@ function assertState(actual: Siblings, expected: Siblings, call: string, names: 
   const lost = expected.versions.find((version) => !held.has(identify(version)));
   if (lost) report(names.lost.of(lost.value), `${formatVersion(lost)} to survive`);
   const extra = actual.versions.find((version) => !wanted.has(identify(version)));
-  if (extra) report(names.kept.of(extra.value), `no ${formatVersion(extra)}`);
+  if (extra) report(names.kept.of(extra.value), `${formatVersion(extra)} to be gone`);
   for (const node of Object.keys({ ...actual.versionVector, ...expected.versionVector })) {
     const wantedEntry = getEntry(expected.versionVector, node);
     const excess = getEntry(actual.versionVector, node) - wantedEntry;
     const anomaly = excess < 0 ? anomalies.vectorTooLow : anomalies.vectorTooHigh;
-    if (excess !== 0) report(anomaly.of(node), `${wantedEntry} for ${node}`);
+    if (excess !== 0) report(anomaly.of(node), `the version vector's entry for ${node} to be ${wantedEntry}`);
   }
   if (held.size < actual.versions.length) report(anomalies.duplicateVersion, "each version once");
 }

@@ -128,7 +128,7 @@ test("any number of requests may be in flight at once", () => {
   assertThat(
     failedId === undefined,
     anomalies.stalledRequest.of("g1"),
-    `g1 received ${ids.length} requests at once, and the replicas answered every Get and Put. Expected request ${failedId} to end with ok, got ${outcomes.get(failedId ?? 0) ?? "no Reply"}`,
+    `g1 received ${ids.length} requests at once, and the replicas answered every Get and Put. Expected request ${failedId} to end with "ok", got ${outcomes.get(failedId ?? 0) ?? "no Reply"}`,
   );
 });
 

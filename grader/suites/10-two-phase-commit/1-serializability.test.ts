@@ -74,7 +74,7 @@ function assertSerializable(history: TransactionHistory): void {
   if (mismatch !== undefined)
     fail(
       anomalies.invalidOrder,
-      `the order ${order.join(", ")} is wrong, because ${mismatch}. ${describeHistory(history)}`,
+      `the order [${order.join(", ")}] is wrong, because ${mismatch}. ${describeHistory(history)}`,
     );
 }
 
@@ -83,7 +83,7 @@ function assertNotSerializable(history: TransactionHistory, reason: string): voi
   if (order !== null)
     fail(
       anomalies.invalidOrder,
-      `${reason}, so this history isn't serializable: expected null, got ${order.join(", ")}, where ${findMismatch(history, order)}. ${describeHistory(history)}`,
+      `${reason}, so this history isn't serializable: expected null, got [${order.join(", ")}], where ${findMismatch(history, order)}. ${describeHistory(history)}`,
     );
 }
 

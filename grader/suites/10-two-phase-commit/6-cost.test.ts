@@ -144,7 +144,7 @@ function checkMeasuredCost(outcome: Outcome): void {
     assertThat(
       Number.isFinite(actual.delaysToDecision),
       anomalies.missingDecision,
-      `${run}, the application was never told ${outcome}`,
+      `${run}, the application was never told the outcome "${outcome}"`,
     );
     for (const field of fields) {
       assertThat(

@@ -64,6 +64,9 @@ export const { rules, anomalies } = defineRules({
     invariant: [8, "idempotence"],
     statement: "a commit must change each account exactly once",
     anomalies: { repeatedCommit: "Repeated commit", wrongBalance: "Wrong balance" },
+    specifics: {
+      wrongBalance: "an account must reflect each committed transaction exactly once, and no others",
+    },
   },
   uniqueIds: {
     class: "safety",
@@ -89,8 +92,7 @@ export const { rules, anomalies } = defineRules({
       stuckTransaction: "Stuck transaction",
     },
     specifics: {
-      missingPrepare:
-        "the coordinator must keep asking each participant for its vote until it has that vote or decides",
+      missingPrepare: "the coordinator must send a Prepare to every participant of a transaction",
       missingVote: "a participant must answer each Prepare with a vote",
       missingDecision:
         "the coordinator must decide as soon as it has a no vote, or a yes vote from every participant",
@@ -155,6 +157,11 @@ export const { rules, anomalies } = defineRules({
     invariant: [16, "cleanup"],
     statement: "an acknowledged event must leave the outbox",
     anomalies: { leftoverEvent: "Leftover event" },
+  },
+  durableCommits: {
+    class: "safety",
+    statement: "a committed change must survive any crash",
+    anomalies: { lostWrite: "Lost write" },
   },
   faithfulWork: {
     class: "safety",

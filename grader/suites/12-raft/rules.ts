@@ -106,6 +106,7 @@ export const { rules, anomalies } = defineRules({
       missedTimeout: "Missed election timeout",
       fixedTimeout: "Fixed timeout",
       missedQuorum: "Missed quorum",
+      noLeader: "No leader",
       omittedMember: "Omitted member",
       deniedVote: "Vote denied",
       deniedPreVote: "Pre-vote denied",
@@ -123,6 +124,7 @@ export const { rules, anomalies } = defineRules({
       missedTimeout:
         "a server must start an election if it neither hears from a leader nor grants a vote for an election timeout",
       fixedTimeout: "each election timeout must be drawn at random, so that split votes don't repeat",
+      noLeader: "a candidate with a majority of the votes must become the leader",
       missedQuorum: "any majority of the members must count as a quorum",
       deniedVote:
         "a server must vote for an up-to-date candidate, unless it has voted for another in the same term",

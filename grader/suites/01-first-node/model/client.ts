@@ -220,14 +220,14 @@ export class ClientModel implements NodeModel<ClientMessage> {
       fail(
         retried ? anomalies.changedId.of(retried.call.callId) : anomalies.malformedMessage.of(requestId),
         retried
-          ? `the server can't recognize this retry as a duplicate. For ${retried.call.callId}, expected request ${retried.requestId}, got ${requestId}`
+          ? `c1 retried ${retried.call.callId} under a new ID, so the server can't recognize the duplicate. Expected requestId ${retried.requestId}, got ${requestId}`
           : `c1 sent a request for ${formatValue(fields)}. Expected the operation of a call in flight, with only requestId and firstIncomplete added`,
       );
     }
     if (!Number.isInteger(requestId) || requestId <= unsent.previousId)
       fail(
         anomalies.unorderedId.of(requestId),
-        `for ${unsent.call.callId}, expected an integer above ${unsent.previousId}, got ${formatValue(requestId)}`,
+        `for ${unsent.call.callId}, expected the requestId to be an integer above ${unsent.previousId}, got ${formatValue(requestId)}`,
       );
     unsent.requestId = requestId;
     this.#byRequestId.set(requestId, unsent);

@@ -115,7 +115,7 @@ function livenessCheck(
         );
         if (failed)
           return {
-            text: `${failed.process}'s ${formatAction(failed.input)} began at ${failed.invokedMs} ms, with no faults active. Expected ok, got ${formatOutcome(failed)}.`,
+            text: `${failed.process}'s ${formatAction(failed.input)} began at ${failed.invokedMs} ms, with no faults active. Expected "ok", got ${formatOutcome(failed)}.`,
             operations: [failed.id],
           };
         return (

@@ -101,13 +101,13 @@ export function twoReplicasPartitioned(scenarioCtx: ScenarioContext): Cluster<Ex
           if (nowMs < healMs) return "n2 and n3 are still partitioned.";
           if (!isDelivered) {
             const stale = config.replicas.find((id) => prober.lastRowOf(id, key)?.value !== "b");
-            return `put ${key} = b was acknowledged during the partition, which has now healed. Expected ${stale} to have b, got ${formatRow(prober.lastRowOf(stale ?? "", key))}.`;
+            return `put ${key} = b was acknowledged during the partition, which has now healed. Expected ${stale} to have the value "b", got ${formatRow(prober.lastRowOf(stale ?? "", key))}.`;
           }
           const last = history.operations[3];
           if (last?.output && last.output.value !== "b")
             return {
               anomaly: anomalies.wrongRead.of(key),
-              text: `every replica has b, but n3's get ${key} returned ${formatValueOrNull(last.output.value)}.`,
+              text: `every replica has the value "b", but n3's get ${key} returned ${formatValueOrNull(last.output.value)}.`,
             };
           return done() === 4 || `only ${done()} of 4 operations completed.`;
         },

@@ -90,7 +90,7 @@ export class InvariantMonitor {
     if (reply.type === "WriteReply") this.#onWriteReply(node, reply);
     else this.#onReadReply(node, reply);
     if (this.#repliedIds.has(reply.id)) {
-      const text = `${node} had already replied ${formatOutcome({ outcome })} to ${formatAction(input)}, and now replies ${reply.outcome}.`;
+      const text = `${node} had already replied ${formatOutcome({ outcome })} to ${formatAction(input)}, and now replies "${reply.outcome}".`;
       this.#report(anomalies.secondReply, text, input.key, reply.id);
     }
     this.#repliedIds.add(reply.id);

@@ -28,5 +28,5 @@ export function formatValueOrNull(value: string | null): string {
 /** Describes an operation's outcome in the protocol's terms rather than the history's. */
 export function formatOutcome({ outcome }: Pick<KeyOperation, "outcome">): string {
   if (outcome === "open") return "no reply";
-  return outcome === "info" ? "unknown" : outcome;
+  return `"${outcome === "info" ? "unknown" : outcome}"`;
 }

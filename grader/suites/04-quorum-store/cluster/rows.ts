@@ -46,11 +46,11 @@ export function formatVersion(version: Version | null | undefined): string {
 export function formatRow(row: Row | null | undefined): string {
   if (!row) return "no row";
   return row.value === null
-    ? `tombstone ${formatVersion(row.version)}`
-    : `${quoteIfAmbiguous(row.value)} ${formatVersion(row.version)}`;
+    ? `a tombstone at version ${formatVersion(row.version)}`
+    : `${quoteIfAmbiguous(row.value)} at version ${formatVersion(row.version)}`;
 }
 
-/** Formats a row together with its key, as in "x = a (3, n1)". */
+/** Formats a row together with its key, as in "x = a at version (3, n1)". */
 export function formatEntry(row: Row): string {
   return `${quoteIfAmbiguous(row.key)} = ${formatRow(row)}`;
 }
@@ -59,7 +59,7 @@ export function formatReply(reply: Reply | undefined): string {
   if (!reply) return "no reply";
   const value =
     reply.type === "ReadReply" && reply.outcome === "ok" ? `, value = ${formatValue(reply.value)}` : "";
-  return `${reply.type} ${reply.outcome}${value}${reply.version ? `, version ${formatVersion(reply.version)}` : ""}`;
+  return `${reply.type} "${reply.outcome}"${value}${reply.version ? `, version ${formatVersion(reply.version)}` : ""}`;
 }
 
 /** Quotes a string if it could be mistaken for another kind of value. */

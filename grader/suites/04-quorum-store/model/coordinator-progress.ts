@@ -164,7 +164,7 @@ export class ProgressRules {
     if (!write.isReported && nowMs > findAckedMs(otherMembers, config.w) + slackMs)
       fail(
         anomalies.stalledOperation.of(row.key),
-        `${this.#log.describeHolders(row)}. That is a quorum. Expected the reply ok, got none`,
+        `${this.#log.describeHolders(row)}. That is a quorum, but ${this.#setup.self} is still waiting. Expected it to reply with the outcome "ok"`,
       );
     const hasHints = row.value !== null && config.fallbacks.length > 0;
     if (write.isReported && row.value !== null && !hasHints) return;

@@ -72,7 +72,7 @@ export class ReplyRules {
     if (!this.#log.hasReadQuorum(operation))
       fail(
         anomalies.readWithoutQuorum.of(operation.request.key),
-        `${this.#log.describeResponses(operation)}. Duplicates and responses to earlier operations don't count. Expected no reply yet, got ${formatReply(reply)}`,
+        `${this.#log.describeResponses(operation)}. That is short of a quorum, in which each node counts once, and only for this opId. Expected no reply yet, got ${formatReply(reply)}`,
       );
     // The node may have found a write of its own on its disk, before sending it anywhere.
     const isUnseen =
@@ -95,7 +95,7 @@ export class ReplyRules {
     if (outcome === "ok" ? !version : version && node.gradesMinorRules)
       fail(
         (outcome === "ok" ? anomalies.malformedMessage : anomalies.extraField).of(request.key),
-        `the outcome of ${formatRequest(request)} is ${outcome}. Expected ${outcome === "ok" ? "a" : "a null"} version in the WriteReply, got ${formatVersion(version)}`,
+        `the outcome of ${formatRequest(request)} is "${outcome}". Expected ${outcome === "ok" ? "a" : "a null"} version in the WriteReply, got ${formatVersion(version)}`,
       );
     if (outcome === "unknown") return;
     const row =
@@ -116,7 +116,7 @@ export class ReplyRules {
         (own ? anomalies.changedVersion : anomalies.falseFailure).of(request.key),
         own
           ? `${self} sent ${formatRow(write.row)} for ${formatRequest(request)}, but acknowledged it with version ${formatVersion(version)}`
-          : `${self} had already sent ${formatEntry(write.row)}, so a later read may find it. Expected the outcome unknown, got fail`,
+          : `${self} had already sent ${formatEntry(write.row)}, so a later read may find it. Expected the outcome "unknown", got "fail"`,
       );
     }
     if (!own) return;
@@ -132,11 +132,11 @@ export class ReplyRules {
     if (missingCount > Number(isReplica))
       fail(
         anomaly.of(row.key),
-        `${this.#log.describeHolders(row)}. Expected no reply to ${formatRequest(request)} yet, got ${formatReply(reply)}`,
+        `${this.#log.describeHolders(row)}. That is short of a quorum. Expected no reply to ${formatRequest(request)} yet, got ${formatReply(reply)}`,
       );
     if (missingCount <= 0) return;
     const describe = () =>
-      `${self} replied ok to ${formatRequest(request)}, although W = ${config.w} was met only if it had stored ${formatEntry(row)} itself`;
+      `${self} replied "ok" to ${formatRequest(request)}, although W = ${config.w} was met only if it had stored ${formatEntry(row)} itself`;
     this.#store.commit({ row, describe, anomaly });
   }
 }

@@ -115,7 +115,7 @@ export class HintStore {
       if (hint.key !== key || ackedMs >= readMs) continue;
       const isHidden = !isDelivered && isOlder(row?.version, hint.version);
       if (isHidden) {
-        const text = `the quorum is sloppy, and ${self} has acknowledged ${describeHint(hint)}, which hasn't been delivered. Expected a ReplicaRead to return that row or a newer one, got ${formatRow(row)}`;
+        const text = `the quorum is sloppy, and ${self} has acknowledged ${describeHint(hint)}, which hasn't been delivered. Expected a ReplicaRead to return the hinted row or a newer one, got ${formatRow(row)}`;
         this.#addSymptom(held, { kind: "hiddenHint", text });
       } else if (symptom?.kind === "undeliveredHint") report(hint, symptom);
     }

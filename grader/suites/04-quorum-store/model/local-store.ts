@@ -18,7 +18,7 @@ import { anomalies } from "../rules.ts";
 import type { HintStore } from "./hint-store.ts";
 import { getOrCreate, lagMs, type RunSetup, slackMs } from "./setup.ts";
 
-/** A row that the node has vouched for, so that it must have that row or a newer one. */
+/** A row that the node has vouched for, so that it must have version ${formatVersion(expected.version)} or a newer one. */
 export interface Commitment {
   readonly row: Row;
   /** What the node did, as a clause. */
@@ -241,7 +241,7 @@ export class LocalStore {
     const unmet = open.expectations.find((expectation) =>
       isNewerThan(this.getFloor(expectation), row?.version),
     );
-    if (unmet) fail(unmet.anomaly.of(key, self), `${unmet.describe()}. ${describeOutcome(row)}`);
+    if (unmet) fail(unmet.anomaly.of(key, self), `${unmet.describe()}. ${describeOutcome(unmet.row, row)}`);
     this.#hints.checkReadReply(key, row, open.atMs);
     if (!row || this.#hints.hasReceived(row)) return;
     this.#checkPurged(row, open.atMs);
@@ -256,12 +256,12 @@ export class LocalStore {
       Object.assign(commitment, { anomaly: undefined, incarnation: node.incarnation, threats: [] });
       return;
     }
-    const outcome = describeOutcome(actual);
+    const outcome = describeOutcome(row, actual);
     const proof = [{ ...row }, { sender: self, key: row.key, version: row.version }];
     if (!anomaly && actual && threats.some((threat) => rowsEqual(threat, actual)))
       fail(
         anomalies.regressedReplica.citing(...proof, { ...actual }).of(row.key, self),
-        `${commitment.describe()}, and later received the older row ${formatRow(actual)}. ${outcome}`,
+        `${commitment.describe()}, and then let an older write replace it${actual.version.counter === row.version.counter ? " (the counters tie, so the node IDs decide)" : ""}. ${outcome}`,
       );
     const hasCrashed = commitment.incarnation !== node.incarnation;
     const history = `${commitment.describe()}${hasCrashed ? ", and later crashed and restarted" : ""}`;
@@ -300,6 +300,6 @@ export class LocalStore {
   }
 }
 
-function describeOutcome(actual: Row | null): string {
-  return `Expected a ReplicaRead to return that row or a newer one, got ${formatRow(actual)}`;
+function describeOutcome(expected: Row, actual: Row | null): string {
+  return `Expected a ReplicaRead to return version ${formatVersion(expected.version)} or a newer one, got ${formatRow(actual)}`;
 }

@@ -6,6 +6,7 @@
  */
 
 import type { NodeId } from "#lib/sim";
+import { pluralize } from "#lib/trace";
 import type { Reply, Request, Row, Version } from "#protocol/04-quorum-store";
 import {
   formatEntry,
@@ -179,7 +180,7 @@ export class OperationLog {
     const { self, config, otherMembers, isReplica } = this.#setup;
     const holders = otherMembers.filter((peer) => this.isHolder(peer, row));
     const kind = config.sloppy ? "node" : "replica";
-    return `W is ${config.w}, ${self} ${isReplica ? "is" : "isn't"} a replica, and ${holders.join(" and ") || `no other ${kind}`} reported having ${formatEntry(row)}`;
+    return `W is ${config.w}, ${self} ${isReplica ? "is" : "isn't"} a replica, and ${holders.length > 0 ? `${pluralize(holders.length, `other ${kind}`)} (${holders.join(", ")})` : `no other ${kind}`} reported having ${formatEntry(row)}`;
   }
 }
 

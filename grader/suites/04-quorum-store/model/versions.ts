@@ -99,7 +99,7 @@ export class VersionRules {
     if (earlier.length >= possible.length || origins.length === 0)
       fail(
         anomalies.falseFailure.of(row.key),
-        `${self} reported fail for ${formatRequest(request)}, and has now sent ${formatEntry(row)}`,
+        `${self} reported "fail" for ${formatRequest(request)}, and has now sent ${formatEntry(row)}`,
       );
     return origins;
   }
@@ -112,7 +112,7 @@ export class VersionRules {
     if (!this.#log.hasReadQuorum(operation))
       return [
         anomalies.prematureVersion.of(key),
-        `${this.#log.describeResponses(operation)}. Expected ${self} to wait before choosing a version, ${actual}`,
+        `${this.#log.describeResponses(operation)}. That is short of a quorum. Expected ${self} to wait before choosing a version, ${actual}`,
       ];
     if (!this.#log.hasReadQuorum(operation, (other) => (other?.counter ?? 0) < version.counter))
       return [

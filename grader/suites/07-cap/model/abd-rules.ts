@@ -117,7 +117,7 @@ export class AbdRules {
     if (write.state === "failed")
       fail(
         anomalies.falseFailure.of("n1", write.request.id),
-        `n1 replied fail to its ${describe(write)}, and then sent that value`,
+        `n1 replied "fail" to its ${describe(write)}, and then sent that value`,
       );
     if (write.version)
       fail(
@@ -166,7 +166,7 @@ export class AbdRules {
         anomalies.strayReply.of("n1", id),
         `n1 sent a Reply for request ${id}, which isn't in flight. Expected exactly one per request`,
       );
-    const summary = `n1 ended its ${describe(operation)} with ${outcome}`;
+    const summary = `n1 ended its ${describe(operation)} with "${outcome}"`;
     if (gradesMinorRules && value !== null && (outcome !== "ok" || operation.request.type === "Write"))
       fail(
         anomalies.strayValue.of("n1", id),
@@ -178,7 +178,7 @@ export class AbdRules {
     if (outcome === "fail" && operation.version)
       fail(
         anomalies.falseFailure.of("n1", id),
-        `${summary}, but it had sent a ReplicaWrite, which may yet take effect. Expected unknown`,
+        `${summary}, but it had sent a ReplicaWrite, which may yet take effect. Expected "unknown"`,
       );
     if (ageMs < deadlineMs)
       fail(
@@ -188,7 +188,7 @@ export class AbdRules {
     if (gradesMinorRules && outcome !== "fail" && !operation.version)
       fail(
         anomalies.needlessUnknown.of("n1", id),
-        `${summary}, although it can't have written anything. Expected fail`,
+        `${summary}, although it can't have written anything. Expected "fail"`,
       );
   }
 
@@ -199,7 +199,7 @@ export class AbdRules {
     if (operation.request.type === "Write" && !operation.version)
       fail(
         anomalies.noQuorum.of("n1", operation.request.id),
-        `n1 replied ok to its ${describe(operation)}, but never sent that value under a new version`,
+        `n1 replied "ok" to its ${describe(operation)}, but never sent that value under a new version`,
       );
     const best = candidates.reduce((a, b) => (this.#countPeersWith(b) > this.#countPeersWith(a) ? b : a));
     const peerCount = this.#countPeersWith(best);
@@ -207,7 +207,7 @@ export class AbdRules {
       const [anomaly, result] =
         operation.request.type === "Read"
           ? [anomalies.missingWriteBack, `n1's ${describe(operation)} returned ${formatValue(value)}`]
-          : [anomalies.noQuorum, `n1 replied ok to its ${describe(operation)}`];
+          : [anomalies.noQuorum, `n1 replied "ok" to its ${describe(operation)}`];
       fail(
         anomaly.of("n1", operation.request.id),
         `${result}, at version ${formatVersion(best)}. Expected it to be on ${this.majority} of ${this.#nodeCount} nodes, but n1 knew of it on at most ${peerCount + 1}`,

@@ -266,7 +266,7 @@ export class CpRegisterModel
     if (this.node.runHealthy(ms + 8 * maxBatchMs, () => !findPending())) return;
     fail(
       anomalies.stalledRequest.of("n1", findPending()?.request.id),
-      `n1 ${setup}, and could reach a majority of ${this.#config.nodes.length} nodes. Expected ok for its ${describe(findPending()!)}, got no Reply`,
+      `n1 ${setup}, and could reach a majority of ${this.#config.nodes.length} nodes. Expected "ok" for its ${describe(findPending()!)}, got no Reply`,
     );
   }
 

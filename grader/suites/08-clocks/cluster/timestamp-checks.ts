@@ -207,7 +207,7 @@ export function checkRejection(
   if (isRejected)
     return {
       anomaly: anomalies.needlessRejection.of(received),
-      text: `${what}. Expected a timestamp, got null`,
+      text: `a message was rejected, although ${what}. Expected a timestamp, got null`,
     };
   return {
     anomaly: anomalies.missedRejection.of(received),

@@ -74,8 +74,13 @@ class CheckedHlc {
     const anomaly = isValid
       ? this.#nameAnomaly(call, result.toLowerCase(), expected)
       : anomalies.invalidTimestamp;
-    const event = call.received === undefined ? "now() was called" : `${formatHlc(call.received)} arrived`;
-    const previous = this.#previous ? `, after an event at ${formatHlc(this.#previous)}` : "";
+    const event =
+      call.received === undefined
+        ? "now() was called"
+        : `receive() got the timestamp ${formatHlc(call.received)}`;
+    const previous = this.#previous
+      ? `. The clock's previous timestamp was ${formatHlc(this.#previous)}`
+      : "";
     fail(
       anomaly,
       `${event} when the wall clock read ${formatMs(call.wallMs)}${previous}. Expected ${formatHlc(expected)}, got ${isValid ? formatHlc(result) : formatValue(result)}`,

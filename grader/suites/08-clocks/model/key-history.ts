@@ -167,15 +167,19 @@ export class KeyHistory {
       const text = formatValue(value);
       if (put) {
         if (put.isDuplicate || !bounds.updates.has(put.update)) continue;
-        const expected = `${text} too, which it had acknowledged or revealed, and which nothing has superseded`;
+        const expected = `the values to include ${text}, which it had acknowledged or revealed, and which nothing has superseded`;
         this.#fail(anomalies.lostWrite, observation, expected);
       }
       if (minCounter <= getEntry(observation.vector, node)) {
-        const expected = `${text} too, since the vector covers that write of ${node}'s and nothing has superseded it`;
+        const expected = `the values to include ${text}, since the vector covers that write of ${node}'s and nothing has superseded it`;
         this.#fail(anomalies.lostWrite, observation, expected);
       }
       if (minCounter <= getEntry(known, node))
-        this.#fail(anomalies.unmergedGossip, observation, `${text} too, which a peer had gossiped`);
+        this.#fail(
+          anomalies.unmergedGossip,
+          observation,
+          `the values to include ${text}, which a peer had gossiped`,
+        );
     }
   }
 
@@ -189,10 +193,14 @@ export class KeyHistory {
         const isFromPut = certain.some((update) => !update.isGossip && entry < getEntry(update.known, node));
         const ofPeer = isFromPut ? anomalies.vectorTooLow : anomalies.unmergedGossip;
         const anomaly = node === this.#self ? anomalies.forgottenDot : ofPeer;
-        this.#fail(anomaly, observation, `at least ${min} for ${node}, to cover every write it knows of`);
+        this.#fail(
+          anomaly,
+          observation,
+          `the vector's entry for ${node} to be at least ${min}, to cover every write it knows of`,
+        );
       }
       if (entry > max && node !== this.#self) {
-        const expected = `at most ${max} for ${node}, since no message has covered a later write`;
+        const expected = `the vector's entry for ${node} to be at most ${max}, since no message has covered a later write`;
         this.#fail(anomalies.vectorTooHigh, observation, expected);
       }
     }
@@ -205,10 +213,14 @@ export class KeyHistory {
       if (covered.some(({ node, maxCounter }) => maxCounter > getEntry(superseded, node))) continue;
       const text = formatValue(value);
       if (all.length === 0)
-        this.#fail(anomalies.phantomValue, observation, `no ${text}, which was never written to that key`);
+        this.#fail(
+          anomalies.phantomValue,
+          observation,
+          `the values not to include ${text}, which was never written to that key`,
+        );
       if (covered.length === 0)
         this.#fail(anomalies.uncoveredDot, observation, `a vector that covers a new dot for ${text}`);
-      const expected = `no ${text}, since it knows of a write whose context covers that version`;
+      const expected = `the values not to include ${text}, since it knows of a write whose context covers that version`;
       this.#fail(anomalies.resurrection, observation, expected);
     }
   }

@@ -118,12 +118,12 @@ export class TransactionHistory {
     if (timestamp < minLatest)
       fail(
         anomalies.timestampTooLow.of(txn.transact.txn),
-        `latest has been at least ${minLatest} since ${formatTxn(txn)} arrived. Expected a timestamp of at least that, got ${timestamp}`,
+        `the clock's \`latest\` has been at least ${minLatest} since ${formatTxn(txn)} arrived. Expected a timestamp of at least that, got ${timestamp}`,
       );
     if (maxEarliest <= timestamp)
       fail(
         anomalies.waitTooShort.of(txn.transact.txn),
-        `${formatTxn(txn)} was acknowledged while its timestamp could still be in the future. Expected earliest to have passed ${timestamp}, but it had only reached ${maxEarliest}`,
+        `${formatTxn(txn)} was acknowledged while its timestamp could still be in the future. Expected the clock's \`earliest\` to have passed ${timestamp}, but it had only reached ${maxEarliest}`,
       );
   }
 
@@ -144,7 +144,7 @@ export class TransactionHistory {
     if (nowMs > deadlineMs)
       fail(
         anomalies.waitTooLong.of(attempt.txn.transact.txn),
-        `${formatTxn(attempt.txn)} arrived at ${attempt.startMs} ms, and earliest had passed its timestamp, ${timestamp}, by ${passedMs + 1} ms. Expected a reply by ${deadlineMs} ms, got one at ${nowMs} ms`,
+        `${formatTxn(attempt.txn)} arrived at ${attempt.startMs} ms, and the clock's \`earliest\` had passed its timestamp, ${timestamp}, by ${passedMs + 1} ms. Expected a reply by ${deadlineMs} ms, got one at ${nowMs} ms`,
       );
   }
 }

@@ -186,7 +186,7 @@ export function createGatewayCluster(setting: ScenarioContext, workload: UserWor
           );
           if (failed)
             return {
-              text: `${failed.process}'s ${failed.input.type} of ${failed.input.key} began at ${failed.invokedMs} ms, with no faults active. Expected ok, got ${failed.outcome === "info" ? "unknown" : failed.outcome}.`,
+              text: `${failed.process}'s ${failed.input.type} of ${failed.input.key} began at ${failed.invokedMs} ms, with no faults active. Expected "ok", got "${failed.outcome === "info" ? "unknown" : failed.outcome}".`,
               operations: [failed.id],
             };
           return users.every((user) => user.isDone) || "a user's requests are still unfinished.";

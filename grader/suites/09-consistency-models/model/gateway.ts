@@ -254,7 +254,7 @@ export class GatewayModel extends ModelBase<Exercise, GatewayMessage> implements
       assertThat(
         open.isAnswered && result !== undefined,
         anomalies.falseSuccess.of(request.key),
-        `g1 replied ok to ${describe(open)}, which no replica has answered`,
+        `g1 replied "ok" to ${describe(open)}, which no replica has answered`,
       );
       if (request.type === "Read" || this.node.gradesMinorRules)
         assertEqual(
@@ -270,13 +270,13 @@ export class GatewayModel extends ModelBase<Exercise, GatewayMessage> implements
     if (outcome === "fail" && open.firstPut)
       fail(
         anomalies.falseFailure.of(request.key),
-        `g1 had sent ${open.firstPut} for ${describe(open)}, which a replica may apply. Expected the outcome unknown, got fail`,
+        `g1 had sent ${open.firstPut} for ${describe(open)}, which a replica may apply. Expected the outcome "unknown", got "fail"`,
       );
     const [ageMs, { deadlineMs }] = [this.node.nowMs - open.startMs, this.#config];
     assertThat(
       ageMs >= deadlineMs,
       anomalies.prematureTimeout.of(request.key),
-      `g1 ended ${describe(open)} with ${outcome} after ${ageMs} ms. Expected it to keep trying for ${deadlineMs} ms`,
+      `g1 ended ${describe(open)} with "${outcome}" after ${ageMs} ms. Expected it to keep trying for ${deadlineMs} ms`,
     );
     if (!this.node.gradesMinorRules) return;
     assertEqual(

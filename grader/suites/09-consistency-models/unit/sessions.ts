@@ -109,7 +109,7 @@ export function runStep(
   assertThat(
     reply?.outcome === "ok",
     anomalies.stalledRequest.of(gateway.self),
-    `a replica answered ${gateway.self}'s ${message.type}. Expected the browser's request to end with ok, got ${reply?.outcome ?? "no Reply"}`,
+    `a replica answered ${gateway.self}'s ${message.type}. Expected the browser's request to end with "ok", got ${reply?.outcome ?? "no Reply"}`,
   );
   session.token = reply.token;
   session.steps.push(step);

@@ -148,7 +148,7 @@ export function readerIsolation({ by, id, at, before, after, ref }: Reader): Saf
       if (read.balance === expected) return undefined;
       return {
         anomaly: anomalies.wrongBalance.of(at),
-        text: `${leak} instead of ${expected}. A commit changes each account exactly once.`,
+        text: `${leak} instead of ${expected}.`,
       };
     },
   };

@@ -16,6 +16,11 @@ export class Ledger {
   readonly transactions = new Map<TransactionId, ParticipantTransaction>();
   /** The accounts after every Commit that p1 has received. Until it applies one, the locks hide the old values. */
   readonly accounts = new Map<string, Account>();
+  /** The latest commit that changed each account, and the states that the account had before. */
+  readonly #writes = new Map<
+    string,
+    { txn: ParticipantTransaction; incarnation: number; earlier: Account[] }
+  >();
   readonly #node: NodeDriver<ParticipantMessage>;
 
   constructor({ accounts }: ParticipantConfig, node: NodeDriver<ParticipantMessage>) {
@@ -23,11 +28,14 @@ export class Ledger {
     for (const [name, balance] of Object.entries(accounts)) this.accounts.set(name, { balance, ref: null });
   }
 
-  apply({ work }: ParticipantTransaction): void {
-    for (const action of work) {
+  apply(txn: ParticipantTransaction): void {
+    for (const action of txn.work) {
       if (action.op !== "add") continue;
-      const { balance } = this.accounts.get(action.account) as Account;
-      this.accounts.set(action.account, { balance: balance + action.amount, ref: action.ref });
+      const before = this.accounts.get(action.account) as Account;
+      const earlier = this.#writes.get(action.account)?.earlier ?? [];
+      earlier.push(before);
+      this.#writes.set(action.account, { txn, incarnation: this.#node.incarnation, earlier });
+      this.accounts.set(action.account, { balance: before.balance + action.amount, ref: action.ref });
     }
   }
 
@@ -47,7 +55,7 @@ export class Ledger {
       const restart = holder.firstYes?.incarnation === this.#node.incarnation ? "" : ", has restarted,";
       fail(
         anomalies.missingLock.of(account, holder.id, txn.id),
-        `p1 voted yes on ${holder.describe()}${restart} and should still hold ${formatValue(account)} for it. For ${txn.describe()}, expected a no vote, got a yes`,
+        `p1 voted yes on ${holder.describe()}${restart} and hasn't learned the outcome, so ${formatValue(account)} must stay locked. For ${txn.describe()}, expected a no vote, got a yes`,
       );
     }
     const unknown = txn.work.find(({ account }) => !this.accounts.has(account))?.account;
@@ -73,20 +81,58 @@ export class Ledger {
         );
       const isWellFormed =
         Array.isArray(result) && expected.every(({ account }, i) => result[i]?.account === account);
-      const rule = isWellFormed ? "exactly the commits so far" : "each action, in order";
+      if (isWellFormed)
+        for (const [i, read] of expected.entries()) this.#checkRead(txn, result[i] as Account, read);
       assertEqual(
         result,
         expected,
         (isWellFormed ? anomalies.wrongBalance : anomalies.wrongResult).of(txn.id),
-        `p1's yes vote on ${txn.describe()} must reflect ${rule}`,
+        `p1 voted yes on ${txn.describe()}. The vote's result, which has one entry for each action`,
       );
     }
     const overdrawn = this.#findOverdrawn(txn);
     if (overdrawn !== undefined)
       fail(
         anomalies.overdraft.of(overdrawn, txn.id),
-        `${this.#describeBalance(overdrawn)}. For ${txn.describe()}, expected a no vote, got a yes`,
+        `p1 voted yes on ${txn.describe()}, but ${this.#describeBalance(overdrawn)}, and would go below 0. Expected a no vote`,
       );
+  }
+
+  /** Fails if a yes vote misreports an account, and says which write it lacks or has too soon. */
+  #checkRead(txn: ParticipantTransaction, actual: Account, expected: Account & { account: string }): void {
+    const isReported = ({ balance, ref }: Account) => balance === actual.balance && ref === actual.ref;
+    if (isReported(expected)) return;
+    const { account } = expected;
+    const format = ({ balance, ref }: Account) => formatValue({ balance, ref });
+    const comparison = `Expected p1's yes vote on ${txn.describe()} to report ${formatValue(account)} as ${format(expected)}, got ${format(actual)}`;
+    const { txn: writer, incarnation, earlier = [] } = this.#writes.get(account) ?? {};
+    if (writer && incarnation !== this.#node.incarnation && earlier.some(isReported))
+      fail(
+        anomalies.lostWrite.of(account, writer.id, txn.id),
+        `p1 received Commit for ${writer.describe()}, but after a crash, it has neither that change nor the lock. ${comparison}`,
+      );
+    const uncommitted = [txn, ...this.transactions.values()].find(
+      (other) =>
+        !other.hasReceivedCommit &&
+        other.prepareTimes.length > 0 &&
+        other.work.some(
+          (action) =>
+            action.op === "add" &&
+            action.account === account &&
+            action.amount !== 0 &&
+            expected.balance + action.amount === actual.balance,
+        ),
+    );
+    const history = writer
+      ? `the last commit to change ${formatValue(account)} was ${writer.describe()}`
+      : `no commit has changed ${formatValue(account)} yet`;
+    const note = uncommitted
+      ? `. The difference is the amount of ${uncommitted.id}, which hasn't committed`
+      : "";
+    fail(
+      anomalies.wrongBalance.of(account, writer?.id, uncommitted?.id, txn.id),
+      `${history}. ${comparison}${note}`,
+    );
   }
 
   checkNo(txn: ParticipantTransaction, askedMs: number): void {
@@ -111,7 +157,7 @@ export class Ledger {
     const history = histories.length > 0 ? ` (${histories.join(", ")})` : "";
     fail(
       anomalies.needlessNoVote.of(txn.id),
-      `${balances.join(", ") || "the work is empty"}, and no in-doubt transaction should hold a lock${history}. For ${txn.describe()}, expected a yes vote, got a no`,
+      `p1 voted no on ${txn.describe()}, although it can do that work: ${balances.join(", ") || "the work is empty"}, and no undecided transaction uses the same accounts${history}. Expected a yes vote`,
     );
   }
 
@@ -123,6 +169,6 @@ export class Ledger {
   }
 
   #describeBalance(account: string): string {
-    return `${formatValue(account)} should hold ${this.accounts.get(account)?.balance}`;
+    return `${formatValue(account)} has a committed balance of ${this.accounts.get(account)?.balance}`;
   }
 }

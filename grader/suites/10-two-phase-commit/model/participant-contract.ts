@@ -149,9 +149,9 @@ export class ParticipantContract {
     if (outcome !== "commit" && outcome !== "abort")
       fail(
         anomalies.malformedMessage.of(txn.id),
-        `the outcome in p1's Decided for ${txn.id}: expected commit or abort, got ${formatValue(outcome)}`,
+        `the outcome in p1's Decided for ${txn.id}: expected "commit" or "abort", got ${formatValue(outcome)}`,
       );
-    const report = `reported ${outcome} to its application`;
+    const report = `reported "${outcome}" to its application`;
     const hasVoted = txn.firstYes || txn.mayHavePrepareRecord || txn.unansweredPrepares > 0;
     if (!hasVoted && this.#node.gradesMinorRules)
       fail(

@@ -155,7 +155,7 @@ export class CommitTracker {
       if (2 * holders.length > members.length) return undefined;
       const where = this.#isDurable ? "durable" : "stored";
       const who = holders.length === 0 ? "no server" : `only ${holders.join(", ")}`;
-      text ||= `${leader.id}, the leader of term ${leader.leaderTerm}, applied entry ${index}, ${describeEntry(entry)} from term ${entry.term}. But that entry is ${where} on ${who}, which isn't a majority of ${members.join(", ")}.`;
+      text ||= `${leader.id}, the leader of term ${leader.leaderTerm}, applied entry ${index}, ${describeEntry(entry)} from term ${entry.term}. But that entry is ${where} on ${who}, which isn't a majority of the members [${members.join(", ")}].`;
     }
     return { anomaly: anomalies.prematureCommit.of(leader.id), text, ...traceFilter(entry) };
   }

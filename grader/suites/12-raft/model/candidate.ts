@@ -73,12 +73,17 @@ export class CandidateRules {
     // A sole member asks nobody for a vote, so its elections can't be seen unless it wins one.
     if (cause === "started" && !state.setup.has.replication && state.members.length === 1)
       fail(
-        anomalies.missedQuorum.of(self),
-        `${self} is the cluster's only member, so its own vote is a majority. Expected it to send BecameLeader within electionMaxMs = ${electionMaxMs} ms, got none in ${elapsedMs} ms`,
+        anomalies.noLeader.of(self),
+        `${self} never became the leader, although its election timeout (at most ${electionMaxMs} ms) has passed. It is the cluster's only member, so its own vote is a majority, and no reply will ever arrive. Expected BecameLeader, got none in ${elapsedMs} ms`,
       );
+    const round = state.config.preVote ? "a round of PreVote" : "a RequestVote for a new term";
+    const expected =
+      state.members.length === 1 && state.members[0] === self
+        ? "it to elect itself, as the cluster's only member,"
+        : round;
     fail(
       anomalies.missedTimeout.of(self),
-      `${self} ${cause} at ${atMs} ms, and has had no reason to reset its election timer since. Expected a new ${state.config.preVote ? "round of PreVote" : "election"} within electionMaxMs = ${electionMaxMs} ms, got none in ${elapsedMs} ms`,
+      `${self} ${cause} at ${atMs} ms, and has had no reason to reset its election timer since. Expected ${expected} within electionMaxMs = ${electionMaxMs} ms, got nothing in ${elapsedMs} ms`,
     );
   }
 
@@ -99,7 +104,7 @@ export class CandidateRules {
     if (nowMs - atMs < electionMinMs) {
       fail(
         anomalies.prematureElection.of(self),
-        `${self} ${cause}, and ${action} only ${nowMs - atMs} ms later. Expected it to wait at least electionMinMs = ${electionMinMs} ms`,
+        `${self} ${cause}, and ${action} only ${nowMs - atMs} ms later. Expected it to restart its election timer, and so wait at least electionMinMs = ${electionMinMs} ms`,
       );
     }
     this.#earliestReset = { atMs: nowMs - maxBatchMs, cause: action };
@@ -153,7 +158,7 @@ export class CandidateRules {
         const since = state.contact ? " and since it last heard from a leader" : "";
         fail(
           anomalies.disruptiveElection.of(...new Set([self, ...granters])),
-          `${self} ${action}, with pre-votes for that term from only ${listIds(granters)} in this round${since}. Expected it to wait for a majority of ${listIds(members)}`,
+          `${self} ${action}, with pre-votes for that term from only ${listIds(granters)} in this round${since}. Expected it to wait for a majority of the members ${listIds(members)}`,
         );
       }
     }
@@ -246,9 +251,9 @@ export class CandidateRules {
       state.cluster.rivalTerms.some((rival) => rival.term === term);
     state.expectSoon(
       () => !isMajority(members, hasVoted) || state.ownTerm?.term === term || mayHaveGivenUp(),
-      anomalies.missedQuorum.of(self),
+      anomalies.noLeader.of(self),
       () =>
-        `${self} has the votes of ${listIds(members.filter(hasVoted))} in term ${term}, which are a majority of ${listIds(members)}. Expected it to become the leader, but it didn't`,
+        `${self} has a majority in term ${term}, but never became the leader. Counting its own, it has the votes of ${listIds(members.filter(hasVoted))}, and the members are ${listIds(members)}`,
     );
   }
 
@@ -269,7 +274,7 @@ export class CandidateRules {
         this.#latestReset.isVote,
       anomalies.missedQuorum.of(self),
       () =>
-        `${self} has pre-votes for term ${term} from ${listIds(members.filter(hasGranted))}, which are a majority of ${listIds(members)}. Expected it to start the election, but it didn't`,
+        `${self} has pre-votes for term ${term} from ${listIds(members.filter(hasGranted))}, which are a majority of the members ${listIds(members)}. Expected it to start the election, but it didn't`,
     );
   }
 
@@ -285,14 +290,14 @@ export class CandidateRules {
     if (election?.term !== term)
       fail(
         anomalies.unelectedLeader.of(self),
-        `${summary}, but it hasn't asked for votes in that term since it started`,
+        `${summary}, but it hasn't been a candidate in that term since it started`,
       );
     const { members } = election.log.configuration;
     const voters = members.filter((id) => id === self || election.grants.has(id));
     if (!isMajority(members, (id) => voters.includes(id))) {
       fail(
         anomalies.splitBrain.of(...new Set([self, ...voters])),
-        `${summary}, with votes in that term from only ${listIds(voters)}. Expected it to wait for a majority of ${listIds(members)}`,
+        `${summary}, with votes in that term from only ${listIds(voters)}. Expected it to wait for a majority of the members ${listIds(members)}`,
       );
     }
     if (state.contact?.term === term)

@@ -228,10 +228,11 @@ export class LeaderRules implements OwnTerm {
       (id) => (id === self ? this.#storedIndex : this.#getFollower(id).maxMatch) >= index,
     );
     const verb = this.#state.setup.has.persistence ? "durable" : "stored";
-    const where = `entry ${index} is known to be ${verb} on ${listIds(holders)} out of ${listIds(this.members)}`;
+    const only = 2 * holders.length > this.members.length ? "" : "only ";
+    const where = `it knows entry ${index} to be ${verb} on ${only}${holders.length} of the ${this.members.length} members${holders.length > 0 ? ` (${holders.join(", ")})` : ""}`;
     return term === this.term
       ? where
-      : `${where}, and it is from term ${term}, with nothing from term ${this.term} committed after it`;
+      : `${where}, and that entry is from term ${term}, with nothing from term ${this.term} committed after it`;
   }
 
   /** Brings the bounds up to date, and checks the deadlines that depend on them. */
@@ -277,7 +278,7 @@ export class LeaderRules implements OwnTerm {
     const silentMs = nowMs - Math.max(this.#configuredMs, findQuorumMs(this.members, "repliedMs"));
     if (silentMs > 2 * config.electionMaxMs + lagMs)
       this.#end(
-        `no majority of ${listIds(this.members)} replied for ${silentMs} ms, and electionMaxMs is ${config.electionMaxMs}`,
+        `no majority of the members ${listIds(this.members)} replied for ${silentMs} ms, and electionMaxMs is ${config.electionMaxMs}`,
       );
   }
 

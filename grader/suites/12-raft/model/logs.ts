@@ -86,7 +86,7 @@ export function describeLastEntry({ lastLogIndex, lastLogTerm }: LastEntry): str
 }
 
 export function listIds(ids: Iterable<NodeId>): string {
-  return [...ids].join(", ") || "nobody";
+  return `[${[...ids].join(", ")}]`;
 }
 
 /** Sorts a list of members, whose order means nothing. A malformed list is returned as it is. */

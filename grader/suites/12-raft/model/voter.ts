@@ -145,9 +145,14 @@ export class VoterRules {
         .flatMap((other) => (other.message.term === term && !other.isAnswered ? [other.from] : [])),
     ];
     if (possibleVotes.some((id) => id !== from) || this.#mayBeOutOfDate(request)) return undefined;
+    const lastTerm = Math.max(...state.votes.keys());
+    const earlier =
+      state.votes.size > 0
+        ? ` (its last vote was for ${state.votes.get(lastTerm)}, in term ${lastTerm})`
+        : "";
     return [
       anomalies.deniedVote.of(self, from),
-      `${summary}. ${self} has voted for nobody else in that term, ${this.#describeLogs(request)}. Expected a vote, got a denial`,
+      `${summary}. ${self} has voted for nobody else in that term${earlier}, ${this.#describeLogs(request)}. Expected a vote, got a denial`,
     ];
   }
 
@@ -198,8 +203,10 @@ export class VoterRules {
   }
 
   #describeLogs({ from, message }: VoteRequest): string {
-    const own = describeLastEntry(getLastEntry(this.#state.log.entries));
-    return `and ${from}'s log ${describeLastEntry(message)}, while ${self}'s ${own}`;
+    const own = getLastEntry(this.#state.log.entries);
+    const order = compareLogs(message, own);
+    if (order === 0) return `and their logs are equally up to date: each ${describeLastEntry(own)}`;
+    return `and ${from}'s log is ${order > 0 ? "more" : "less"} up to date: it ${describeLastEntry(message)}, while ${self}'s ${describeLastEntry(own)}`;
   }
 
   /** Runs before the state forgets its recent inputs. */
