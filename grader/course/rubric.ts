@@ -26,6 +26,8 @@ export interface PartRubric {
   readonly todos?: readonly TodoCall[];
   /** Marks a part whose failures can be caused by any file of the chapter, so the report doesn't blame a single one. */
   readonly spreads?: true;
+  /** The files to suggest when a rule is violated, by the rule's ID, where they differ from the part's own. */
+  readonly filesByRule?: { readonly [rule: string]: readonly string[] };
   /** The titles that the part's test file declares, in order. A test that is missing from a run counts as failed. */
   readonly tests: readonly string[];
   /** The heading of each test in the part's checklist, from the last `// # Heading` line before it. */

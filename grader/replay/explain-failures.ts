@@ -1,5 +1,6 @@
 import type { Overlay } from "../compiler/overlay.ts";
 import type { Grader, WorkOptions } from "../runner/grader.ts";
+import { isLayerBlamed } from "../runner/layer-findings.ts";
 import { getDefaultLimits } from "../runner/limits.ts";
 import type { ChapterVerdict, PartVerdict } from "../runner/score.ts";
 import { sanitize } from "../runner/worker/sandbox-protocol.ts";
@@ -50,6 +51,8 @@ export interface ExplainOptions extends WorkOptions {
   onExperiment?(part: string): void;
   /** Called before each diagnosis, with the verdict so far and the part that is next. */
   onNextPart?(verdict: ChapterVerdict, part: string): void;
+  /** Called with a part's provisional diagnosis before its layers run their own tests, which can take a minute. */
+  onLayerCheck?(verdict: ChapterVerdict, part: string): void;
 }
 
 /**
@@ -60,7 +63,15 @@ export async function explainFailures(
   grader: Grader,
   verdict: ChapterVerdict,
   overlay: Overlay,
-  { seed = defaultSeed, runs = defaultRuns, onExperiment, onNextPart, cache, signal }: ExplainOptions = {},
+  {
+    seed = defaultSeed,
+    runs = defaultRuns,
+    onExperiment,
+    onNextPart,
+    onLayerCheck,
+    cache,
+    signal,
+  }: ExplainOptions = {},
 ): Promise<ChapterVerdict> {
   const parts: PartVerdict[] = [...verdict.parts];
   removeViewerFiles(
@@ -68,23 +79,31 @@ export async function explainFailures(
     parts.map(({ rubric }) => rubric.part),
   );
   const { chapter } = verdict.rubric;
+  let current = "";
   const experiments = createLayerExperiments(grader, {
     chapter,
     overlay,
     seed,
     runs,
-    onExperiment,
     cache,
     signal,
+    onExperiment(part) {
+      if (part !== current) onLayerCheck?.({ ...verdict, parts }, current);
+      onExperiment?.(part);
+    },
   });
-  for (const [i, graded] of verdict.parts.entries()) {
-    const part = await blameLayers(chapter, graded, experiments);
-    parts[i] = part;
+  const diagnose = async (part: PartVerdict) => {
     const request = planDiagnosis(chapter, part, seed);
-    if (!request) continue;
-    onNextPart?.({ ...verdict, parts }, request.part);
-    const diagnosis = await runDiagnosis(grader, overlay, request, { cache, signal });
-    if (diagnosis) parts[i] = await attachViewer(grader.root, applyDiagnosis(part, diagnosis), diagnosis);
+    const diagnosis = request && (await runDiagnosis(grader, overlay, request, { cache, signal }));
+    return diagnosis ? await attachViewer(grader.root, applyDiagnosis(part, diagnosis), diagnosis) : part;
+  };
+  for (const [i, graded] of verdict.parts.entries()) {
+    current = graded.rubric.part;
+    if (planDiagnosis(chapter, graded, seed)) onNextPart?.({ ...verdict, parts }, current);
+    parts[i] = await diagnose(graded);
+    const checked = await blameLayers(chapter, graded, experiments);
+    // If a layer is at fault, the first diagnosis has accused the wrong chapter's lines.
+    parts[i] = isLayerBlamed(checked) ? await diagnose(checked) : { ...checked, tests: parts[i].tests };
   }
   return { ...verdict, parts };
 }

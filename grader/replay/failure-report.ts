@@ -1,5 +1,5 @@
 import type { Anomaly } from "#lib/sim";
-import { buildFailureTrace, buildRecording } from "#lib/trace";
+import { buildFailureTrace, buildRecording, formatAccount } from "#lib/trace";
 import type { FailureCause, Mismatch, QuotedLine, RunRecording } from "../runner/worker/journal.ts";
 import { listProbedFiles } from "../runner/worker/probe-counters.ts";
 import { isAboutLastCall, type LoggedCall, nodeConfigs, selectCalls } from "./call-log.ts";
@@ -70,13 +70,11 @@ export function buildFailureReport(run: FailingRun, shown?: ShownCause): Failure
   });
   const isShort = mismatch && mismatch.expected.length + mismatch.actual.length <= 100;
   const caption = isShort ? `Expected ${mismatch.expected}, got ${mismatch.actual}` : anomaly?.name;
-  const viewerData = {
-    recording: buildRecording(trace, { ...run, failure, ...(caption && { caption }) }),
-    faults,
-    keyEvents: events,
-    ...cause,
-  };
-  return { ...report, trace: lines, viewerData };
+  const recorded = buildRecording(trace, { ...run, failure, ...(caption && { caption }) });
+  const account = trace.narrator?.explain(recorded);
+  const keyEvents = account ? [...new Set(account.lines.map(({ number }) => number))] : events;
+  const viewerData = { recording: recorded, faults, keyEvents, ...cause };
+  return { ...report, trace: account ? formatAccount(account) : lines, viewerData };
 }
 
 function formatCalls(

@@ -28,7 +28,9 @@ export function formatNextStep(verdicts: readonly ChapterVerdict[], getContext: 
 
 function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: TerminalContext): string {
   const { rubric, status } = part;
-  const files = [displayPath(join(context.folder, rubric.file)), ...(rubric.also ?? [])];
+  const rule = findLeadFailure(part)?.outcome.anomaly?.rule.id ?? "";
+  const [first = rubric.file, ...others] = rubric.filesByRule?.[rule] ?? listPartFiles(rubric);
+  const files = [displayPath(join(context.folder, first)), ...others];
   const file = files.join(" or ");
   if (status === "error") return `report to the course's authors that ${rubric.part} could not be graded.`;
   const blocking = findBlockingPart(part);

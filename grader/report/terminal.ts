@@ -39,11 +39,13 @@ const barWidth = Math.min(40, terminalWidth - 30);
  * line, and one that failed gets one failure in full, and the commands for investigating it.
  *
  * @param pendingPart A part that is still to be diagnosed. The result then ends where the diagnosis would change it.
+ * @param isDiagnosed Whether only the layers of that part are still to be checked, so that its failure can be included.
  */
 export function formatChapter(
   verdict: ChapterVerdict,
   context: TerminalContext,
   pendingPart?: string,
+  isDiagnosed = false,
 ): string[] {
   const { chapter, title } = verdict.rubric;
   const totals = verdict.parts.some(({ isPartial }) => isPartial) ? "" : formatTotals(verdict);
@@ -55,6 +57,7 @@ export function formatChapter(
     lines.push(
       ...(isPending ? formatFailedHeading(part) : formatPart(part, verdict.parts.slice(0, i), context)),
     );
+    if (isPending && isDiagnosed) lines.push(...formatLeadFailure(part, verdict.parts.slice(0, i)));
     if (isPending) break;
   }
   return lines.filter((line, index) => line !== "" || (lines[index + 1] ?? "") !== "");
@@ -142,9 +145,9 @@ function formatFailedHeading(part: PartVerdict): string[] {
   return [
     "",
     ...justify(`  ${red("✗")} `, formatPartName(part), part.isPartial ? "" : score).map(bold),
-    ...formatLayerAdvice(part).flatMap((text) => ["", ...wrap(text, 4).map(yellow), ""]),
     ...(cap ? wrap(cap, 4) : []),
     ...(hasLoadError(part) ? [] : formatStages(part)),
+    ...formatLayerAdvice(part).flatMap((text) => ["", ...wrap(text, 4).map(yellow), ""]),
   ];
 }
 

@@ -66,26 +66,14 @@ export function formatLayerFaults({
   });
 }
 
-/** Says what the substitutes changed if that points to no layer. The result is one paragraph, or empty. */
+/** Returns a paragraph for each layer that passes its own tests, but whose substitute reliably removes the failure. */
 export function formatSubstitutions(part: LayeredPart): string[] {
-  const tried = part.layers?.filter(({ substitution }) => substitution) ?? [];
-  if (tried.length === 0 || formatLayerFaults(part).length > 0) return [];
-  const describe = ({ chapter }: LayerFinding) => `with the built-in ${getLayerName(chapter)}`;
-  const failing = tried.filter(({ substitution }) => substitution?.failsWithSubstitute);
-  const repeats = failing.map(
-    (layer) => describe(layer) + (layer.substitution?.seeds === 1 ? "" : " (under another seed)"),
+  if (formatLayerFaults(part).length > 0) return [];
+  return (part.layers ?? []).flatMap(({ chapter, substitution }) =>
+    substitution && !substitution.failsWithSubstitute && substitution.ownFailures === substitution.seeds
+      ? `With the built-in ${getLayerName(chapter)}, the test passes under ${substitution.seeds} base seeds, and with yours it fails under all of them. Either this chapter's code mishandles something that only yours does, or yours has a bug that chapter ${chapter.slice(0, 2)} misses.`
+      : [],
   );
-  const sentences = tried.filter((layer) => !failing.includes(layer)).map(describePassingSubstitute);
-  if (repeats.length > 0) sentences.unshift(`This test also fails ${repeats.join(", and ")}.`);
-  return [["Your earlier chapters pass their own tests, so look in this one first.", ...sentences].join(" ")];
-}
-
-function describePassingSubstitute({ chapter, substitution }: LayerFinding): string {
-  const { seeds, ownFailures } = substitution as LayerSubstitution;
-  const facts = `With the built-in ${getLayerName(chapter)}, the test passes under ${seeds} base seeds, and with yours it fails under ${ownFailures} of them.`;
-  return ownFailures === seeds
-    ? `${facts} Either this chapter's code mishandles something that only yours does, or yours has a bug that chapter ${chapter.slice(0, 2)} misses.`
-    : `${facts} That proves little, because a substitute changes every run.`;
 }
 
 /** Returns the paragraphs of {@link formatLayerFaults}, each followed by its command. */

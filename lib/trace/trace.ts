@@ -10,6 +10,7 @@ import type {
   RowKind,
 } from "#lib/sim";
 import { EffectSources, type InterruptedHandler } from "./effect-sources.ts";
+import type { RunNarrator } from "./narrator.ts";
 import { type StateChange, StateTracker } from "./states.ts";
 
 /** One recorded event or effect. */
@@ -95,6 +96,8 @@ export class Trace implements Recorder {
   readonly instances = new Map<string, object>();
   /** The rows of the events whose handlers returned without requesting any effect. */
   readonly rowsWithoutEffects = new Set<number>();
+  /** A scenario sets this if it can explain its own failures. */
+  narrator: RunNarrator | undefined;
   #kind = new Uint8Array(1024);
   #ms = new Float64Array(1024);
   #actor = new Uint16Array(1024);

@@ -30,12 +30,15 @@ test.each<[string, string[], FailureModel, string[], string]>([
   ["a broken Raft", ["12.3", "12.4"], onOwnRaft, ["12"], "npm run grade 12.3"],
   ["a broken Raft under broken glue", ["12.3"], () => true, [], "isn't the only bug"],
   ["two broken layers", ["12.3", "14.2"], () => true, ["12", "14"], "grade 14.2"],
-  ["broken glue and a failing stretch part", ["12.7"], () => true, [], "also fails"],
+  ["broken glue and a failing stretch part", ["12.7"], () => true, [], ""],
   ["a failure that only the own Raft has", [], onOwnRaft, [], "Either"],
-  ["a bug that the substitute hides once", [], (run) => onOwnRaft(run) || run.round > 0, [], "another seed"],
-  ["a rare bug", [], () => false, [], "proves little"],
+  ["a bug that the substitute hides once", [], (run) => onOwnRaft(run) || run.round > 0, [], ""],
+  ["a rare bug", [], () => false, [], ""],
 ])("%s", async (_, failedParts, fails, blamed, phrase) => {
-  expect(await diagnose(failedParts, fails)).toEqual({ blamed, text: expect.stringContaining(phrase) });
+  expect(await diagnose(failedParts, fails)).toEqual({
+    blamed,
+    text: phrase && expect.stringContaining(phrase),
+  });
 });
 
 test.each([

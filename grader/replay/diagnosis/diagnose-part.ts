@@ -1,3 +1,4 @@
+import { formatAccount } from "#lib/trace";
 import { formatTestName } from "../../runner/test-replay.ts";
 import { listProbedFiles, resetProbes } from "../../runner/worker/probe-counters.ts";
 import { reportProgress } from "../../runner/worker/progress.ts";
@@ -63,12 +64,17 @@ async function* runStages(request: DiagnosisRequest): AsyncGenerator<Diagnosis> 
     .filter(({ hasFailed }) => hasFailed)
     .map((test) => [test.index, diagnoseTest(test.index, before, ranking, confirmed)]);
   const evidence = ranking.listProbes().map(({ probe: { file, line }, clues }) => ({ file, line, clues }));
-  yield {
+  const diagnosis = {
     lead: index,
     ...(report && { report }),
     tests: Object.fromEntries(tests),
     ...(request.includesEvidence && { evidence }),
   };
+  yield diagnosis;
+  if (!report || !run?.trace.narrator || effort < 1) return;
+  resetProbes();
+  const remarks = formatAccount({ lines: [], remarks: run.trace.narrator.experiment() });
+  yield { ...diagnosis, report: { ...report, trace: [...report.trace, ...remarks] } };
 }
 
 /** Returns a test's cause, if it has the lead's, and the best suspects among the functions that its failing runs used. */

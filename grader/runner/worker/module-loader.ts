@@ -2,7 +2,7 @@ import { resetStepBudget, takeRunaway, todo } from "#lib/exercise";
 import { isLearnerPath } from "../../compiler/add-layers.ts";
 import { removedSimExports } from "../../compiler/built-ins.ts";
 import type { CompiledFile, CompiledSubmission } from "../../compiler/compile-files.ts";
-import { getFileLayer, resolveImportedFile } from "../../course/layers.ts";
+import { getFileLayer, listLayers, resolveImportedFile } from "../../course/layers.ts";
 import { submissionConsole } from "./console.ts";
 import { evaluate } from "./evaluate.ts";
 import { withMeteredBuiltIns } from "./metered-built-ins.ts";
@@ -11,6 +11,7 @@ import { createSafeGlobals, createShadowingGlobals } from "./safe-globals.ts";
 import { getSettings } from "./settings.ts";
 import { createStepCounters, insertCostProbes, type StepCounters } from "./step-counters.ts";
 import type { LoadedSubmission, ModuleWrappers, SubmissionExports } from "./submission-exports.ts";
+import { traceImport } from "./traced-imports.ts";
 
 /** Thrown on using an export whose file failed to load or doesn't define it. The message is written for the learner. */
 export class ModuleLoadError extends Error {
@@ -251,7 +252,15 @@ export class InProcessSubmission implements LoadedSubmission {
           bindings.map(([name]) => name),
           loaded,
         );
-        for (const [name, target] of bindings) this.#link(source, name, target, exports);
+        const isTraced =
+          file.probes && !getFileLayer(file.file) && listLayers(this.#submission.slug).length > 0;
+        for (const [name, target] of bindings) {
+          const set =
+            isTraced && typeof target !== "string"
+              ? (value: unknown) => target(traceImport(name, value))
+              : target;
+          this.#link(source, name, set, exports);
+        }
       },
       __export: (exported, read) => defineExport(exports, exported, read),
       ...(this.#counters.get(file.file) as StepCounters),

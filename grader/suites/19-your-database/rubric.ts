@@ -1,6 +1,18 @@
 import { rubric, steps } from "../../course/rubric.ts";
 import { rules } from "./rules.ts";
 
+/** A later part often exposes a bug in an earlier one. A stall can come from anywhere, so it has no entry. */
+const filesByRule = {
+  linearizableShards: ["replica.ts", "shard-state.ts", "router.ts"],
+  monotonicTimestamps: ["oracle.ts", "replica.ts", "router.ts"],
+  exactlyOnce: ["sessions.ts"],
+  stableLeadership: ["replica.ts", "moves.ts"],
+  boundedStorage: ["shard-state.ts", "replica.ts"],
+  placement: ["router.ts"],
+  leaderCache: ["router.ts"],
+  batching: ["router.ts", "replica.ts"],
+};
+
 export default rubric({
   chapter: "19-your-database",
   title: "Your database",
@@ -14,6 +26,7 @@ export default rubric({
       file: "replica.ts",
       also: ["database.ts", "shard-state.ts"],
       spreads: true,
+      filesByRule: { boundedStorage: filesByRule.boundedStorage },
       teaches: ["boundedStorage"],
       hints: [
         "A Prewrite has been acknowledged, its log entry has been compacted away, and every node restarts. What tells the shard that the key is locked?",
@@ -35,6 +48,7 @@ export default rubric({
       file: "router.ts",
       also: ["database.ts"],
       spreads: true,
+      filesByRule,
       hints: [
         "The node that last answered for s1 has lost power, so it will never say that it no longer leads. When do you stop sending it requests?",
         "Treat the leader's address as a cache. A response fills it, and silence invalidates it.",
@@ -55,6 +69,7 @@ export default rubric({
       file: "oracle.ts",
       also: ["database.ts", "replica.ts", "router.ts"],
       spreads: true,
+      filesByRule,
       hints: [
         "A leader has reserved the timestamps up to 1,000, and is then isolated. Its successor hands out 1,001. What may the old leader still hand out?",
         "Make the counter part of the replicated state, and pay for that by putting many requests into one log entry.",
@@ -74,6 +89,7 @@ export default rubric({
       file: "transactions.ts",
       also: ["database.ts", "replica.ts"],
       spreads: true,
+      filesByRule,
       hints: [
         'Your gateway sends a Prewrite to "s2", and there is no node of that name. Who should get it, and what must the reply look like?',
         "Run the gateway as one more component, and make the router its network. It already retransmits, so nothing below it has to.",
@@ -93,6 +109,7 @@ export default rubric({
       file: "sessions.ts",
       also: ["database.ts"],
       spreads: true,
+      filesByRule,
       hints: [
         "Two nodes are running the same request, and neither knows of the other. What could make at most one of them commit?",
         "Keep chapter 13's session in a row, and update it in the client's own transaction. An interactive transaction lets you look at the row first.",
@@ -113,6 +130,7 @@ export default rubric({
       file: "moves.ts",
       also: ["database.ts", "replica.ts", "router.ts"],
       spreads: true,
+      filesByRule,
       hints: [
         "The leader crashes after adding the new member, and its successor gets the client's retry. How can it tell what is left to do?",
         "Keep the members and the removed servers in the replicated state, and derive each step from them: add, remove, acknowledge.",

@@ -1,6 +1,9 @@
-import { faultKinds, type Scenario } from "#lib/nemesis";
+import { faultKinds, run, type Scenario } from "#lib/nemesis";
 import { copyAndFreeze } from "#lib/sim";
+import { Trace } from "#lib/trace";
 import type { DatabaseConfig, Exercise } from "#protocol/19-your-database";
+import { type Feature, findNeededFeatures, listFeatures } from "./account/ablation.ts";
+import { explainRun } from "./account/explain.ts";
 import { Driver } from "./driver.ts";
 import type { Plan } from "./faults.ts";
 import { Load, type Workload } from "./load.ts";
@@ -8,6 +11,7 @@ import type { Task } from "./tasks.ts";
 
 /** The longest that the nemesis delays a message. */
 const maxDelayMs = 1_500;
+const featuresByFault: { readonly [kind: string]: Feature } = { crash: "restarts", jump: "clock jumps" };
 
 interface ScenarioOptions {
   /** The duration of random faults of every kind. By default, there are only the faults in the plans. */
@@ -18,6 +22,8 @@ interface ScenarioOptions {
   readonly usesRing?: boolean;
   /** Gives requests IDs in many formats, instead of r1, r2 and so on. */
   readonly variesIds?: boolean;
+  /** Leaves a feature out, to find out whether a failure depends on it. */
+  readonly without?: Feature | undefined;
 }
 
 /** Defines a scenario that sets up its workloads, follows its plans in order, and ends with an audit. */
@@ -26,24 +32,40 @@ export function defineScenario(
   config: DatabaseConfig,
   workloads: readonly ((driver: Driver) => Workload)[],
   plans: readonly Plan[],
-  { faultsMs = 0, isFast, usesRing, variesIds }: ScenarioOptions = {},
+  options: ScenarioOptions = {},
 ): Scenario<Exercise> {
-  const createNode = (exercise: Exercise) => {
-    const groups = usesRing
-      ? exercise.placeGroups(Object.keys(config.groups), config.nodes, 3)
-      : config.groups;
-    return new exercise[isFast ? "FastDatabase" : "Database"](
-      copyAndFreeze({ ...config, groups }, "placeGroups returned", () => "in its result"),
-    );
-  };
+  const { faultsMs = 0, isFast, usesRing, variesIds, without } = options;
+  const snapshotEntries = without === "compaction" ? 1_000_000 : config.snapshotEntries;
   return {
     name: `19/${name}`,
-    faults: faultsMs > 0 ? faultKinds : [],
+    faults: faultsMs > 0 ? faultKinds.filter((kind) => !without || featuresByFault[kind] !== without) : [],
     faultsMs,
     // Each request has its own deadline, so this is only a backstop.
     healMs: 600_000,
     build(context) {
       const driver = new Driver(context, config);
+      let started: { exercise: Exercise; config: DatabaseConfig };
+      const createNode = (exercise: Exercise) => {
+        const groups = usesRing
+          ? exercise.placeGroups(Object.keys(config.groups), config.nodes, 3)
+          : config.groups;
+        started = {
+          exercise,
+          config: copyAndFreeze(
+            { ...config, groups, snapshotEntries },
+            "placeGroups returned",
+            () => "in its result",
+          ),
+        };
+        return new exercise[isFast ? "FastDatabase" : "Database"](started.config);
+      };
+      const rerun = (round: number, feature?: Feature) =>
+        run(
+          defineScenario(name, config, workloads, plans, { ...options, without: feature }),
+          started.exercise,
+          { seed: context.random(`rerun ${round}`).int(2 ** 30) },
+        );
+      driver.without = without;
       if (faultsMs > 0) driver.stableFromMs = faultsMs + maxDelayMs;
       if (variesIds) driver.idPrefixes = ["", "ann/", "n1:", "a.b.", "x$", "r-", "a b|"];
       const load = new Load(
@@ -51,6 +73,13 @@ export function defineScenario(
         workloads.map((create) => create(driver)),
       );
       function* main(): Task {
+        const { recorder } = driver.sim;
+        if (recorder instanceof Trace)
+          recorder.narrator = {
+            explain: (recording) => explainRun(driver, started.config, recording),
+            experiment: () =>
+              findNeededFeatures(listFeatures(recorder), driver.sim.failure?.anomaly.rule, rerun),
+          };
         yield* load.setUp();
         // Treating each plan as an operation lets the shrinker drop the faults that don't matter.
         for (const [i, plan] of plans.entries()) if (context.shouldIssue("plan", i)) yield* plan(load);

@@ -12,6 +12,7 @@ import type {
   GroupId,
 } from "#protocol/19-your-database";
 import { anomalies } from "../rules.ts";
+import type { Feature } from "./account/ablation.ts";
 import { type Task, TaskScheduler } from "./tasks.ts";
 
 /** For each kind of request, the types of its replies and the time that database.ts allows for one. */
@@ -59,6 +60,10 @@ export class Driver extends TaskScheduler {
   stableFromMs = 0;
   /** Request IDs start with each of these in turn. */
   idPrefixes: readonly string[] = ["r"];
+  /** The transactions that each operation of the history sent, by the name of its process. */
+  readonly requestsByOperation = new Map<string, DatabaseRequest[]>();
+  /** The feature that this run does without, if it is a rerun for a diagnosis. */
+  without: Feature | undefined;
   sim!: Simulation;
   readonly #pending = new Map<string, AwaitedReply>();
   readonly #outboxes = new Map<NodeId, DatabaseRequest[]>();
@@ -164,7 +169,14 @@ export class Driver extends TaskScheduler {
    * Sends a request to the nodes that `chooseNodes` returns, every `retryMs`, and returns the first reply. An Execute is
    * sent only once, and gets `undefined` if its node crashes.
    */
-  *request(request: DatabaseRequest, chooseNodes: () => readonly NodeId[]): Task<Received | undefined> {
+  *request(
+    request: DatabaseRequest,
+    chooseNodes: () => readonly NodeId[],
+    operation = "",
+  ): Task<Received | undefined> {
+    if (request.type === "MoveReplica" && this.without === "moves") return undefined;
+    if ("sql" in request)
+      this.requestsByOperation.set(operation, [...(this.requestsByOperation.get(operation) ?? []), request]);
     const id = identify(request);
     const { replies, deadlineMs } = contracts[request.type];
     const pending: AwaitedReply = { askedNodes: new Set() };

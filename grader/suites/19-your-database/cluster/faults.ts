@@ -22,6 +22,12 @@ function setCondition(driver: Driver, node: NodeId, condition?: string): void {
 /** Crashes nodes, and returns a function that restarts them. */
 export function crash(driver: Driver, ...nodes: readonly NodeId[]): () => void {
   const victims = nodes.filter((node) => !driver.sim.isDestroyed(node));
+  if (driver.without === "restarts") {
+    const heals = victims.map((node) => isolate(driver, node));
+    return () => {
+      for (const heal of heals) heal();
+    };
+  }
   for (const node of victims) {
     setCondition(driver, node, "down");
     driver.sim.crash(node);
@@ -35,6 +41,7 @@ export function crash(driver: Driver, ...nodes: readonly NodeId[]): () => void {
 }
 
 export function destroy(driver: Driver, node: NodeId): void {
+  if (driver.without === "moves") return;
   setCondition(driver, node, "gone for good");
   driver.sim.destroy(node);
 }
@@ -69,7 +76,8 @@ function pickGroup({ random, config }: Driver): GroupId {
   return random.pick(Object.keys(config.groups));
 }
 
-function setClockBack({ sim }: Driver, node: NodeId, byMs: number): void {
+function setClockBack({ sim, without }: Driver, node: NodeId, byMs: number): void {
+  if (without === "clock jumps") return;
   sim.clock(node).jump(sim.now, -byMs);
   sim.note(node, `the clock of ${node} jumps back by ${byMs} ms`);
 }

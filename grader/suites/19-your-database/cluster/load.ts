@@ -61,7 +61,7 @@ export class Connection {
       if (isImpatient || faultyNodes.has(this.node) || !sim.isUp(this.node)) this.node = this.pickNode();
       return [...new Set([this.node, ...others, ...[...faultyNodes.keys()].filter((id) => sim.isUp(id))])];
     };
-    return (yield* driver.request(request, chooseNodes)) as Received<Reply>;
+    return (yield* driver.request(request, chooseNodes, this.name)) as Received<Reply>;
   }
 }
 

@@ -18,7 +18,7 @@ export const deposit = (amount: number): Assignment => ({ column: "balance", add
 /** Sends an Execute to the connection's node. Returns "info" if that node crashes, and "fail" after a conflict. */
 export function* execute(
   driver: Driver,
-  { node }: Connection,
+  { node, name }: Connection,
   sql: readonly Statement[],
   interactive?: InteractiveOptions,
 ): Task<Executed | "fail" | "info"> {
@@ -26,6 +26,7 @@ export function* execute(
   const received = yield* driver.request(
     { type: "Execute", requestId, sql, ...(interactive && { interactive }) },
     () => [node],
+    name,
   );
   const reply = received?.reply as Executed | SerializationFailure | undefined;
   if (!reply) return "info";
