@@ -1,4 +1,5 @@
-# Grades a class on systems other than Linux, and for PrairieLearn. docs/instructors.md says how.
+# Grades a class on systems other than Linux. docs/instructors.md says how. Feedback, exams and the similarity report
+# need the solutions, so the image has them: build it where you use it, and never push it to a registry.
 FROM node:22-bookworm-slim
 RUN apt-get update && apt-get install --yes --no-install-recommends bubblewrap git && rm -rf /var/lib/apt/lists/*
 WORKDIR /workbook

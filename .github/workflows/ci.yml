@@ -48,7 +48,24 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # Without it, .ci/run skips the steps "windows" and "node-versions".
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: micromamba --version
       - if: github.event_name == 'push' || github.event_name == 'pull_request'
         run: .ci/run
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         run: .ci/run full --seed="$GITHUB_RUN_NUMBER"
+
+  # The commands of the instructor's guide for macOS and Windows.
+  docker:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+      # Ubuntu restricts user namespaces even in an unconfined container.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: docker build -t workbook .
+      - run: docker run --rm --security-opt seccomp=unconfined --security-opt apparmor=unconfined workbook doctor

@@ -38,6 +38,15 @@ describe("the roster", () => {
     ]);
   });
 
+  test("may be GitHub Classroom's", () => {
+    const text = 'identifier,github_username,github_id,name\nada,countess,7,Ada\n"Kahn, Bob",tcp,8,\ncy,,,';
+    expect(readRoster(text).students).toEqual([
+      { login: "ada", name: "Ada", github: "countess" },
+      { login: "tcp", name: "Kahn, Bob", github: "tcp" },
+      { login: "cy", name: "cy" },
+    ]);
+  });
+
   test("has teams that can change from a chapter on, and students who drop", () => {
     const roster = readRoster(
       "login,name,team 05,team,status\nada,A,blue,red,\nbob,B,,Red,\ncy,C,-,red,\ndee,D,,red,Dropped",

@@ -14,7 +14,7 @@ const columns = ["login", "name", "email", "id", "team", "section", "github", "s
 const teamColumn = /^team(?: (\d\d))?$/;
 
 /**
- * Parses roster.csv, which has either our own columns or those of an export from Canvas or Moodle.
+ * Parses roster.csv, which has either our own columns or those of an export from Canvas, Moodle or GitHub Classroom.
  *
  * @param path The path to show in error messages.
  * @throws UsageError that names the line of the first problem.
@@ -91,6 +91,15 @@ function chooseConversion(
       email: cells["email address"],
       // A group may be a lab as well as a team. Only an assignment's worksheet says whether it submits together.
       section: cells.section ?? cells.groups,
+    });
+  // GitHub Classroom's identifier is whatever the instructor typed, and its name is that of the GitHub profile, if any.
+  if (names.includes("identifier") && names.includes("github_username"))
+    return ({ identifier = "", github_username: github, ...cells }) => ({
+      ...cells,
+      login: cells.login ?? (validName.test(identifier) ? identifier : github),
+      name: cells.name ?? (identifier || github),
+      github,
+      team: cells.team ?? cells.group_name,
     });
   const unknown = names.find((name) => name !== "" && !isOwnColumn(name));
   const missing = ["login", "name"].find((name) => !names.includes(name));

@@ -28,9 +28,9 @@ function createClass() {
     course.upload("export", "ada", "91", { "add.ts": add });
     const { status, output } = await course.run("grade:class export --class=class --on-time");
     expect(status, output).toBe(0);
-    return [`${chapter}/feedback/ada`, "autograders/ada"]
-      .map((folder) => join(course.path, "class/reports", folder))
-      .flatMap((folder) => readdirSync(folder).map((file) => readFileSync(join(folder, file), "utf8")))
+    const folder = join(course.path, "class/reports", chapter, "feedback/ada");
+    return readdirSync(folder)
+      .map((file) => readFileSync(join(folder, file), "utf8"))
       .concat(course.read(`class/reports/${chapter}/moodle-grades.csv`))
       .join();
   };

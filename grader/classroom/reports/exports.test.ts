@@ -1,15 +1,11 @@
-import { Ajv } from "ajv";
 import { parse } from "csv-parse/sync";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { GradebookChapter, GradebookRow } from "../gradebook/gradebook.ts";
-import { toAutograderResults, toJUnitXml } from "./autograder-exports.ts";
+import type { GradebookChapter } from "../gradebook/gradebook.ts";
 import { toCanvasCsv, toGradebookCsv, toMoodleCsv } from "./csv-exports.ts";
+import { toJUnitXml } from "./junit.ts";
 import { listChapterMarks } from "./marks.ts";
 import { sampleGradebook, samplePart, sampleSubmission } from "./sample-gradebook.ts";
-
-const toGradescopeResult = (row: GradebookRow) => toAutograderResults(row).gradescope;
-const toPrairieLearnResult = (row: GradebookRow) => toAutograderResults(row).prairielearn;
 
 const late = { daysLate: 2, penaltyPercent: 20, points: 4 };
 const gradebook = sampleGradebook("", [
@@ -30,13 +26,6 @@ const gradebook = sampleGradebook("", [
 ]);
 const chapter = gradebook.chapters[0] as GradebookChapter;
 const marks = listChapterMarks(gradebook, chapter.slug);
-const [graded, ungraded, , pending, overridden] = gradebook.rows as [
-  GradebookRow,
-  GradebookRow,
-  GradebookRow,
-  GradebookRow,
-  GradebookRow,
-];
 
 test("the gradebook has final and raw points, and tells no mark from 0", () => {
   expect(toGradebookCsv(gradebook).split("\r\n")).toEqual([
@@ -89,77 +78,9 @@ test("no cell is a formula, whichever separator the spreadsheet expects", () => 
 });
 
 test("an ungraded submission is reported as neither a zero nor a pass", () => {
-  for (const row of [ungraded, pending]) {
-    expect(toGradescopeResult(row)).not.toHaveProperty("score");
-    expect(toPrairieLearnResult(row)).toMatchObject({ gradable: false });
-  }
   expect(toJUnitXml(marks)).toContain('classname="bob"><error message="It is a link."/>');
 });
 
-test("the autograders get the final mark, and each part's points and failures", () => {
-  const output = "✗ test 2\nexpected <4>\\u{1b}[2J";
-  expect(toGradescopeResult(graded)).toMatchObject({
-    score: 4,
-    tests: [{ score: 5, max_score: 10, output }],
-  });
-  expect(toPrairieLearnResult(graded)).toMatchObject({
-    score: 0.4,
-    tests: [{ points: 5, max_points: 10, output }],
-  });
+test("JUnit gets each failure, without control characters", () => {
   expect(toJUnitXml(marks)).toContain('<failure message="expected &lt;4&gt;[2J"/>');
-});
-
-const [text, number] = [{ type: "string" }, { type: "number" }];
-const strictObject = { type: "object", additionalProperties: false };
-const format = { enum: ["text", "html", "simple_format", "md", "ansi"] };
-const visibility = { enum: ["visible", "hidden", "after_due_date", "after_published"] };
-
-/** The subset of Gradescope's results.json specification that we use. */
-const gradescopeSchema = {
-  ...strictObject,
-  anyOf: [{ required: ["score"] }, { required: ["tests"] }],
-  properties: {
-    ...{ score: number, output: text, output_format: format, stdout_visibility: visibility },
-    tests: {
-      type: "array",
-      items: {
-        ...strictObject,
-        properties: {
-          ...{ score: number, max_score: number, status: { enum: ["passed", "failed"] } },
-          ...{ name: text, number: text, output: text, output_format: format },
-        },
-      },
-    },
-  },
-};
-
-/** The subset of PrairieLearn's specification that we use. It shows points only if every test has both point fields. */
-const prairieLearnSchema = {
-  ...strictObject,
-  required: ["gradable"],
-  anyOf: [
-    { properties: { gradable: { const: true } }, required: ["score"] },
-    { properties: { gradable: { const: false } }, required: ["format_errors"] },
-  ],
-  properties: {
-    ...{ gradable: { type: "boolean" }, score: { ...number, minimum: 0, maximum: 1 }, output: text },
-    format_errors: { type: "array", items: text },
-    tests: {
-      type: "array",
-      items: {
-        ...strictObject,
-        required: ["name", "points", "max_points"],
-        properties: { name: text, points: number, max_points: number, output: text },
-      },
-    },
-  },
-};
-
-test.each([
-  ["Gradescope", toGradescopeResult, gradescopeSchema],
-  ["PrairieLearn", toPrairieLearnResult, prairieLearnSchema],
-])("the %s export matches the platform's documented schema", (_, convert, schema) => {
-  const isValid = new Ajv({ strictTypes: false, strictRequired: false }).compile(schema);
-  for (const row of [graded, ungraded, overridden])
-    expect(isValid(JSON.parse(JSON.stringify(convert(row)))), JSON.stringify(isValid.errors)).toBe(true);
 });

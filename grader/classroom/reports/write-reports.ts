@@ -7,12 +7,12 @@ import { listVariants } from "../../variants/variants.ts";
 import { classFiles } from "../gradebook/class-folder.ts";
 import type { ChapterMark, Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
 import { isSameName } from "../gradebook/roster.ts";
-import { toAutograderResults, toJUnitXml } from "./autograder-exports.ts";
 import { renderChapterPage, renderCodePage } from "./chapter-page.tsx";
 import { renderClassPage } from "./class-page.tsx";
 import { toCanvasCsv, toGradebookCsv, toMoodleCsv } from "./csv-exports.ts";
 import { type FeedbackInput, renderFeedback } from "./feedback.tsx";
 import { type PackedFeedback, writeFeedbackArchives } from "./feedback-archives.ts";
+import { toJUnitXml } from "./junit.ts";
 import { getCodePath, getFeedbackFolder } from "./mark-views.tsx";
 import { getClassTitle, keepOnePerSubmitter, listChapterMarks } from "./marks.ts";
 import { OutputFolder } from "./output-folder.ts";
@@ -36,14 +36,10 @@ export async function writeReports(gradebook: Gradebook): Promise<WrittenReports
   const out = new OutputFolder(path);
   // The marks come first, so that they are available even if a page fails to render.
   out.write("gradebook.csv", toGradebookCsv(gradebook));
-  for (const row of gradebook.rows) {
-    const marks = row.marks.map((mark, i) => toStudentView(mark, gradebook.chapters[i] as GradebookChapter));
-    for (const [platform, result] of Object.entries(toAutograderResults({ ...row, marks })))
-      out.write(`autograders/${row.student.login}/${platform}.json`, `${JSON.stringify(result, null, 2)}\n`);
-  }
   for (const chapter of gradebook.chapters) await writeChapter(out, gradebook, chapter);
   writeAssets(out);
   out.write("index.html", renderClassPage(gradebook));
+  // Release 1.0 wrote marks to autograders/, which would go out of date.
   for (const folder of ["autograders", ...listChapters(gradebook.folder.root)]) out.removeStale(folder);
   return { classPage: join(path, "index.html"), changed: out.changed };
 }

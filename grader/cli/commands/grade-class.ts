@@ -211,11 +211,8 @@ async function collectSubmissions(
         `Chapter ${number} has no "due" time in ${classFiles.policy}, so nothing is late or missing.\n`,
       );
   if (values["dry-run"]) return;
-  // The wrong file or chapter would otherwise open a column of zeros. An autograder's class has just one submitter, who
-  // has to hear about a rejection.
-  const opensColumn = chapters.some(
-    (chapter) => !store.hasChapter(chapter) && listSubmitters(roster, chapter).length > 1,
-  );
+  // The wrong file or chapter would otherwise open a column of zeros.
+  const opensColumn = chapters.some((chapter) => !store.hasChapter(chapter));
   if (intake.candidates.length === 0 && (opensColumn || intake.rejections.length === 0))
     throw new UsageError("Nothing was taken, so the gradebook is unchanged. The table above says why.");
   storeIntake(folder, chapters, intake);

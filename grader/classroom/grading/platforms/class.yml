@@ -53,6 +53,7 @@ jobs:
       - name: Install the packages and bubblewrap
         run: |
           npm ci --include=dev --prefix course
+          sudo apt-get update
           sudo apt-get install --yes bubblewrap
           sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - name: Grade this shard

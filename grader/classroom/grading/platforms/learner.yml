@@ -1,6 +1,11 @@
-# Grades your code on GitHub whenever you push. The result is feedback only, not your official grade.
+# Grades the chapters that a push changes. The check is green only if they have full marks, and its summary lists each
+# part's points. The result is feedback only, not your official grade.
 name: Grade
-on: push
+on:
+  push:
+    branches: ["**"]
+    paths: ["exercises/**"]
+  workflow_dispatch:
 permissions:
   contents: read
 jobs:
@@ -9,10 +14,22 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
           node-version: 22
           cache: npm
       - run: npm ci
-      # Exit status 1 only means that some points are missing, so it shouldn't fail the workflow.
-      - run: npm run grade -- --fresh || [ $? -eq 1 ]
+      - name: Grade the chapters that changed
+        env:
+          BEFORE: ${{ github.event.before }}
+        run: |
+          # A new branch, a forced push and a manual run have nothing to compare with, so they start from the handout.
+          git cat-file -e "$BEFORE^{commit}" 2> /dev/null || BEFORE=$(git rev-list --max-parents=0 HEAD | tail -n 1)
+          status=0
+          for chapter in $(git diff --name-only "$BEFORE" HEAD -- exercises | cut -d/ -f2 | sort -u); do
+            [ -d "grader/suites/$chapter" ] || continue
+            npm run grade "$chapter" || status=1
+          done
+          exit $status

@@ -1,0 +1,38 @@
+import { escapeHtml } from "../../course/escape-html.ts";
+import type { PartReport } from "../../report/json.ts";
+import { keepOnePerSubmitter, type StudentMark } from "./marks.ts";
+
+/**
+ * Formats a chapter's results as JUnit XML, with one test suite for each part of each submission. An ungraded submission
+ * is reported as an error, to distinguish it from a failed test.
+ */
+export function toJUnitXml(marks: readonly StudentMark[]): string {
+  const suites = keepOnePerSubmitter(marks).flatMap(
+    ({ mark: { submitter, submission, status, problems, override } }) => {
+      if (submission) return submission.report.parts.map((part) => toJUnitSuite(submitter.name, part));
+      if (status !== "ungraded" || override) return [];
+      const name = escapeHtml(submitter.name);
+      const error = `<error message="${escapeHtml(problems.join(" "))}"/>`;
+      return `  <testsuite name="${name}" tests="1" failures="0" errors="1">\n    <testcase name="graded" classname="${name}">${error}</testcase>\n  </testsuite>`;
+    },
+  );
+  return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="workbook">\n${suites.join("\n")}\n</testsuites>\n`;
+}
+
+function toJUnitSuite(submitter: string, { part, title, points, maxPoints, tests }: PartReport): string {
+  const name = escapeHtml(`${submitter}: ${part} ${title}`);
+  const failures = tests.filter(({ status }) => status !== "passed").length;
+  const cases = tests.map((test) => {
+    const openingTag = `    <testcase name="${escapeHtml(test.name)}" classname="${name}"`;
+    return test.status === "passed"
+      ? `${openingTag}/>`
+      : `${openingTag}><failure message="${escapeHtml(test.message)}"/></testcase>`;
+  });
+  const properties = `    <properties><property name="points" value="${points}"/><property name="maxPoints" value="${maxPoints}"/></properties>`;
+  return [
+    `  <testsuite name="${name}" tests="${tests.length}" failures="${failures}" errors="0">`,
+    properties,
+    ...cases,
+    "  </testsuite>",
+  ].join("\n");
+}
