@@ -3,6 +3,7 @@ import type { ChapterTarget } from "../../compiler/targets.ts";
 import { findPart, loadRubric, UsageError } from "../../course/chapters.ts";
 import { ChapterImplementations, loadTemplates } from "../../practice/quiz/chapter-variants.ts";
 import { readQuestionBank } from "../../practice/quiz/question-bank.ts";
+import type { GradingPolicy } from "../gradebook/policy.ts";
 import {
   createExamSeeds,
   type ExamChapter,
@@ -34,10 +35,11 @@ export interface Exam {
 /** Returns the letter of a version or a choice. */
 export const toLetter = (index: number) => String.fromCharCode(65 + index);
 
-/** Loads the chapters that the targets name. A whole chapter stands for its required parts, without the stretch parts. */
+/** Loads the chapters that the targets name. A whole chapter stands for the `parts` that the class assigns, or else its required ones. */
 export async function loadExamChapters(
   root: string,
   targets: readonly ChapterTarget[],
+  assigned: GradingPolicy["chapters"] = {},
 ): Promise<ExamChapter[]> {
   const chapters: ExamChapter[] = [];
   for (const slug of [...new Set(targets.map((target) => target.slug))].sort()) {
@@ -49,7 +51,7 @@ export async function loadExamChapters(
       if (!templates.some(({ name }) => name.startsWith(`${part}/`)))
         throw new UsageError(`There are no questions about part ${part}. Remove it from --chapters.`);
     }
-    const parts = own.flatMap((target) => target.parts ?? required);
+    const parts = own.flatMap((target) => target.parts ?? assigned[slug.slice(0, 2)]?.parts ?? required);
     const implementations = new ChapterImplementations(root, slug);
     chapters.push({ slug, templates, parts, bank: readQuestionBank(root, slug), implementations });
   }

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { displayPath } from "../../compiler/overlay.ts";
 import { loadRubric, UsageError } from "../../course/chapters.ts";
+import { listLayers } from "../../course/layers.ts";
 import { sum } from "../../runner/score.ts";
 import type { Intake } from "../intake/types.ts";
 import { listChapterWarnings } from "./chapter-warnings.ts";
@@ -8,7 +9,7 @@ import { type ClassFolder, classFiles } from "./class-folder.ts";
 import type { ChapterMark, Gradebook, GradebookChapter } from "./gradebook.ts";
 import { type HistoryEntry, reviseEntry } from "./history.ts";
 import { computeMarks, roundPoints } from "./marks.ts";
-import { getClosingTimeMs, getDeadline, isSolutionReleased } from "./policy.ts";
+import { getClosingTimeMs, getDeadline, isAssigned, isSolutionReleased } from "./policy.ts";
 import { findSubmitter, isSameName, listSubmitters, normalizeName, type Student } from "./roster.ts";
 import { GradebookStore } from "./store.ts";
 
@@ -63,7 +64,7 @@ export async function updateGradebook(
 }
 
 async function buildGradebook(folder: ClassFolder, now: Date) {
-  const { policy, roster } = folder;
+  const { roster } = folder;
   const store = new GradebookStore(folder.path);
   const collected = folder.chapters.filter((slug) => store.hasChapter(slug));
   const chapters = await Promise.all(collected.map((slug) => describeChapter(folder, slug, now)));
@@ -71,18 +72,13 @@ async function buildGradebook(folder: ClassFolder, now: Date) {
   const marks = new Map(roster.students.map((student) => [student, [] as ChapterMark[]]));
   const changes: MarkChange[] = [];
   const histories = new Map<string, HistoryEntry[]>();
-  const getGraceDays = (student: Student) =>
-    marks.get(student)?.at(-1)?.graceDaysLeft ?? policy.late?.graceDays ?? 0;
-  // Late days are spent in the order of the deadlines, which needn't be that of the chapters.
-  const getDueMs = ({ due }: GradebookChapter) => (due === undefined ? 0 : Date.parse(due));
-  for (const chapter of chapters.toSorted((a, b) => getDueMs(a) - getDueMs(b))) {
+  const all = computeMarks(store, folder, chapters, now);
+  for (const chapter of chapters) {
     // The entries of students who have left stay in this map, and so in the file.
     const entries = new Map(
       store.readHistory<HistoryEntry>(chapter.slug).map((entry) => [normalizeName(entry.login), entry]),
     );
-    const computed = listSubmitters(roster, chapter.slug).flatMap((submitter) =>
-      computeMarks(store, policy, chapter, submitter, { now, getGraceDays }),
-    );
+    const computed = all.filter(({ mark }) => mark.chapter === chapter.slug);
     for (const { student, mark: current, basis, isProvisional } of computed) {
       const previous = entries.get(normalizeName(student.login));
       const { status, points } = current;
@@ -98,7 +94,7 @@ async function buildGradebook(folder: ClassFolder, now: Date) {
   }
   const rows = [...marks].map(([student, marks]) => ({
     student,
-    marks: marks.toSorted((a, b) => (a.chapter < b.chapter ? -1 : 1)),
+    marks,
     points: roundPoints(sum(marks.map(({ points = 0 }) => points))),
   }));
   return { gradebook: { folder, time, chapters, rows }, changes, histories };
@@ -110,13 +106,23 @@ export async function describeChapter(
   slug: string,
   now: Date,
 ): Promise<GradebookChapter> {
-  const { title, parts } = await loadRubric(root, slug);
-  const { due, points, extraCredit, requiredStretch } = policy.chapters[slug.slice(0, 2)] ?? {};
-  const maxPoints =
-    points ?? sum(parts.map((part) => (part.stretch && part.part !== requiredStretch ? 0 : part.points)));
+  const { title, parts: allParts } = await loadRubric(root, slug);
+  const entry = policy.chapters[slug.slice(0, 2)] ?? {};
+  const { due, points, parts, extraCredit, requiredStretch } = entry;
+  const maxPoints = points ?? sum(allParts.map((part) => (isAssigned(entry, part) ? part.points : 0)));
   const intake = new GradebookStore(path).readIntake(slug);
   return {
-    ...{ slug, title, due, maxPoints, extraCredit, requiredStretch, intake },
+    ...{
+      slug,
+      title,
+      due,
+      timeZone: policy.timeZone,
+      maxPoints,
+      parts,
+      extraCredit,
+      requiredStretch,
+      intake,
+    },
     isClosed: getClosingTimeMs(policy, slug) < now.getTime(),
     isSolutionReleased: isSolutionReleased(policy, slug, now),
   };
@@ -125,7 +131,8 @@ export async function describeChapter(
 /**
  * Checks the parts of class.json that depend on the rubrics.
  *
- * @throws UsageError if it counts a stretch part that doesn't exist, or has an unconfirmed override above the maximum.
+ * @throws UsageError if it assigns a part that doesn't exist, omits one that another chapter runs on, or has an
+ * unconfirmed override above the maximum.
  */
 export async function assertPointsPossible(folder: ClassFolder): Promise<void> {
   const { path, root, policy } = folder;
@@ -133,15 +140,26 @@ export async function assertPointsPossible(folder: ClassFolder): Promise<void> {
     new UsageError(`${displayPath(join(path, classFiles.policy))}: ${problem}.`);
   for (const slug of folder.chapters) {
     const number = slug.slice(0, 2);
-    const { extraCredit = 0, requiredStretch } = policy.chapters[number] ?? {};
-    const stretchParts = (await loadRubric(root, slug)).parts
-      .filter(({ stretch }) => stretch)
-      .map(({ part }) => part);
+    const entry = policy.chapters[number] ?? {};
+    const { extraCredit = 0, requiredStretch } = entry;
+    const { parts } = await loadRubric(root, slug);
+    const ids = parts.map(({ part }) => part);
+    const unknown = entry.parts?.find((part) => !ids.includes(part));
+    if (unknown !== undefined)
+      throw invalid(`chapters.${number}.parts: expected some of ${ids.join(", ")}, got "${unknown}"`);
+    const needed = listLayers(slug)
+      .flatMap((layer) => (layer.substituteExports ? [] : layer.parts))
+      .filter((part) => !isAssigned(policy.chapters[part.slice(0, 2)] ?? {}, { part }));
+    if (needed.length > 0)
+      throw invalid(
+        `chapter ${number} runs on the student's own ${needed.join(", ")}, so "parts" can't leave that out`,
+      );
+    const stretchParts = parts.filter(({ stretch }) => stretch).map(({ part }) => part);
     if (requiredStretch !== undefined && !stretchParts.includes(requiredStretch))
       throw invalid(
         `chapters.${number}.requiredStretch: expected one of the chapter's stretch parts (${stretchParts.join(", ") || "it has none"}), got "${requiredStretch}"`,
       );
-    if (extraCredit > 0 && stretchParts.every((part) => part === requiredStretch))
+    if (extraCredit > 0 && parts.every((part) => isAssigned(entry, part)))
       throw invalid(
         `chapters.${number}.extraCredit is set, but the chapter has no stretch parts that are optional. Remove it`,
       );
@@ -205,6 +223,16 @@ export function listWarnings(gradebook: Gradebook): string[] {
     ...new Set(rows.flatMap(({ marks }) => marks.flatMap((mark) => checkDeadlineAtIntake(store, mark)))),
     ...new Set(rows.flatMap(({ marks }) => marks.flatMap((mark) => listIncidents(store, mark)))),
     ...listChapterWarnings(gradebook),
+    ...checkTimeZone(folder),
+  ];
+}
+
+/** Deadlines with different offsets suggest that the clocks change during the term. */
+function checkTimeZone({ policy: { timeZone, chapters } }: ClassFolder): string[] {
+  const offsets = new Set(Object.values(chapters).flatMap(({ due }) => due?.match(/[+-]\d\d:\d\d$/) ?? []));
+  if (timeZone !== undefined || offsets.size < 2) return [];
+  return [
+    `A late day has 24 hours even when the clocks change. To count calendar days, add a "timeZone" such as "America/New_York" to ${classFiles.policy}.`,
   ];
 }
 

@@ -1,3 +1,4 @@
+import { toLocalTime } from "./class-time.ts";
 import { listMismatches } from "./compare-platform.ts";
 import type { ChapterMark, Gradebook, GradebookChapter, MarkedSubmission } from "./gradebook.ts";
 import { getClosingTimeMs, getSubmitterClosingTimeMs } from "./policy.ts";
@@ -30,13 +31,13 @@ function checkPlatform({ folder }: Gradebook, chapter: GradebookChapter, marks: 
 /** Says why the solution is withheld, and what became possible if the chapter was reopened after its release. */
 function* checkRelease(
   { folder: { path, policy }, time }: Gradebook,
-  { slug, isClosed }: GradebookChapter,
+  { slug, isClosed, timeZone, due }: GradebookChapter,
   marks: readonly ChapterMark[],
 ): Generator<string> {
   const releasedAt = new GradebookStore(path).readMilestone(slug, "released");
   const closingMs = getClosingTimeMs(policy, slug);
-  const open = Number.isFinite(new Date(closingMs).getTime())
-    ? `work can earn points until ${new Date(closingMs).toISOString().replace(".000", "")}`
+  const open = Number.isFinite(closingMs)
+    ? `work can earn points until ${toLocalTime(closingMs, { timeZone, due })}`
     : 'work can earn points forever. Give the chapter a "due" time, and "late" a "maxDays"';
   const { solutions = "" } = policy.chapters[slug.slice(0, 2)] ?? {};
   if (!isClosed && releasedAt)

@@ -102,6 +102,9 @@ describe("class.json", () => {
   });
 
   test.each([
+    [{ chapters, timeZone: "New York" }, 'timeZone is "New York"'],
+    [{ chapters: { "01": { due: "2027-03-28T02:30" } }, timeZone: "Europe/Berlin" }, "which the clocks skip"],
+    [{ chapters: { "05.1": {} } }, 'Write "05": { "parts": ["05.1"] }'],
     [{ chapters, drafts: "skip" }, 'drafts must be "grade" or "ignore"'],
     [{ chapters, extensions: [{ days: 1 }] }, 'extensions[0] needs a field "for" or "section"'],
     [{ chapters, extensions: [{ for: "ada" }] }, 'extensions[0] needs either "due"'],

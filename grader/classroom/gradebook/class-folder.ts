@@ -5,6 +5,7 @@ import { displayPath } from "../../compiler/overlay.ts";
 import { listChapters, UsageError } from "../../course/chapters.ts";
 import { formatCommand } from "../../course/format-command.ts";
 import { readTextFile } from "../../course/text-file.ts";
+import { isTimeZone } from "./class-time.ts";
 import { addGroups, listGrantedExtensions, mergeFacts, type PlatformFacts } from "./platform-facts.ts";
 import type { GradingPolicy } from "./policy.ts";
 import { parsePolicy, policySchemaPath } from "./read-policy.ts";
@@ -114,16 +115,23 @@ function parseSecret(text: string, path: string): string {
  * Creates the files that a class folder lacks, and returns their names. It never changes an existing file.
  *
  * @param chapters The chapters for class.json. The default is all of them, without deadlines.
+ * @param timeZone The class's IANA time zone. The default is this computer's.
  */
 export function initClassFolder(
   folder: string,
   root: string,
   chapters?: GradingPolicy["chapters"],
+  timeZone?: string,
 ): string[] {
   const path = resolve(folder);
-  if (chapters && existsSync(join(path, classFiles.policy)))
+  const zone = timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone ?? "";
+  if (!isTimeZone(zone))
     throw new UsageError(
-      `${displayPath(join(path, classFiles.policy))} already exists, so no deadlines were filled in. Edit it, or delete it and try again.`,
+      `The time zone "${zone}" is unknown. Pass one such as --time-zone=America/New_York.`,
+    );
+  if ((chapters || timeZone) && existsSync(join(path, classFiles.policy)))
+    throw new UsageError(
+      `${displayPath(join(path, classFiles.policy))} already exists, so ${chapters ? "no deadlines were" : "no time zone was"} filled in. Edit it, or delete it and try again.`,
     );
   if (!existsSync(join(path, classFiles.secret)) && existsSync(join(path, classFiles.store)))
     throw new UsageError(
@@ -131,6 +139,7 @@ export function initClassFolder(
     );
   const policy = {
     $schema: relative(path, policySchemaPath).replaceAll(sep, "/"),
+    timeZone: zone,
     chapters: chapters ?? Object.fromEntries(listChapters(root).map((slug) => [slug.slice(0, 2), {}])),
     late: { percentPerDay: 10, maxDays: 5 },
     extensions: [],

@@ -1,4 +1,5 @@
 /* Compares class.json and the roster with what a real Moodle wrote, and with variations of that. */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -6,6 +7,7 @@ import { projectRoot } from "../../course/paths.ts";
 import { useScratchFolder, writeFiles } from "../intake/test-exports.ts";
 import { readTimes } from "../intake/times.ts";
 import { readClassFolder } from "./class-folder.ts";
+import { getDeadlineEndMs } from "./class-time.ts";
 import { listMismatches } from "./compare-platform.ts";
 import { mergeFacts } from "./platform-facts.ts";
 import { type GradingPolicy, getClosingTimeMs, getDeadline } from "./policy.ts";
@@ -71,7 +73,7 @@ test("an extension from Moodle applies, and keeps the chapter open even if its s
     const { policy, roster } = compare(worksheet).folder;
     const deadlines = listSubmitters(roster, slug).map((submitter) => getDeadline(policy, submitter, slug));
     expect(deadlines).toEqual([due, due, "2026-12-26T23:59:00+01:00", due, due, due, due, due]);
-    expect(getClosingTimeMs(policy, slug)).toBe(Date.parse("2026-12-31T23:59:00+01:00"));
+    expect(getClosingTimeMs(policy, slug)).toBe(Date.parse("2026-12-31T23:59:59.999+01:00"));
   }
 });
 
@@ -84,7 +86,7 @@ test("an extension that applies to nobody yet keeps the chapter open, unless its
     const { folder } = compare(times, { roster, zone: times === canvas ? "" : "Europe/Berlin" });
     for (const submitter of listSubmitters(folder.roster, slug))
       expect(getDeadline(folder.policy, submitter, slug)).toBe(due);
-    return (getClosingTimeMs(folder.policy, slug) - Date.parse(due)) / 86_400_000;
+    return (getClosingTimeMs(folder.policy, slug) - getDeadlineEndMs(due)) / 86_400_000;
   };
   expect(check(canvas, "emma,E,,2,")).toBe(7);
   expect(check(solo, "emma,E,typo@example.edu,2,")).toBe(7);

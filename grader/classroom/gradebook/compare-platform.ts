@@ -1,9 +1,11 @@
 /* Compares what a learning platform states with class.json and the roster, and says which of the two applies. */
+
 import { pluralize } from "#lib/trace";
 import type { MoodleParticipant } from "../intake/times.ts";
 import type { ClassFolder } from "./class-folder.ts";
+import { countDaysLate } from "./class-time.ts";
 import { findParticipant, getGroup, isParticipant, type PlatformFacts } from "./platform-facts.ts";
-import { countDaysLate, getDeadline } from "./policy.ts";
+import { getDeadline } from "./policy.ts";
 import { listSubmitters, type Student, type Submitter } from "./roster.ts";
 
 /** A disagreement. `submitter` is undefined if it concerns the whole assignment, or someone who isn't on the roster. */
@@ -86,7 +88,7 @@ function* compareWorksheet(
       yield 'Moodle says that this is a draft, which was never submitted. Its files are graded. To confirm that, set "drafts": "grade" in class.json, or else "ignore".';
     if (row.extension && due !== undefined && Date.parse(due) - Date.parse(row.extension) > toleranceMs)
       yield `Moodle's extension ends at ${row.extension}, but the later deadline of ${due} applies.`;
-    else yield* compareLateness(row, due);
+    else yield* compareLateness(row, due, policy.timeZone);
   }
 }
 
@@ -109,12 +111,16 @@ function* compareGroup(
 }
 
 /** Moodle doesn't state its due date, but it says how late each submission is. */
-function* compareLateness({ timeMs, lateness }: MoodleParticipant, due: string | undefined) {
+function* compareLateness(
+  { timeMs, lateness }: MoodleParticipant,
+  due: string | undefined,
+  timeZone: string | undefined,
+) {
   if (timeMs === undefined) return;
   const lateMs = due === undefined ? 0 : Math.max(0, timeMs - Date.parse(due));
   const { minMs = 0, maxMs = 1 } = lateness ?? {};
   if (lateMs > minMs - toleranceMs && lateMs < maxMs) return;
-  const days = countDaysLate(new Date(timeMs).toISOString(), due);
+  const days = countDaysLate(new Date(timeMs).toISOString(), { timeZone, due });
   const ours = days === 0 ? "on time" : `${pluralize(days, "day")} late`;
   yield `Moodle says that the work is ${lateness ? `${lateness.text} late` : "on time"}, which doesn't fit ${due ? `the deadline of ${due}` : "a chapter without a deadline"}. It counts as ${ours}. Check both due dates, any user or group override in Moodle, and --time-zone.`;
 }

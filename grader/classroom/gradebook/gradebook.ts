@@ -2,9 +2,11 @@
  * The view of a class from which all reports are made. It is derived from the store and the current policy, and can
  * always be rebuilt. Text that comes from a submission (sources, problems, messages, files) is untrusted.
  */
+
 import type { ChapterReport, PartReport } from "../../report/json.ts";
 import type { CandidateOrigin, IntakeRow } from "../intake/types.ts";
 import type { ClassFolder } from "./class-folder.ts";
+import type { ClassClock } from "./class-time.ts";
 import type { DeadlineExtension, MarkOverride } from "./policy.ts";
 import type { Student, Submitter } from "./roster.ts";
 import type { StoredExplanation } from "./store.ts";
@@ -21,7 +23,7 @@ export interface Gradebook {
 }
 
 /** A column of the gradebook. */
-export interface GradebookChapter {
+export interface GradebookChapter extends ClassClock {
   /** The chapter's slug, such as "05-partitioning". */
   readonly slug: string;
   readonly title: string;
@@ -29,7 +31,9 @@ export interface GradebookChapter {
   readonly due: string | undefined;
   /** The gradebook value of full marks. */
   readonly maxPoints: number;
-  /** The gradebook value of all stretch parts together, or undefined if they don't count. */
+  /** The IDs of the assigned parts, or undefined for all but the stretch parts. */
+  readonly parts?: readonly string[] | undefined;
+  /** The gradebook value of all optional parts together, or undefined if they don't count. */
   readonly extraCredit: number | undefined;
   /** The ID of a stretch part that this class treats as required. */
   readonly requiredStretch?: string | undefined;
@@ -60,7 +64,7 @@ export interface GradebookRow {
 export type MarkStatus = "graded" | "missing" | "pending" | "ungraded";
 
 /** One student's mark for one chapter. Points are on the gradebook's scale, rounded to hundredths. */
-export interface ChapterMark {
+export interface ChapterMark extends ClassClock {
   /** The chapter's slug. */
   readonly chapter: string;
   readonly submitter: Submitter;
@@ -68,8 +72,17 @@ export interface ChapterMark {
   /** The final mark, after any penalty or override. It is undefined if there is no mark. */
   readonly points: number | undefined;
   readonly maxPoints: number;
-  /** The student's late days that remain after this chapter, or undefined if the class has no budget. */
-  readonly graceDaysLeft: number | undefined;
+  /** The student's free late days over the whole term, or undefined if the class has no budget. */
+  readonly lateDays?:
+    | {
+        readonly spent: readonly { readonly chapter: string; readonly days: number }[];
+        readonly left: number;
+      }
+    | undefined;
+  /** This is set in a team's shared feedback if late days give its members different marks. */
+  readonly variesByMember?: boolean;
+  /** Sentences that name the files that intake left out. */
+  readonly ignored: readonly string[];
   /** The deadline that applies to this student, including any extension. */
   readonly due: string | undefined;
   readonly extension: DeadlineExtension | undefined;

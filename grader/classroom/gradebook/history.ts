@@ -15,6 +15,7 @@ export interface MarkBasis {
   readonly due: string | undefined;
   readonly isExtended: boolean;
   readonly maxPoints: number;
+  readonly parts?: readonly string[] | undefined;
   readonly extraCredit: number | undefined;
   readonly requiredStretch?: string | undefined;
   readonly hasIgnoredDraft?: boolean;
@@ -64,6 +65,8 @@ function* listReasons(
   if (before.maxPoints !== after.maxPoints) yield `chapter is now worth ${after.maxPoints} points`;
   if (before.extraCredit !== after.extraCredit)
     yield `stretch parts are now worth ${after.extraCredit ?? 0} points`;
+  if (before.parts?.join() !== after.parts?.join())
+    yield after.parts ? `assigned parts are now ${after.parts.join(", ")}` : "whole chapter is now assigned";
   if (before.requiredStretch !== after.requiredStretch)
     yield after.requiredStretch
       ? `${after.requiredStretch} is now required`

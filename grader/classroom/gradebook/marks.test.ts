@@ -1,11 +1,13 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { findPart, loadRubric } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import type { TestReport } from "../../report/json.ts";
 import type { Candidate, SubmissionPlatform } from "../intake/types.ts";
+import { writeReports } from "../reports/write-reports.ts";
 import {
   assertPointsPossible,
   assertTeamsUnchanged,
@@ -14,14 +16,9 @@ import {
   updateGradebook,
 } from "./build-gradebook.ts";
 import type { ClassFolder } from "./class-folder.ts";
+import { countDaysLate } from "./class-time.ts";
 import { formatChange, formatMarksTable, listProblems } from "./format-marks.ts";
-import {
-  countDaysLate,
-  type GradingPolicy,
-  getDeadline,
-  getLatePenalty,
-  isSolutionReleased,
-} from "./policy.ts";
+import { type GradingPolicy, getDeadline, getLatePenalty, isSolutionReleased } from "./policy.ts";
 import { parseRoster } from "./read-roster.ts";
 import { listSubmitters } from "./roster.ts";
 import { GradebookStore } from "./store.ts";
@@ -107,7 +104,7 @@ async function update(days = 30) {
 
 test.each<[string, [points: number, days: number | undefined][], number]>([
   ["exactly at the deadline", [[9, 0]], 18],
-  ["one second late", [[9, 1 / 86_400]], 16.2],
+  ["in the next minute", [[9, 1 / 1440]], 16.2],
   ["exactly five days late", [[9, 5]], 9],
   ["more than five days late", [[9, 5.01]], 0],
   [
@@ -300,6 +297,26 @@ test("a required stretch part counts toward the chapter's points", async () => {
   expect((await update()).changes).toEqual(["ada, chapter 01: 15 → 20 (01.2 is now optional)"]);
 });
 
+test("only the assigned parts count, and the others can earn extra credit", async () => {
+  submit(10, 0, { stretchPoints: 5 });
+  await update();
+  setPolicy({ chapters: { "01": { due, points: 20, parts: ["01.2"] } } });
+  expect((await update()).changes).toEqual(["ada, chapter 01: 20 → 10 (assigned parts are now 01.2)"]);
+  await assertPointsPossible(setPolicy({ chapters: { "01": { due, parts: ["01.2"], extraCredit: 3 } } }));
+  const { points } = findPart(await loadRubric(projectRoot, first), "01.2");
+  expect((await update()).mark).toMatchObject({ maxPoints: points, points: points / 2 + 3 });
+});
+
+test("assigned parts must be in their chapter, and include those that the project runs on", async () => {
+  await expect(assertPointsPossible(setPolicy({ chapters: { "01": { parts: ["05.1"] } } }))).rejects.toThrow(
+    'got "05.1"',
+  );
+  setPolicy({ chapters: { 14: { parts: ["14.1"] }, 19: {} } });
+  await expect(assertPointsPossible({ ...folder, chapters: ["19-your-database"] })).rejects.toThrow(
+    "own 14.2, 14.3",
+  );
+});
+
 test("a required stretch part must exist, and can't also earn extra credit", async () => {
   const check = (chapter: GradingPolicy["chapters"][string]) =>
     assertPointsPossible({ ...setPolicy({ chapters: { "03": chapter } }), chapters: ["03-leader-follower"] });
@@ -339,7 +356,7 @@ test("an extension can name several students, a section, and several chapters or
 
 const withBudget = { late: { percentPerDay: 10, maxDays: 5, graceDays: 3 } };
 
-test("late days are spent in the order of the deadlines, and an extension refunds them", async () => {
+test("late days that help equally go to the earlier deadline, and an extension refunds them", async () => {
   setPolicy(withBudget);
   submit(10, 2);
   submit(10, 14 + 3, { chapter: second });
@@ -367,17 +384,20 @@ test.each<[string, [points: number, days: number][]]>([
 ])("no late days are spent on work that %s", async (_, submissions) => {
   setPolicy(withBudget);
   for (const [points, days] of submissions) submit(points, days);
-  expect((await update()).mark?.graceDaysLeft).toBe(3);
+  expect((await update()).mark?.lateDays?.left).toBe(3);
 });
 
-test("a team spends only the late days that all of its members have, and each of them pays", async () => {
+test("the members of a team spend their own late days", async () => {
   setPolicy(withBudget);
   setRoster("login,name,team 05\nada,A,red\nbob,B,red");
   submit(10, 2);
   submit(10, 14 + 2, { submitter: "red", chapter: second });
   const { points, gradebook } = await update();
-  expect(points).toEqual([20, 18, 0, 18]);
-  expect(gradebook.rows.map(({ marks }) => marks[1]?.graceDaysLeft)).toEqual([0, 2]);
+  expect(points).toEqual([20, 18, 0, 20]);
+  expect(gradebook.rows.map(({ marks }) => marks[1]?.lateDays?.left)).toEqual([0, 1]);
+  await writeReports(gradebook);
+  const grades = readFileSync(join(folder.path, "reports", second, "canvas-grades.csv"), "utf8");
+  expect(grades).toMatch(/,ada,,18\s.*,bob,,20\s/s);
 });
 
 test("the solution is released exactly when nobody can earn points any more, under any policy", () => {
@@ -392,7 +412,7 @@ test("the solution is released exactly when nobody can earn points any more, und
       const extensions = days > 0 ? [{ for: "bob", days }] : [];
       const rules = { chapters: { "01": { due, solutions: due } }, extensions, ...changes };
       const now = afterDue(halfDays / 2);
-      const daysLate = countDaysLate(now, afterDue(days));
+      const daysLate = countDaysLate(now, { due: afterDue(days) });
       const { penaltyPercent } = getLatePenalty(rules, daysLate, changes.late?.graceDays ?? 0);
       expect(isSolutionReleased(rules, first, new Date(now))).toBe(penaltyPercent === 100);
     }),
@@ -411,7 +431,7 @@ test("the solution waits for the late days after an extension, and reopening the
   setPolicy({ chapters, extensions: [{ for: "ada", chapter: "01", days: 9 }] });
   expect(await check(9.05)).toEqual([
     false,
-    "Chapter 01: the reference solution is withheld, because work can earn points until 2027-02-15T22:59:00Z.",
+    "Chapter 01: the reference solution is withheld, because work can earn points until 2027-02-15T23:59:59+01:00.",
   ]);
   expect(await check(14.01)).toEqual([true]);
   setPolicy({ chapters, extensions: [{ for: "ada", chapter: "01", days: 20 }] });

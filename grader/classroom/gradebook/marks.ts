@@ -1,17 +1,19 @@
 import type { ChapterReport, PartReport } from "../../report/json.ts";
 import { sum } from "../../runner/score.ts";
+import { countDaysLate } from "./class-time.ts";
 import type { ChapterMark, GradebookChapter, MarkedSubmission, MarkStatus } from "./gradebook.ts";
 import type { MarkBasis, SubmissionBasis } from "./history.ts";
+import { allocateLateDays } from "./late-days.ts";
 import {
-  countDaysLate,
   findExtension,
   findOverride,
   type GradingPolicy,
   getDeadline,
   getLatePenalty,
+  isAssigned,
   type LatePenalty,
 } from "./policy.ts";
-import type { Student, Submitter } from "./roster.ts";
+import { listSubmitters, type Roster, type Student, type Submitter } from "./roster.ts";
 import type { GradebookStore, StoredResult, StoredSubmission } from "./store.ts";
 
 /** One student's mark, with what its history needs. */
@@ -23,76 +25,134 @@ export interface ComputedMark {
   readonly isProvisional: boolean;
 }
 
+/** The part of the store that marks are computed from. */
+export type MarkSource = Pick<
+  GradebookStore,
+  "listSubmissions" | "readResult" | "readReceipt" | "readFiles" | "readExplanations"
+>;
+
 /**
- * Applies the policy to a submitter's stored work, and returns the mark of each member.
+ * Applies the policy to the stored work, and returns each student's mark for each chapter.
  *
- * @param getGraceDays Returns what earlier chapters have left of a student's late days.
+ * The members of a team spend their own late days. If they had to spend alike, one member's work on another chapter
+ * could lower the total of the rest.
  */
 export function computeMarks(
-  store: GradebookStore,
+  store: MarkSource,
+  { policy, roster }: { readonly policy: GradingPolicy; readonly roster: Roster },
+  chapters: readonly GradebookChapter[],
+  now: Date,
+): ComputedMark[] {
+  const budget = policy.late?.graceDays ?? 0;
+  const getDueMs = ({ due }: GradebookChapter) => (due === undefined ? 0 : Date.parse(due));
+  const all = chapters
+    .toSorted((a, b) => getDueMs(a) - getDueMs(b))
+    .flatMap((chapter) =>
+      listSubmitters(roster, chapter.slug).map((submitter) =>
+        readWork(store, policy, chapter, submitter, now),
+      ),
+    );
+  return roster.students.flatMap((student) => {
+    const choices = all
+      .filter(({ submitter }) => submitter.members.includes(student))
+      .map((work) => {
+        const maxDays = Math.min(budget, Math.max(0, ...work.submissions.map(({ daysLate }) => daysLate)));
+        return Array.from({ length: maxDays + 1 }, (_, days) =>
+          computeMark(store, policy, work, student, days),
+        );
+      });
+    const days = allocateLateDays(
+      choices.map((marks) => marks.map(({ mark }) => mark.points ?? 0)),
+      budget,
+    );
+    const chosen = choices.map((marks, i) => marks[days[i] ?? 0] as ComputedMark);
+    const spent = chosen.flatMap(({ mark: { chapter } }, i) => (days[i] ? [{ chapter, days: days[i] }] : []));
+    const lateDays = budget > 0 ? { spent, left: budget - sum(days) } : undefined;
+    return chosen.map((entry) => ({ ...entry, mark: { ...entry.mark, lateDays } }));
+  });
+}
+
+/** Reads what a submitter handed in for a chapter, and works out whatever doesn't depend on late days. */
+function readWork(
+  store: MarkSource,
   policy: GradingPolicy,
   chapter: GradebookChapter,
   submitter: Submitter,
-  { now, getGraceDays }: { readonly now: Date; getGraceDays(student: Student): number },
-): ComputedMark[] {
-  const { slug, maxPoints, extraCredit, requiredStretch } = chapter;
-  const due = getDeadline(policy, submitter, slug);
-  const extension = findExtension(policy, submitter, slug);
-  const all = store.listSubmissions(slug, submitter.name);
-  const accepted = all.filter(({ origin }) => !(origin.isDraft && policy.drafts === "ignore"));
-  // A team has one mark, so it can spend only the days that every member has.
-  const available = Math.min(...submitter.members.map(getGraceDays));
-  const work = accepted.map((stored) => {
-    const daysLate = countDaysLate(stored.submittedAt, due);
-    return {
+  now: Date,
+) {
+  const clock = { timeZone: policy.timeZone, due: getDeadline(policy, submitter, chapter.slug) };
+  const all = store.listSubmissions(chapter.slug, submitter.name);
+  const submissions = all
+    .filter(({ origin }) => !(origin.isDraft && policy.drafts === "ignore"))
+    .map((stored) => ({
       stored,
       result: store.readResult(stored),
-      daysLate,
-      ...getLatePenalty(policy, daysLate, available),
-    };
-  });
+      daysLate: countDaysLate(stored.submittedAt, clock),
+    }));
+  return {
+    ...{ chapter, submitter, clock, submissions },
+    extension: findExtension(policy, submitter, chapter.slug),
+    rejections: store.readReceipt(chapter.slug, submitter.name)?.rejections ?? [],
+    hasIgnoredDraft: submissions.length < all.length,
+    isOverdue: countDaysLate(now.toISOString(), clock) > 0,
+  };
+}
+
+/** Returns the mark that a student gets if they give `graceDays` of their free late days to the chapter. */
+function computeMark(
+  store: MarkSource,
+  policy: GradingPolicy,
+  {
+    chapter,
+    submitter,
+    clock,
+    submissions,
+    extension,
+    rejections,
+    hasIgnoredDraft,
+    isOverdue,
+  }: ReturnType<typeof readWork>,
+  student: Student,
+  graceDays: number,
+): ComputedMark {
+  const { slug, maxPoints, parts, extraCredit, requiredStretch } = chapter;
+  const work = submissions.map((entry) => ({
+    ...entry,
+    ...getLatePenalty(policy, entry.daysLate, graceDays),
+  }));
   const graded = work
     .filter(({ result }) => result?.parts.length)
     .map((entry) => ({ ...entry, marked: markSubmission(store, entry, chapter) }))
     .sort(compareSubmissions);
   const [submission, ...otherSubmissions] = graded.map(({ marked }) => marked);
-  const rejections = store.readReceipt(slug, submitter.name)?.rejections ?? [];
   const problems = [...rejections, ...work.flatMap(listGradingProblems)];
-  const hasIgnoredDraft = accepted.length < all.length;
-  const status = submission ? "graded" : getStatusWithoutSubmission(problems, due, now);
-  const earned = status === "missing" ? 0 : submission?.points;
-  return submitter.members.map((student) => {
-    const override = findOverride(policy, student, submitter, slug);
-    const points = override?.points ?? earned;
-    const details = { due, extension, override, submission, otherSubmissions, problems, hasIgnoredDraft };
-    const spent = override ? 0 : (submission?.graceDays ?? 0);
-    return {
-      student,
-      mark: {
-        chapter: slug,
-        submitter,
-        status,
-        points,
-        maxPoints,
-        graceDaysLeft: policy.late?.graceDays ? getGraceDays(student) - spent : undefined,
-        isRejected: rejections.length > 0,
-        ...details,
-      },
-      basis: {
-        submitter: submitter.name,
-        counted: graded[0]?.stored.id,
-        submissions: Object.fromEntries(work.map((entry) => [entry.stored.id, getBasis(entry, chapter)])),
-        due,
-        isExtended: extension !== undefined,
-        maxPoints,
-        extraCredit,
-        requiredStretch,
-        hasIgnoredDraft,
-        override: override && { points: override.points, reason: override.reason },
-      },
-      isProvisional: work.some(({ result }) => !result),
-    };
-  });
+  const status = submission ? "graded" : getStatusWithoutSubmission(problems, isOverdue);
+  const override = findOverride(policy, student, submitter, slug);
+  // A checkout whose only work is in an ignored file yields no submission, so only the intake table knows about it.
+  const ignored = submission
+    ? (submission.origin.ignored ?? [])
+    : chapter.intake.flatMap((row) =>
+        row.outcome === "ignored" && row.submitter === submitter.name ? row.details : [],
+      );
+  return {
+    student,
+    mark: {
+      ...{ chapter: slug, submitter, status, maxPoints, ...clock, extension, override },
+      ...{ submission, otherSubmissions, problems, ignored, hasIgnoredDraft },
+      points: override?.points ?? (status === "missing" ? 0 : submission?.points),
+      isRejected: rejections.length > 0,
+    },
+    basis: {
+      submitter: submitter.name,
+      counted: graded[0]?.stored.id,
+      submissions: Object.fromEntries(work.map((entry) => [entry.stored.id, getBasis(entry, chapter)])),
+      due: clock.due,
+      isExtended: extension !== undefined,
+      ...{ maxPoints, parts, extraCredit, requiredStretch, hasIgnoredDraft },
+      override: override && { points: override.points, reason: override.reason },
+    },
+    isProvisional: work.some(({ result }) => !result),
+  };
 }
 
 interface SubmittedWork extends LatePenalty {
@@ -107,19 +167,18 @@ function listGradingProblems({ stored, result }: SubmittedWork): string[] {
 }
 
 function markSubmission(
-  store: GradebookStore,
+  store: MarkSource,
   { stored, result, daysLate, graceDays, penaltyPercent }: SubmittedWork,
-  { maxPoints, extraCredit = 0, requiredStretch }: GradebookChapter,
+  chapter: GradebookChapter,
 ): MarkedSubmission {
-  const parts = result?.parts.map(({ report }) =>
-    report.part === requiredStretch ? { ...report, stretch: false } : report,
-  );
+  const { maxPoints, extraCredit = 0 } = chapter;
+  const parts = result?.parts.map(({ report }) => ({ ...report, stretch: !isAssigned(chapter, report) }));
   const report = joinParts(stored.chapter, parts ?? []);
   const stretch = report.parts.filter((part) => part.stretch);
   const extraPoints =
     (extraCredit * sum(stretch.map((part) => part.points))) /
     (sum(stretch.map((part) => part.maxPoints)) || 1);
-  const rawPoints = (report.points * maxPoints) / report.maxPoints + extraPoints;
+  const rawPoints = (report.points * maxPoints) / (report.maxPoints || 1) + extraPoints;
   return {
     source: describeSource(stored),
     origin: stored.origin,
@@ -161,24 +220,23 @@ function compareSubmissions(
   );
 }
 
-function getStatusWithoutSubmission(
-  problems: readonly string[],
-  due: string | undefined,
-  now: Date,
-): MarkStatus {
+function getStatusWithoutSubmission(problems: readonly string[], isOverdue: boolean): MarkStatus {
   if (problems.length > 0) return "ungraded";
-  return countDaysLate(now.toISOString(), due) > 0 ? "missing" : "pending";
+  return isOverdue ? "missing" : "pending";
 }
 
 function getBasis(
   { result, graceDays, penaltyPercent }: SubmittedWork,
-  { extraCredit, requiredStretch }: GradebookChapter,
+  chapter: GradebookChapter,
 ): SubmissionBasis {
   const parts = (result?.parts ?? []).map(({ inputs, report: { part, points, maxPoints, stretch } }) => [
     part,
     {
       ...inputs,
-      score: stretch && !extraCredit && part !== requiredStretch ? "stretch" : `${points} of ${maxPoints}`,
+      score:
+        chapter.extraCredit || isAssigned(chapter, { part, stretch })
+          ? `${points} of ${maxPoints}`
+          : "stretch",
     },
   ]);
   return { graceDays, penaltyPercent, filesHash: result?.filesHash ?? "", parts: Object.fromEntries(parts) };

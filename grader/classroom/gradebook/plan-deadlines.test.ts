@@ -14,11 +14,13 @@ test("a new class gets the syllabus's deadlines in local time, across a change t
     rmSync(folder, { recursive: true });
   });
   const deadlines = await planDeadlines(projectRoot, "10", "2027-01-11");
-  expect(deadlines["01"]).toEqual({ due: "2027-01-17T23:59:00-03:30", points: 50 });
-  expect(deadlines["19"]).toEqual({ due: "2027-03-21T23:59:00-02:30", points: 130, requiredStretch: "19.7" });
   writeFileSync(join(folder, "roster.csv"), "login,name\nada,Ada Lovelace\n");
   initClassFolder(folder, projectRoot, deadlines);
-  expect(readClassFolder(folder, projectRoot).policy.chapters).toEqual(deadlines);
+  expect(readClassFolder(folder, projectRoot).policy.chapters).toMatchObject({
+    "01": { due: "2027-01-17T23:59:00-03:30", points: 50 },
+    "08": { points: 15, parts: ["08.1", "08.2"] },
+    19: { due: "2027-03-21T23:59:00-02:30", points: 130, requiredStretch: "19.7" },
+  });
   expect(() => initClassFolder(folder, projectRoot, deadlines)).toThrow("no deadlines were filled in");
 });
 

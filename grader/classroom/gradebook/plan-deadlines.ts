@@ -29,16 +29,14 @@ export async function planDeadlines(
       {
         due: formatEndOfDay(start, 7 * assignment.week - 1),
         points: getChapterPoints(assignment),
+        ...(assignment.selection && { parts: assignment.selection.parts }),
         ...(assignment.challenge && { requiredStretch: assignment.challenge.part }),
       },
     ]),
   );
 }
 
-/** Each day gets its own offset from UTC, because most terms include a change to or from daylight saving time. */
 function formatEndOfDay(start: string, daysLater: number): string {
   const day = new Date(Date.parse(start) + daysLater * 86_400_000).toJSON().slice(0, 10);
-  const minutes = -new Date(`${day}T23:59`).getTimezoneOffset();
-  const offset = new Date(Math.abs(minutes) * 60_000).toJSON().slice(11, 16);
-  return `${day}T23:59:00${minutes < 0 ? "-" : "+"}${offset}`;
+  return `${day}T23:59`;
 }

@@ -1,22 +1,26 @@
+import { addDays, getDeadlineEndMs, toLocalTime } from "./class-time.ts";
 import { answersTo, isInSection, isSameName, type Student, type Submitter } from "./roster.ts";
 
 /** The contents of class.json, whose fields are documented in class.schema.json. Times are ISO 8601 with an offset. */
 export interface GradingPolicy {
   readonly title?: string;
-  readonly chapters: {
-    readonly [number: string]: {
-      readonly due?: string;
-      readonly points?: number;
-      readonly extraCredit?: number;
-      readonly requiredStretch?: string;
-      readonly solutions?: string;
-    };
-  };
+  readonly timeZone?: string;
+  readonly chapters: { readonly [number: string]: ChapterPolicy };
   readonly late?: { readonly percentPerDay: number; readonly maxDays?: number; readonly graceDays?: number };
   readonly drafts?: "grade" | "ignore";
   readonly runs?: number;
   readonly extensions?: readonly ExtensionRule[];
   readonly overrides?: readonly MarkOverride[];
+}
+
+/** An entry of `chapters`. */
+export interface ChapterPolicy {
+  readonly due?: string;
+  readonly points?: number;
+  readonly parts?: readonly string[];
+  readonly extraCredit?: number;
+  readonly requiredStretch?: string;
+  readonly solutions?: string;
 }
 
 /**
@@ -50,7 +54,16 @@ export interface MarkOverride {
   readonly aboveMaximum?: boolean;
 }
 
-const dayMs = 86_400_000;
+/** Returns whether a part counts toward its chapter's points. The others are optional, like stretch parts. */
+export function isAssigned(
+  {
+    parts,
+    requiredStretch,
+  }: { readonly parts?: readonly string[] | undefined; readonly requiredStretch?: string | undefined },
+  { part, stretch }: { readonly part: string; readonly stretch?: boolean },
+): boolean {
+  return part === requiredStretch || (parts?.includes(part) ?? !stretch);
+}
 
 /** Returns the names in a field that may hold one name or several. */
 export const listNames = (field: string | readonly string[] = []): string[] => [field].flat();
@@ -64,16 +77,13 @@ function findLongest(
   const number = chapter.slice(0, 2);
   const classDue = policy.chapters[number]?.due;
   if (classDue === undefined) return undefined;
+  const clock = { timeZone: policy.timeZone, due: classDue };
+  const postpone = (days: number) => toLocalTime(addDays(Date.parse(classDue), days, clock), clock);
   return rules
     .filter((rule) => listNames(rule.chapter ?? number).includes(number))
-    .map(({ due, days = 0, reason }) => ({ due: due ?? addDays(classDue, days), reason }))
-    .filter(({ due }) => Date.parse(due) > Date.parse(classDue))
-    .sort((a, b) => Date.parse(b.due) - Date.parse(a.due))[0];
-}
-
-/** Adds days of 24 hours to a time, and keeps its offset. */
-function addDays(time: string, days: number): string {
-  return new Date(Date.parse(time.slice(0, 10)) + days * dayMs).toISOString().slice(0, 10) + time.slice(10);
+    .map(({ due, days = 0, reason }) => ({ due: due ?? postpone(days), reason }))
+    .filter(({ due }) => getDeadlineEndMs(due) > getDeadlineEndMs(classDue))
+    .sort((a, b) => getDeadlineEndMs(b.due) - getDeadlineEndMs(a.due))[0];
 }
 
 /** Returns the longest extension for a submitter or any of its members. `chapter` is a slug or a number. */
@@ -109,12 +119,6 @@ export function findOverride(
   const find = (name: string) =>
     overrides.find((override) => override.chapter === chapter.slice(0, 2) && isSameName(override.for, name));
   return find(student.login) ?? find(submitter.name);
-}
-
-/** Returns the number of days, or parts of a day, by which `submittedAt` is after `due`. */
-export function countDaysLate(submittedAt: string | undefined, due: string | undefined): number {
-  if (submittedAt === undefined || due === undefined) return 0;
-  return Math.max(0, Math.ceil((Date.parse(submittedAt) - Date.parse(due)) / dayMs));
 }
 
 /** The cost of a submission's lateness. */
@@ -156,10 +160,12 @@ export function getSubmitterClosingTimeMs(
   return addLateWindow(policy, getDeadline(policy, submitter, chapter));
 }
 
-function addLateWindow({ late }: GradingPolicy, due: string | undefined): number {
+function addLateWindow({ late, timeZone }: GradingPolicy, due: string | undefined): number {
   if (due === undefined || late === undefined) return Infinity;
   const { percentPerDay, maxDays = Infinity, graceDays = 0 } = late;
-  return Date.parse(due) + Math.min(maxDays, graceDays + Math.ceil(100 / percentPerDay) - 1) * dayMs;
+  const days = Math.min(maxDays, graceDays + Math.ceil(100 / percentPerDay) - 1);
+  // A tiny penalty would end after the last date that JavaScript can represent.
+  return days > 1e6 ? Infinity : addDays(getDeadlineEndMs(due), days, { timeZone, due });
 }
 
 /** Returns true once the chapter's `solutions` time has passed, and no submission can earn points any more. */

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv, type ErrorObject, type ValidateFunction } from "ajv";
 import { UsageError } from "../../course/chapters.ts";
+import { isTimeZone, resolveTime } from "./class-time.ts";
 import { type ExtensionRule, type GradingPolicy, listNames } from "./policy.ts";
 import { findSubmitter, isInSection, isSameName, normalizeName, type Roster } from "./roster.ts";
 
@@ -14,7 +15,7 @@ let validate: ValidateFunction | undefined;
 type Problem = readonly [where: string, problem: string];
 
 /**
- * Parses class.json, and checks it against the roster and the course's chapters.
+ * Parses class.json, and checks it against the roster and the course's chapters. Local times get their offsets.
  *
  * @param path The path to show in error messages.
  * @throws UsageError that lists the mistakes.
@@ -32,10 +33,16 @@ export function parsePolicy(
     validateSchema: false,
     allowUnionTypes: true,
   }).compile(JSON.parse(readFileSync(policySchemaPath, "utf8")));
-  const problems = validate(policy)
+  const isValid = validate(policy);
+  if (isValid && !isTimeZone(policy.timeZone ?? "UTC"))
+    throw new UsageError(`${path}: timeZone is "${policy.timeZone}". Write a name such as America/New_York.`);
+  const problems = isValid
     ? [...checkChapters(policy, slugs), ...checkExceptions(policy, roster)]
     : (validate.errors ?? []).map(describeViolation);
-  if (problems.length === 0) return policy;
+  if (problems.length === 0)
+    return JSON.parse(text, (key, value) =>
+      key === "due" || key === "solutions" ? resolveTime(value, policy.timeZone) : value,
+    );
   throw new UsageError(problems.map(([where, problem]) => `${path}: ${where} ${problem}.`).join("\n"));
 }
 
@@ -78,22 +85,29 @@ function describeViolation({ instancePath, message, params, parentSchema }: Erro
 }
 
 /** Returns what is wrong with a time, or undefined if it is valid. `Date.parse` alone would accept February 30. */
-export function checkTime(time: string): string | undefined {
+function checkTime(time: string, timeZone: string | undefined): string | undefined {
   const [, local, offset] = /^(\d{4}-\d\d-\d\dT\d\d:\d\d)(?::\d\d)?(Z|[+-]\d\d:\d\d)?$/.exec(time) ?? [];
   if (local === undefined) return `is "${time}". Write a time like 2027-02-01T23:59:00+01:00`;
-  if (offset === undefined)
-    return `is "${time}", which has no time zone. Add an offset such as +01:00, or Z for UTC`;
+  if (offset === undefined && timeZone === undefined)
+    return `is "${time}", which has no time zone. Set "timeZone", or add an offset such as +01:00`;
   const exists = !Number.isNaN(Date.parse(time)) && new Date(`${local}Z`).toISOString().startsWith(local);
-  return exists ? undefined : `is "${time}", which doesn't exist. The order is year, month, day`;
+  if (!exists) return `is "${time}", which doesn't exist. The order is year, month, day`;
+  if (resolveTime(time, timeZone).startsWith(local)) return undefined;
+  return `is "${time}", which the clocks skip in ${timeZone}. Choose another time`;
 }
 
-function* checkChapters({ chapters }: GradingPolicy, slugs: readonly string[]): Generator<Problem> {
+function* checkChapters({ chapters, timeZone }: GradingPolicy, slugs: readonly string[]): Generator<Problem> {
   const numbers = slugs.map((slug) => slug.slice(0, 2));
   for (const [number, chapter] of Object.entries(chapters)) {
-    if (!numbers.includes(number))
+    if (/^\d\d\.\d+$/.test(number))
+      yield [
+        "chapters",
+        `has the part "${number}". Write "${number.slice(0, 2)}": { "parts": ["${number}"] }`,
+      ];
+    else if (!numbers.includes(number))
       yield ["chapters", `has an unknown chapter "${number}". The chapters are ${numbers.join(", ")}`];
     for (const field of ["due", "solutions"] as const) {
-      const problem = chapter[field] === undefined ? undefined : checkTime(chapter[field]);
+      const problem = chapter[field] === undefined ? undefined : checkTime(chapter[field], timeZone);
       if (problem) yield [`chapters.${number}.${field}`, problem];
     }
   }
@@ -154,11 +168,11 @@ function* checkNames(entry: ExtensionRule, { chapters }: GradingPolicy, roster: 
     ];
 }
 
-function* checkExtension(rule: ExtensionRule, { chapters }: GradingPolicy): Generator<Problem> {
+function* checkExtension(rule: ExtensionRule, { chapters, timeZone }: GradingPolicy): Generator<Problem> {
   if (rule.for === undefined && rule.section === undefined) yield ["", 'needs a field "for" or "section"'];
   if ((rule.due === undefined) === (rule.days === undefined))
     yield ["", 'needs either "due", which is the new deadline, or a number of "days", but not both'];
-  const problem = rule.due === undefined ? undefined : checkTime(rule.due);
+  const problem = rule.due === undefined ? undefined : checkTime(rule.due, timeZone);
   if (problem) yield [".due", problem];
   for (const number of listNames(rule.chapter))
     if (Object.hasOwn(chapters, number) && chapters[number]?.due === undefined)

@@ -17,6 +17,7 @@ if (missing) console.log(`Skipping some tests of class grading: ${missing}`);
 
 const { add, counter, offByOne } = sampleWork;
 const policy = {
+  timeZone: "Europe/Berlin",
   chapters: {
     91: { due: "2024-02-01T23:59:00+01:00", points: 30 },
     92: { due: "2024-03-01T23:59:00+01:00" },
@@ -38,7 +39,7 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
   };
 
   term.upload("week1", "ada", "91", { ...offByOne, ...counter });
-  term.upload("week1", "cy", "91", counter);
+  term.upload("week1", "cy", "91", { ...counter, "counter (1).ts": "// Newer.", "add.js": "" });
   const [dryRun, wrongChapter] = [
     await gradeClass("week1 --chapters=91 --on-time --dry-run"),
     await term.run("grade:class week1 --class=class --chapters=92 --on-time"),
@@ -48,14 +49,18 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
   expect(existsSync(join(term.path, "class/gradebook"))).toBe(false);
   let output = await gradeClass("week1 --chapters=91 --on-time");
   expect(output).toMatch(/^ada +23.34 +23.34\nbob +0 +0 +missing\ncy +10 +10$/m);
+  expect(term.read("class/reports/91-counter/feedback/cy/91-feedback.html")).toMatch(
+    /Ignored \S*counter \(1\)\.ts.*Ignored \S*add\.js/,
+  );
 
   // The second export has a late first chapter from bob, and a stale one from ada.
   term.upload("week2", "bob", "91", add);
   term.upload("week2", "ada", "91", offByOne);
   term.upload("week2", "ada", "92", add);
-  const times = ["login,chapter,time", "bob,91,2024-02-03T10:00:00Z", "ada,,2024-03-01T22:00:00Z"];
+  const times = ["login,chapter,time", "bob,91,2024-02-03T10:00:00Z", "ada,,2024-03-01T22:59:20Z"];
   term.write("times.csv", times.join("\n"));
   output = await gradeClass("week2 --chapters=91,92 --times=times.csv");
+  expect(output).toContain("Chapter 92: add.ts; 2024-03-01T23:59:20+01:00 from");
   expect(output).toContain("1 earlier mark changed:\n  bob, chapter 91: missing → 16 (new submission)\n");
   expect(output).toMatch(/^ada +23.34 +10 +33.34$/m);
 

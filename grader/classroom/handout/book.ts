@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 import { packArchive } from "../../course/book-archive.ts";
 import { listChapters, readPristineStubs } from "../../course/chapters.ts";
 import { folders, projectRoot, statePath } from "../../course/paths.ts";
-import type { HandoutOptions } from "./build.ts";
+import { formatAssignedParts, type HandoutOptions } from "./build.ts";
 import { isSolutionNote, listFiles } from "./leak-scan.ts";
 import { listOmittedLayers, readOmittedProtocols } from "./omitted-layers.ts";
 import { removeDeadLinks } from "./strip-text.ts";
@@ -16,12 +16,9 @@ import { removeDeadLinks } from "./strip-text.ts";
  * The site is built from a temporary copy of the course that has only the selected chapters, so that its navigation
  * and search index mention no others. It shares this checkout's cache, and prints its progress to stderr.
  */
-export async function buildBookArchive(
-  root: string,
-  { chapters, suites }: HandoutOptions,
-): Promise<Buffer | undefined> {
-  if (suites === "none") return undefined;
-  const sources = collectSources(root, chapters);
+export async function buildBookArchive(root: string, options: HandoutOptions): Promise<Buffer | undefined> {
+  if (options.suites === "none") return undefined;
+  const sources = [...collectSources(root, options.chapters), ...formatAssignedParts(options)];
   mkdirSync(statePath(projectRoot), { recursive: true });
   const course = mkdtempSync(statePath(projectRoot, "course-"));
   try {

@@ -3,9 +3,10 @@ import { join } from "node:path";
 import { UsageError } from "../../course/chapters.ts";
 import { folders, statePath } from "../../course/paths.ts";
 import { buildBookArchive } from "./book.ts";
-import { buildHandout, selectChapters } from "./build.ts";
+import { buildHandout } from "./build.ts";
 import { type GitEntries, type GitEntry, GitRepository } from "./git.ts";
 import { collectSecretLines, decodeAsText, isSolutionNote } from "./leak-scan.ts";
+import { type HandoutSelection, selectWork } from "./select-work.ts";
 
 /** The outcome of updating one generated branch. */
 export interface BranchUpdate {
@@ -23,7 +24,7 @@ export interface BranchUpdate {
  */
 export async function updateBranches(
   root: string,
-  chapters?: string,
+  selection: HandoutSelection = {},
   buildBook = buildBookArchive,
 ): Promise<BranchUpdate[]> {
   const repository = new GitRepository(root);
@@ -34,7 +35,7 @@ export async function updateBranches(
   const folder = mkdtempSync(join(parent, "branches-"));
   try {
     repository.exportCommit(source, folder);
-    const options = { chapters: selectChapters(folder, chapters), suites: "sealed" } as const;
+    const options = { ...(await selectWork(folder, selection)), suites: "sealed" } as const;
     const tree = await buildHandout(folder, options, await buildBook(folder, options));
     if (repository.findTip("handout") !== undefined) assertHistoryHasNoLeaks(repository, folder);
     const numbers = options.chapters.map((slug) => slug.slice(0, 2)).join(", ");

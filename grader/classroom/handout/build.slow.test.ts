@@ -5,12 +5,15 @@ import { listChapters, loadRubric, type SuiteMode } from "../../course/chapters.
 import { getCommandFile, listCommands } from "../../course/commands.mjs";
 import { projectRoot } from "../../course/paths.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
+import { initClassFolder } from "../gradebook/class-folder.ts";
 import { buildHandout, type FileTree, selectChapters } from "./build.ts";
 import { collectGraderFiles, findImports } from "./grader-files.ts";
 import { assertNoLeaks, collectSecretLines, decodeAsText, listFiles, type SecretLines } from "./leak-scan.ts";
 import type { HandoutManifest } from "./manifest.ts";
 import { pruneLockFile, prunePackageJson } from "./package-json.ts";
+import { selectWork } from "./select-work.ts";
 import { removeDeadLinks, stripChapter } from "./strip-text.ts";
+import { writeHandout } from "./update.ts";
 
 const chapters = listChapters(projectRoot);
 const trees = new Map<SuiteMode, FileTree>();
@@ -163,6 +166,23 @@ test.runIf(inject("tier") === "full")("building a handout twice gives identical 
     [...tree].map(([path, content]) => `${path} ${content.toString("base64")}`);
   expect(text(again)).toEqual(text(trees.get("sealed") as FileTree));
 });
+
+test("a handout counts the parts that its class assigns", () =>
+  withTempFolder(async (folder) => {
+    const parts = ["08.1", "08.2"];
+    initClassFolder(folder, projectRoot, { "01": {}, "03": { requiredStretch: "03.8" }, "08": { parts } });
+    expect(await selectWork(projectRoot, { class: folder })).toEqual(
+      await selectWork(projectRoot, { chapters: "8.2,01,03,03.8,08.1" }),
+    );
+    await expect(selectWork(projectRoot, { class: folder, chapters: "02" })).rejects.toThrow("got 02-why");
+    await expect(selectWork(projectRoot, { chapters: "08.9" })).rejects.toThrow("has no part 08.9");
+    const work = await selectWork(projectRoot, { class: folder, chapters: "08" });
+    const tree = await buildHandout(projectRoot, { ...work, suites: "sealed" });
+    expect(String(tree.get("README.md"))).toContain("the parts that count are 08.1, 08.2,");
+    writeHandout(join(folder, "handout"), tree);
+    const rubric = await loadRubric(join(folder, "handout"), "08-clocks");
+    expect(rubric.parts.flatMap(({ part, stretch }) => (stretch ? [] : part))).toEqual(parts);
+  }));
 
 test("a handout of selected chapters doesn't mention the others", async () => {
   const tree = await buildHandout(projectRoot, {

@@ -14,7 +14,7 @@ const gradingNotes = {
  * Renders a handout's README from learners-readme.md. Template lines that start with `<!-- suites -->` are dropped if
  * the handout has no suites.
  */
-export function renderReadme(root: string, { chapters, suites }: HandoutOptions): string {
+export function renderReadme(root: string, { chapters, suites, assignedParts }: HandoutOptions): string {
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   const numbers = chapters.map((slug) => slug.slice(0, 2));
   const findChapterRow = (number: string) =>
@@ -26,12 +26,16 @@ export function renderReadme(root: string, { chapters, suites }: HandoutOptions)
     read(firstText)
       .split("\n")
       .find((line) => line.includes(stillsFolder)) ?? "";
+  const assigned = [...(assignedParts ?? [])].map(
+    ([slug, parts]) =>
+      `In chapter ${slug.slice(0, 2)}, the parts that count are ${parts.join(", ")}, whatever its text says.`,
+  );
   const placeholders: { readonly [name: string]: string } = {
     first: numbers[0] ?? "01",
     firstText,
     opener: opener.replace(stillsFolder, `chapters/${stillsFolder}`),
     chapters: numbers.map(findChapterRow).join("\n"),
-    graded: gradingNotes[suites],
+    graded: [...assigned, gradingNotes[suites]].join("\n\n"),
   };
   const template = read("grader/classroom/handout/learners-readme.md");
   const text = suites === "none" ? template.replace(/^<!-- suites -->.*\n/gm, "") : template;

@@ -1,9 +1,12 @@
 /* Turns what the reader found in one submission into candidates with times, rejections, and rows of the table. */
+
+import { type ClassClock, countDaysLate, toLocalTime } from "../gradebook/class-time.ts";
 import type { EntryIdentity } from "./identify.ts";
 import type { ExportEntry, ReaderResult, ReaderWork } from "./reader-protocol.ts";
-import { formatNames, packAdvice, SubmissionError } from "./select-files.ts";
+import { type EntryNote, formatNames, packAdvice, SubmissionError } from "./select-files.ts";
+import { toPrintable } from "./table.ts";
 import { listTimeRecords, type SubmissionTimes } from "./times.ts";
-import type { Candidate, IntakeOptions, IntakeRejection, IntakeRow } from "./types.ts";
+import type { Candidate, CandidateOrigin, IntakeOptions, IntakeRejection, IntakeRow } from "./types.ts";
 
 /** An entry with its owner. `rival` is another entry that claims the same owner, when only one of them can be right. */
 export type ClaimedEntry = ExportEntry & EntryIdentity & { readonly rival?: string | undefined };
@@ -25,7 +28,7 @@ export function judgeSubmission(
   options: IntakeOptions,
   times: SubmissionTimes,
 ): SubmissionOutcome {
-  const { platform, isDraft, submitter: owner } = entries[0] as ClaimedEntry;
+  const { platform, submitter: owner } = entries[0] as ClaimedEntry;
   const submitter = owner.name;
   const toFailure = ({ ownName }: ClaimedEntry, entry: number) => ({
     entry,
@@ -55,14 +58,15 @@ export function judgeSubmission(
     }
     const submittedAt =
       dating.timeMs === undefined ? undefined : new Date(dating.timeMs).toISOString().replace(".000", "");
-    const origin = {
-      platform,
-      entries: entries.map(({ name }) => name),
-      ...(commit && { commit }),
-      ...(isDraft && { isDraft }),
-    };
-    candidates.push({ submitter, chapter, files, submittedAt, origin });
-    const time = describeTime(submittedAt, dating.source, entries, options.getDeadline(submitter, chapter));
+    candidates.push({
+      submitter,
+      chapter,
+      files,
+      submittedAt,
+      origin: describeOrigin(entries, commit, notes),
+    });
+    const clock = { timeZone: options.classTimeZone, due: options.getDeadline(submitter, chapter) };
+    const time = describeTime(submittedAt, dating.source, entries, clock);
     for (const state of sources)
       Object.assign(state, { isTaken: true }).details.push(`${label}: ${formatNames(names)}; ${time}.`);
   }
@@ -90,19 +94,37 @@ export function judgeSubmission(
   return { candidates, rejections, rows };
 }
 
+function describeOrigin(
+  entries: readonly ClaimedEntry[],
+  commit: string | undefined,
+  notes: readonly EntryNote[],
+): CandidateOrigin {
+  const { platform, isDraft } = entries[0] as ClaimedEntry;
+  const ignored = notes.flatMap(({ text, isIgnored, isFailure }) =>
+    isIgnored || isFailure ? toPrintable(text) : [],
+  );
+  return {
+    platform,
+    entries: entries.map(({ name }) => name),
+    ...(commit && { commit }),
+    ...(isDraft && { isDraft }),
+    ...(ignored.length > 0 && { ignored: [...new Set(ignored)].slice(0, 40) }),
+  };
+}
+
 /** Says when the work arrived, and whether the platform's view of that differs from ours. */
 function describeTime(
   submittedAt: string | undefined,
   source: string,
   entries: readonly ClaimedEntry[],
-  due: string | undefined,
+  clock: ClassClock,
 ): string {
   if (submittedAt === undefined) return source;
   const { platform, isDraft } = entries[0] as ClaimedEntry;
-  const isLate = Date.parse(submittedAt) > Date.parse(due ?? "");
+  const isLate = countDaysLate(submittedAt, clock) > 0;
   const differs = platform === "canvas" && isLate !== entries.some((entry) => entry.isLate);
   const remark = differs ? `, although Canvas ${isLate ? "didn't mark" : "marked"} it as late` : "";
-  return `${isDraft ? "a draft, " : ""}${isLate ? "late, " : ""}${submittedAt} ${source}${remark}`;
+  return `${isDraft ? "a draft, " : ""}${isLate ? "late, " : ""}${toLocalTime(Date.parse(submittedAt), clock)} ${source}${remark}`;
 }
 
 const timeSources = {

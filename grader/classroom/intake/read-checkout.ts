@@ -40,7 +40,6 @@ export async function readCheckout(
   const works: ReaderWork[] = [];
   const tip = history.at(-1) as BranchVersion;
   const newest = await selectFiles([listCommit(git, tip.commit)], catalog);
-  notes.push(...newest.notes.map(({ text }) => text));
   for (const chapter of catalog.chapters) {
     const deadlineMs = deadlinesMs[chapter] ?? Infinity;
     const last = dateWork(git, history, newest.works, chapter);
@@ -76,7 +75,7 @@ export async function readCheckout(
   }
   if (await hasUncommittedWork(folder, catalog, newest.works))
     notes.push("The files in the folder differ from the newest commit. Only committed work is graded.");
-  return { works, notes: notes.map((text) => ({ entry: 0, text })) };
+  return { works, notes: [...newest.notes, ...notes.map((text) => ({ entry: 0, text }))] };
 }
 
 /**

@@ -2,6 +2,7 @@ import { lstatSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { UsageError } from "../../course/chapters.ts";
 import { checkSandboxSupport } from "../../runner/sandbox/launch.ts";
+import { getDeadlineEndMs } from "../gradebook/class-time.ts";
 import { listSubmitters, type Submitter } from "../gradebook/roster.ts";
 import { type IdentityContext, identifyEntry } from "./identify.ts";
 import { type ClaimedEntry, judgeSubmission, type SubmissionOutcome } from "./judge-submission.ts";
@@ -202,7 +203,7 @@ async function readEntries(
   }
   const deadlines = catalog.chapters.flatMap((chapter) => {
     const deadline = options.getDeadline(submitter.name, chapter);
-    return deadline === undefined ? [] : [[chapter, Date.parse(deadline)]];
+    return deadline === undefined ? [] : [[chapter, getDeadlineEndMs(deadline)]];
   });
   const pushes = listTimeRecords(times, { name, submitter })
     .flatMap(({ commit, timeMs }) => (commit ? [{ commit, timeMs }] : []))

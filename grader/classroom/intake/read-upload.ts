@@ -50,6 +50,7 @@ export async function readUpload(
         notes.push({
           entry,
           text: `Ignored ${file.label}, because the work is already unpacked next to it.`,
+          isIgnored: true,
         });
         continue;
       }
@@ -94,6 +95,16 @@ function noteUnusedFiles(entry: number, all: readonly UploadedFile[], used: Set<
     isRegular ? path : `${path} (a link or special file)`;
   if (!files.some((file) => used.has(file))) {
     const contents = files.length === 0 ? "It is empty" : `It has only ${formatNames(files.map(describe))}`;
+    if (used.size > 0 && files.length > 0) {
+      const names = formatNames(files.map(describe));
+      return [
+        {
+          entry,
+          text: `Ignored ${names}, because nothing in that upload belongs to the chapters being graded.`,
+          isIgnored: true,
+        },
+      ];
+    }
     return [{ entry, text: `${contents}, so nothing in it belongs to the chapters being graded.` }];
   }
   const isLoose = ({ path }: UploadedFile) => posix.dirname(path) === "." && isSourcePath(path);
@@ -101,6 +112,10 @@ function noteUnusedFiles(entry: number, all: readonly UploadedFile[], used: Set<
   const unused = loose.filter((file) => !used.has(file)).map(({ label }) => label);
   if (unused.length === 0 || unused.length === loose.length) return [];
   return [
-    { entry, text: `Found no use for ${formatNames(unused)}. Check the name, and that it is imported.` },
+    {
+      entry,
+      text: `Found no use for ${formatNames(unused)}. Check the name, and that it is imported.`,
+      isIgnored: true,
+    },
   ];
 }

@@ -50,7 +50,9 @@ const isResult = ajv.compile<ReaderResult>(
         { problem: text, commit: { ...text, pattern: "^[0-9a-f]{40,64}$" }, timeMs: { type: "number" } },
       ),
     ),
-    notes: listOf(objectOf({ entry: index, text }, { isFailure: { type: "boolean" } })),
+    notes: listOf(
+      objectOf({ entry: index, text }, { isFailure: { type: "boolean" }, isIgnored: { type: "boolean" } }),
+    ),
   }),
 );
 

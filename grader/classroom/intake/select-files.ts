@@ -45,6 +45,8 @@ export interface EntryNote {
   readonly entry: number;
   readonly text: string;
   readonly isFailure?: boolean;
+  /** Whether the note names files that aren't graded, in which case the student's feedback repeats it. */
+  readonly isIgnored?: boolean;
 }
 
 /** An error in a submission. Its message is addressed to the student. */
@@ -58,6 +60,7 @@ export const sourceFileName = /^[A-Za-z0-9-]{1,100}\.ts$/;
 export const ungradedFileName = /^(protocol|properties)\.ts$|\.(d|test)\.ts$/i;
 export const packAdvice = "Create the archive with `npm run pack`.";
 
+const misnamedSource = /\.([cm]?js|[cm]ts|[jt]sx|ts\.(bak|orig))$/i;
 const toolFolders = new Set(["node_modules", ".git", "__MACOSX", folders.state]);
 const courseFolders = new Set<string>([folders.grader, folders.lib, folders.chapters]);
 
@@ -100,6 +103,13 @@ export async function selectFiles(
   for (const chapter of catalog.chapters) {
     const work = await selector.selectChapter(sourceTrees, chapter);
     if (work.sources.length > 0) works.push(await addLayerWork(work, selectLayer));
+    const homes = new Set(work.sources.map(getFolder));
+    const scripts = trees
+      .flat()
+      .filter(
+        (file) => misnamedSource.test(file.path) && !isToolPath(file.path) && homes.has(getFolder(file)),
+      );
+    selector.noteIgnored(scripts, "because only .ts files are graded", 8);
   }
   // A chapter that is also a layer has been selected twice.
   return { works, notes: [...new Map(selector.notes.map((note) => [JSON.stringify(note), note])).values()] };
@@ -193,7 +203,7 @@ class FileSelector {
           );
       }
       const unused = siblings.filter((file) => !isLoose(file) && !this.#texts.has(file));
-      this.#noteIgnored(unused, "because only exercise files and the files that they import are graded");
+      this.noteIgnored(unused, "because only exercise files and the files that they import are graded", 8);
       return { chapter, files: Object.fromEntries(files), sources, edited };
     } catch (error) {
       if (!(error instanceof SubmissionError)) throw error;
@@ -212,7 +222,7 @@ class FileSelector {
     const [first] = matches.filter((file) => rank(file) === best);
     if (!first) return;
     const outranked = matches.filter((file) => rank(file) > best);
-    this.#noteIgnored(outranked, `because the work is in ${getFolder(first)}`);
+    this.noteIgnored(outranked, `because the work is in ${getFolder(first)}`);
     for (const file of matches.filter((match) => rank(match) === best)) {
       if (found.push(file) > maxSourceFiles)
         throw new SubmissionError(`There are more than ${maxSourceFiles} exercise files. ${packAdvice}`);
@@ -220,7 +230,7 @@ class FileSelector {
       if (owner === chapter) continue;
       found.pop();
       if (!this.#catalog.chapters.includes(owner))
-        this.#noteIgnored([file], `because it belongs to chapter ${owner.slice(0, 2)}`);
+        this.noteIgnored([file], `because it belongs to chapter ${owner.slice(0, 2)}`);
     }
   }
 
@@ -289,10 +299,14 @@ class FileSelector {
     return text;
   }
 
-  #noteIgnored(files: readonly UploadedFile[], reason: string): void {
+  noteIgnored(files: readonly UploadedFile[], reason: string, maxNames = 2): void {
     for (const entry of new Set(files.map((file) => file.entry))) {
       const labels = files.filter((file) => file.entry === entry).map(({ label }) => label);
-      this.notes.push({ entry, text: `Ignored ${formatNames(labels, 2)}, ${reason}.` });
+      this.notes.push({
+        entry,
+        text: `Ignored ${formatNames(labels, maxNames)}, ${reason}.`,
+        isIgnored: true,
+      });
     }
   }
 }

@@ -10,6 +10,8 @@ export interface IntakeOptions {
   readonly roster: Roster;
   /** Returns a submitter's deadline in ISO 8601, including any extension, or undefined if the chapter has none. */
   getDeadline(submitter: string, chapter: string): string | undefined;
+  /** The class's IANA time zone, in which the table shows times. */
+  readonly classTimeZone?: string | undefined;
   /** The value of `--times`: our own CSV format, Moodle's grading worksheet, or JSON from Canvas's Submissions API. */
   readonly timesFile?: string | undefined;
   /** The value of `--time-zone`: the IANA time zone of Moodle's grading worksheet, which doesn't record it. */
@@ -45,6 +47,8 @@ export interface CandidateOrigin {
   readonly commit?: string;
   /** This is set if the platform says that the student saved the work, but never submitted it. */
   readonly isDraft?: true;
+  /** Sentences for the student that name the files that were left out. They contain no control characters. */
+  readonly ignored?: readonly string[];
 }
 
 /** A submitter handed something in, but it yields no candidate for this chapter. */

@@ -38,7 +38,7 @@ export function renderChapterPage({ site, chapter, marks, variants, downloads }:
         {marks.filter(({ mark }) => mark.submission || mark.override).length} of{" "}
         {pluralize(marks.length, "student")} graded.
         {median !== undefined && ` The median is ${median} of ${maxPoints}.`}
-        {due && ` Due ${formatTime(due)}.`}
+        {due && ` Due ${formatTime(due, chapter)}.`}
       </Heading>
       <div class="charts">
         <section class="card">
@@ -122,7 +122,7 @@ function PartTable({ marks }: { marks: readonly StudentMark[] }): VNode {
             return (
               <tr>
                 <th scope="row">
-                  <span class="muted">{part}</span> {title} {stretch && <small>stretch</small>}
+                  <span class="muted">{part}</span> {title} {stretch && <small>optional</small>}
                 </th>
                 <td class="stack">
                   {outcomes.map(([className, label, matches]) => {

@@ -41,7 +41,7 @@ export function renderClassPage(gradebook: Gradebook): string {
     <>
       <Heading title="Class results">
         {pluralize(rows.length, "student")} and {pluralize(chapters.length, "chapter")}, as of{" "}
-        {formatTime(gradebook.time, chapters.at(-1)?.due)}.
+        {formatTime(gradebook.time, chapters.at(-1))}.
       </Heading>
       <div class="card scroll whole" id="chapters">
         <table>

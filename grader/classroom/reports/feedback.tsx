@@ -108,7 +108,7 @@ export function renderFeedback({
 function describeChanges(mark: ChapterMark): string[] {
   return listChanges(mark).map(({ time, from, to }) => {
     const change = to === undefined ? `of ${from} was withdrawn` : `changed from ${from} to ${to}`;
-    return `On ${formatTime(time, mark.due)}, the mark ${change}.`;
+    return `On ${formatTime(time, mark)}, the mark ${change}.`;
   });
 }
 

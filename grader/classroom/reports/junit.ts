@@ -4,12 +4,15 @@ import { keepOnePerSubmitter, type StudentMark } from "./marks.ts";
 
 /**
  * Formats a chapter's results as JUnit XML, with one test suite for each part of each submission. An ungraded submission
- * is reported as an error, to distinguish it from a failed test.
+ * is reported as an error, to distinguish it from a failed test. An optional part appears only once it is started.
  */
 export function toJUnitXml(marks: readonly StudentMark[]): string {
   const suites = keepOnePerSubmitter(marks).flatMap(
     ({ mark: { submitter, submission, status, problems, override } }) => {
-      if (submission) return submission.report.parts.map((part) => toJUnitSuite(submitter.name, part));
+      if (submission)
+        return submission.report.parts
+          .filter((part) => !part.stretch || part.status !== "not-started")
+          .map((part) => toJUnitSuite(submitter.name, part));
       if (status !== "ungraded" || override) return [];
       const name = escapeHtml(submitter.name);
       const error = `<error message="${escapeHtml(problems.join(" "))}"/>`;

@@ -112,7 +112,7 @@ export function ChangeTable({ marks, base }: { marks: readonly StudentMark[]; ba
               </td>
               <td>{reasons.join("; ")}</td>
               <td class="muted" data-value={Date.parse(time)}>
-                {formatTime(time, entry.mark.due)}
+                {formatTime(time, entry.mark)}
               </td>
             </tr>
           ))}

@@ -1,6 +1,7 @@
 /* Queries and wording that several reports share. */
 
 import { pluralize } from "#lib/trace";
+import { type ClassClock, toLocalTime } from "../gradebook/class-time.ts";
 import { describeStatus } from "../gradebook/format-marks.ts";
 import type { ChapterMark, Gradebook, MarkedSubmission, MarkStatus } from "../gradebook/gradebook.ts";
 import { roundPoints } from "../gradebook/marks.ts";
@@ -19,9 +20,15 @@ export function listChapterMarks({ rows }: Gradebook, slug: string): StudentMark
   );
 }
 
-/** Keeps one member of each team, for the reports that count submissions instead of students. */
+/** Keeps the member of each team whose submission earns most, for the reports that count submissions instead of students. */
 export function keepOnePerSubmitter(marks: readonly StudentMark[]): StudentMark[] {
-  return [...new Map(marks.map((entry) => [entry.mark.submitter.name, entry])).values()];
+  const kept = new Map<string, StudentMark>();
+  const getPoints = (entry?: StudentMark) => entry?.mark.submission?.points ?? 0;
+  for (const entry of marks) {
+    const { name } = entry.mark.submitter;
+    if (getPoints(entry) >= getPoints(kept.get(name))) kept.set(name, entry);
+  }
+  return [...kept.values()];
 }
 
 /** Returns the name of the class. */
@@ -74,16 +81,16 @@ export function getRequiredPoints({ rawPoints, extraPoints = 0 }: MarkedSubmissi
   return roundPoints(rawPoints - extraPoints);
 }
 
-/** Says whether a submission's stretch parts count. */
+/** Says whether a submission's stretch and unassigned parts count. */
 export function describeStretch(submission: MarkedSubmission | undefined): string {
-  return submission?.extraPoints === undefined ? "stretch, not counted" : "stretch, extra credit";
+  return submission?.extraPoints === undefined ? "optional, not counted" : "optional, extra credit";
 }
 
 /** Explains a mark in sentences that are addressed to the student. The reason for an extension is confidential. */
 export function explainMark(mark: ChapterMark): string[] {
   const { submission, otherSubmissions, due, extension, override, maxPoints } = mark;
   const sentences = [...mark.problems];
-  const deadline = due && `${extension ? "Your extended" : "The"} deadline is ${formatTime(due)}.`;
+  const deadline = due && `${extension ? "Your extended" : "The"} deadline is ${formatTime(due, mark)}.`;
   if (submission) {
     const {
       source,
@@ -101,11 +108,12 @@ export function explainMark(mark: ChapterMark): string[] {
         ? ""
         : `, which scales to ${getRequiredPoints(submission)} of ${maxPoints}`;
     sentences.push(
-      `We graded ${source}${submittedAt ? `, submitted on ${formatTime(submittedAt, due)}` : ""}.`,
+      `We graded ${source}${submittedAt ? `, submitted on ${formatTime(submittedAt, mark)}` : ""}.`,
+      ...mark.ignored,
       `It earned ${report.points} of ${report.maxPoints} points in the tests${scaled}.`,
     );
     if (extraPoints)
-      sentences.push(`Stretch parts add ${extraPoints} as extra credit, which makes ${rawPoints}.`);
+      sentences.push(`Optional parts add ${extraPoints} as extra credit, which makes ${rawPoints}.`);
     if (submission.origin.isDraft)
       sentences.push("It was saved as a draft, and we graded it as if you had submitted it.");
     if (deadline) sentences.push(deadline);
@@ -116,29 +124,42 @@ export function explainMark(mark: ChapterMark): string[] {
       const late = other.daysLate > 0 ? ` after a late penalty of ${other.penaltyPercent}%` : "";
       sentences.push(
         `We also graded ${other.source}, which earns ${other.points}${late}. The best one counts.`,
+        ...(Date.parse(other.receivedAt) > Date.parse(submission.receivedAt)
+          ? (other.origin.ignored ?? [])
+          : []),
       );
     }
   } else if (mark.status === "ungraded") {
     if (!override) sentences.push("Your work has no mark yet, which is not the same as 0.");
-  } else sentences.push("We have no submission from you.", ...(deadline ? [deadline] : []));
+  } else sentences.push("We have no submission from you.", ...mark.ignored, ...(deadline ? [deadline] : []));
   if (mark.hasIgnoredDraft) sentences.push("A draft that you saved but didn't submit doesn't count.");
-  if (mark.graceDaysLeft !== undefined)
-    sentences.push(`After this chapter, you have ${pluralize(mark.graceDaysLeft, "free late day")} left.`);
+  sentences.push(...explainLateDays(mark));
   if (override) sentences.push(`Your instructor set the mark to ${override.points}: ${override.reason}`);
   return sentences;
 }
 
+function explainLateDays({ lateDays, variesByMember }: ChapterMark): string[] {
+  if (variesByMember)
+    return [
+      "Each member spends their own free late days. This is the team's best mark, so see the gradebook for yours.",
+    ];
+  if (!lateDays) return [];
+  const uses = lateDays.spent
+    .map(({ chapter, days }) => `${days} on chapter ${chapter.slice(0, 2)}`)
+    .join(", ");
+  return [
+    ...(uses
+      ? [`Your free late days are spent where they raise your total most, which for now is ${uses}.`]
+      : []),
+    `You have ${pluralize(lateDays.left, "free late day")} left.`,
+  ];
+}
+
 const dateFormat = new Intl.DateTimeFormat("en-US", { dateStyle: "medium", timeZone: "UTC" });
 
-/**
- * Formats a time as "Feb 1, 2027, 23:59 UTC+01:00". It uses the offset of `reference`, which is normally the deadline,
- * so that the two are easy to compare and the output doesn't depend on the machine.
- */
-export function formatTime(time: string, reference = time): string {
-  const [offset = "", sign = "+", hours = 0, minutes = 0] = /([+-])(\d\d):(\d\d)$/.exec(reference) ?? [];
-  const shiftMs = Number(`${sign}1`) * (Number(hours) * 60 + Number(minutes)) * 60_000;
-  const local = new Date(Date.parse(time) + shiftMs);
-  // Without its seconds, a time just after the deadline would look the same as the deadline.
-  const clock = local.toISOString().slice(11, local.getUTCSeconds() === 0 ? 16 : 19);
-  return `${dateFormat.format(local)}, ${clock} UTC${offset}`;
+/** Formats a time as "Feb 1, 2027, 23:59 UTC+01:00" on the class's clock, so that it doesn't depend on the machine. */
+export function formatTime(time: string, clock: ClassClock = {}): string {
+  const [date = "", rest = ""] = toLocalTime(Date.parse(time), clock).split("T");
+  const timeOfDay = rest.slice(0, 8).replace(/:00$/, "");
+  return `${dateFormat.format(new Date(date))}, ${timeOfDay} UTC${rest.slice(8).replace("Z", "")}`;
 }

@@ -79,7 +79,7 @@ export function sampleGradebook(
       points: given.override?.points ?? given.submission?.points,
       ...{ extension: undefined, override: undefined, submission: undefined },
       ...{ otherSubmissions: [], problems: [], isRejected: false, history: [] },
-      ...{ graceDaysLeft: undefined, hasIgnoredDraft: false },
+      ...{ ignored: [], hasIgnoredDraft: false },
       ...given,
     };
     return { student, marks: [mark], points: mark.points ?? 0 };

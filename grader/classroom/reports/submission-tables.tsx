@@ -24,7 +24,7 @@ export function SubmissionTable({ marks }: { marks: readonly StudentMark[] }): V
         </thead>
         <tbody>
           {marks.map((entry) => {
-            const { submitter, submission, points, due } = entry.mark;
+            const { submitter, submission, points } = entry.mark;
             return (
               <tr>
                 <th scope="row" class="name">
@@ -41,7 +41,7 @@ export function SubmissionTable({ marks }: { marks: readonly StudentMark[] }): V
                   {submission?.rawPoints}
                 </td>
                 <td class="muted time" data-value={Date.parse(submission?.submittedAt ?? "") || 0}>
-                  {submission?.submittedAt && formatTime(submission.submittedAt, due)}
+                  {submission?.submittedAt && formatTime(submission.submittedAt, entry.mark)}
                 </td>
                 <td>
                   {listFlags(entry.mark).map((flag) => (
@@ -65,13 +65,15 @@ export function SubmissionTable({ marks }: { marks: readonly StudentMark[] }): V
   );
 }
 
-function listNotes({ submission, extension, override, problems }: ChapterMark): string[] {
+function listNotes({ submission, extension, override, problems, timeZone, due }: ChapterMark): string[] {
   const { daysLate = 0, graceDays, penaltyPercent } = submission ?? {};
   return [
     daysLate > 0
       ? `${pluralize(daysLate, "day")}${graceDays ? ` (${graceDays} free)` : ""}, −${penaltyPercent}%.`
       : [],
-    extension ? `Until ${formatTime(extension.due)}${extension.reason ? ` (${extension.reason})` : ""}.` : [],
+    extension
+      ? `Until ${formatTime(extension.due, { timeZone, due })}${extension.reason ? ` (${extension.reason})` : ""}.`
+      : [],
     override?.reason ?? [],
     problems,
   ].flat();

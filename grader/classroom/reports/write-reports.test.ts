@@ -266,7 +266,7 @@ test("a known mistake is recognized by its anomaly, whatever its message says", 
 });
 
 test("a time is shown in the deadline's time zone, with its seconds if it has any", () => {
-  expect(formatTime("2027-02-02T03:29:01Z", "2027-02-01T23:59:00-03:30")).toBe(
+  expect(formatTime("2027-02-02T03:29:01Z", { due: "2027-02-01T23:59:00-03:30" })).toBe(
     "Feb 1, 2027, 23:59:01 UTC-03:30",
   );
   expect(formatTime("2027-02-02T03:29:00Z")).toBe("Feb 2, 2027, 03:29 UTC");

@@ -83,12 +83,23 @@ async function writeChapter(
 }
 
 /** Canvas and Moodle show a team's feedback to all of its members, so it must leave out what concerns only one. */
-function toTeamMark({ folder: { policy } }: Gradebook, mark: ChapterMark): ChapterMark {
-  const override = policy.overrides?.find(
+function toTeamMark(gradebook: Gradebook, mark: ChapterMark): ChapterMark {
+  const override = gradebook.folder.policy.overrides?.find(
     (entry) => entry.chapter === mark.chapter.slice(0, 2) && isSameName(entry.for, mark.submitter.name),
   );
   const earned = mark.status === "missing" ? 0 : mark.submission?.points;
-  return { ...mark, override, points: override?.points ?? earned, graceDaysLeft: undefined, history: [] };
+  const variesByMember = listChapterMarks(gradebook, mark.chapter).some(
+    ({ mark: other }) =>
+      other.submitter.name === mark.submitter.name && !other.override && other.points !== earned,
+  );
+  return {
+    ...mark,
+    override,
+    points: override?.points ?? earned,
+    lateDays: undefined,
+    variesByMember,
+    history: [],
+  };
 }
 
 function readSolution(root: string, slug: string): FeedbackInput["solution"] {

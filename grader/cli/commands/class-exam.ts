@@ -3,6 +3,7 @@ import { pluralize } from "#lib/trace";
 import { buildExam, type Exam, loadExamChapters } from "../../classroom/exams/build-exam.ts";
 import { countRepeats, readExamFingerprints, writeExam } from "../../classroom/exams/exam-folder.ts";
 import { examLimits } from "../../classroom/exams/pages.ts";
+import { assertPointsPossible } from "../../classroom/gradebook/build-gradebook.ts";
 import { classFiles, classFlag, readClassFolder } from "../../classroom/gradebook/class-folder.ts";
 import { displayPath } from "../../compiler/overlay.ts";
 import { findTarget } from "../../compiler/targets.ts";
@@ -38,11 +39,12 @@ export async function command(args: string[]): Promise<number> {
   if (earlier.includes(name))
     throw new UsageError(`--avoid names this exam, ${name}. List only other exams.`);
   const folder = readClassFolder(values.class, chaptersRoot, { allowsEmptyRoster: true });
+  await assertPointsPossible(folder);
   const examsFolder = join(folder.path, classFiles.reports, "exams");
   const avoided = earlier.flatMap((other) => readExamFingerprints(examsFolder, parseName("avoid", other)));
   const named = values.chapters === undefined ? folder.chapters : splitList(values.chapters);
   const targets = named.map((target) => findTarget(chaptersRoot, target));
-  const chapters = await loadExamChapters(chaptersRoot, targets);
+  const chapters = await loadExamChapters(chaptersRoot, targets, folder.policy.chapters);
 
   console.log(`Looking for unseen questions in ${pluralize(chapters.length, "chapter")}…\n`);
   const exam = await buildExam({

@@ -9,13 +9,13 @@ import { parseArguments } from "../args.ts";
 
 const nextSteps: { readonly [file: string]: string } = {
   [classFiles.policy]:
-    'Keep the chapters that you teach, and give each a time: "due": "2027-02-01T23:59:00+01:00".',
+    'Check its timeZone, keep the chapters that you teach, and give each a time: "due": "2027-02-01T23:59".',
   [classFiles.roster]: "Add a line for each student, or replace it with an export from Canvas or Moodle.",
   [classFiles.secret]: "Keep it from students, and back it up. Every test input is derived from it.",
 };
 
 const plannedPolicyStep =
-  "Its deadlines follow docs/syllabus.md, in this computer's time zone. Move them around any holidays and breaks.";
+  "Its deadlines follow docs/syllabus.md. Check its timeZone, and move them around any holidays and breaks.";
 
 const options = {
   weeks: {
@@ -23,6 +23,10 @@ const options = {
     description: "take the chapters, points and deadlines from docs/syllabus.md",
   },
   start: { placeholder: "DATE", description: "with --weeks: the first day of week 1, such as 2027-01-11" },
+  "time-zone": {
+    placeholder: "Europe/Berlin",
+    description: "the class's time zone (default: this computer's)",
+  },
 } as const;
 
 /** Creates a class folder, or the files that one lacks. */
@@ -37,7 +41,7 @@ export async function command(args: string[]): Promise<number> {
     );
   const hasPlan = values.weeks !== undefined || values.start !== undefined;
   const deadlines = hasPlan ? await planDeadlines(chaptersRoot, values.weeks, values.start) : undefined;
-  const created = initClassFolder(folder, chaptersRoot, deadlines);
+  const created = initClassFolder(folder, chaptersRoot, deadlines, values["time-zone"]);
   const path = displayPath(resolve(folder)) || ".";
   if (created.length === 0)
     throw new UsageError(`${path} is already a class folder, so nothing was changed.`);

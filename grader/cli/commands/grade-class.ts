@@ -190,6 +190,7 @@ async function collectSubmissions(
       const submitter = findSubmitter(roster, name, chapter);
       return submitter && getDeadline(policy, submitter, chapter);
     },
+    classTimeZone: policy.timeZone,
     timesFile: values.times,
     timeZone: values["time-zone"],
     assumesOnTime: values["on-time"],

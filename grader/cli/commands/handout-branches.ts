@@ -3,12 +3,12 @@ import { type BranchUpdate, updateBranches } from "../../classroom/handout/branc
 import { GitRepository } from "../../classroom/handout/git.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { parseArguments } from "../args.ts";
-import { chaptersFlag } from "./handout.ts";
+import { selectionFlags } from "./handout.ts";
 
 /** Creates or updates the branches `handout` and `solutions`, without touching the working tree or the index. */
 export async function command(args: string[]): Promise<number> {
-  const { values } = parseArguments("handout:branches", args, chaptersFlag, 0);
-  for (const branch of await updateBranches(projectRoot, values.chapters)) {
+  const { values } = parseArguments("handout:branches", args, selectionFlags, 0);
+  for (const branch of await updateBranches(projectRoot, values)) {
     console.log(formatBranch(branch));
   }
   const uncommitted = new GitRepository(projectRoot).countUncommittedFiles();

@@ -1,8 +1,9 @@
 import { resolve } from "node:path";
 import { pluralize } from "#lib/trace";
 import { buildBookArchive } from "../../classroom/handout/book.ts";
-import { buildHandout, selectChapters } from "../../classroom/handout/build.ts";
+import { buildHandout } from "../../classroom/handout/build.ts";
 import { readManifest } from "../../classroom/handout/manifest.ts";
+import { selectWork } from "../../classroom/handout/select-work.ts";
 import { formatUpdateSummary, updateHandout, writeHandout } from "../../classroom/handout/update.ts";
 import { displayPath } from "../../compiler/overlay.ts";
 import { type SuiteMode, UsageError } from "../../course/chapters.ts";
@@ -10,9 +11,16 @@ import { projectRoot } from "../../course/paths.ts";
 import { parseArguments } from "../args.ts";
 import type { OptionSpecs } from "../help.ts";
 
-/** The `--chapters` flag, which `handout:branches` shares. */
-export const chaptersFlag = {
-  chapters: { placeholder: "01,05", description: "include only these chapters" },
+/** The flags that select the work, which `handout:branches` shares. */
+export const selectionFlags = {
+  chapters: {
+    placeholder: "01,08.2",
+    description: "include only these chapters; if parts are named, only they count",
+  },
+  class: {
+    placeholder: "DIR",
+    description: "take the chapters and the assigned parts from this class folder",
+  },
 } satisfies OptionSpecs;
 
 /** Writes a handout to a folder, or updates the handout that is already there. */
@@ -22,20 +30,20 @@ export async function command(args: string[]): Promise<number> {
       placeholder: "DIR",
       description: "a new or empty folder, or an existing handout to update",
     },
-    ...chaptersFlag,
+    ...selectionFlags,
     suites: {
       placeholder: "open|sealed|none",
       description: "include the suites as source code, obfuscated, or not at all (default: sealed)",
     },
   } as const;
   const { values } = parseArguments("handout", args, flags, 0);
-  const { out, chapters, suites = "sealed" } = values;
+  const { out, suites = "sealed" } = values;
   if (out === undefined) throw new UsageError("Specify an output folder: npm run handout -- --out=DIR.");
   if (!isSuiteMode(suites)) throw new UsageError(`--suites must be open, sealed or none, got "${suites}".`);
   const folder = resolve(out);
   if (folder === projectRoot)
     throw new UsageError("--out points to the workbook itself. Choose another folder.");
-  const options = { chapters: selectChapters(projectRoot, chapters), suites };
+  const options = { ...(await selectWork(projectRoot, values)), suites };
   const tree = await buildHandout(projectRoot, options, await buildBookArchive(projectRoot, options));
   const manifest = readManifest(folder);
   if (manifest)

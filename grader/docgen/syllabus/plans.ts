@@ -7,8 +7,9 @@
 /**
  * A chapter's number, which stands for its required parts that no earlier week had. To stop partway, give the last
  * part and the share of the chapter's hours up to there, guided by what the chapter says about where its time goes.
+ * With "due", the chapter ends there, and its later parts are optional.
  */
-export type PlannedWork = string | readonly [lastPart: string, share: number];
+export type PlannedWork = string | readonly [lastPart: string, share: number, end?: "due"];
 
 /** A paper from the references of one of the week's chapters: the start of its title, and what to read. */
 export type PlannedPaper = readonly [title: string, sections: string];
@@ -41,7 +42,8 @@ const presumedAbort: PlannedPaper = [
   "the sections on two-phase commit, presumed abort and presumed commit",
 ];
 const clocksLecture = "Happens-before, and Lamport, vector and hybrid logical clocks";
-const partitioningLecture = "Hash partitioning, consistent hashing, range partitioning and hot spots";
+const partitioningLecture =
+  "Hash partitioning, consistent hashing, range partitioning, hot spots and request routing";
 
 const leaderReplication: PlannedWeek = {
   theme: "Single-leader replication",
@@ -71,7 +73,7 @@ const raftCore: PlannedWeek = {
     "Consensus, terms and leader election",
     "Log replication, the commit rule, persistence and the safety argument",
   ],
-  work: [["12.3", 0.5]],
+  work: [["12.3", 0.53]],
   papers: [["In Search of an Understandable", "sections 2 and 5"]],
   problem: ["12", 1],
 };
@@ -89,7 +91,6 @@ const raftInPractice: PlannedWeek = {
 
 /** Both plans end with these weeks, which lead from Raft to the term project. */
 const closingWeeks: readonly PlannedWeek[] = [
-  raftInPractice,
   {
     theme: "A service on Raft, and locking",
     lectures: [
@@ -116,20 +117,30 @@ const closingWeeks: readonly PlannedWeek[] = [
       "Percolator's two-phase commit, abandoned locks and deadlock prevention",
       "Isolation levels, and the architecture of the term project",
     ],
-    work: ["14", ["19.1", 0.25]],
+    work: ["14"],
     papers: [["Large-scale Incremental Processing", "section 2.2"]],
     problem: ["14", 3],
   },
   {
-    theme: "Term project: your database",
+    theme: "Term project: assembling your database",
     lectures: [
-      "Multi-Raft, timestamp oracles and exactly-once transactions",
-      "Moving replicas, and where a commit spends its time",
+      "Multi-Raft, request routing and timestamp oracles",
+      "Transactions across groups, in your database and in Spanner",
     ],
+    work: [["19.4", 0.6]],
+    papers: [
+      ["Spanner", "sections 2 to 4.1"],
+      ["Large-scale Incremental Processing", "section 2.3"],
+    ],
+    problem: ["19", 3],
+  },
+  {
+    theme: "Term project: retries, moves and speed",
+    lectures: ["Exactly-once transactions, and moving replicas", "Where a commit spends its time"],
     work: ["19"],
     challenge: "19.7",
     papers: [],
-    problem: ["19", 2],
+    problem: ["19", 1],
   },
 ];
 
@@ -144,25 +155,24 @@ const tenWeeks: readonly PlannedWeek[] = [
     papers: [rifl],
     problem: ["01", 2],
   },
-  { ...leaderReplication, excerpt: ["08", "Physical clocks"] },
+  {
+    ...leaderReplication,
+    theme: "Request routing and single-leader replication",
+    work: [["05.4", 0.55, "due"], "03"],
+    papers: [dynamoPartitioning, ...leaderReplication.papers],
+  },
   {
     ...quorums,
-    theme: "Leaderless replication and CAP",
+    theme: "Vector clocks, quorums and CAP",
     lectures: [
-      "Quorum reads and writes, read repair, tombstones and anti-entropy",
-      "The CAP theorem, and the latency of consistency",
+      "Happens-before, Lamport and vector clocks; quorum reads and writes",
+      "Read repair, tombstones and the CAP theorem",
     ],
+    work: [["08.2", 0.25, "due"], "04"],
     excerpt: ["07", "The CAP theorem"],
   },
-  {
-    theme: "Moving shards",
-    lectures: ["Midterm exam", "Request routing and live shard migration"],
-    work: ["05"],
-    papers: [dynamoPartitioning, dynamoDb],
-    problem: ["05", 2],
-    hasMidterm: true,
-  },
   { ...raftCore, excerpt: ["11", "Consensus"] },
+  { ...raftInPractice, lectures: ["Midterm exam", raftInPractice.lectures[0]], hasMidterm: true },
   ...closingWeeks,
 ];
 
@@ -195,27 +205,27 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   },
   {
     theme: "Partitioning",
-    lectures: ["Midterm exam", `${partitioningLecture}; request routing`],
-    work: [["05.4", 0.55]],
-    papers: [dynamoPartitioning],
+    lectures: ["Midterm exam", partitioningLecture],
+    work: [
+      ["05.4", 0.55, "due"],
+      ["06.1", 0.1],
+    ],
+    papers: [dynamoPartitioning, dynamoDb],
     problem: ["05", 3],
     hasMidterm: true,
   },
   {
-    theme: "Moving and querying shards",
-    lectures: ["Live shard migration", "Shard pruning, scatter-gather and partial aggregation"],
-    work: ["05", ["06.3", 0.6]],
-    papers: [["The Tail at Scale", "all of it"], dynamoDb],
-    problem: ["06", 2],
-  },
-  {
-    theme: "Indexes, joins and Paxos",
-    lectures: ["Global secondary indexes and distributed joins", "Consensus, FLP, Paxos and Multi-Paxos"],
-    work: ["06", "11"],
+    theme: "Cross-shard queries and Paxos",
+    lectures: [
+      "Shard pruning, scatter-gather and partial aggregation",
+      "Consensus, FLP, Paxos and Multi-Paxos",
+    ],
+    work: [["06.3", 0.55, "due"], "11"],
     papers: [["Paxos Made Simple", "sections 2 and 3"]],
     problem: ["11", 3],
   },
   raftCore,
+  raftInPractice,
   ...closingWeeks,
 ];
 

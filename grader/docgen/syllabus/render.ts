@@ -63,7 +63,10 @@ function renderSyllabus(weeks: readonly ScheduledWeek[], outlines: readonly Chap
     `${week.theme}${week.hasMidterm ? ", and the **midterm**" : ""}`,
     week.assignments.map(formatRange).join(", "),
     listDueChapters([week])
-      .map((due) => `${due.chapter.number} (${getChapterPoints(due)})`)
+      .map(
+        (due) =>
+          `${due.selection ? formatSpan(due.selection.parts) : due.chapter.number} (${getChapterPoints(due)})`,
+      )
       .join(", ") || "none",
     Math.round(sumWeeklyHours(week)),
   ]);
@@ -82,8 +85,8 @@ function renderSyllabus(weeks: readonly ScheduledWeek[], outlines: readonly Chap
   );
   const exam = (flags: string) => `    npm run class:exam -- --class=../class ${flags} --version-count=2`;
   return [
-    formatTable(["Week", "Topic", "Work", "Chapters due (points)", "Hours"], rows),
-    `The midterm covers chapters ${list.format(midterm)}, and the final covers the whole term. This plan leaves out the exercises of chapters ${list.format(omitted)}.`,
+    formatTable(["Week", "Topic", "Work", "Due (points)", "Hours"], rows),
+    `The midterm covers the assigned parts of chapters ${list.format(midterm)}, and the final covers the whole term. This plan leaves out the exercises of chapters ${list.format(omitted)}.`,
     "For the instructor, these commands set up the deadlines and points, and write both exams:",
     [
       `    npm run class:init ../class -- --weeks=${weeks.length} --start=2027-01-11`,
@@ -98,17 +101,24 @@ function renderWeek(week: ScheduledWeek, weekCount: number): string {
   const { assignments, problem } = week;
   const formatParts = (parts: ChapterOutline["parts"]) =>
     parts.map(({ part, title }) => `${part} ${title}`).join("; ");
-  const reading = assignments.map(({ chapter, parts, isFirst, isLast }) => {
+  const reading = assignments.map(({ chapter, parts, isFirst, isLast, selection }) => {
     const start = isFirst ? "" : `, from ${parts[0]?.part}`;
-    const end = isLast ? "" : `, through ${parts.at(-1)?.part}`;
-    return `${linkChapter(chapter, `${chapter.number} ${chapter.title}`)}${start}${end}`;
+    const end = isLast && !selection ? "" : `, through ${parts.at(-1)?.part}`;
+    const range = start && end && parts.length === 1 ? `, ${parts[0]?.part}` : start + end;
+    return `${linkChapter(chapter, `${chapter.number} ${chapter.title}`)}${range}`;
   });
-  const due = assignments.map(({ chapter, parts, isFirst, isLast }) => {
-    const note = isFirst || !isLast ? "" : ` Submit all of chapter ${chapter.number}.`;
+  const due = assignments.map(({ chapter, parts, isFirst, isLast, selection }) => {
+    const note =
+      isFirst || !isLast
+        ? ""
+        : ` Submit ${selection ? formatSpan(selection.parts) : `all of chapter ${chapter.number}`}.`;
     return `- **${isLast ? "Due" : "Checkpoint"}:** ${formatParts(parts)}.${note}`;
   });
-  const stretch = listDueChapters([week]).flatMap(({ chapter, challenge }) =>
-    chapter.parts.filter(({ part, stretch }) => stretch && part !== challenge?.part),
+  const stretch = listDueChapters([week]).flatMap(({ chapter, selection, challenge }) =>
+    chapter.parts.filter(
+      ({ part, stretch }) =>
+        (selection ? !selection.parts.includes(part) : stretch) && part !== challenge?.part,
+    ),
   );
   const problemLink = linkChapter(
     problem.chapter,
@@ -124,7 +134,7 @@ function renderWeek(week: ScheduledWeek, weekCount: number): string {
     ...assignments.flatMap(({ challenge }) =>
       challenge ? [`- **Also required:** ${formatParts([challenge])}.`] : [],
     ),
-    ...(stretch.length > 0 ? [`- **Optional stretch:** ${formatParts(stretch)}.`] : []),
+    ...(stretch.length > 0 ? [`- **Optional:** ${formatParts(stretch)}.`] : []),
     `- **Written problem:** ${problemLink} (${problem.kind.toLowerCase()}).`,
     `- **Workload:** about ${Math.round(sumWeeklyHours(week))} hours, ${Math.round(sumChapterHours(week))} of them in the workbook.`,
   ].join("\n");
@@ -134,9 +144,10 @@ function listOmitted(weeks: readonly ScheduledWeek[], outlines: readonly Chapter
   return outlines.filter((outline) => !listDueChapters(weeks).some(({ chapter }) => chapter === outline));
 }
 
-function formatRange({ chapter, parts, isFirst, isLast, challenge }: WeeklyAssignment): string {
-  const range =
-    isFirst && isLast ? chapter.number : [...new Set([parts[0]?.part, parts.at(-1)?.part])].join("–");
+const formatSpan = (parts: readonly string[]) => [...new Set([parts[0], parts.at(-1)])].join("–");
+
+function formatRange({ chapter, parts, isFirst, isLast, selection, challenge }: WeeklyAssignment): string {
+  const range = isFirst && isLast && !selection ? chapter.number : formatSpan(parts.map(({ part }) => part));
   return challenge ? `${range} and challenge ${challenge.part}` : range;
 }
 

@@ -5,7 +5,7 @@ import { chapterPath } from "../../course/paths.ts";
 import type { PartRubric } from "../../course/rubric.ts";
 import { createAuthoringError } from "../../variants/authoring-error.ts";
 import { listCitations } from "../bibliography.ts";
-import type { PlannedWeek } from "./plans.ts";
+import type { PlannedWeek, PlannedWork } from "./plans.ts";
 
 /** The facts about a chapter that a syllabus is made from. */
 export interface ChapterOutline {
@@ -32,6 +32,8 @@ export interface WeeklyAssignment {
   readonly isFirst: boolean;
   /** Whether the chapter ends in this week, and is therefore due. */
   readonly isLast: boolean;
+  /** The IDs and hours of all its assigned parts, if the chapter is due without its later ones. */
+  readonly selection?: { readonly parts: readonly string[]; readonly hours: number };
   /** The design challenge that is due with the chapter. It isn't included in `parts` or `hours`. */
   readonly challenge?: { readonly part: string; readonly title: string; readonly hours: number };
 }
@@ -100,26 +102,15 @@ export function buildSchedule(
       );
     };
     const assignments = week.work.map((work) => {
-      const [id, share] = typeof work === "string" ? [work, 1] : work;
+      const id = typeof work === "string" ? work : work[0];
       const chapter =
         outlines.find(({ number }) => number === id.slice(0, 2)) ?? fail(`names ${id}, which doesn't exist`);
       const missing = chapter.prerequisites.find((number) => !isFinished(number));
       if (missing) fail(`has chapter ${chapter.number}, which should come after chapter ${missing}`);
       const earlier = done.filter((assignment) => assignment.chapter === chapter);
-      const left = chapter.parts.filter(
-        (part) => !part.stretch && !earlier.some(({ parts }) => parts.includes(part)),
-      );
-      const parts =
-        id === chapter.number ? left : left.slice(0, left.findIndex(({ part }) => part === id) + 1);
-      if (parts.length === 0) fail(`names ${id}, which isn't required work that is still to be done`);
-      const hours = chapter.hours * share - earlier.reduce((sum, assignment) => sum + assignment.hours, 0);
-      const assignment = {
-        chapter,
-        parts,
-        hours,
-        isFirst: earlier.length === 0,
-        isLast: parts.length === left.length,
-      };
+      const assignment = assignWork(work, chapter, earlier);
+      if (assignment.parts.length === 0 || isFinished(chapter.number))
+        fail(`names ${id}, which isn't required work that is still to be done`);
       done.push(assignment);
       return assignment;
     });
@@ -151,6 +142,26 @@ export function buildSchedule(
       problem,
     };
   });
+}
+
+function assignWork(
+  work: PlannedWork,
+  chapter: ChapterOutline,
+  earlier: readonly WeeklyAssignment[],
+): WeeklyAssignment {
+  const [id, share, end] = typeof work === "string" ? [work, 1] : work;
+  const before = earlier.flatMap(({ parts }) => parts);
+  const left = chapter.parts.filter((part) => !part.stretch && !before.includes(part));
+  const parts = id === chapter.number ? left : left.slice(0, left.findIndex(({ part }) => part === id) + 1);
+  const hours = chapter.hours * share;
+  return {
+    chapter,
+    parts,
+    hours: hours - earlier.reduce((sum, assignment) => sum + assignment.hours, 0),
+    isFirst: earlier.length === 0,
+    isLast: end !== undefined || parts.length === left.length,
+    ...(end && { selection: { parts: [...before, ...parts].map(({ part }) => part), hours } }),
+  };
 }
 
 function addChallenge(
@@ -185,9 +196,9 @@ export function listDueChapters(weeks: readonly ScheduledWeek[]): (WeeklyAssignm
   );
 }
 
-/** Returns a chapter's value in the gradebook, which is proportional to its hours. */
-export const getChapterPoints = ({ chapter, challenge }: WeeklyAssignment) =>
-  10 * (chapter.hours + (challenge?.hours ?? 0));
+/** Returns a chapter's value in the gradebook, which is ten points per assigned hour, rounded to five. */
+export const getChapterPoints = ({ chapter, selection, challenge }: WeeklyAssignment) =>
+  5 * Math.round(2 * ((selection ?? chapter).hours + (challenge?.hours ?? 0)));
 
 /** Returns the hours that a week's chapters take. */
 export const sumChapterHours = ({ assignments }: ScheduledWeek) =>

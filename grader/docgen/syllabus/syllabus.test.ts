@@ -26,11 +26,24 @@ test.each([...termPlans])(
     const due = listDueChapters(weeks);
     expect(due.at(-1)?.chapter.slug, "the term project").toBe("19-your-database");
     expect(due.filter(({ challenge }) => challenge)).toHaveLength(1);
-    for (const { chapter } of due) {
+    for (const { chapter, selection } of due) {
       const own = weeks.flatMap(({ assignments }) => assignments).filter((item) => item.chapter === chapter);
-      expect(own.flatMap(({ parts }) => parts)).toEqual(chapter.parts.filter(({ stretch }) => !stretch));
-      expect(own.reduce((sum, { hours }) => sum + hours, 0)).toBeCloseTo(chapter.hours);
+      expect(own.flatMap(({ parts }) => parts)).toEqual(
+        chapter.parts.filter(({ stretch }) => !stretch).slice(0, selection?.parts.length),
+      );
+      expect(own.reduce((sum, { hours }) => sum + hours, 0)).toBeCloseTo((selection ?? chapter).hours);
     }
+  },
+);
+
+test.each([...termPlans])(
+  "the plan for %i weeks has the five core modules, and two weeks for only the project",
+  (_, plan) => {
+    const weeks = buildSchedule(plan, outlines).map(({ assignments }) =>
+      assignments.flatMap(({ parts }) => parts.map(({ part }) => part)),
+    );
+    expect(weeks.flat()).toEqual(expect.arrayContaining(["05.2", "04.2", "08.2", "10.3", "12.2"]));
+    for (const parts of weeks.slice(-2)) expect(parts.join(" ")).toMatch(/^(19\.\d ?)+$/);
   },
 );
 

@@ -1,0 +1,50 @@
+import { findTarget } from "../../compiler/targets.ts";
+import { findPart, listChapters, loadRubric, UsageError } from "../../course/chapters.ts";
+import { assertPointsPossible } from "../gradebook/build-gradebook.ts";
+import { classFiles, readClassFolder } from "../gradebook/class-folder.ts";
+import { isAssigned } from "../gradebook/policy.ts";
+import type { HandoutOptions } from "./build.ts";
+
+/** The values of `--chapters` and `--class`. */
+export interface HandoutSelection {
+  readonly chapters?: string | undefined;
+  readonly class?: string | undefined;
+}
+
+/**
+ * Returns a handout's chapters and assigned parts. A class supplies both, and a list then only withholds chapters.
+ *
+ * @throws UsageError if the list names something that doesn't exist, or contradicts the class.
+ */
+export async function selectWork(
+  root: string,
+  selection: HandoutSelection,
+): Promise<Omit<HandoutOptions, "suites">> {
+  const folder =
+    selection.class === undefined
+      ? undefined
+      : readClassFolder(selection.class, root, { allowsEmptyRoster: true });
+  if (folder) await assertPointsPossible(folder);
+  const available = folder?.chapters ?? listChapters(root);
+  const targets = (selection.chapters?.split(",") ?? available).map((name) => findTarget(root, name.trim()));
+  const stray = folder && targets.find(({ slug, parts }) => parts || !available.includes(slug));
+  if (stray)
+    throw new UsageError(
+      `--chapters: with --class, expected whole chapters from ${classFiles.policy}, got ${stray.parts ?? stray.slug}.`,
+    );
+  const chapters = available.filter((slug) => targets.some((target) => target.slug === slug));
+  const assignedParts = new Map<string, string[]>();
+  for (const slug of chapters) {
+    const rubric = await loadRubric(root, slug);
+    const own = targets.filter((target) => target.slug === slug);
+    for (const part of own.flatMap(({ parts = [] }) => parts)) findPart(rubric, part);
+    const rules = folder ? [folder.policy.chapters[slug.slice(0, 2)] ?? {}] : own;
+    const assigned = rubric.parts.filter((part) => rules.some((rule) => isAssigned(rule, part)));
+    if (rubric.parts.some((part) => assigned.includes(part) !== !part.stretch))
+      assignedParts.set(
+        slug,
+        assigned.map(({ part }) => part),
+      );
+  }
+  return { chapters, assignedParts };
+}
