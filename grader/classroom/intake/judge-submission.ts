@@ -58,13 +58,8 @@ export function judgeSubmission(
     }
     const submittedAt =
       dating.timeMs === undefined ? undefined : new Date(dating.timeMs).toISOString().replace(".000", "");
-    candidates.push({
-      submitter,
-      chapter,
-      files,
-      submittedAt,
-      origin: describeOrigin(entries, commit, notes),
-    });
+    const origin = describeOrigin(entries, commit, notes);
+    candidates.push({ submitter, chapter, files, submittedAt, origin });
     const clock = { timeZone: options.classTimeZone, due: options.getDeadline(submitter, chapter) };
     const time = describeTime(submittedAt, dating.source, entries, clock);
     for (const state of sources)

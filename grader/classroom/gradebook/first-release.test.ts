@@ -1,4 +1,4 @@
-/* release-1.0.json holds a class folder that release 1.0 created and graded, without the code and most of the tests. */
+/* first-release.json holds a class folder that release 1.0 created and graded, without the code and most of the tests. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -10,7 +10,7 @@ import { readClassFolder } from "./class-folder.ts";
 import { formatChange } from "./format-marks.ts";
 
 const path = useScratchFolder();
-const files = JSON.parse(readFileSync(join(import.meta.dirname, "release-1.0.json"), "utf8"));
+const files = JSON.parse(readFileSync(join(import.meta.dirname, "first-release.json"), "utf8"));
 
 async function update(changed: object) {
   for (const [name, value] of Object.entries(changed))
