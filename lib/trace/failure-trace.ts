@@ -92,22 +92,12 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
     witnesses.has(line) || (faultRows.has(line.row.number) && line.row.kind !== "lost");
   const memory = new MemoryChanges(trace);
   const { lines, repeats } = foldRepeats(past, trace.nodes, isPinned, (line) => memory.hasChanged(line));
-  const last = getViolatingRow(trace);
-  const isStall = anomaly?.rule.class === "progress" && last?.kind !== "message";
+  const isStall = anomaly?.rule.class === "progress" && getViolatingRow(trace)?.kind !== "message";
   // In a cluster, every heartbeat resets a timer.
   const showsTimers =
     trace.nodes.size === 1 && (isStall || lines.slice(-3).some(({ row }) => row.kind === "timer"));
-  const layout = new TraceLayout({
-    trace,
-    lines,
-    repeats,
-    names,
-    subjects,
-    witnesses,
-    faults,
-    memory,
-    showsTimers,
-  });
+  const run = { trace, lines, repeats, names, witnesses, memory };
+  const layout = new TraceLayout({ ...run, subjects, faults, showsTimers });
   const measureHeight = (line: EventLine) => layout.measureHeight(line);
   const unfolded = new Set(lines);
   const leads = findLeads(past, topics, [...subjects, ...about], witnesses, faultRows).filter((line) =>
@@ -116,12 +106,8 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   // The events of a short run are all shown, since shrinking has removed most of those that don't matter.
   const isShort =
     lines.length <= maxHeight && lines.reduce((sum, line) => sum + measureHeight(line), 0) <= 2 * maxHeight;
-  const milestones = isShort
-    ? []
-    : findMilestones({ trace, lines, repeats, witnesses, memory, names, isStall });
-  const shown = isShort
-    ? lines
-    : sliceTrace({ trace, lines, topics, witnesses, leads, milestones, repeats, maxHeight, measureHeight });
+  const milestones = isShort ? [] : findMilestones({ ...run, isStall });
+  const shown = isShort ? lines : sliceTrace({ ...run, topics, leads, milestones, maxHeight, measureHeight });
   const omittedCount = shown.reduce((count, line) => count - 1 - (repeats.get(line)?.count ?? 0), all.length);
   const absent = subjects.filter((subject) => topics.listMentions(subject).length === 0);
   const rows = shown.map(({ row }) => row);

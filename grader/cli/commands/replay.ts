@@ -20,7 +20,10 @@ import { openGrader, shouldSandbox, trustOption } from "../trust.ts";
 
 const options = {
   events: { placeholder: "40-90 | all", description: "print every event in this range" },
-  about: { placeholder: "n1,k1", description: "print the events that mention all of these words" },
+  about: {
+    placeholder: "WORDS",
+    description: "print the events that mention all of these, separated by commas",
+  },
   against: {
     placeholder: "solutions | DIR",
     description: "run these files instead of the ones that were graded",
@@ -70,7 +73,7 @@ function parseFilter({ events, about }: ReplayFlags): EventFilter {
   // PowerShell replaces the commas of an unquoted list with spaces.
   const words = about?.split(/[, ]/).filter(Boolean);
   if (words?.length === 0)
-    throw new UsageError("--about needs a node, a key or another word, as in --about=n1,k1");
+    throw new UsageError("--about needs a node, a key or another word, as in --about=k1");
   if (events === undefined) return { about: words };
   if (events === "all") return { about: words, range: [0, Number.MAX_SAFE_INTEGER] };
   const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(events) ?? [];
