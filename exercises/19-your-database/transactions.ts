@@ -11,7 +11,8 @@
  *
  * A client sends each Execute only once, so a node that stays up must answer
  * it, however long an outage lasts. If the node crashes, the outcome is
- * unknown, but its locks must not block others forever.
+ * unknown, but its locks must not block others forever. Never resubmit an
+ * Execute after a timeout, since it may already have committed.
  */
 import type { Component, HostContext } from "#lib/component";
 import { todo } from "#lib/exercise";

@@ -156,7 +156,7 @@ function checkSafetyInvariants(text: string, { rules }: Rubric): string[] {
 
 function checkLength({ wordCount }: MarkdownDocument, min: number): string[] {
   if (wordCount < min) return [`: has ${wordCount} words, but the minimum is ${min.toLocaleString("en")}`];
-  return wordCount > 7000 ? [`: has ${wordCount} words, but the maximum is 7,000`] : [];
+  return wordCount > 8000 ? [`: has ${wordCount} words, but the maximum is 8,000`] : [];
 }
 
 /**

@@ -7,11 +7,13 @@ import {
   bar,
   box,
   bracket,
+  cell,
   type DiagramSet,
   host,
   label,
   layOut,
   line,
+  pair,
   rule,
   spread,
 } from "./shapes.tsx";
@@ -155,6 +157,25 @@ export const consensusDiagrams: DiagramSet = {
     );
   },
 
+  "12-raft-two-changes": (context) =>
+    pair(context, 170, [false, true], (hasRule, width) => {
+      const xs = spread(5, 24, width - 24);
+      const drawQuorum = (y: number, text: string, members: number[], tone: string) => [
+        label([0, y], text, "start"),
+        xs.map((x, i) => cell([x, y + 26], `n${i + 1}`, members.includes(i + 1) ? tone : "ink plain", 46)),
+      ];
+      return [
+        label([0, 8], hasRule ? "With the rule" : "Without the rule", "heading start"),
+        hasRule
+          ? drawQuorum(38, "n2 first commits on 3 of n1 to n4", [2, 3, 4], "v2")
+          : drawQuorum(38, "n2 commits on 2 of n2 to n4", [2, 3], "v2"),
+        drawQuorum(100, "n1 needs votes from 3 of n1 to n5", [1, 4, 5], "v1"),
+        hasRule
+          ? label([0, 162], "✓ n4 is in both, and refuses", "start")
+          : label([0, 162], "✗ no server is in both, so n1 wins", "start fault"),
+      ];
+    }),
+
   "12-raft-flow-control": (context) =>
     drawSequence(
       context,
@@ -220,6 +241,25 @@ export const consensusDiagrams: DiagramSet = {
       label([end, 133], "margin for clock drift", "end"),
     );
   },
+
+  "13-replicated-kv-lease-restart": (context) =>
+    drawSequence(
+      context,
+      [
+        ["n1", "leader"],
+        ["n2", "follower"],
+        ["n3", "candidate"],
+      ],
+      [
+        { from: 0, to: 1, text: "heartbeat", look: "v1" },
+        { from: 1, to: 0, text: "lease for 2 s", look: "v1" },
+        { at: 1, text: "restarts, and\nforgets the lease" },
+        { from: 2, to: 1, text: "RequestVote", look: "v2" },
+        { from: 1, to: 2, text: "granted", look: "v2" },
+        { at: 2, text: "leads, and commits x = new with n2" },
+        { at: 0, text: "✗ serves x = old\nunder its lease" },
+      ],
+    ),
 
   "13-replicated-kv-move": (context) =>
     drawSequence(

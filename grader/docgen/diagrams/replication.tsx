@@ -115,6 +115,52 @@ export const replicationDiagrams: DiagramSet = {
       drawMerkleTree,
     ),
 
+  "04-quorum-store-inversion": (context) =>
+    drawSequence(
+      context,
+      ["n1", "n2", "n3"].map((name) => [name, "x = old"]),
+      [
+        { at: 0, text: "stores new, but its writes to n2 and n3 are lost" },
+        { from: 1, to: 0, text: "read" },
+        { from: 0, to: 1, text: "new", look: "v2" },
+        { at: 1, text: "the first read returns new" },
+        { from: 2, to: 1, text: "read" },
+        { from: 1, to: 2, text: "old", look: "v1" },
+        { at: 2, text: "✗ the second read returns old" },
+      ],
+    ),
+
+  "08-clocks-lost-write": (context) =>
+    drawSequence(
+      context,
+      [["c1"], ["n1", "100 ms ahead"], ["n2", ""], ["c2"]],
+      [
+        { from: 0, to: 1, text: "draft", look: "v1" },
+        { at: 1, text: "its clock reads 110" },
+        { from: 1, to: 2, text: "draft@110", look: "v1" },
+        { from: 2, to: 3, text: "draft@110", look: "v1" },
+        { from: 3, to: 2, text: "final", look: "v2" },
+        { at: 2, text: "its clock reads 60\n✗ 60 < 110, so\nfinal is discarded" },
+        { from: 2, to: 3, text: "draft@110", look: "v1" },
+      ],
+    ),
+
+  "08-clocks-cut"({ width }) {
+    const at = (percent: number, y: number): Point => [70 + ((width - 70) * percent) / 100, y];
+    return layOut(
+      196,
+      [50, 150].map((y, i) => [host([30, y], `n${i + 1}`), arrow([66, y], [width, y], "faint")]),
+      line([at(16, 18), at(16, 112), at(56, 150), at(56, 178)], "dashed v1"),
+      label(at(14, 84), "cut", "end v1"),
+      [arrow(at(16, 50), at(55, 143)), label(at(35, 68), "marker", "halo")],
+      [arrow(at(56, 150), at(97, 53)), label(at(87, 114), "marker", "halo")],
+      arrow(at(4, 150), at(74, 53), "v2", "10", 0.76),
+      [dot(at(16, 50), "v1"), label(at(16, 8), "saves 100", "v1")],
+      [dot(at(56, 150), "v1"), label(at(56, 188), "saves 90", "v1")],
+      label(at(74, 34), "records the 10", "v2"),
+    );
+  },
+
   "08-clocks-happens-before"({ width }) {
     const toX = (percent: number) => 70 + ((width - 70) * percent) / 100;
     const [a, c, d, e, b] = [toX(24), toX(10), toX(46), toX(80), toX(68)];

@@ -1,5 +1,5 @@
 import { Cross, Person, Server } from "../../stage/cast.tsx";
-import { drawRecordedRound } from "./sequence.tsx";
+import { drawRecordedRound, drawSequence } from "./sequence.tsx";
 import {
   arrow,
   bar,
@@ -12,6 +12,7 @@ import {
   label,
   layOut,
   line,
+  pair,
   rule,
   spread,
 } from "./shapes.tsx";
@@ -115,6 +116,16 @@ export const transactionDiagrams: DiagramSet = {
     );
   },
 
+  "14-distributed-sql-cycles": (context) =>
+    pair(context, 108, [true, false], (isSingle, width) => [
+      label([width / 2, 8], isSingle ? "Read skew: G-single" : "Write skew: G2-item", "heading"),
+      [cell([22, 70], "T1", "v1", 40), cell([width - 22, 70], "T2", "v2", 40)],
+      label([width / 2, 44], "T1 misses T2's write to A"),
+      arrow([48, 61], [width - 48, 61], "dashed"),
+      arrow([width - 48, 79], [48, 79], isSingle ? "" : "dashed"),
+      label([width / 2, 97], isSingle ? "T1 sees T2's write to B" : "T2 misses T1's write to B"),
+    ]),
+
   "14-distributed-sql-commit-wait"({ width, isWide }) {
     const left = isWide ? 230 : 128;
     const toX = (ms: number) => left + ((width - left) * (ms - 62)) / 178;
@@ -152,6 +163,22 @@ export const transactionDiagrams: DiagramSet = {
       [bracket(toX(18), toX(35), 88, "idle"), bracket(toX(36), toX(100), 88, "outage", "fault")],
     );
   },
+
+  "19-your-database-call": (context) =>
+    drawSequence(
+      context,
+      [["client"], ["n1", "Database"], ["n1", "Replica"], ["n1", "Raft"]],
+      [
+        { from: 0, to: 1, text: "Call", look: "v1" },
+        { from: 1, to: 2, text: "Request", look: "v1" },
+        { from: 2, to: 3, text: "Propose", look: "v1" },
+        { at: 3, text: "commits it with n2 or n3" },
+        { from: 3, to: 2, text: "Apply", look: "v2" },
+        { at: 2, text: "runs it on ShardState,\nas n2 and n3 will" },
+        { from: 2, to: 1, text: "Response", look: "v2" },
+        { from: 1, to: 0, text: "CallResult", look: "v2" },
+      ],
+    ),
 
   "19-your-database-architecture"({ width, isWide }) {
     const center = width / 2;

@@ -153,7 +153,7 @@ export default rubric({
       stretch: true,
       hints: [
         "A transfer waits for five log entries in a row. How many of them change a shard?",
-        "A leader with a lease can serve reads and timestamps from memory. Messages for the same node can travel together, whatever their group.",
+        "A leader with a lease can serve reads and timestamps from memory, if its successor waits out the lease, or if its followers withhold their votes even after a restart. Messages for the same node can travel together, whatever their group.",
         steps(
           "Acquire a lease by committing an entry, and count it on the monotonic clock from when you proposed that entry.",
           "After an election, serve nothing until any earlier lease has expired, allowing for drift.",
