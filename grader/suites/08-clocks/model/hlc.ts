@@ -90,8 +90,8 @@ class CheckedHlc {
   #nameAnomaly({ received = "" }: HlcCall, actual: string, expected: string): Anomaly {
     if (actual <= this.#previous || actual <= received) return anomalies.timestampInversion;
     // If a new clock is right without the rejected messages, then they were the cause.
-    const fresh = this.#work.createHlc(this.#offsetLimitMs);
-    if (this.#hasRejected && this.#accepted.map((call) => perform(fresh, call)).at(-1) === expected)
+    const fresh = this.#hasRejected && this.#work.createHlc(this.#offsetLimitMs);
+    if (fresh && this.#accepted.map((call) => perform(fresh, call)).at(-1) === expected)
       return anomalies.appliedRejection;
     if (parseHlc(actual).physicalMs !== this.maxMs) return anomalies.wrongPhysicalTime;
     return anomalies.counterTooHigh;
