@@ -27,7 +27,8 @@ jobs:
       - run: npm ci
       - id: pages
         uses: actions/configure-pages@v5
-      - run: npm run build:book -- --url=${{ steps.pages.outputs.base_url }}
+      # For a class, remove --with-solution, which publishes the solutions that the SQL console runs.
+      - run: npm run build:book -- --with-solution --url=${{ steps.pages.outputs.base_url }}
       - run: npm run build:api
       - run: cp -r .workbook/api .workbook/book/api
       - uses: actions/upload-pages-artifact@v3

@@ -58,6 +58,13 @@ test("the built book contains no identifier that appears only in the solutions",
   expect(leaked).toEqual([]);
 });
 
+test("the built book has no compiled solution, and no chapter saves the SQL engine unasked", () => {
+  expect(readdirSync(book)).not.toContain("compiled");
+  const { sizes, ...saved } = JSON.parse(readFileSync(join(book, "offline.json"), "utf8"));
+  expect(JSON.stringify(sizes)).toContain("pglite");
+  expect(JSON.stringify(saved)).not.toMatch(/pglite|libpg|postgres-worker/);
+});
+
 test("the built book contains no solution notes", () => {
   const heading = "Marking guide";
   expect(readFileSync(join(root, "solutions/problems/01-first-node.md"), "utf8")).toContain(heading);

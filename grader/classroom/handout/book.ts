@@ -56,6 +56,9 @@ function collectSources(root: string, chapters: readonly string[]): Map<string, 
     if (path.endsWith(".test.ts") && !path.startsWith(`${folders.suites}/`)) continue;
     // The leak scan can't see inside the packed book, so its build never gets the notes.
     if (isSolutionNote(path)) continue;
+    // Every worker is bundled, and the SQL console's would add the whole of PostgreSQL.
+    if (path.endsWith("worker.ts") && omitted.some((slug) => path.includes(`/chapters/${slug.slice(0, 2)}/`)))
+      continue;
     const isNeeded = keptFolders.some((folder) => path.startsWith(`${folder}/`)) || !isOmitted(path);
     if (isNeeded) sources.set(path, readFileSync(join(root, path)));
   }

@@ -11,13 +11,21 @@ const options = {
     placeholder: "URL",
     description: "the address that will host the book, which link previews need for their image",
   },
+  "with-solution": {
+    description:
+      "publish the solutions of chapters 05, 12, 14 and 19, so that anyone can use the SQL console",
+  },
 } as const;
 
 /** Builds the book as a static website. */
 export async function command(args: string[]): Promise<number> {
   const { values } = parseArguments("build:book", args, options, 0);
   const url = values.url === undefined ? undefined : parseBookUrl(values.url);
-  const files = await writeBook(projectRoot, { url, onProgress: console.error });
+  const files = await writeBook(projectRoot, {
+    url,
+    withSolution: values["with-solution"],
+    onProgress: console.error,
+  });
   const size = (
     [...files.values()].reduce((sum, content) => sum + Buffer.byteLength(content), 0) / 1e6
   ).toFixed(1);

@@ -10,9 +10,9 @@ import { projectRoot } from "../../course/paths.ts";
 const read = (path: string) => readFileSync(join(projectRoot, path), "utf8");
 const devPackages = Object.keys(JSON.parse(read("package.json")).devDependencies);
 
-test("the learner's commands need no more packages, except for the SQL engine, which `cluster 14` installs", () => {
+test("the learner's commands need no more packages", () => {
   const { packages } = collectGraderFiles(projectRoot);
-  expect(devPackages.filter((name) => packages.has(name))).toEqual(["@electric-sql/pglite", "libpg-query"]);
+  expect(devPackages.filter((name) => packages.has(name))).toEqual([]);
 });
 
 test("the book needs no more packages", () => {

@@ -69,6 +69,8 @@ export const nameGroup = (group: string | undefined) =>
 /** Shortens "accounts/A" to "A". */
 export function nameKey(key: unknown): string {
   if (typeof key !== "string") return "row";
+  // The SQL front end keeps its DDL, and the locks on it, in these tables.
+  if (key.includes("meta-catalog")) return "schema";
   return key.startsWith("/") ? "catalog" : shorten(key.slice(key.indexOf("/") + 1), 8);
 }
 
@@ -171,14 +173,10 @@ export function readLogTails(records: Iterable<readonly [string, unknown]>): Map
   );
 }
 
-/** Returns a word or two for the end of a log. */
-export function labelTail({ index, entry }: LogTail): string {
-  if (!entry) return index > 0 ? "applied" : "empty";
-  return entry.members ? "members" : labelItems(findRequests(entry));
-}
-
 function describeRequest(from: string, group: string, { type, key }: SceneData): string {
-  const name = nameKey(key).replace(/^catalog$/, "the table’s catalog row");
+  const name = nameKey(key)
+    .replace(/^catalog$/, "the table’s catalog row")
+    .replace(/^schema$/, "the schema");
   const wishes: SceneData = {
     GetTimestamp: "for a timestamp",
     Get: `to read ${name}`,
@@ -191,7 +189,7 @@ function describeRequest(from: string, group: string, { type, key }: SceneData):
 }
 
 function describeReply(from: string, to: string, { type, key, ts }: SceneData, text: string): string {
-  const name = nameKey(key).replace(/^(catalog|row)$/, "the $1");
+  const name = nameKey(key).replace(/^(catalog|row|schema)$/, "the $1");
   const news: SceneData = {
     TimestampReply: `issues timestamp ${ts}`,
     Prewritten: `reports that it has locked ${name}`,

@@ -8,6 +8,10 @@ export const isLocalServer =
 /** Whether that server is in a full clone, which unlike a handout has the solutions and the variants. */
 export const isFullClone = isLocalServer && document.documentElement.dataset.clone !== undefined;
 
+/** Whether the SQL console can load our solution: in a full clone, or after `build:book -- --with-solution`. */
+export const hasDatabaseSolution =
+  isFullClone || (typeof document === "object" && document.documentElement.dataset.solution !== undefined);
+
 /**
  * Calls the listener with the path of each saved file, relative to the project. Returns a function that unsubscribes.
  */

@@ -42,6 +42,8 @@ function showFailure(): void {
 
 /** Opens the editor if the page's address is a shared run or has "?editor", or if the reader left it open. */
 export function restoreEditor(): void {
+  // The SQL console needs the whole width.
+  if (location.search === "?console") return;
   const [entry] = performance.getEntriesByType("navigation") as PerformanceNavigationTiming[];
   // On a narrow screen the editor replaces the text, which is what someone who opens a chapter wants to see.
   const hidesNewText = matchMedia("(max-width: 60rem)").matches && entry?.type !== "reload";

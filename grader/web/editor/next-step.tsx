@@ -23,6 +23,7 @@ export function NextStep({ verdict, part, onMoveOn }: NextStepProps) {
   const required = parts.filter((other) => !other.stretch);
   const [next] = left;
   const page = document.querySelector<HTMLAnchorElement>("a[rel=next]");
+  const isCapstone = chapter.startsWith("19-");
   const name = `chapter ${chapter.slice(0, 2)}`;
   return (
     <div class="next-step">
@@ -38,8 +39,13 @@ export function NextStep({ verdict, part, onMoveOn }: NextStepProps) {
         </button>
       ) : (
         <p class="run-actions">
+          {isCapstone && (
+            <a class="button" href={`./${chapter}.html?console`}>
+              Open your database
+            </a>
+          )}
           {page && (
-            <a class="button" href={page.href}>
+            <a class={isCapstone ? "" : "button"} href={page.href}>
               Next: {page.lastChild?.textContent}
             </a>
           )}

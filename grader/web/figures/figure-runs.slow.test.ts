@@ -9,8 +9,9 @@ import { RunAnimation } from "../../stage/animation.ts";
 import { findScene } from "../../stage/find-scene.ts";
 import { findOverlay } from "../server/local-api.ts";
 import type { ClientViewState } from "./chapters/19/client-view-run.ts";
-import { computeResult, instantiate } from "./compute.ts";
+import { computeResult } from "./compute.ts";
 import type { Figure } from "./frame.tsx";
+import { instantiate } from "./load-code.ts";
 import { getStateAt, type TimedRun } from "./timed-run.ts";
 import type { FigureRequest } from "./worker-protocol.ts";
 
@@ -35,7 +36,8 @@ describe.each(listChapters(root))("%s", async (slug) => {
 
   test.each(Object.keys(figures))("the solution can compute the queries of %s", async (name) => {
     const queries = figures[name]?.queries ?? [];
-    expect(queries.length).toBeGreaterThan(0);
+    // The SQL console has recordings and tests of its own.
+    expect(queries.length === 0).toBe(name === "console");
     for (const request of inject("tier") === "full" ? queries : queries.slice(0, 2)) {
       const value = await compute({ ...request, slug, figure: name });
       // Results must be plain data, because they are posted from a worker and stored as JSON.

@@ -12,9 +12,12 @@ import type { Recording } from "#lib/trace";
 import { compile } from "../../compiler/compile-folder.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
 import { buildVariantOverlay } from "../../variants/variants.ts";
+import { getContentType } from "../server/pages.ts";
 import { copyProject, startBook } from "../server/test-checkout.ts";
+import { addDatabaseSolution } from "../site/write-book.ts";
 import { buildAndServeBook } from "../test-server.ts";
-import { computeResult, instantiate } from "./compute.ts";
+import { computeResult } from "./compute.ts";
+import { instantiate } from "./load-code.ts";
 import type { FigureRequest } from "./worker-protocol.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -194,17 +197,15 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     await closePage();
   });
 
-  /** Opens the SQL console. Under reduced motion, it shows the outcome of each action at once. */
   async function openConsole(site?: string) {
     await open("19-your-database", { serviceWorkers: "block" }, site);
+    page.setDefaultTimeout(240_000);
     const container = await figure("19/console");
-    const replies = container.locator("[data-status]");
     return {
       container,
-      replies,
       click: (name: string) => container.getByRole("button", { name, exact: true }).click(),
-      waitForReply: (index: number, text: string | RegExp) =>
-        replies.nth(index).filter({ hasText: text }).waitFor(),
+      waitForReply: (text: string | RegExp) =>
+        container.locator(".entry:last-child", { hasText: text }).waitFor(),
       async type(sql: string) {
         await container.getByRole("textbox", { name: "SQL" }).fill(sql);
         await page.keyboard.press("Enter");
@@ -212,80 +213,79 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     };
   }
 
-  test("in the console, crashing the leader during a transfer's commit leaves the total unchanged", async () => {
-    const { container, replies, click, type, waitForReply } = await openConsole();
+  test("the console loads PostgreSQL on demand, and a transfer survives its leader", async () => {
+    const { container, click, type, waitForReply } = await openConsole();
+    expect(page.workers().filter((worker) => worker.url().includes("postgres"))).toEqual([]);
+    await click("Kill a leader");
+    for (const reply of ["will be killed", "is killed"]) {
+      await click("Run");
+      await waitForReply(reply);
+    }
+    await type("SELECT min(balance), sum(balance) FROM accounts");
+    await waitForReply("400 | 1000");
     await container.getByText("Running our solution").waitFor();
-    await type(`UPDATE accounts SET balance = balance - 37 WHERE id = 'A';
-      UPDATE accounts SET balance = balance + 37 WHERE id = 'B';`);
-    await waitForReply(1, "COMMIT");
-    const slider = container.getByRole("slider");
-    const uncommitted = container.locator('[data-node="n2"] .chip.open', { hasText: "commit A" });
-    while (!(await uncommitted.isVisible()) && (await slider.inputValue()) !== "0")
-      await slider.press("ArrowLeft");
-    await container.getByRole("img", { name: "n2 leads s1" }).waitFor();
-    await click("Crash n2");
-    await container.getByRole("img", { name: /n[13] leads s1/ }).waitFor();
+    await closePage();
+  });
 
-    // At the moment of the crash, both rows are locked, only the leader has the commit, and the client is waiting.
-    await slider.press("Home");
-    await waitForCaption(container, "n2, the leader of s1, crashes");
-    expect(await container.locator("[data-node]").allTextContents()).toEqual([
-      expect.stringMatching(/committing.*lock A.*lock B/),
-      expect.stringMatching(/commit A.*lock B/),
-      expect.stringMatching(/lock A.*lock B/),
-    ]);
-    expect(await replies.nth(1).getAttribute("data-status")).toBe("running");
-
-    await type("SELECT SUM(balance) FROM accounts; SELECT * FROM accounts");
-    // The console opens with a transfer of $100.
-    await waitForReply(2, /sum = 1000\s.*A +\| 363\sB +\| 637/s);
+  test.runIf(inject("tier") === "full")("the console survives runaway queries and broken code", async () => {
+    const { container, click, type, waitForReply } = await openConsole();
+    const endless = "WITH RECURSIVE t AS (SELECT 1 UNION ALL TABLE t) SELECT count(*) FROM t";
+    await type("DELETE FROM accounts WHERE id = 'A'");
+    await type(endless);
+    await waitForReply("ran for more than 10 s");
+    await type(endless);
+    await click("Stop");
+    await waitForReply("due to user request");
+    await type("TABLE accounts");
+    await waitForReply("(1 row)");
+    // Chapters 05 and 12 are left to their substitutes.
+    for (const slug of ["14-distributed-sql", "19-your-database"]) {
+      const folder = join(copy, "exercises", slug);
+      cpSync(join(root, "solutions", slug), folder, { recursive: true });
+      onTestFinished(() => cpSync(join(root, "exercises", slug), folder, { recursive: true }));
+    }
+    await type(endless);
+    await click("Start over");
+    await type("TABLE accounts");
+    await waitForReply("(2 rows)");
+    await container.getByText("Running your code").waitFor();
+    for (const [body, problem] of [
+      ['throw new Error("no route");', "on n1 threw Error: no route"],
+      ["for (;;);", "loop"],
+      ["", "timed out"],
+    ] as const) {
+      writeFileSync(
+        join(copy, "exercises/19-your-database/database.ts"),
+        `export class Database { onMessage() { ${body} } }`,
+      );
+      await click("Start over");
+      await container.getByRole("alert").getByText(problem).waitFor();
+    }
     await closePage();
   });
 
   test.runIf(inject("tier") === "full")(
-    "the console runs the reader's code, and shows its errors",
-    async () => {
-      const { container, click, type, waitForReply } = await openConsole();
-      await type("DELETE FROM accounts");
-      await container.getByRole("alert").getByText("got DELETE").waitFor();
-      // Chapters 05 and 12 are left to their substitutes.
-      for (const slug of ["14-distributed-sql", "19-your-database"]) {
-        const folder = join(copy, "exercises", slug);
-        cpSync(join(root, "solutions", slug), folder, { recursive: true });
-        onTestFinished(() => cpSync(join(root, "exercises", slug), folder, { recursive: true }));
-      }
-      await container.getByText("Running your code").waitFor();
-      await waitForCaption(container, "in the middle of its commit");
-      expect(await container.locator(".pill").allTextContents()).toEqual(["commit A", "commit A"]);
-      await click("Crash n1");
-      await waitForReply(0, "Outcome unknown");
-      await click("Total");
-      await waitForReply(1, "sum = 1000");
-      writeFileSync(
-        join(copy, "exercises/19-your-database/database.ts"),
-        'export class Database { onMessage() { throw new Error("no route"); } }',
-      );
-      await container.getByRole("alert").getByText("on n1 threw Error: no route").waitFor();
-      await closePage();
-    },
-  );
-
-  test.runIf(inject("tier") === "full")(
-    "the static book's console plays recordings, and says what it lacks",
+    "the static book's console is live only with --with-solution",
     async () => {
       const book = await buildAndServeBook();
       onTestFinished(() => book.close());
       const { container, click, type, waitForReply } = await openConsole(book.base);
-      await click("Crash n2");
-      await waitForReply(0, "COMMIT");
-      await click("Crash n3");
-      await waitForCaption(container, "No group has a majority");
-      await type("select sum(balance) from accounts");
-      await waitForReply(1, "No reply");
-      await click("Restart n2");
-      await waitForReply(1, "sum = 1000");
-      await type("SELECT * FROM accounts WHERE id = 'Z'");
-      await container.getByRole("alert").getByText("That wasn’t recorded").waitFor();
+      await click("Lose a majority");
+      await click("Run");
+      await waitForReply("is killed");
+      await type("SELECT 6 * 7");
+      await container.getByRole("alert").getByText("doesn’t include our solution").waitFor();
+      expect(book.served.filter((path) => path.includes("postgres-"))).toEqual([]);
+      const files = new Map([["19-your-database.html", await (await fetch(page.url())).text()]]);
+      await addDatabaseSolution(root, files);
+      for (const [path, body] of files)
+        await page.route(`**/${path}*`, (route) =>
+          route.fulfill({ body, contentType: getContentType(path) }),
+        );
+      await page.goto(book.base);
+      await page.getByRole("link", { name: "Try the finished database" }).first().click();
+      await type("SELECT 6 * 7");
+      await waitForReply("42");
       await closePage();
     },
   );

@@ -23,7 +23,7 @@ export async function mount(placeholder: HTMLElement): Promise<void> {
     container,
   );
   // The still stays in sight until the figure has drawn the same frame, or an error.
-  const observer = new MutationObserver(() => {
+  const reveal = () => {
     if (container.querySelector(".waiting")) return;
     observer.disconnect();
     placeholder.querySelector(".figure-still")?.remove();
@@ -31,6 +31,9 @@ export async function mount(placeholder: HTMLElement): Promise<void> {
     // The shapes are in place already, so they must not make their entrance again.
     for (const animation of container.getAnimations({ subtree: true }))
       if (animation.effect?.getComputedTiming().endTime !== Infinity) animation.finish();
-  });
+  };
+  const observer = new MutationObserver(reveal);
   observer.observe(container, { childList: true, subtree: true });
+  // A figure without queries has nothing to wait for.
+  if (figure.queries.length === 0) reveal();
 }

@@ -1,8 +1,9 @@
 import { compile } from "../../compiler/compile-folder.ts";
 import { findOverlay } from "../server/local-api.ts";
 import type { BookFiles } from "../site/cache.ts";
-import { computeResult, instantiate } from "./compute.ts";
+import { computeResult } from "./compute.ts";
 import type { Figure } from "./frame.tsx";
+import { instantiate } from "./load-code.ts";
 import { type FigureQuery, toFollowUpName, toRecordingKey } from "./worker-protocol.ts";
 
 const chapters = import.meta.glob("./chapters/*.tsx") as {

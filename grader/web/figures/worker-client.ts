@@ -13,7 +13,7 @@ const timeoutMs = 10_000;
 type Reply = { readonly result?: FigureResult; readonly error?: string };
 
 /** Returns the chapter's code from the in-page editor, or undefined if the reader hasn't changed anything there. */
-async function readEditorSource(slug: string): Promise<SubmissionSource | undefined> {
+export async function readEditorSource(slug: string): Promise<SubmissionSource | undefined> {
   // An open editor may hold edits that couldn't be saved.
   const mayHaveEdits =
     listStoredKeys(`work/${slug}`).length > 0 || document.body.classList.contains("writing");
@@ -98,7 +98,7 @@ export function retryFigures(): void {
  * Calls the listener when a file is saved, the editor's code is graded, or the reader asks for a retry. Returns a
  * function that unsubscribes.
  */
-function onCodeChange(listener: () => void): () => void {
+export function onCodeChange(listener: () => void): () => void {
   const stop = onFileSaved(listener);
   addEventListener("graded", listener);
   addEventListener("retry-figures", listener);

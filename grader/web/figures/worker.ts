@@ -1,5 +1,6 @@
-import type { CompiledSubmission, SubmissionSource } from "../../compiler/compile-files.ts";
-import { computeResult, instantiate, NotImplementedError } from "./compute.ts";
+import type { SubmissionSource } from "../../compiler/compile-files.ts";
+import { computeResult, NotImplementedError } from "./compute.ts";
+import { fetchCompiled, loadCode } from "./load-code.ts";
 import { reuseResult } from "./saved-results.ts";
 import { type FigureRequest, type FigureResult, toFollowUpName, toRecordingKey } from "./worker-protocol.ts";
 
@@ -98,31 +99,7 @@ function getSubmission(
 ): Promise<object | undefined> {
   const key = `${slug} ${target}`;
   const submission =
-    submissions.get(key) ?? load(slug, target, isLocalServer ? baseUrl : undefined, editorSource);
+    submissions.get(key) ?? loadCode(slug, target, isLocalServer ? baseUrl : undefined, editorSource);
   submissions.set(key, submission);
   return submission;
-}
-
-async function load(
-  slug: string,
-  target: string,
-  serverUrl: string | undefined,
-  editorSource?: SubmissionSource,
-): Promise<object | undefined> {
-  if (editorSource && target === "exercises") {
-    const { compileFiles } = await import("../../compiler/compile-files.ts");
-    return await instantiate(compileFiles(editorSource));
-  }
-  if (serverUrl === undefined) return undefined;
-  const submission = await fetchCompiled(serverUrl, slug, target);
-  return submission ? await instantiate(submission) : undefined;
-}
-
-const downloads = new Map<string, Promise<CompiledSubmission | null>>();
-
-function fetchCompiled(serverUrl: string, slug: string, target: string): Promise<CompiledSubmission | null> {
-  const path = `compiled/${slug}/${target}.json`;
-  const download = downloads.get(path) ?? fetch(new URL(path, serverUrl)).then((response) => response.json());
-  downloads.set(path, download);
-  return download;
 }

@@ -19,6 +19,9 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ma
   const [start, place] = first?.name.startsWith("01-")
     ? ["Write your first server", `?editor#${first.parts[0]?.anchor}`]
     : ["Start reading", ""];
+  const capstone = chapters.find(({ name }) => name.startsWith("19-"));
+  const invite = (kind: string) =>
+    capstone ? `<a class="${kind}" href="./${capstone.name}.html?console">Try the finished database</a>` : "";
   const body = `<main id="text" tabindex="-1" class="cover">
 <div class="hero">
 <div>
@@ -26,6 +29,7 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ma
 <h1><span>Build a database.</span> <span>Watch it break.</span> <span>See exactly why.</span></h1>
 <p class="pitch">${pitch}</p>
 <a id="begin" class="button" href="./${first?.name}.html${place}">${start}</a>
+${invite("invitation")}
 <p class="course-total"></p>
 <p class="facts">${chapters.length} chapters · graded in your browser · open source</p>
 </div>
@@ -37,6 +41,7 @@ ${figure}
 <h2>A sharded, replicated SQL database, on your own Raft</h2>
 <p>Chapter 19 imports your hash ring, your Raft and your transactions, and you write the glue. Then you can crash a leader in the middle of a commit, and check that no money was lost.</p>
 <p>The map fills in as your parts pass.</p>
+${invite("button")}
 </div>
 ${map}
 </section>

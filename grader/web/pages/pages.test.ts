@@ -19,7 +19,7 @@ const listIds = (text: string) => new Set([...text.matchAll(/ id="([^"]+)"/g)].m
 test("the book has no broken links", () => {
   const dead = [...html].flatMap(([name, text]) =>
     [...text.matchAll(/ href="([^"]+)"/g)].flatMap(([, href = ""]) => {
-      const [path = "", id] = href.replace("?editor", "").split("#");
+      const [path = "", id] = href.replace(/\?(editor|console)/, "").split("#");
       if (/^[a-z]+:/.test(href) || path.startsWith("./client/")) return [];
       const target = path === "" ? text : html.get(path.replace(/^\.\/|\.html$/g, ""));
       const exists = target !== undefined && (!id || listIds(target).has(decodeURIComponent(id)));

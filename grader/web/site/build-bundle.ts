@@ -6,6 +6,7 @@ import { toProjectPath } from "../module-paths.ts";
 import { browserRuntimePlugin } from "../runtime/vite-plugin.ts";
 import type { BookFiles } from "./cache.ts";
 import type { BundleChunk } from "./offline-manifest.ts";
+import { postgresPlugin } from "./postgres-plugin.ts";
 import { classifySource } from "./sources.ts";
 
 /** An entry point relative to web/, and the result of `BookSite.listEntries`. */
@@ -39,8 +40,11 @@ export async function buildFiles(root: string, { source, entries }: Job): Promis
     workerUrlPlugin(root, entries),
     browserRuntimePlugin(root),
     languageServicePlugin(root),
+    postgresPlugin(root),
     recordChunksPlugin(root, chunks),
   ];
+  // offline-manifest.ts recognizes the SQL engine's files by their names.
+  const stem = `assets/${source.endsWith("postgres-worker.ts") ? "postgres-" : ""}[name]-[hash]`;
   const needsImporter = /(worker\.ts|\.css)$/.test(source);
   const { output } = (await build({
     configFile: false,
@@ -54,7 +58,12 @@ export async function buildFiles(root: string, { source, entries }: Job): Promis
       format: "es",
       plugins: createPlugins,
       rolldownOptions: {
-        output: { entryFileNames: path, codeSplitting: { groups: [simulatorChunk] } },
+        output: {
+          entryFileNames: path,
+          chunkFileNames: `${stem}.js`,
+          assetFileNames: `${stem}[extname]`,
+          codeSplitting: { groups: [simulatorChunk] },
+        },
         // A worker loads submissions with `eval` and imports modules of lib on demand, so both warnings are expected.
         checks: { eval: false, ineffectiveDynamicImport: false, bundlerTimings: false },
       },

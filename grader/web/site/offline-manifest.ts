@@ -36,6 +36,8 @@ export function buildManifest(
   }
   // A file belongs to a chapter if its path, or that of the module that it was built from, has the chapter's number.
   const findOwner = (file: string) => {
+    // The SQL engine is larger than all the rest, so it is saved only on use, or with the whole book.
+    if (file.startsWith("assets/postgres-")) return undefined;
     if (chunks.has(file) && chunks.get(file)?.entry === undefined) return undefined;
     const path = chunks.get(file)?.entry ?? file;
     return /(?:^|[/:])(\d\d)[-/]/.exec(path)?.[1] ?? (file.startsWith("assets/") ? "shared" : undefined);

@@ -1,5 +1,8 @@
+import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { compile } from "../../compiler/compile-folder.ts";
 import { listChapters } from "../../course/chapters.ts";
 import { chapterPath, folders, statePath } from "../../course/paths.ts";
 import type { BookFiles } from "./cache.ts";
@@ -10,6 +13,8 @@ import { BookSite } from "./site.ts";
 export interface WriteBookOptions {
   /** The address that will host the book. Link previews need absolute URLs, so without it they have no image. */
   readonly url?: URL | undefined;
+  /** Whether to include chapter 19's solution and those of its layers, which the SQL console then runs for anyone. */
+  readonly withSolution?: boolean | undefined;
   /** The checkout whose cache is used. It defaults to the book's own. */
   readonly cacheRoot?: string;
   /** Called with a line of text as the build advances. */
@@ -40,7 +45,11 @@ export async function writeBook(root: string, options: WriteBookOptions): Promis
   return files;
 }
 
-async function collectFiles(root: string, site: BookSite, { url, onProgress }: WriteBookOptions) {
+async function collectFiles(
+  root: string,
+  site: BookSite,
+  { url, withSolution, onProgress }: WriteBookOptions,
+) {
   const slugs = listChapters(root);
   const files = new Map<string, string | Uint8Array>();
   const add = (more: BookFiles) => {
@@ -75,6 +84,7 @@ async function collectFiles(root: string, site: BookSite, { url, onProgress }: W
     const html = await site.getPage(name);
     files.set(`${name}.html`, url ? addLinkPreview(html, name, url) : html);
   }
+  if (withSolution) await addDatabaseSolution(root, files);
   files.set("search.json", await site.getSearchIndex());
   files.set("font-licenses.txt", readFontLicenses(root));
   for (const path of site.listImages()) files.set(path, readFileSync(chapterPath(root, path)));
@@ -83,6 +93,23 @@ async function collectFiles(root: string, site: BookSite, { url, onProgress }: W
     "offline.json",
     JSON.stringify(buildManifest(files, new Map(Object.entries(chunks)), slugs)),
   );
+}
+
+/** Adds the solution where `npm start` would serve it, and tells the console's page that it is there. */
+export async function addDatabaseSolution(
+  root: string,
+  files: Map<string, string | Uint8Array>,
+): Promise<void> {
+  const slug = "19-your-database";
+  const solution = compile(slug, [join(root, folders.solutions, slug)]);
+  files.set(`compiled/${slug}/solutions.json`, JSON.stringify(solution));
+  // This spares a visitor most of the first start. Other editions go without, because it isn't reproducible.
+  const { loadDataDirectory } = await import("../../real/cluster/sql/data-directory.ts");
+  const data = gzipSync(await (await loadDataDirectory()).arrayBuffer());
+  const name = `postgres-data-${createHash("sha256").update(data).digest("hex").slice(0, 8)}.bin`;
+  files.set(`assets/${name}`, data);
+  const tag = `<html data-solution data-postgres-data="${name}" `;
+  files.set(`${slug}.html`, String(files.get(`${slug}.html`)).replace("<html ", tag));
 }
 
 function addLinkPreview(html: string, name: string, url: URL): string {

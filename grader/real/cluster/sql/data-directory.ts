@@ -2,13 +2,12 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
-import { PGlite } from "@electric-sql/pglite";
 import { moveFile } from "../../../build/move-file.mjs";
 import { projectRoot } from "../../../course/paths.ts";
 import { engineSetupSql } from "./engine-schema.ts";
-import { postgresOptions } from "./pglite.ts";
+import { createDataDirectory, postgresOptions } from "./pglite.ts";
 
-/** Creates the initial data directory, which takes several seconds, and caches it for this version of PGlite and our schema. */
+/** Returns the initial data directory, which is cached for this version of PGlite and our schema. */
 export async function loadDataDirectory(): Promise<Blob> {
   const manifest = join(
     dirname(createRequire(import.meta.url).resolve("@electric-sql/pglite")),
@@ -20,11 +19,7 @@ export async function loadDataDirectory(): Promise<Blob> {
   const folder = join(projectRoot, ".workbook", "sql-engine");
   const path = join(folder, `${hash.digest("hex").slice(0, 16)}.tar`);
   if (existsSync(path)) return new Blob([readFileSync(path)]);
-  const database = await PGlite.create(postgresOptions);
-  await database.exec(engineSetupSql);
-  await database.exec("CHECKPOINT");
-  const archive = await database.dumpDataDir("none");
-  await database.close();
+  const archive = await createDataDirectory();
   mkdirSync(folder, { recursive: true });
   for (const name of readdirSync(folder))
     if (name.endsWith(".tar") && join(folder, name) !== path) rmSync(join(folder, name), { force: true });

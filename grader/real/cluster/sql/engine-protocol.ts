@@ -149,6 +149,8 @@ export type SqlCommand = { readonly sql: string; readonly offset: number } & (
 
 /** The engine's operations. Each throws a `SqlError` if the statement is invalid. */
 export interface EngineMethods {
+  /** Forgets the catalog, so that the engine can serve another database. */
+  reset(): void;
   parse(sql: string): SqlCommand[];
   /**
    * Returns the messages that describe a query, or with "execute", that result from one that reads no tables. A COPY

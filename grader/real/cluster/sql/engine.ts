@@ -18,7 +18,14 @@ import type {
 import { type EngineTable, engineRole, initialClientRole } from "./engine-schema.ts";
 import { createLimitError, maxTransferBytes, maxWrittenRows } from "./limits.ts";
 import type { EmbeddedPostgres } from "./pglite.ts";
-import { createSerializationError, decodeRows, encodeInt16, quoteLiteral, SqlError } from "./wire.ts";
+import {
+  createSerializationError,
+  decodeRows,
+  encodeInt16,
+  quoteIdentifier,
+  quoteLiteral,
+  SqlError,
+} from "./wire.ts";
 
 /** There is no autovacuum, so the dead rows that statements leave behind are discarded after this many. */
 const statementsPerCleanup = 200;
@@ -63,6 +70,19 @@ export class SqlEngine implements EngineMethods {
       if (!(error instanceof SqlError)) throw error;
       return { error: error.response };
     }
+  }
+
+  reset(): void {
+    const role = quoteIdentifier(this.#names.user);
+    this.#postgres.query(
+      `DROP OWNED BY ${role} CASCADE`,
+      `GRANT CREATE ON SCHEMA public TO ${role}`,
+      "DELETE FROM engine.relations",
+    );
+    this.#catalog.length = 0;
+    this.#tables = [];
+    this.#tableVersions.clear();
+    this.#hasSequences = false;
   }
 
   parse(sql: string) {

@@ -1,5 +1,6 @@
 import { PGlite, type PGliteOptions } from "@electric-sql/pglite";
 import type { BoundQuery } from "./engine-protocol.ts";
+import { engineSetupSql } from "./engine-schema.ts";
 import {
   createUnsupportedError,
   decodeRows,
@@ -21,6 +22,16 @@ export const postgresOptions = {
   ],
 };
 
+/** Creates the initial data directory as a tar archive, which takes several seconds. A browser must pass PGlite's `files`. */
+export async function createDataDirectory(files: PGliteOptions = {}): Promise<Blob> {
+  const database = await PGlite.create({ ...postgresOptions, ...files });
+  await database.exec(engineSetupSql);
+  await database.exec("CHECKPOINT");
+  const archive = await database.dumpDataDir("none");
+  await database.close();
+  return archive;
+}
+
 /** A synchronous connection to an in-memory PostgreSQL. Its methods throw a `SqlError` if a statement fails. */
 export class EmbeddedPostgres {
   readonly #database: PGlite;
@@ -29,7 +40,7 @@ export class EmbeddedPostgres {
     this.#database = database;
   }
 
-  /** `files.loadDataDir` is the archive from data-directory.ts. */
+  /** `files.loadDataDir` is the archive from `createDataDirectory`. */
   static async open(files: PGliteOptions & { loadDataDir: Blob }): Promise<EmbeddedPostgres> {
     return new EmbeddedPostgres(await PGlite.create({ ...postgresOptions, ...files }));
   }

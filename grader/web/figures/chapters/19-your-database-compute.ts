@@ -4,7 +4,6 @@ import type { TradeoffPoint } from "../../../runner/worker/tradeoff-plot.ts";
 import type { BenchmarkResult } from "../../../suites/19-your-database/cluster/cost-plans.ts";
 import { scenarios } from "../../../suites/19-your-database/scenarios.ts";
 import { watchOracle, watchTransfer } from "./19/client-view-run.ts";
-import { runConsole } from "./19/console-run.ts";
 
 /** Runs the benchmark of 19.7 with the same seeds as its test. */
 function measureCosts(work: Exercise): TradeoffPoint {
@@ -19,7 +18,6 @@ function measureCosts(work: Exercise): TradeoffPoint {
 }
 
 export const computations = {
-  console: runConsole,
   oracle: watchOracle,
   transfer: watchTransfer,
   tradeoff: measureCosts,

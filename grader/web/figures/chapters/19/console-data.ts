@@ -1,86 +1,101 @@
-/*
- * A session of the console is a list of actions. The simulator is deterministic, so the worker keeps no cluster alive:
- * it repeats the whole session, and returns the steps that follow the last action.
- */
+/* What the console's page and its two workers exchange. See "The SQL console" in web/README.md. */
 
-import type { Json } from "#lib/sim";
-import type { Statement } from "#lib/sql";
+import type { SubmissionSource } from "../../../../compiler/compile-files.ts";
+import type { CommitPhase } from "../../../../real/cluster/commit/phases.ts";
+import type { EngineRequest, EngineResponse } from "../../../../real/cluster/sql/engine-protocol.ts";
 import type { Chip } from "../../../../stage/chip.ts";
 
+export const slug = "19-your-database";
 export const nodeIds = ["n1", "n2", "n3"];
-export const groupIds = ["tso", "s1", "s2"];
 export const linkIds = ["n1–n2", "n1–n3", "n2–n3"];
 export const toLinkId = (a: string, b: string) => [a, b].sort().join("–");
 
-/** How long the console waits for a reply, in virtual time. */
-export const timeoutMs = 4_000;
+/** Each user has a session of their own. */
+export const users = ["Ann", "Bob"] as const;
+export type ConsoleUser = (typeof users)[number];
 
-export const setupSql = `CREATE TABLE accounts (id TEXT PRIMARY KEY, balance INT);
-INSERT INTO accounts (id, balance) VALUES ('A', 500), ('B', 500);`;
-
-export interface ConsoleAction {
-  readonly type: "run" | "crash" | "restart" | "cut" | "repair";
-  /** A node, or a link. */
-  readonly target: string;
-  readonly statements?: readonly Statement[];
-  /** The step of the previous action at which this one happens. @default its last */
-  readonly step?: number;
-}
-
-/** What the client knows about a transaction. One that has timed out may still be answered. */
-export interface ConsoleOutcome {
-  readonly node: string;
-  readonly statements: readonly Statement[];
-  readonly status: "running" | "done" | "aborted" | "refused" | "disconnected" | "timedOut";
-  readonly results?: readonly Json[];
-  /** The fault that explains a timeout, if any. */
-  readonly obstacle?: string | undefined;
-}
-
-export interface ConsoleFlight {
-  readonly from: string;
-  readonly to: string;
-  readonly chip: Chip;
-  readonly isLost: boolean;
-}
-
-/** The last entry of one replica's log. */
-export interface ConsoleLog {
-  readonly group: string;
-  readonly index: number;
+/** SQL, or one of the console's own commands. */
+export interface ConsoleInput {
+  readonly user: ConsoleUser;
   readonly text: string;
-  readonly isOnMajority: boolean;
+}
+
+/** A piece of an answer. The lines of a table must not be wrapped. */
+export interface ConsoleOutput {
+  readonly kind: "table" | "text" | "note" | "error";
+  readonly text: string;
+}
+
+export interface ConsoleRow {
+  readonly group: string;
+  readonly id: string;
+  /** The latest committed version, or "" if there is none. */
+  readonly value: string;
+  /** The row's lock, in words, or "". */
+  readonly lock: string;
+}
+
+/** A few rows of the table that was used last. */
+export interface ConsoleTable {
+  readonly name: string;
+  readonly rows: readonly ConsoleRow[];
+  readonly rowCount: number;
+  /** The sum of the committed balances, or null if the table has no such column. */
+  readonly total: number | null;
 }
 
 /** The cluster at one instant. */
 export interface ConsoleStep {
+  /** The virtual time since the input was entered. */
   readonly ms: number;
   readonly caption: string;
   /** The nodes that are down, and the links that are cut. */
   readonly broken: readonly string[];
   readonly leaders: { readonly [group: string]: string };
-  readonly logs: { readonly [node: string]: readonly ConsoleLog[] };
-  readonly flights: readonly ConsoleFlight[];
-  readonly outcomes: readonly ConsoleOutcome[];
-  /** The type of the latest request of the latest transaction, such as "Prewrite", and the group that it is for. */
-  readonly request: { readonly type: string; readonly group: string | undefined } | undefined;
+  readonly gateway: string;
+  readonly flights: readonly { from: string; to: string; chip: Chip; isLost: boolean }[];
+  /** The latest phase that a commit has completed since the input was entered. */
+  readonly phase: CommitPhase | null;
+  readonly table: ConsoleTable | null;
 }
 
-export interface ConsoleRun {
-  /** There is at least one. */
-  readonly steps: readonly ConsoleStep[];
-  /** The error that stopped the cluster at the last step. */
-  readonly failure: string | undefined;
+/** An input and its effects. */
+export interface ConsoleEntry extends ConsoleInput {
+  readonly outputs: readonly ConsoleOutput[];
+  /** The status of the user's session afterward: idle, in a transaction, or in a failed one. */
+  readonly status: "I" | "T" | "E";
+  /** There is at least one. Each has only the fields that have changed, which keeps the recordings small. */
+  readonly steps: readonly Partial<ConsoleStep>[];
 }
 
-/** Returns the step at which only the leader has the entry that will commit the transaction, or else the last one. */
-export function findCommitStep({ steps, failure }: ConsoleRun): number {
-  const index = steps.findIndex(
-    ({ request, logs }) =>
-      request?.type === "Commit" &&
-      Object.values(logs).some((tails) =>
-        tails.some((log) => log.group === request.group && !log.isOnMajority),
-      ),
-  );
-  return index < 0 || failure ? steps.length - 1 : index;
+export function getStep({ steps }: ConsoleEntry, index = steps.length - 1): ConsoleStep {
+  return Object.assign({}, ...steps.slice(0, index + 1));
 }
+
+/** Where the database's worker looks for code. */
+export interface CodeLocations {
+  readonly baseUrl: string;
+  readonly isLocalServer: boolean;
+  readonly hasSolution: boolean;
+  readonly editorSource: SubmissionSource | undefined;
+}
+
+/** The code that a new database runs. "recording" means that there is none. */
+export interface ConsoleOpening {
+  readonly source: "yours" | "solution" | "recording";
+  /** Why the reader's finished code couldn't be used, or "". */
+  readonly problem: string;
+  /** The creation of the accounts. */
+  readonly entry?: ConsoleEntry;
+}
+
+export type DatabaseWorkerRequest =
+  | { open: CodeLocations }
+  | { run: ConsoleInput }
+  | { engine: EngineResponse }
+  /** The engine was stopped or has failed. `code` is a SQLSTATE. */
+  | { code: string; message: string };
+export type DatabaseWorkerResponse = { value: ConsoleOpening | ConsoleEntry } | { engine: EngineRequest };
+
+/** `progress` is the fraction of the engine that has been downloaded. */
+export type PostgresWorkerResponse = { progress: number } | "ready" | EngineResponse;

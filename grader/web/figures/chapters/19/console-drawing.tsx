@@ -1,19 +1,15 @@
-import { ChipView, Cross, Drawing, getLidRadius, Server, Tear } from "../../../../stage/cast.tsx";
-import { type Chip, charWidth, getChipWidth } from "../../../../stage/chip.ts";
+import { pluralize } from "#lib/trace";
+import { commitPhases } from "../../../../real/cluster/commit/phases.ts";
+import { replicaGroups } from "../../../../real/cluster/sql/key-layout.ts";
+import { Gauge, Target } from "../../../../stage/card.tsx";
+import { ChipView, Cross, Drawing, Server, Tear } from "../../../../stage/cast.tsx";
+import { getChipWidth } from "../../../../stage/chip.ts";
 import { clamp, lerp, type Point, roundPixel, translate } from "../../../../stage/geometry.ts";
 import { getGroupTone } from "../../../../stage/scenes/layers.ts";
-import { shorten } from "../../../../stage/summarize.ts";
-import { type ConsoleLog, type ConsoleStep, groupIds, linkIds, nodeIds, toLinkId } from "./console-data.ts";
+import { type ConsoleStep, linkIds, nodeIds, toLinkId } from "./console-data.ts";
 
-const [height, lidY] = [310, 108];
-const halves = { memory: 88, disk: 92 };
-const activities: { readonly [request: string]: string } = {
-  GetTimestamp: "timestamp",
-  Get: "reading",
-  Prewrite: "locking",
-  Commit: "committing",
-  Rollback: "aborting",
-};
+const [height, lidY] = [220, 84];
+const halves = { memory: 92, disk: 16 };
 
 const getX = (node: string, width: number) =>
   roundPixel(((nodeIds.indexOf(node) + 0.5) * width) / nodeIds.length);
@@ -21,7 +17,7 @@ const getX = (node: string, width: number) =>
 /** Returns a point on the arc between two nodes. The arcs pass above the nodes, so messages never hide their state. */
 function locate(from: string, to: string, fraction: number, width: number): Point {
   const span = nodeIds.indexOf(to) - nodeIds.indexOf(from);
-  const [rise, inset] = Math.abs(span) > 1 ? [66, -8 * span] : [20, 16 * span];
+  const [rise, inset] = Math.abs(span) > 1 ? [48, -8 * span] : [14, 16 * span];
   const x = lerp(getX(from, width) + inset, getX(to, width) - inset, fraction);
   return [roundPixel(x), roundPixel(lidY - 16 - 4 * rise * fraction * (1 - fraction))];
 }
@@ -41,77 +37,32 @@ function Arc({ link, isCut, width }: { link: string; isCut: boolean; width: numb
   );
 }
 
-export function Crown({ group, x = 0, y = 0 }: { group?: string; x?: number; y?: number }) {
-  const tone = group ? getGroupTone(group) : "bare";
-  return <path class={`crown ${tone}`} transform={translate(x, y)} d="M-8 5l-2-10 6 4 4-7 4 7 6-4-2 10z" />;
-}
-
-function LogRow({ log, width, y }: { log: ConsoleLog; width: number; y: number }) {
-  const isWide = width > 140;
-  const left = (isWide ? 62 : 29) - width / 2;
-  const text = shorten(log.text, Math.floor((width / 2 - left - 16) / charWidth));
-  const chip: Chip = { text, tone: getGroupTone(log.group), look: log.isOnMajority ? undefined : "open" };
-  return (
-    <g transform={translate(0, y)}>
-      <text class="log-name end" x={left - 4}>
-        {isWide ? `${log.group} #${log.index}` : log.group}
-      </text>
-      <ChipView chip={chip} x={left + getChipWidth(chip) / 2} />
-    </g>
-  );
-}
-
-function DatabaseNode({
-  id,
-  step,
-  width,
-  isConnected,
-}: {
-  id: string;
-  step: ConsoleStep;
-  width: number;
-  isConnected: boolean;
-}) {
+function DatabaseNode({ id, step, width }: { id: string; step: ConsoleStep; width: number }) {
   const isDown = step.broken.includes(id);
-  const outcome = step.outcomes.at(-1);
-  const activity = activities[step.request?.type ?? ""] ?? "working";
-  const gateway: Chip =
-    outcome?.node === id && outcome.status === "running"
-      ? { text: activity }
-      : { text: "gateway", look: "plain" };
-  const size = { width, ...halves };
-  const top = getLidRadius(size);
+  const replicas = replicaGroups.map((group, i) => {
+    const [isLeader, tone] = [step.leaders[group] === id, getGroupTone(group)];
+    return (
+      <g key={group} transform={translate((i % 2 ? 0.2 : -0.23) * width, i < 2 ? 43 : 83)}>
+        {isLeader && <path class={`crown ${tone}`} d="M-6-12l-2-8 5 3 3-5 3 5 5-3-2 8z" />}
+        <ChipView chip={{ text: group, tone, look: isLeader ? undefined : "plain" }} />
+      </g>
+    );
+  });
   return (
     <>
       <Server
         name={id}
         y={(halves.memory + halves.disk) / 2}
-        size={size}
-        face={isConnected ? { role: "you", tone: "ink" } : {}}
+        size={{ width, ...halves }}
+        face={id === step.gateway ? { role: "gateway", tone: "ink" } : {}}
         wiped={isDown ? 1 : undefined}
-        hasLabels={false}
       />
-      {!isDown && <ChipView chip={gateway} y={top + 19} />}
-      {!isDown &&
-        groupIds.map((group, i) => {
-          const isLeader = step.leaders[group] === id;
-          return (
-            <g key={group} transform={translate((i - 1) * width * 0.29 + (i > 0 ? 4 : 0), top + 65)}>
-              {isLeader && <Crown group={group} y={-19} />}
-              <ChipView
-                chip={{ text: group, tone: getGroupTone(group), look: isLeader ? undefined : "plain" }}
-              />
-            </g>
-          );
-        })}
-      {step.logs[id]?.map((log, i) => (
-        <LogRow key={log.group} log={log} width={width} y={halves.memory + top + 16 + 27 * i} />
-      ))}
+      {!isDown && replicas}
     </>
   );
 }
 
-function Flights({ step: { flights, broken }, progress, width }: Omit<ConsoleDrawingProps, "connected">) {
+function Flights({ step: { flights, broken }, progress, width }: ConsoleDrawingProps) {
   const pills = flights.map((flight, i) => {
     const { from, to, chip, isLost } = flight;
     const link = toLinkId(from, to);
@@ -124,7 +75,7 @@ function Flights({ step: { flights, broken }, progress, width }: Omit<ConsoleDra
     return (
       <g
         key={i}
-        transform={translate(clamp(x, half, width - half), y + offset)}
+        transform={translate(clamp(x, half, width - half), Math.max(15, y + offset))}
         opacity={clamp(12 * Math.min(progress, 1 - progress))}
       >
         <ChipView chip={chip} isPill />
@@ -146,25 +97,82 @@ interface ConsoleDrawingProps {
   readonly step: ConsoleStep;
   /** How far the step's messages have traveled, from 0 to 1. */
   readonly progress: number;
-  readonly connected: string;
   readonly width: number;
+  readonly onCommand?: ((text: string) => void) | undefined;
 }
 
-/** Draws each node with its gateway and its replicas in memory, and the last entry of each replica's log on disk. */
-export function ConsoleDrawing({ step, progress, connected, width }: ConsoleDrawingProps) {
-  const nodeWidth = Math.min(184, Math.floor(width / nodeIds.length) - (width > 480 ? 16 : 6));
-  const leaders = groupIds.map((group) => `${step.leaders[group] ?? "no node"} leads ${group}`);
+/** Draws each node with its replicas, of which the leaders wear crowns. */
+export function ConsoleDrawing({ step, progress, width, onCommand }: ConsoleDrawingProps) {
+  const nodeWidth = Math.min(128, Math.floor(width / nodeIds.length) - 12);
+  const leaders = replicaGroups.map((group) => `${step.leaders[group] ?? "no node"} leads ${group}`);
   return (
-    <Drawing width={width} height={height} label={`Three nodes: ${leaders.join(", ")}`}>
+    <Drawing width={width} height={height} label={`Three nodes: ${leaders.join(", ")}`} isInteractive>
       {linkIds.map((link) => (
         <Arc key={link} link={link} isCut={step.broken.includes(link)} width={width} />
       ))}
-      {nodeIds.map((id) => (
-        <g key={id} data-node={id} transform={translate(getX(id, width), lidY)}>
-          <DatabaseNode id={id} step={step} width={nodeWidth} isConnected={id === connected} />
-        </g>
-      ))}
+      {nodeIds.map((id) => {
+        const command = `${step.broken.includes(id) ? "start" : "kill"} ${id}`;
+        const area = { x: 0, y: 55, width: nodeWidth + 8, height: 148 };
+        return (
+          <g key={id} transform={translate(getX(id, width), lidY)}>
+            <DatabaseNode id={id} step={step} width={nodeWidth} />
+            {onCommand && <Target label={command} {...area} onActivate={() => onCommand(command)} />}
+          </g>
+        );
+      })}
       <Flights {...{ step, progress, width }} />
     </Drawing>
+  );
+}
+
+/** Lists rows with their shards and their locks. */
+export function RowTable({ table }: Pick<ConsoleStep, "table">) {
+  if (!table)
+    return (
+      <div class="console-rows">
+        <p>Query a table to see its rows here.</p>
+      </div>
+    );
+  const { name, rows, rowCount, total } = table;
+  return (
+    <div class="console-rows">
+      <p>
+        <span>
+          <b>{name}</b> · {rowCount > rows.length && `${rows.length} of `}
+          {pluralize(rowCount, "row")}
+        </span>
+        {total !== null && (
+          <Gauge
+            label="Total"
+            value={`$${total.toLocaleString("en-US", { minimumFractionDigits: total % 1 ? 2 : 0 })}`}
+          />
+        )}
+      </p>
+      {rows.map(({ group, id, value, lock }) => (
+        <p key={id}>
+          <b class={`word ${getGroupTone(group)}`}>{group}</b>
+          <span>{id}</span>
+          <b style={lock ? "" : "grid-column: span 2"}>{value}</b>
+          {lock && (
+            <span class="row-lock">
+              <svg width={12} height={13} role="img" aria-label="locked">
+                <path d="M1 6h10v6H1zM3 6V4a3 3 0 0 1 6 0v2" />
+              </svg>
+              {lock}
+            </span>
+          )}
+        </p>
+      ))}
+    </div>
+  );
+}
+
+/** Shows how far a commit has come, by the names that `kill … after` takes. */
+export function PhaseList({ phase }: Pick<ConsoleStep, "phase">) {
+  const last = phase ? commitPhases.indexOf(phase) : -1;
+  return (
+    <p class="commit-phases" role="img" aria-label={`Last completed phase of the commit: ${phase ?? "none"}`}>
+      {commitPhases.map((name, i) => (i <= last ? <b>{name}</b> : <span>{name}</span>))}
+    </p>
   );
 }

@@ -6,7 +6,6 @@ import {
   nameGroup,
   readMessage,
 } from "../../../../stage/scenes/layers.ts";
-import type { ConsoleStep } from "./console-data.ts";
 
 /** A message that is worth showing. */
 export interface NotableSend extends MessageReading {
@@ -19,7 +18,7 @@ const captionOrder = ["reply", "request", "entries", "snapshot", "campaign", "vo
 /** Follows the leaders, and picks the messages that tell the story: no heartbeats, and no retry that changes nothing. */
 export class ConsoleNarrator {
   readonly leaders: { [group: string]: string } = {};
-  request: ConsoleStep["request"];
+  readonly electedMs: { [group: string]: number } = {};
   /** The notable messages of the current step. */
   sends: NotableSend[] = [];
   /** The sentences that take precedence over those messages in its caption. */
@@ -33,8 +32,7 @@ export class ConsoleNarrator {
     this.#canReach = canReach;
   }
 
-  beginTransaction(): void {
-    this.request = undefined;
+  beginInput(): void {
     this.#seen.clear();
   }
 
@@ -45,7 +43,9 @@ export class ConsoleNarrator {
   }
 
   listLedGroups(node: string): string[] {
-    return Object.keys(this.leaders).filter((group) => this.leaders[group] === node);
+    return Object.keys(this.leaders)
+      .filter((group) => this.leaders[group] === node)
+      .sort();
   }
 
   observe(event: SimEvent): void {
@@ -54,7 +54,7 @@ export class ConsoleNarrator {
       for (const group of this.listLedGroups(event.node)) delete this.leaders[group];
     for (const effect of event.effects) {
       if (effect.effect !== "send") continue;
-      if (effect.to === app) this.#onReport(event.node, (effect.message ?? {}) as SceneData);
+      if (effect.to === app) this.#onReport(event, (effect.message ?? {}) as SceneData);
       else this.#onSend(event, { ...readMessage(effect.message), from: event.node, to: effect.to });
     }
   }
@@ -75,10 +75,11 @@ export class ConsoleNarrator {
     return [...new Set(sentences)].slice(0, 2).join(" ");
   }
 
-  #onReport(node: string, { type, group, term }: SceneData): void {
+  #onReport({ node, ms }: SimEvent, { type, group, term }: SceneData): void {
     if (type !== "Elected" || typeof group !== "string" || Number(term) < (this.#terms.get(group) ?? 0))
       return;
     this.leaders[group] = node;
+    this.electedMs[group] = ms;
     this.#terms.set(group, Number(term));
     this.news.push(`${node} wins the election, and now leads ${nameGroup(group)}.`);
   }
@@ -103,8 +104,6 @@ export class ConsoleNarrator {
     const topic = subjects.length > 0 ? subjects : chip.text;
     if (!this.#isNew([from, to, kind, group, electedTerm, isReachable, topic])) return;
     this.sends.push(send);
-    if (kind !== "reply" && items.length > 0 && this.#isNew(subjects.at(-1)))
-      this.request = { type: String(items.at(-1)?.type), group: send.group };
   }
 
   #isNew(value: unknown): boolean {

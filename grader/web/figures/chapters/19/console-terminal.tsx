@@ -1,110 +1,135 @@
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Choices } from "../../../../stage/card.tsx";
-import { type ConsoleOutcome, nodeIds, timeoutMs } from "./console-data.ts";
-import { examples, formatResult } from "./console-sql.ts";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { Choices, Prose } from "../../../../stage/card.tsx";
+import { hasDatabaseSolution } from "../../../client/local-api.ts";
+import { CodeSource } from "../../frame.tsx";
+import { type ConsoleInput, users } from "./console-data.ts";
+import { experiments } from "./console-experiments.ts";
+import { type ConsoleState, recordingNotice } from "./console-state.ts";
 
-function describeOutcome({ node, status, statements, results, obstacle }: ConsoleOutcome): string {
-  const isWrite = statements.some(({ type }) => type !== "Select");
-  switch (status) {
-    case "running":
-      return "waiting for the reply…";
-    case "done":
-      return [
-        ...statements.map((each, i) => formatResult(each, results?.[i])),
-        ...(isWrite ? ["COMMIT ✓"] : []),
-      ].join("\n");
-    case "aborted":
-      return "✗ Serialization failure: the transaction has aborted.";
-    case "refused":
-      return `✗ ${node} is down, so nothing was sent. Restart it, or connect to another node.`;
-    case "disconnected":
-      return `✗ The connection to ${node} was lost.${isWrite ? " Outcome unknown: the transaction may or may not have committed." : ""}`;
-    case "timedOut":
-      return [
-        `✗ No reply in ${timeoutMs / 1000} s.`,
-        obstacle,
-        isWrite && "Outcome unknown: the transaction may yet commit.",
-      ]
-        .filter(Boolean)
-        .join(" ");
-  }
+type Props = { readonly state: ConsoleState };
+
+const placeholders = {
+  I: "Type SQL, or help",
+  T: "In a transaction. End it with COMMIT or ROLLBACK",
+  E: "The transaction has failed. Type ROLLBACK",
+};
+
+function InputLine({ user, text }: ConsoleInput) {
+  return (
+    <p class="input">
+      <b data-user={user}>{user}</b>
+      <span>{text}</span>
+    </p>
+  );
 }
 
-interface TerminalProps {
-  readonly outcomes: readonly ConsoleOutcome[];
-  /** What the reader typed for each outcome. */
-  readonly texts: readonly string[];
-  readonly error: string;
-  readonly notice: string;
-  readonly connected: string;
-  onConnect(node: string): void;
-  /** Returns whether the text was accepted. */
-  onRun(sql: string): boolean;
-}
-
-function Transcript({ outcomes, texts, error, notice }: TerminalProps) {
+function Transcript({ state: { entries, queue, error, position, progress, isStarting } }: Props) {
   const ref = useRef<HTMLDivElement>(null);
-  const statuses = outcomes.map(({ status }) => status).join();
-  useLayoutEffect(() => ref.current?.scrollTo(0, ref.current.scrollHeight), [statuses, error, notice]);
+  useLayoutEffect(
+    () => void ref.current?.scrollTo(0, ref.current.scrollHeight),
+    [entries, queue.length, error, position, isStarting, progress === undefined],
+  );
   return (
     <div class="transcript" role="log" aria-label="Statements and their results" tabindex={0} ref={ref}>
-      <p class="remark">
-        Accounts A and B start with $500 each. Group s1 stores A, s2 stores B, and tso issues timestamps.
-      </p>
-      {outcomes.map((outcome, i) => (
-        <div key={i}>
-          <p>
-            <b>{outcome.node}&gt;</b> {texts[i]}
-          </p>
-          <p data-status={outcome.status}>{describeOutcome(outcome)}</p>
+      {entries.map((entry) => (
+        <div class="entry" key={entry}>
+          <InputLine {...entry} />
+          {entry.outputs.map(({ kind, text }) => (
+            <p data-output={kind}>{text}</p>
+          ))}
         </div>
       ))}
-      {notice && <p class="remark">{notice}</p>}
-      {error && <p role="alert">✗ {error}</p>}
+      {queue.map((input) => (
+        <InputLine {...input} />
+      ))}
+      {error && <p role="alert">{error}</p>}
     </div>
   );
 }
 
-/** Renders the session so far, the prompt and the examples. */
-export function ConsoleTerminal(props: TerminalProps) {
-  const { connected, onConnect, onRun, texts } = props;
-  const [draft, setDraft] = useState("");
-  const submit = () => onRun(draft) && setDraft("");
+function Guide({ state: { experiment = "", position, isPoster, isStarting, isOutdated, source } }: Props) {
+  const { inputs = [], conclusion } = experiments[experiment] ?? {};
+  const guide = inputs[position]?.guide;
+  const isRecorded = source === "recording" && !isPoster && !isStarting && !hasDatabaseSolution;
+  const text = guide ? `{ink:${position + 1} of ${inputs.length}.} ${guide}` : conclusion;
+  return (
+    <p class="guide" aria-live="polite">
+      <Prose
+        text={
+          isOutdated
+            ? "Press Start over to run your latest code."
+            : (text ?? (isRecorded ? recordingNotice : ""))
+        }
+      />
+    </p>
+  );
+}
+
+function Status({ state: { progress, isStarting, source } }: Props) {
+  if (progress === undefined && !isStarting)
+    return source === "recording" ? (
+      <span class="code-source">A recording of our solution</span>
+    ) : (
+      <CodeSource result={{ source, fallbackReason: "" }} />
+    );
+  const isDownloading = progress !== undefined && progress < 1;
+  return (
+    <label class="code-source">
+      {isDownloading ? "Loading" : "Starting"} {progress === undefined ? "the nodes" : "PostgreSQL"}
+      <progress key={isDownloading} {...(isDownloading && { value: progress })} />
+    </label>
+  );
+}
+
+/** Renders the transcript of both sessions, and the prompt. */
+export function ConsoleTerminal({ state }: Props) {
+  const { user, draft, history, entries, queue } = state;
+  const recall = useRef(0);
   const onKeyDown = (event: KeyboardEvent) => {
-    if (event.key === "Enter" && !event.shiftKey && !event.isComposing) submit();
-    else if (event.key === "ArrowUp" && draft === "") setDraft(texts.at(-1) ?? "");
-    else return;
+    const { selectionStart } = event.currentTarget as HTMLTextAreaElement;
+    // The arrows never replace text that the reader has edited, and they still move among its lines.
+    const index = draft === "" ? history.length : draft === history[recall.current] ? recall.current : -1;
+    const isUp = event.key === "ArrowUp" && index > 0 && !draft.slice(0, selectionStart).includes("\n");
+    const isDown = event.key === "ArrowDown" && index >= 0 && !draft.slice(selectionStart).includes("\n");
+    if (event.key === "Enter" && !event.shiftKey && !event.isComposing) state.submit(state.draft);
+    else if (isUp || isDown) {
+      recall.current = index + (isUp ? -1 : 1);
+      state.update({ draft: history[recall.current] ?? "" });
+    } else return;
     event.preventDefault();
   };
   return (
     <div class="sql-terminal">
-      <Transcript {...props} />
+      <div class="terminal-bar">
+        <Choices label="Session" names={users} chosen={user} onChoose={(user) => state.update({ user })} />
+        <Status state={state} />
+        {!state.isPoster && (
+          <button type="button" onClick={() => state.start()}>
+            Start over
+          </button>
+        )}
+      </div>
+      <Transcript state={state} />
+      <Guide state={state} />
       <div class="sql-prompt">
         <textarea
           aria-label="SQL"
-          placeholder="Type SQL here"
-          rows={2}
-          maxLength={2_000}
+          placeholder={placeholders[entries.findLast((entry) => entry.user === user)?.status ?? "I"]}
           spellcheck={false}
           autocapitalize="off"
           value={draft}
-          onInput={(event) => setDraft(event.currentTarget.value)}
+          onClick={() => state.isPoster && state.start()}
+          onInput={(event) => state.update({ draft: event.currentTarget.value })}
           onKeyDown={onKeyDown}
         />
-        <button type="button" class="primary" onClick={submit}>
-          Run
+        <button
+          type="button"
+          class="primary"
+          // The second click of a double click on Run must not stop the statement.
+          onClick={({ detail }) => (queue.length === 0 ? state.submit(draft) : detail < 2 && state.stop())}
+        >
+          {queue.length === 0 ? "Run" : "Stop"}
         </button>
-      </div>
-      <div class="button-row">
-        {Object.entries(examples).map(([name, sql]) => (
-          <button type="button" key={name} title={sql} onClick={() => onRun(sql)}>
-            {name}
-          </button>
-        ))}
-      </div>
-      <div class="button-row">
-        <span>Connected to</span>
-        <Choices label="Connected to" names={nodeIds} chosen={connected} onChoose={onConnect} />
       </div>
     </div>
   );
