@@ -1,5 +1,5 @@
 import type { Anomaly } from "#lib/sim";
-import { buildFailureTrace, buildRecording, formatAccount } from "#lib/trace";
+import { buildFailureTrace, buildRecording, toFailureTrace } from "#lib/trace";
 import type { FailureCause, Mismatch, QuotedLine, RunRecording } from "../runner/worker/journal.ts";
 import { listProbedFiles } from "../runner/worker/probe-counters.ts";
 import { isAboutLastCall, type LoggedCall, nodeConfigs, selectCalls } from "./call-log.ts";
@@ -62,19 +62,20 @@ export function buildFailureReport(run: FailingRun, shown?: ShownCause): Failure
   }
   const citations = run.witnesses?.anomaly?.citations ?? [];
   const failure = { ...run.witnesses, message, ...(anomaly && { anomaly: { ...anomaly, citations } }) };
-  const { lines, faults, events } = buildFailureTrace(trace, {
-    ...run,
-    failure,
-    causeRows: shown?.rows ?? [],
-    configs: new Map([...trace.instances].map(([id, node]) => [id, nodeConfigs.get(node)])),
-  });
   const isShort = mismatch && mismatch.expected.length + mismatch.actual.length <= 100;
   const caption = isShort ? `Expected ${mismatch.expected}, got ${mismatch.actual}` : anomaly?.name;
   const recorded = buildRecording(trace, { ...run, failure, ...(caption && { caption }) });
   const account = trace.narrator?.explain(recorded);
-  const keyEvents = account ? [...new Set(account.lines.map(({ number }) => number))] : events;
-  const viewerData = { recording: recorded, faults, keyEvents, ...cause };
-  return { ...report, trace: account ? formatAccount(account) : lines, viewerData };
+  const { lines, faults, events } = account
+    ? toFailureTrace(account, trace, run.injectedFaults)
+    : buildFailureTrace(trace, {
+        ...run,
+        failure,
+        causeRows: shown?.rows ?? [],
+        configs: new Map([...trace.instances].map(([id, node]) => [id, nodeConfigs.get(node)])),
+      });
+  const viewerData = { recording: recorded, faults, keyEvents: events, ...cause };
+  return { ...report, trace: lines, viewerData };
 }
 
 function formatCalls(

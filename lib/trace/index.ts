@@ -62,7 +62,7 @@ export {
 export { applyChanges, type JsonChange } from "./json-changes.ts";
 export { nameWrite, violationMark } from "./layout.ts";
 export { formatEffect, formatSource, listLineRows } from "./lines.ts";
-export { formatAccount, type RunAccount, type RunNarrator } from "./narrator.ts";
+export { formatAccount, type RunAccount, type RunNarrator, toFailureTrace } from "./narrator.ts";
 export { buildRecording, type RecordingOptions, type RecordRunOptions, recordRun } from "./record.ts";
 export { listRecordedLines } from "./recorded-lines.ts";
 export type {

@@ -1,4 +1,8 @@
+import type { InjectedFault } from "#lib/nemesis";
+import type { FailureTrace } from "./failure-trace.ts";
+import { describeFaults } from "./fault-text.ts";
 import type { Recording } from "./recording.ts";
+import type { Trace } from "./trace.ts";
 
 /** A scenario's own explanation of a failure. */
 export interface RunAccount {
@@ -19,6 +23,19 @@ export interface RunNarrator {
   explain(recording: Recording): RunAccount | undefined;
   /** Runs variations of the scenario, which may take seconds, and returns further remarks. */
   experiment(): string[];
+}
+
+/** Returns an account in the form that `buildFailureTrace` returns its own selection. */
+export function toFailureTrace(
+  account: RunAccount,
+  trace: Trace,
+  faults: readonly InjectedFault[] = [],
+): FailureTrace {
+  return {
+    faults: describeFaults(trace, faults, new Set()).map(({ text }) => text),
+    lines: formatAccount(account),
+    events: [...new Set(account.lines.map(({ number }) => number))],
+  };
 }
 
 /** Lays out an account in the columns of a failure trace. */

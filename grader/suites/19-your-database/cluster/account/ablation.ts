@@ -18,7 +18,8 @@ const [maxSeeds, maxEvents] = [16, 80_000];
 export function listFeatures(trace: Trace): Feature[] {
   const features = new Set<Feature>();
   for (const { kind, payload, clock, components } of trace.rows()) {
-    if (components?.some((event) => hasType(event.payload, "Compact"))) features.add("compaction");
+    // A snapshot can matter only once it is restored.
+    if (components?.some((event) => hasType(event.payload, "Restore"))) features.add("compaction");
     if (kind === "restart") features.add("restarts");
     if (clock?.errorMs) features.add("clock jumps");
     if (hasType(payload, "MoveReplica")) features.add("moves");
@@ -42,6 +43,8 @@ export function findNeededFeatures(
   while (failureCount < minFailures) {
     if (++rounds > maxSeeds || eventCount > maxEvents || needed.length === 0) return [];
     if (findFailure()?.anomaly.rule.id === rule.id) failureCount++;
+    // Give up early if the failure is too rare, or the runs too long, to reach a conclusion.
+    if (eventCount * minFailures > maxEvents * (failureCount + 1)) return [];
     needed = needed.filter((feature) => !findFailure(feature));
   }
   if (needed.length === 0) return [];

@@ -53,7 +53,7 @@ export function explainRun(
   );
   if (rule.class === "progress") account.show(ignored, "never passed to its component");
   if (account.lines.size === 0) return undefined;
-  if (rule.class !== "cost") showFaults(account);
+  if (rule.class !== "cost") showFaults(account, driver);
   if (
     Object.keys(config.groups).length > 1 &&
     rule.class !== "cost" &&
@@ -232,9 +232,13 @@ function explainCost(account: Account, rule: string, request: RunEvent, node: st
 }
 
 /** Adds the last few faults and elections that bear on the lines so far. Those of one instant share a line. */
-function showFaults(account: Account): void {
+function showFaults(account: Account, driver: Driver): void {
   const lines = [...account.lines.values()];
-  const nodes = new Set(lines.map(({ event }) => event.actor));
+  const nodes = new Set(
+    lines
+      .map(({ event }) => event.actor)
+      .filter((id) => driver.sim.nodeIds.includes(id) && !driver.sim.isDestroyed(id)),
+  );
   const fromMs = Math.min(...lines.map(({ event }) => event.ms)) - 1_500;
   const instants = new Map<string, RunEvent[]>();
   for (const event of account.events) {

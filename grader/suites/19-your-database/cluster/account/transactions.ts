@@ -53,12 +53,13 @@ export function findRepeated(executions: readonly Execution[]): Execution[] | un
         request && other.request && isSameRequest(other.request.body, request.body);
       const [first, second] = candidates.filter(isOwn).sort((a, b) => a.start.at - b.start.at);
       if (first && second)
-        return executions.filter(
-          (other) =>
-            isOwn(other) &&
-            other.start.at <= second.start.at &&
-            (other === first || other.request?.actor === second.request?.actor),
-        );
+        return [
+          first,
+          ...executions
+            .filter(({ start }) => start.node === second.start.node && start.at <= second.start.at)
+            .filter(isOwn)
+            .slice(-2),
+        ];
     }
   return undefined;
 }
