@@ -67,14 +67,18 @@ export class SuspectRanking {
     const unused = owner.unusedVariables.find((name) => !optionalParameters.includes(name));
     const remark = unused === undefined ? "" : ` The function never uses \`${unused}\`.`;
     const [line = owner.line, evidence = ""] =
+      this.#describeEvidence(ranked) ?? this.#describeRole(ranked) ?? [];
+    const reason = (evidence + remark).trim();
+    return reason ? { file: owner.file, line, function: owner.name, reason } : undefined;
+  }
+
+  #describeEvidence(ranked: RankedFunction): [number, string] | undefined {
+    return (
       this.#describeExperiment(ranked, true) ??
       this.#describeCoverage(ranked, 0.4) ??
       this.#describeExperiment(ranked, false) ??
-      this.#describeCoverage(ranked, 0.15) ??
-      this.#describeRole(ranked) ??
-      [];
-    const reason = (evidence + remark).trim();
-    return reason ? { file: owner.file, line, function: owner.name, reason } : undefined;
+      this.#describeCoverage(ranked, 0.15)
+    );
   }
 
   /** Describes an alteration that fixes the failing run. With `isRepair`, it must also leave the passing runs intact. */
@@ -114,6 +118,8 @@ export class SuspectRanking {
     const called = this.functions.filter(
       (each) => !each.owner.onlyForwards && each.probes.some(({ clues }) => clues.inLeadRun),
     );
+    // Elimination is a last resort.
+    if (!called[0] || this.#describeEvidence(called[0])) return undefined;
     const others = called.filter((each) => each.owner !== owner).map((each) => `\`${each.owner.name}\``);
     if (others.length === called.length || others.length > 2) return undefined;
     const exceptions = others.length > 0 ? `, apart from ${others.join(" and ")}` : "";
