@@ -13,6 +13,7 @@ import {
 import { pluralize, Trace } from "#lib/trace";
 import { NodeRecorder } from "../testkit/node-recorder.ts";
 import { hashInput } from "./past-failure.ts";
+import { startRecordingOutput } from "./record-output.ts";
 
 /** The numbers of handler calls beyond which a run is recorded without the nodes' memory, and not at all. */
 const [maxHandlersWithMemory, maxHandlers] = [500, 10_000];
@@ -31,9 +32,11 @@ export async function recordFailingRun(
 ): Promise<Trace> {
   const watch = async (recorder: TestRecorder) => {
     setHandlerObserver(recorder);
+    const stopRecordingOutput = startRecordingOutput(() => recorder.activeTrace);
     try {
       await test();
     } finally {
+      stopRecordingOutput();
       setHandlerObserver(undefined);
     }
     return recorder;
@@ -77,6 +80,11 @@ class TestRecorder implements HandlerObserver {
     this.trace = new Trace({ states: hasMemory });
   }
 
+  /** The trace, while the run that it records is the active one. */
+  get activeTrace(): Trace | undefined {
+    return this.#activeRun === this.#target ? this.trace : undefined;
+  }
+
   /** Returns the recorder for the second execution, or undefined if there was no run or it is too long to draw. */
   createSecondPass(isWanted: (handlerCount: number) => boolean): TestRecorder | undefined {
     const run = this.#findClosestRun() ?? this.#activeRun;
@@ -94,7 +102,7 @@ class TestRecorder implements HandlerObserver {
   onSimulation(): Trace | undefined {
     this.#nodes = undefined;
     this.#activeRun = this.#sizes.push(0) - 1;
-    return this.#activeRun === this.#target ? this.trace : undefined;
+    return this.activeTrace;
   }
 
   onEnter({ kind, node, from, message, timer }: ObservedEvent, _ms: number, harness?: ObservedHarness): void {

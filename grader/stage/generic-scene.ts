@@ -45,7 +45,7 @@ export class GenericScene {
 
   show(state: ActorState): ActorFace {
     if (state.kind === "client") return { status: describeClient(state) };
-    if (state.kind === "peer") return {};
+    if (state.kind === "peer") return { disk: describePeer(state) };
     const { memory } = state;
     const fields = this.#fields.filter((name) => memory[name] !== undefined).slice(0, this.#rowCount);
     return {
@@ -129,6 +129,16 @@ function describeField(name: string, value: unknown, isRecord = false): string {
   const room = maxChipLength - text.length - 1;
   // The end of a key such as "account/ann" tells it from its neighbors.
   return `${shorten(name.length > room ? (name.split("/").at(-1) ?? name) : name, room)} ${text}`;
+}
+
+/** A peer that the test plays has no state, so it shows its latest acknowledgment or vote. */
+function describePeer({ sent }: ActorState): Chip[][] {
+  const pattern = /(Ack|Ok|Vote|Promise|Accepted|Status|Stored|Prewritten|Committed)$/;
+  const reply = sent.findLast(({ type }) => pattern.test(String(type)));
+  if (!reply) return [];
+  const [name = ""] = pattern.exec(String(reply.type)) ?? [];
+  const detail = typeof reply.yes === "boolean" ? (reply.yes ? "yes" : "no") : (reply.lsn ?? reply.slot);
+  return [[plain(detail === undefined ? name : `${name} ${summarize(detail, 5)}`)]];
 }
 
 function describeClient({ operation }: ActorState): Chip | undefined {

@@ -9,6 +9,7 @@ import {
   formatMessage,
   formatValue,
   isEffect,
+  type RecordedEvent,
   type Recording,
 } from "#lib/trace";
 import { replayEvents } from "./actor-states.ts";
@@ -21,12 +22,14 @@ interface InspectorProps {
   readonly recording: Recording;
   /** The number of the event. */
   readonly current: number;
+  /** The actor whose state comes first, whatever the event. */
+  readonly pinned?: string | undefined;
   /** Called when the reader follows a link to a cause or a consequence. */
   onSelect(event: number): void;
 }
 
 /** Shows everything that is known about an event. */
-export function Inspector({ recording, current, onSelect }: InspectorProps) {
+export function Inspector({ recording, current, pinned, onSelect }: InspectorProps) {
   const events = useMemo(() => replayEvents(recording), [recording]);
   const numbered = useMemo(() => findNumberedEvents(events), [events]);
   const event = numbered.get(current);
@@ -45,10 +48,18 @@ export function Inspector({ recording, current, onSelect }: InspectorProps) {
     events.filter((other) => other.cause === send.index && /^(message|lost)$/.test(other.kind));
   const linkEnds = (send: SceneEvent) =>
     findEnds(send).map((end) => link(end.kind === "lost" ? "✗ lost in" : "arrives in", end.number));
-  const servers = recording.actors.filter((other) => other.kind === "server");
+  const others = recording.actors.filter((other) => other.kind !== "client" && other.id !== pinned);
   const last = effects.at(-1) ?? event;
   return (
     <div class="inspector">
+      {pinned !== undefined && (
+        <NodeState
+          key={pinned}
+          state={last.getState(pinned)}
+          before={pinned === actor ? event.before : undefined}
+          isOpen
+        />
+      )}
       <section>
         <h2>
           Event {current} <small>at {ms} ms</small>
@@ -60,6 +71,7 @@ export function Inspector({ recording, current, onSelect }: InspectorProps) {
           <Source event={origin} />
         </p>
         {(isArrival || kind === "send" || kind === "timer") && <ValueTree key={current} value={message} />}
+        <EventOutput events={[event]} />
       </section>
       <ComponentEvents event={event} />
       {effects.length > 0 && (
@@ -75,22 +87,40 @@ export function Inspector({ recording, current, onSelect }: InspectorProps) {
           </ol>
         </section>
       )}
-      {servers
-        .toSorted((a, b) => Number(b.id === actor) - Number(a.id === actor))
-        .map(({ id }) => (
-          <NodeState
-            key={id}
-            state={last.getState(id)}
-            before={id === actor ? event.before : undefined}
-            isOpen={
-              id === actor ||
-              servers.length === 1 ||
-              (kind === "violation" && recording.failure?.actors.includes(id) === true)
-            }
-          />
-        ))}
+      <NodeStates {...{ recording, event, last }} ids={others.map(({ id }) => id)} />
     </div>
   );
+}
+
+/** Shows actors as they are after `last`, the last effect of an event. Those that the event concerns are open. */
+function NodeStates(props: {
+  recording: Recording;
+  event: SceneEvent;
+  last: SceneEvent;
+  ids: readonly string[];
+}) {
+  const {
+    recording: { actors, failure },
+    event: { actor, kind, before },
+    last,
+    ids,
+  } = props;
+  const servers = actors.flatMap((other) => (other.kind === "server" ? other.id : []));
+  const open = [
+    actor,
+    ...(servers.length === 1 ? servers : []),
+    ...(kind === "violation" ? (failure?.actors ?? []) : []),
+  ];
+  return ids
+    .toSorted((a, b) => Number(b === actor) - Number(a === actor))
+    .map((id) => (
+      <NodeState
+        key={id}
+        state={last.getState(id)}
+        before={id === actor ? before : undefined}
+        isOpen={open.includes(id)}
+      />
+    ));
 }
 
 function ComponentEvents({ event: { actor, components, index } }: { event: SceneEvent }) {
@@ -169,12 +199,22 @@ function NodeState({ state, before, isOpen }: NodeStateProps) {
         <b>{toVisibleText(state.id)}</b> {!state.isUp && <span class="event-fault">✗ down</span>}
         {state.isPaused && <span class="event-fault">paused</span>}
       </summary>
-      <Fields values={state.memory} before={before?.memory}>
-        Memory
-      </Fields>
-      <Fields values={getDisk(state)} before={before && getDisk(before)}>
-        Disk
-      </Fields>
+      {state.kind === "server" ? (
+        <>
+          <Fields values={state.memory} before={before?.memory}>
+            Memory
+          </Fields>
+          <Fields values={getDisk(state)} before={before && getDisk(before)}>
+            Disk
+          </Fields>
+        </>
+      ) : (
+        <Fields
+          values={Object.fromEntries(state.sent.map((message, i) => [i + 1, formatMessage(message, 200)]))}
+        >
+          Played by the test, and has sent
+        </Fields>
+      )}
       {Object.keys(unsynced).length > 0 && <Fields values={unsynced}>Written, but not synced</Fields>}
     </details>
   );
@@ -217,5 +257,16 @@ function Fields({
         {entries.length + removed.length === 0 && <i>empty</i>}
       </div>
     </>
+  );
+}
+
+/** Shows what the handlers of some events printed to the console. */
+export function EventOutput({ events }: { events: readonly RecordedEvent[] }) {
+  const lines = events.flatMap(({ actor, printed = [] }) => printed.map((line) => `${actor} » ${line}`));
+  if (lines.length === 0) return null;
+  return (
+    <pre class="event-output" tabindex={0}>
+      {lines.map(toVisibleText).join("\n")}
+    </pre>
   );
 }

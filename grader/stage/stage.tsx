@@ -39,6 +39,10 @@ export interface StageProps extends AnimationOptions {
   readonly details?: ComponentChildren;
   /** Called with the events of each step that is shown, and with the one among them that the caption is about. */
   readonly onStep?: ((events: readonly RecordedEvent[], lead: RecordedEvent | undefined) => void) | undefined;
+  /** Called when the reader clicks an actor. */
+  readonly onInspect?: ((actor: string) => void) | undefined;
+  /** More content about the current step. */
+  readonly children?: ComponentChildren;
   readonly editing?: StageEditing | undefined;
   readonly class?: string | undefined;
 }
@@ -120,8 +124,9 @@ function Player(props: StageProps) {
       footer={footer}
     >
       <Drawing width={width} height={plan.layout.height} label={title}>
-        <World animation={animation} plan={plan} time={time} edits={edits} onEdit={editing?.onEdit} />
+        <World {...{ animation, plan, time, edits }} onEdit={editing?.onEdit} onInspect={props.onInspect} />
       </Drawing>
+      {props.children}
       {details && <div class="stage-details">{details}</div>}
     </Card>
   );

@@ -23,6 +23,8 @@ export interface FrameProps {
   /** The faults that clicking can inject. The stage's menu offers the same ones to the keyboard. */
   readonly edits?: readonly FaultEdit[];
   readonly onEdit?: ((edit: FaultEdit) => void) | undefined;
+  /** Makes the actors clickable. The inspector lists the same ones for the keyboard. */
+  readonly onInspect?: ((actor: string) => void) | undefined;
 }
 
 const tearSeconds = 0.5;
@@ -63,6 +65,7 @@ export function World(props: FrameProps) {
           <g key={id} data-actor={id} transform={translate(...at)}>
             <ActorView {...props} id={id} />
             {culprits.includes(id) && <Cross x={Math.max(6 - side, 15 - at[0])} y={8 - above} />}
+            {props.onInspect && <InspectTarget {...props} id={id} />}
           </g>
         ))}
       </g>
@@ -199,6 +202,14 @@ function Tears({ plan, time, outage, links }: FrameProps & { outage: Outage; lin
         );
       })}
     </g>
+  );
+}
+
+function InspectTarget({ plan, id, onInspect }: FrameProps & { id: string }) {
+  const { side, above, below } = plan.actors.get(id) as Footprint;
+  const action = { onClick: () => onInspect?.(id), children: <title>Show the state of {id}</title> };
+  return (
+    <rect class="target" x={-side} y={-above} width={2 * side} height={above + below} rx={16} {...action} />
   );
 }
 

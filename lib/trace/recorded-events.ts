@@ -54,6 +54,7 @@ class EventList {
       reason: detail?.reason,
       source,
       interrupted,
+      printed: rest.printed,
       components: rest.components?.map((event) =>
         this.#nodes.has(event.peer ?? "")
           ? { ...event, payload: { type: Object(event.payload).type ?? null } }

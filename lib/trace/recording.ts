@@ -78,6 +78,8 @@ export interface RecordedEvent {
   readonly memory?: readonly JsonChange[];
   /** What the server's components received and emitted. A message to or from another server has only its `type`. */
   readonly components?: readonly ComponentEvent[];
+  /** The lines that the handler printed to the console. */
+  readonly printed?: readonly string[];
   /** The disk after a crash in which unsynced writes survived. Otherwise the disk follows from the writes and syncs. */
   readonly disk?: DiskContents;
   /** The statement of the learner's code that requested this effect, if the code was compiled for a replay. */

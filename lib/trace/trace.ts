@@ -44,6 +44,8 @@ export interface TraceRow {
   readonly lostWrites?: readonly number[] | undefined;
   /** What the node's components received and emitted while it handled this event, in order. */
   readonly components?: readonly ComponentEvent[] | undefined;
+  /** The lines that the handler of this event printed to the console, if they were recorded. */
+  readonly printed?: readonly string[] | undefined;
   /** The node's clock at this event, unless it was exact. `errorMs` is positive if it was ahead. */
   readonly clock?: { readonly errorMs: number; readonly uncertaintyMs: number } | undefined;
 }
@@ -108,6 +110,7 @@ export class Trace implements Recorder {
   readonly #details = new Map<number, RowDetail>();
   readonly #lostWrites = new Map<number, number[]>();
   readonly #components = new Map<number, readonly ComponentEvent[]>();
+  readonly #printed = new Map<number, string[]>();
   readonly #clocks = new Map<number, TraceRow["clock"]>();
   readonly #names: string[] = [""];
   readonly #nameIds = new Map<string, number>([["", 0]]);
@@ -173,6 +176,13 @@ export class Trace implements Recorder {
     this.#components.set(row, events);
   }
 
+  /** Records lines that were printed to the console. They are dropped unless the last row is an event with a handler. */
+  print(lines: readonly string[]): void {
+    const row = this.length - 1;
+    if (row >= 0 && ["start", "restart", "message", "timer"].includes(this.row(row).kind))
+      this.#printed.set(row, [...(this.#printed.get(row) ?? []), ...lines]);
+  }
+
   /** Records the unsynced writes that the crash in `row` lost. */
   loss(row: number, writes: readonly DiskWrite[]): void {
     if (writes.length === 0) return;
@@ -209,6 +219,7 @@ export class Trace implements Recorder {
       interrupted: this.#effects.interruptions.get(number),
       lostWrites: this.#lostWrites.get(number),
       components: this.#components.get(number),
+      printed: this.#printed.get(number),
       clock: this.#clocks.get(number),
     };
   }

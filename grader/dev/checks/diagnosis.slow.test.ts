@@ -69,11 +69,11 @@ async function diagnoseEdit(part: string, file: string, edit: (text: string) => 
   const slug = findChapterSlug(part.slice(0, 2));
   const [base, folder] = [solutionPath(projectRoot, slug), mkdtempSync(join(scratch, "edit-"))];
   writeFileSync(join(folder, file), edit(readFileSync(join(base, file), "utf8")));
-  return (await measureDiagnosis(grader, { slug, part, overlay: [folder, base], base: [base] })).outcome;
+  return await measureDiagnosis(grader, { slug, part, overlay: [folder, base], base: [base] });
 }
 
 test("an exception in a helper is quoted with its caller", async () => {
-  const outcome = await diagnoseEdit(
+  const { outcome } = await diagnoseEdit(
     "01.1",
     "server.ts",
     (text) => `${text.replace("ctx.disk.sync();", "save();")}\nfunction save(disk) { disk.sync(); }`,
@@ -81,11 +81,21 @@ test("an exception in a helper is quoted with its caller", async () => {
   expect(outcome?.thrownAt).toMatchObject([{ function: "save" }, { code: "save();" }]);
 });
 
+test("what a handler prints is recorded with its own event", async () => {
+  const { diagnosis } = await diagnoseEdit("01.1", "server.ts", (text) =>
+    text.replace("ctx.disk.sync();", 'console.log("stored", value);'),
+  );
+  const events = diagnosis?.report?.viewerData?.recording.events.filter(({ printed }) => printed);
+  expect(events).toMatchObject([
+    { kind: "message", number: 1, printed: [expect.stringMatching(/^stored \d+$/)] },
+  ]);
+});
+
 test("a missing timer belongs to its handler, and not to the helper that sends the messages", async () => {
   const handler = `export function onHeartbeatTimeout(raft, ctx) {
     for (const peer of raft.config.members) if (raft.role === "leader" && peer !== ctx.self) sendTo(raft, ctx, peer);
   }`;
-  const outcome = await diagnoseEdit("12.1", "replication.ts", (text) =>
+  const { outcome } = await diagnoseEdit("12.1", "replication.ts", (text) =>
     text.replace(/export function onHeartbeatTimeout.*?\n}/s, handler),
   );
   expect(outcome?.cause).toMatchObject({ function: "onHeartbeatTimeout", isConfirmed: true });

@@ -49,6 +49,19 @@ function showLog(state: ActorState): Chip[] {
   return [...entries, ...slots];
 }
 
+/** A peer that the test plays has no log, so it shows what it has acknowledged in the latest term in which it agreed to anything. */
+function showAcknowledged({ sent }: ActorState): Chip[] {
+  const replies = sent.filter(
+    ({ success, voteGranted, type }) => success || (voteGranted && type === "RequestVoteReply"),
+  );
+  if (replies.length === 0) return [];
+  const term = Math.max(...replies.map((reply) => Number(reply.term)));
+  const index = Math.max(
+    ...replies.map((reply) => (reply.term === term ? Number(reply.matchIndex ?? -1) : -1)),
+  );
+  return [{ ...plain(index < 0 ? "voted" : `acked ${index}`), tone: getTone(term) }];
+}
+
 /** Returns whether a request has an entry whose term differs from that of the log's entry at the same index. */
 function hasConflict({ log, logStart }: ActorState, request: Message = {}, onlyIndex?: number): boolean {
   const { entries = [], prevLogIndex = 0 } = request;
@@ -117,7 +130,7 @@ function describeReplication(event: SceneEvent): string | undefined {
 /** Shows each server's role, term, election timer and log. An entry is labeled with its term, and is solid once committed. */
 export const scene: Scene = {
   show(state) {
-    if (state.kind === "peer") return undefined;
+    if (state.kind === "peer") return { disk: [showAcknowledged(state)] };
     if (state.kind === "client") {
       const { command } = state.sent.at(-1) ?? {};
       const isApplied = state.received.some((message) => message.command === command);

@@ -139,8 +139,8 @@ export function GradeBar({ parts, state, verdict, onGrade, onStop }: GradeBarPro
   );
 }
 
-/** One of the workbench's three panes, or "Summary" for the code with the start of the result below it. */
-export type PaneName = "Contract" | "Code" | "Result" | "Summary";
+/** One of the workbench's three panes, "Summary" for the code above the start of the result, or "Run" for a full-width run. */
+export type PaneName = "Contract" | "Code" | "Result" | "Summary" | "Run";
 
 /** Renders the buttons that choose a pane. They appear only if the workbench is too narrow for all three. */
 export function PaneSwitcher({ pane, onSelect }: { pane: PaneName; onSelect(pane: PaneName): void }) {
@@ -150,7 +150,7 @@ export function PaneSwitcher({ pane, onSelect }: { pane: PaneName; onSelect(pane
         <button
           type="button"
           key={name}
-          aria-pressed={name === (pane === "Summary" ? "Code" : pane)}
+          aria-pressed={name === (pane === "Summary" ? "Code" : pane === "Run" ? "Result" : pane)}
           onClick={() => onSelect(name)}
         >
           {name}
