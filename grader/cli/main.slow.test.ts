@@ -101,7 +101,7 @@ test("under npm, paths are relative to the user's folder, type errors come first
   expect(await runInFolder("hint", ".")).toMatch(
     /^90\.1 Add\n\n +About this failure\n +Which lookup.*4 left/s,
   );
-  expect(await runInFolder("hint", ".")).toMatch(/Where to look\n.*add\.ts:1.*3 left/s);
+  expect(await runInFolder("hint", ".")).toMatch(/Where to look\n.*add\.ts:2.*3 left/s);
 });
 
 test("generate --check reports stale stubs without writing them", async () => {
