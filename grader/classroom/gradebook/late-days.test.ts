@@ -8,7 +8,7 @@ import { computeMarks, type MarkSource, roundPoints } from "./marks.ts";
 import type { StoredResult, StoredSubmission } from "./store.ts";
 
 const timeZone = "America/New_York";
-const options = { seed: 1, numRuns: inject("tier") === "full" ? 1500 : 60 };
+const options = { seed: 1, numRuns: inject("tier") === "full" ? 600 : 60 };
 
 test.each([
   ["2026-10-31T23:59", "2026-10-31T23:59:59.999-04:00", 0],

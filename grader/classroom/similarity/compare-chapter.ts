@@ -1,10 +1,13 @@
 import { readFileSync } from "node:fs";
+import { join, posix } from "node:path";
+import { bundleSuites } from "../../build/bundle-cache.mjs";
 import { findFile, listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
 import { readPristineStubs } from "../../course/chapters.ts";
 import { selectLayerFiles } from "../../course/layers.ts";
-import { solutionPath } from "../../course/paths.ts";
+import { folders, solutionPath } from "../../course/paths.ts";
 import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
 import type { Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
+import { classifySuiteFile, listFiles } from "../handout/leak-scan.ts";
 import { keepOnePerSubmitter, listChapterMarks } from "../reports/marks.ts";
 import { type ComparedProgram, findLeads, type SimilarityLead } from "./find-leads.ts";
 import { type FileTokens, tokenize } from "./tokenize.ts";
@@ -23,7 +26,7 @@ export interface ChapterSimilarity {
 /** Listing a lead's fragments takes quadratic time. This is more than five times the size of our largest solution. */
 const maxTokens = 30_000;
 
-/** Compares the submissions that count in a chapter with each other and with the public solutions. */
+/** Compares the submissions that count in a chapter with each other, with the public solutions and with the suites. */
 export async function compareChapter(
   gradebook: Gradebook,
   { slug, title }: GradebookChapter,
@@ -54,7 +57,8 @@ export async function compareChapter(
     return { id: submitter.name, name, files: kept };
   });
   const stubs = Object.values(readPristineStubs(root, slug)).map(tokenize);
-  const leads = findLeads({ submissions, solutions: readPublicSolutions(root, slug), stubs });
+  const solutions = [...readPublicSolutions(root, slug), ...(await readSuites(root, slug))];
+  const leads = findLeads({ submissions, solutions, stubs });
   return { slug, title, submissions: submissions.length, leads, skipped };
 }
 
@@ -77,4 +81,23 @@ function readPublicSolutions(root: string, slug: string): ComparedProgram[] {
       read(`the alternative solution ${name}`, buildVariantOverlay(root, slug, name)),
     ),
   ];
+}
+
+/**
+ * Reads a chapter's suites, whose oracles answer some parts, both as source code and as a sealed handout bundles them.
+ * Taking all of their code means that no list of oracles has to be kept up to date.
+ */
+export async function readSuites(root: string, slug: string): Promise<ComparedProgram[]> {
+  const folder = `${folders.suites}/${slug}`;
+  const read = (name: string, path = join(root, folder, name)) => {
+    const text = readFileSync(path, "utf8");
+    return { name, text, ...tokenize(text) };
+  };
+  const names = listFiles(root, folder)
+    .map((path) => posix.relative(folder, path))
+    .filter((name) => name.endsWith(".ts") && classifySuiteFile(name) === "suite");
+  return [
+    { name: "the test suites", files: names.map((name) => read(name)) },
+    { name: "the sealed test suites", files: [read("suites.sealed", await bundleSuites(root, slug))] },
+  ].map((program) => ({ ...program, id: program.name, isSuite: true }));
 }

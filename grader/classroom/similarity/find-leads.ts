@@ -14,9 +14,11 @@ export const kgramLength = 24;
 export const windowSize = 6;
 
 /** A lead needs this share of a program's fingerprints, or a larger share of one file's. The README has the measurements. */
-export const leadThresholds = { program: 0.4, file: 0.7 } as const;
+export const leadThresholds = { program: 0.4, file: 0.7, suiteFile: 0.4 } as const;
 /** Fewer matching fingerprints than this, which is about 20 lines, arise by chance whatever their share. */
 const minMatches = 40;
+/** An oracle is often a single short function, which a copy surrounds with code of its own. */
+const minSuiteMatches = 20;
 
 /** A source file and its tokens. */
 export interface TokenizedSource extends FileTokens {
@@ -29,6 +31,8 @@ export interface ComparedProgram {
   readonly id: string;
   readonly name: string;
   readonly files: readonly TokenizedSource[];
+  /** Whether these are a chapter's suites, which count as a public solution because of their oracles. */
+  readonly isSuite?: boolean;
 }
 
 /** A submission that has enough in common with another program for a person to take a look. */
@@ -50,7 +54,7 @@ export interface SimilarityLead {
 export interface ComparisonInput {
   /** One program per submitter, so that teammates are never compared with each other. */
   readonly submissions: readonly ComparedProgram[];
-  /** The reference solution, followed by the alternative solutions. */
+  /** The reference solution, followed by the alternative solutions and the suites. */
   readonly solutions: readonly ComparedProgram[];
   readonly stubs: readonly FileTokens[];
 }
@@ -125,13 +129,15 @@ function listMatches(
   for (const hash of left.all)
     for (const right of index.get(hash) ?? []) counts.set(right, (counts.get(right) ?? 0) + 1);
   const leads = [...counts].flatMap(([right, count]): SimilarityLead[] => {
-    if (right === left || count < minMatches) return [];
+    const min = right.program.isSuite ? minSuiteMatches : minMatches;
+    const minShare = right.program.isSuite ? leadThresholds.suiteFile : leadThresholds.file;
+    if (right === left || count < min) return [];
     const listShared = (hashes: ReadonlySet<number>) => [...hashes].filter((hash) => right.all.has(hash));
     const [file] = left.byFile
       .flatMap((hashes, i) => {
         const { length } = listShared(hashes);
         const entry = { name: left.program.files[i]?.name ?? "", share: length / hashes.size };
-        return length >= minMatches && entry.share >= leadThresholds.file ? [entry] : [];
+        return length >= min && entry.share >= minShare ? [entry] : [];
       })
       .sort((a, b) => b.share - a.share);
     const share = count / left.all.size;

@@ -49,12 +49,13 @@ function renderLeadsPage(site: string, chapter: ChapterSimilarity): string {
       <p>
         Programs are compared by structure, ignoring names, types, comments, layout and the stubs. A
         submission is listed with its closest match if they share {formatPercent(leadThresholds.program)} of
-        its code, or {formatPercent(leadThresholds.file)} of one file.
+        its code, or {formatPercent(leadThresholds.file)} of one file (
+        {formatPercent(leadThresholds.suiteFile)} for the test suites).
       </p>
       <h2>Similar to a classmate</h2>
       <p>Code that most of the class has, or that is in a public solution, doesn't count here.</p>
       <LeadTable leads={select("classmate")} />
-      <h2>Similar to a public solution</h2>
+      <h2>Similar to a public solution or the test suites</h2>
       <LeadTable leads={select("solution")} />
       {skipped.length > 0 && <h2>Not compared</h2>}
       <ul>

@@ -10,7 +10,7 @@ import { checkSandboxSupport } from "../../runner/sandbox/launch.ts";
 import type { GradebookChapter } from "../gradebook/gradebook.ts";
 import { OutputFolder } from "../reports/output-folder.ts";
 import { sampleGradebook, samplePart, sampleSubmission } from "../reports/sample-gradebook.ts";
-import { compareChapter } from "./compare-chapter.ts";
+import { compareChapter, readSuites } from "./compare-chapter.ts";
 import { type ComparedProgram, findLeads, type SimilarityLead } from "./find-leads.ts";
 import { listFragments } from "./fragments.ts";
 import { writeSimilarityPages } from "./similarity-page.tsx";
@@ -60,6 +60,22 @@ test.each(listChapters(projectRoot).filter((slug) => existsSync(getIndependentPa
     expect(findLeads({ submissions: [original, honest], solutions: [], stubs })).toEqual([]);
   },
 );
+
+test.each([
+  ["09-consistency-models", "staleness.ts", "isStaleTrial"],
+  ["16-nosql-models", "revisions.ts", "findLeaves|findWinner"],
+  ["18-from-one-node-to-many", "outage.ts", "computeOutage|computeImpact"],
+])("%s: an oracle from the sealed suites in %s is a lead", async (slug, file, names) => {
+  const solutions = await readSuites(projectRoot, slug);
+  const oracles =
+    solutions.at(-1)?.files[0]?.text.match(new RegExp(`^function (${names})\\(.*?^}`, "gms")) ?? [];
+  const own = readSources(getIndependentPath(slug));
+  const submissions = [toProgram("honest", own), toProgram("copy", { ...own, [file]: oracles.join("\n") })];
+  const leads = findLeads({ submissions, solutions, stubs: readStubTokens(slug) });
+  expect(leads.filter(({ kind }) => kind === "solution")).toMatchObject([
+    { left: { name: "copy" }, file: { name: file } },
+  ]);
+});
 
 const slug = "11-paxos";
 const stubs = readStubTokens(slug);

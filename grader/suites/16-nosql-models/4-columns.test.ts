@@ -1,15 +1,16 @@
 import { test } from "vitest";
-import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Cell, Exercise, Slice } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
 import {
   assertEqual,
   assertInputsUnchanged,
+  assertThat,
   type Choices,
   checkProperty,
   createMany,
   drawTime,
+  fail,
   largeCount,
   vary,
 } from "../../testkit/index.ts";
@@ -27,20 +28,51 @@ function hides(other: Cell, cell: Cell): boolean {
   );
 }
 
-/** The contract of `slice`. It decides about each cell separately, by counting the cells that precede it. */
-function computeSlice(cells: readonly Cell[], query: Slice): Cell[] {
-  const row = cells.filter((cell) => cell.row === query.row);
-  const live = row
-    .filter(({ column }) => query.from <= column && (query.to === null || column < query.to))
-    .filter((cell) => !row.some((other) => hides(other, cell)));
+/** Checks that a result has only live cells of the slice, in order, and that a limit explains each one that it omits. */
+function assertSlice(cells: readonly Cell[], query: Slice, result: readonly Cell[]): void {
+  const reject = (problem: string, anomaly = anomalies.wrongSlice.of(query.row)) =>
+    fail(
+      anomaly,
+      `${problem}. The table holds ${formatValue(cells.map(formatCell), 500)} (row/column@timestamp; † is a tombstone), and the slice ${formatValue(query, 150)} returned ${formatValue(result.map(formatCell), 500)}`,
+    );
+  const findTombstone = (cell: Cell) => cells.find((other) => other.row === cell.row && hides(other, cell));
+  const isSelected = ({ row, column }: Cell) =>
+    row === query.row && query.from <= column && (query.to === null || column < query.to);
   const precedes = (a: Cell, b: Cell) =>
     a.column === b.column ? a.timestamp > b.timestamp : a.column < b.column !== query.isDescending;
-  live.sort((a, b) => (precedes(a, b) ? -1 : 1));
-  const columns = [...new Set(live.map(({ column }) => column))];
-  return live.filter(({ column }, i) => {
-    const newerCount = i - live.findIndex((other) => other.column === column);
-    return columns.indexOf(column) < query.limit && newerCount < query.versions;
-  });
+  const byLabel = new Map(cells.map((cell) => [formatCell(cell), cell]));
+  const stored = result.map((cell) => byLabel.get(formatCell(cell)));
+  for (const cell of stored) {
+    const tombstone = cell && findTombstone(cell);
+    if (!tombstone) continue;
+    const reason = cell.value === null ? "is a tombstone" : `was deleted by ${formatCell(tombstone)}`;
+    reject(
+      `${formatCell(cell)} ${reason}, but was returned`,
+      anomalies.deletedCell.of(cell.row, cell.column),
+    );
+  }
+  const returned = stored.map(
+    (cell, i) => cell ?? reject(`${formatValue(result[i])} isn't a cell of the table`),
+  );
+  for (const [i, cell] of returned.entries()) {
+    const previous = returned[i - 1];
+    if (!isSelected(cell)) reject(`${formatCell(cell)} is outside the requested row or columns`);
+    if (previous === cell) reject(`${formatCell(cell)} was returned twice`);
+    if (previous && !precedes(previous, cell))
+      reject(`expected ${formatCell(cell)} before ${formatCell(previous)}`);
+  }
+  for (const cell of cells) {
+    if (!isSelected(cell) || findTombstone(cell)) continue;
+    const earlier = returned.filter((other) => precedes(other, cell)).map(({ column }) => column);
+    const isExtraVersion = earlier.filter((column) => column === cell.column).length >= query.versions;
+    const isExtra = isExtraVersion || new Set([...earlier, cell.column]).size > query.limit;
+    if (isExtra !== returned.includes(cell)) continue;
+    const bound = isExtraVersion ? `versions = ${query.versions}` : `limit = ${query.limit}`;
+    reject(
+      `${formatCell(cell)} ${isExtra ? `exceeds ${bound}` : "is missing, although no tombstone hides it and the result has room for it"}`,
+    );
+  }
+  assertEqual(result, returned, anomalies.malformedResult, "the fields of the returned cells");
 }
 
 function drawTable(random: Choices, features: readonly Feature[]) {
@@ -89,25 +121,13 @@ function checkSlices(features: readonly Feature[], runs: number): void {
     (random) => {
       const { cells, queries } = drawTable(random, features);
       for (const query of queries) {
-        const [actual, expected] = [
-          exercise.slice(structuredClone(cells), { ...query }),
-          computeSlice(cells, query),
-        ];
-        if (canonical(actual) === canonical(expected)) continue;
-        const table = formatValue(cells.map(formatCell), 500);
-        const context = `the table holds ${table} (row/column@timestamp; † is a tombstone). The slice ${formatValue(query, 150)}`;
-        if (!Array.isArray(actual)) return assertEqual(actual, expected, anomalies.malformedResult, context);
-        const returned = new Set(actual.map(formatCell));
-        const deleted = cells.find(
-          (cell) =>
-            returned.has(formatCell(cell)) &&
-            cells.some((other) => other.row === cell.row && hides(other, cell)),
+        const result = exercise.slice(structuredClone(cells), { ...query });
+        assertThat(
+          Array.isArray(result),
+          anomalies.malformedResult,
+          `expected slice to return an array, got ${formatValue(result)}`,
         );
-        const anomaly = deleted
-          ? anomalies.deletedCell.of(deleted.row, deleted.column)
-          : anomalies.wrongSlice.of(query.row);
-        assertEqual(actual.map(formatCell), expected.map(formatCell), anomaly, context);
-        assertEqual(actual, expected, anomalies.malformedResult, context);
+        assertSlice(cells, query, result);
       }
     },
     { runs },

@@ -5,6 +5,7 @@ import * as work from "#work/17-failures-and-rebalancing";
 import {
   assertEqual,
   assertInputsUnchanged,
+  assertThat,
   type Choices,
   checkProperty,
   createMany,
@@ -27,16 +28,25 @@ const countAbove = (intervals: readonly number[], ms: number) =>
 
 function checkShortestTimeout(random: Choices, intervals: readonly number[]): void {
   const limit = random.size(0, intervals.length + 2);
-  // The number of false positives changes only at these timeouts.
-  const expected = [0, ...intervals].reduce(
-    (best, ms) => (ms < best && countAbove(intervals, ms) <= limit ? ms : best),
-    Infinity,
-  );
-  assertEqual(
-    exercise.shortestTimeout([...intervals], limit),
-    expected,
+  const ms = exercise.shortestTimeout([...intervals], limit);
+  const call = `shortestTimeout(${formatValue(intervals)}, ${limit}) returned ${formatValue(ms)}`;
+  assertThat(
+    Number.isFinite(ms) && ms >= 0,
     anomalies.wrongTimeout,
-    `the intervals are ${formatValue(intervals)}. The shortest timeout when maxFalsePositives is ${limit}`,
+    `${call}. Expected a timeout of at least 0 ms`,
+  );
+  const count = countAbove(intervals, ms);
+  assertThat(
+    count <= limit,
+    anomalies.wrongTimeout,
+    `${call}, which causes too many false positives. Expected at most ${limit}, got ${count}`,
+  );
+  // The intervals are whole numbers.
+  const shorterMs = Math.ceil(ms) - 1;
+  assertThat(
+    ms === 0 || countAbove(intervals, shorterMs) > limit,
+    anomalies.wrongTimeout,
+    `${call}, but the shorter timeout of ${shorterMs} ms also stays within maxFalsePositives`,
   );
 }
 
