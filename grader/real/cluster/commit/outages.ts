@@ -43,7 +43,7 @@ export function findOutages(
 
 /** Returns the groups that a request can't complete without. A lock can make it wait for its primary's group too. */
 export function listNeededGroups({ sql, interactive }: SqlInput): GroupId[] {
-  const statements = typeof sql === "string" ? parse(sql) : sql;
+  const statements = typeof sql !== "string" ? sql : parse(sql);
   const groups = new Set(statements.map((each) => getGroup(`${each.table}/${"id" in each ? each.id : ""}`)));
   if (interactive?.startTs === undefined || statements.some(({ type }) => type !== "Select"))
     groups.add(metadataGroup);

@@ -129,7 +129,7 @@ export class DatabaseProbe {
 
   /** Restoring a snapshot applies old commands again, which leaves the same locks and versions. */
   #recordApplied(command: Command, reply: Reply): void {
-    const { key, startTs } = command;
+    const { startTs, key } = command;
     if (command.type === "Prewrite" && reply.type === "Prewritten") this.#locks.set(key, { ...command });
     const lock = this.#locks.get(key);
     if (lock?.startTs !== startTs || (reply.type !== "Committed" && reply.type !== "Aborted")) return;
@@ -148,7 +148,7 @@ export class DatabaseProbe {
 
   #handle(ctx: GatewayContext, handler: (ctx: GatewayContext) => void, received?: GatewayMessage): void {
     const changed = new Set([received && this.#recordMessage(received)]);
-    const { self, now, monotonicNow, random, disk } = ctx;
+    const { self, disk, random, now, monotonicNow } = ctx;
     handler({
       ...{ self, now, monotonicNow, random, disk },
       clock: () => ctx.clock(),

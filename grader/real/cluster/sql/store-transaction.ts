@@ -162,7 +162,7 @@ export class StoreTransaction {
     const ids = Array.from({ length: schemaLockStripes }, (_, i) => String(i));
     const value = String(this.startTs);
     return tables.flatMap((table): Statement[] => [
-      { type: "CreateTable", table },
+      { table, type: "CreateTable" },
       ...ids.map((id) => this.#toWrite(table, id, value, getTable(this.#fetched, catalogTable).size > 0)),
     ]);
   }
