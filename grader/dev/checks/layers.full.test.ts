@@ -65,7 +65,8 @@ test.each([
 ])("%s fails %s, whose verdict blames no layer", async (name, part) => {
   const { blamed, suspects } = await diagnose(database, name, part);
   expect(blamed).toEqual([]);
-  expect(suspects).not.toEqual([]);
+  // No experiment or coverage sets a function apart in the last case.
+  expect(suspects.length > 0).toBe(name !== "listens-to-removed-server");
   expect(suspects.filter(({ file }) => file.includes("/"))).toEqual([]);
 });
 
