@@ -106,8 +106,26 @@ export class TraceLayout {
       what + source + this.#formatRepeats(line),
       note,
       this.#formatMemory(line),
+      isViolating ? this.#describeSecondAnswer(line.row) : "",
       isViolating ? violationMark : "",
     ].filter(Boolean);
+  }
+
+  /** A handler that answers twice has usually failed to return after the first time. */
+  #describeSecondAnswer(last: TraceRow): string {
+    const { trace, lines } = this.#input;
+    const getHandler = ({ kind, cause }: TraceRow) =>
+      kind === "message" && cause >= 0 ? trace.row(cause).cause : -1;
+    const [handler, type] = [getHandler(last), Object(last.payload).type];
+    if (handler < 0 || typeof type !== "string" || trace.row(handler).peer !== last.actor) return "";
+    const first = lines.find(
+      ({ row }) =>
+        row.cause < last.cause &&
+        row.actor === last.actor &&
+        getHandler(row) === handler &&
+        Object(row.payload).type === type,
+    );
+    return first ? `the same handler had already sent the ${type} in event ${first.number}` : "";
   }
 
   #formatMemory(line: EventLine): string {
@@ -227,7 +245,8 @@ function fitEffects({ row, effects }: EventLine, room: number, about: TraceSubje
     );
     const join = (items: readonly string[]) =>
       `${row.actor} ${[...items, ...(shown.length < effects.length ? ["…"] : [])].join(", ")}`;
-    if (join(texts).length <= room || shown.length <= 1) return join(texts);
+    if (join(texts).length <= room || shown.filter(({ kind }) => kind !== "sync").length <= 1)
+      return join(texts);
   }
 }
 
@@ -241,13 +260,17 @@ function dropRepeatedWrites(effects: readonly TraceRow[]): TraceRow[] {
     last = JSON.stringify(payload);
     return last !== previous;
   });
-  return kept.filter(({ kind }, i) => kind !== "sync" || kept[i - 1]?.kind !== "sync");
+  return kept.length < effects.length ? dropIdleSyncs(kept) : kept;
 }
 
-/** Drops the last effect that is unrelated to the failure, or the last effect if all are related. */
+/** Drops the last effect that is unrelated to the failure, or else the last one. A missing sync would look like a bug. */
 function dropOneEffect(rows: readonly TraceRow[], isSubject: (row: TraceRow) => boolean): TraceRow[] {
-  const last = rows.findLastIndex((row) => !isSubject(row));
-  return rows.filter((_, i) => i !== (last < 0 ? rows.length - 1 : last));
+  const dropped = rows.findLast((row) => !isSubject(row)) ?? rows.findLast(({ kind }) => kind !== "sync");
+  return dropIdleSyncs(rows.filter((row) => row !== dropped));
+}
+
+function dropIdleSyncs(rows: readonly TraceRow[]): TraceRow[] {
+  return rows.filter(({ kind }, i) => kind !== "sync" || (i > 0 && rows[i - 1]?.kind !== "sync"));
 }
 
 function isMessage({ kind }: TraceRow): boolean {

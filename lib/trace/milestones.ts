@@ -3,7 +3,7 @@ import { type FoldedLines, getLineShape } from "./fold-repeats.ts";
 import type { EventLine } from "./lines.ts";
 import type { MemoryChanges } from "./memory-changes.ts";
 import type { Trace } from "./trace.ts";
-import type { TraceSubjects } from "./truncate.ts";
+import { containsSubject, type TraceSubjects } from "./truncate.ts";
 
 /** The input of {@link findMilestones}. */
 export interface MilestoneSearch extends FoldedLines {
@@ -50,10 +50,15 @@ function findRestarts({ trace, lines, repeats, witnesses, isStall }: MilestoneSe
 }
 
 /** Finds the events that changed a single node. Shrinking has removed most of those that the failure doesn't need. */
-function findInputs({ trace, lines, memory, isStall }: MilestoneSearch): EventLine[] {
+function findInputs({ trace, lines, memory, names, isStall }: MilestoneSearch): EventLine[] {
   const changing = lines
     .filter((line) => line.row.kind !== "restart" && (line.effects.length > 0 || memory.hasChanged(line)))
     .slice(-50);
+  // A scripted test isn't shrunk, so in a long one the first use of a subject says more than the latest events.
+  const subjects = new Set([...names].filter((name) => !trace.nodes.has(name)));
+  const origin = lines.find(({ row }) => containsSubject(row.payload, subjects));
+  // Such a test may also look at a reply only several events after it was sent.
+  const reply = lines.findLast(({ row }) => row.actor.endsWith("'s app"));
   const countLater = (line: EventLine, i: number) =>
     changing.slice(i + 1).filter((other) => getLineShape(other) === getLineShape(line)).length;
   const inputs = changing.filter((line, i) => countLater(line, i) < limits.inputsOfOneType);
@@ -62,7 +67,13 @@ function findInputs({ trace, lines, memory, isStall }: MilestoneSearch): EventLi
   const sent = lines.find(
     ({ row }) => row.kind === "message" && row.cause >= 0 && trace.row(row.cause).cause === timer?.row.number,
   );
-  return [...inputs.slice(-limits.inputs), timer, sent].filter((line) => line !== undefined);
+  return [
+    ...inputs.slice(lines.length > 100 ? -1 : -limits.inputs),
+    origin,
+    isStall ? undefined : reply,
+    timer,
+    sent,
+  ].filter((line) => line !== undefined);
 }
 
 /**

@@ -217,3 +217,14 @@ test("a reply from a timer is shown with the message that allowed it and the res
   expect(text).toMatch(/crashes \(also n2, n3\).*restarts \(also n1\).*Confirm {2}unconfirmed loses k7/s);
   expect(text).not.toMatch(/Heartbeat|clock/);
 });
+
+test("a long write keeps its sync, and a second answer is pointed out", () => {
+  const trace = new SampleTrace();
+  const cause = trace.send("c1", "n1", { type: "Prepare" });
+  const records = { txn: { id: "t1", a: "a".repeat(60), b: "b".repeat(60) } };
+  trace.add("write", 1, "n1", cause, undefined, { write: "set", records });
+  trace.add("sync", 1, "n1", cause);
+  trace.send("n1", "c1", { type: "Vote", yes: false }, { cause });
+  trace.add("violation", 3, "", trace.send("n1", "c1", { type: "Vote", yes: true }, { cause }));
+  expect(trace.explain(["t1"])).toMatch(/syncs\n.*already sent the Vote in event 2 {2}← violation$/s);
+});

@@ -100,7 +100,7 @@ test("a write counts only acks for its own key and version", () => {
   assertThat(
     n1.findReply(id)?.outcome !== "ok",
     anomalies.writeWithoutQuorum.of(x),
-    `put ${x} = v1 has version ${formatVersion(version)}, but the only acks were for ${y}, and for the older versions ${older.map(formatVersion).join(" and ")}. Expected no reply yet, got ${formatReply(n1.findReply(id))}`,
+    `put ${x} = v1 has version ${formatVersion(version)}, but the other nodes acked only ${y}, and the older versions ${older.map(formatVersion).join(" and ")}. Expected no reply yet, got ${formatReply(n1.findReply(id))}`,
   );
 });
 

@@ -61,7 +61,8 @@ function assertState(actual: Siblings, expected: Siblings, call: string, names: 
     const wantedEntry = getEntry(expected.versionVector, node);
     const excess = getEntry(actual.versionVector, node) - wantedEntry;
     const anomaly = excess < 0 ? anomalies.vectorTooLow : anomalies.vectorTooHigh;
-    if (excess !== 0) report(anomaly.of(node), `the version vector's entry for ${node} to be ${wantedEntry}`);
+    if (excess !== 0)
+      report(anomaly.of(node), `the version vector's entry for "${node}" to be ${wantedEntry}`);
   }
   if (held.size < actual.versions.length) report(anomalies.duplicateVersion, "each version once");
 }
