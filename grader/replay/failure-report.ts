@@ -65,7 +65,7 @@ export function buildFailureReport(run: FailingRun, shown?: ShownCause): Failure
   const isShort = mismatch && mismatch.expected.length + mismatch.actual.length <= 100;
   const caption = isShort ? `Expected ${mismatch.expected}, got ${mismatch.actual}` : anomaly?.name;
   const recorded = buildRecording(trace, { ...run, failure, ...(caption && { caption }) });
-  const account = trace.narrator?.explain(recorded);
+  const account = narrate(trace, recorded);
   const { lines, faults, events } = account
     ? toFailureTrace(account, trace, run.injectedFaults)
     : buildFailureTrace(trace, {
@@ -76,6 +76,15 @@ export function buildFailureReport(run: FailingRun, shown?: ShownCause): Failure
       });
   const viewerData = { recording: recorded, faults, keyEvents: events, ...cause };
   return { ...report, trace: lines, viewerData };
+}
+
+/** Returns the suite's own account of a run. A malformed message may defeat it, and then the generic trace has to do. */
+function narrate({ narrator }: FailingRun["trace"], recording: RunViewerData["recording"]) {
+  try {
+    return narrator?.explain(recording);
+  } catch {
+    return undefined;
+  }
 }
 
 function formatCalls(

@@ -49,7 +49,7 @@ test("a violated safety rule caps the part at half, whatever its message says, a
   const verdict = score({ anomaly: anomalies.lostWrite, message: "c-1 (invariant 99) was lost" });
   expect(verdict.points).toBe(400);
   expect(formatCap(verdict)).toContain("Capped at half, because it violates safety invariant 2");
-  expect(formatCap(score({ anomaly: anomalies.wrongSum, message: "" }))).toContain("a safety rule.");
+  expect(formatCap(score({ anomaly: anomalies.wrongSum, message: "" }))).toContain("a safety rule: ");
 });
 
 test("any other failure costs only its own points, whatever its message says", () => {

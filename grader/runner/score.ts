@@ -201,7 +201,7 @@ export function formatCap({
   isCapDeferred,
 }: Pick<PartVerdict, "cappedBy" | "isCapDeferred">): string | undefined {
   if (cappedBy === undefined) return undefined;
-  const rule = typeof cappedBy === "number" ? `safety invariant ${cappedBy}` : "a safety rule";
+  const rule = typeof cappedBy === "number" ? `safety invariant ${cappedBy}` : `a safety rule: ${cappedBy}`;
   return `Capped at half, because ${isCapDeferred ? "a later stage" : "it"} violates ${rule}.`;
 }
 

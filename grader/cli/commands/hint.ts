@@ -11,7 +11,7 @@ import { parseArguments } from "../args.ts";
 /** Reveals the next hint for a part, which defaults to the first that failed in the last verdict. */
 export async function command(args: string[]): Promise<number> {
   const options = {
-    seen: { description: "repeat the hints that you have seen, and reveal none" },
+    seen: { description: "repeat the revealed hints that still apply, and reveal none" },
   } as const;
   const { positionals, values } = parseArguments("hint", args, options, 1);
   const argument = positionals[0] ?? readFailures(chaptersRoot)?.first?.split("/")[0];

@@ -93,7 +93,8 @@ export const { rules, anomalies } = defineRules({
     },
     specifics: {
       missingPrepare: "the coordinator must send a Prepare to every participant of a transaction",
-      missingVote: "a participant must answer each Prepare with a vote",
+      missingVote:
+        "a participant must answer each Prepare with a vote, unless it has already committed that transaction",
       missingDecision:
         "the coordinator must decide as soon as it has a no vote, or a yes vote from every participant",
       missedTimeout: "the coordinator must abort a transaction whose votes don't arrive in time",
@@ -180,7 +181,7 @@ export const { rules, anomalies } = defineRules({
     anomalies: { needlessAbort: "Needless abort", needlessNoVote: "Needless no vote" },
     specifics: {
       needlessNoVote:
-        "a participant must vote yes unless an account is missing, is locked or would be overdrawn",
+        "a participant must vote yes on a new transaction unless an account is missing, is locked or would be overdrawn",
     },
   },
   wellFormedMessages: {

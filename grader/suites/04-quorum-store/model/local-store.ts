@@ -18,7 +18,7 @@ import { anomalies } from "../rules.ts";
 import type { HintStore } from "./hint-store.ts";
 import { getOrCreate, lagMs, type RunSetup, slackMs } from "./setup.ts";
 
-/** A row that the node has vouched for, so that it must have version ${formatVersion(expected.version)} or a newer one. */
+/** A row that the node has vouched for, so that it must have that row or a newer one. */
 export interface Commitment {
   readonly row: Row;
   /** What the node did, as a clause. */

@@ -34,6 +34,7 @@ export class RingModel implements ObjectModel {
   readonly #bulkNodes: readonly NodeId[];
   readonly #keys: readonly string[];
   readonly #members = new Set<NodeId>();
+  readonly #added = new Set<NodeId>();
   /** For each key, the results of the last lookup and the members at that time. */
   readonly #previous = new Map<string, RingLookup>();
   /** Whether a learner will see this run, which makes it worth explaining. */
@@ -69,6 +70,7 @@ export class RingModel implements ObjectModel {
   #add(node: NodeId): void {
     this.#ring.add(node);
     this.#members.add(node);
+    this.#added.add(node);
   }
 
   #remove(node: NodeId): void {
@@ -93,13 +95,13 @@ export class RingModel implements ObjectModel {
       const owner = this.#ring.owner(key);
       const members = [...this.#members];
       if (size === 0 ? owner !== null : !this.#members.has(owner as NodeId)) {
-        const hasLeft = this.#nodes.includes(owner as NodeId);
-        const text = `owner(${formatKey(key)}) returned ${formatValue(owner)} on ${this.#describe()}${hasLeft ? `, although ${owner} had been removed` : ""}. Expected ${size === 0 ? "null" : "one of the members"}`;
+        const isNode = this.#nodes.includes(owner as NodeId);
+        const text = `owner(${formatKey(key)}) returned ${formatValue(owner)} on ${this.#describe()}${isNode ? `, although ${owner} ${this.#added.has(owner as NodeId) ? "had been removed" : "was never added to this ring"}` : ""}. Expected ${size === 0 ? "null" : "one of the members"}`;
         this.#fail(
           anomalies.invalidOwner.of(key),
           text,
           key,
-          hasLeft ? [] : [{ ranking: [undefined], members }],
+          isNode ? [] : [{ ranking: [undefined], members }],
         );
       }
       if (list?.length && list[0] !== owner) {

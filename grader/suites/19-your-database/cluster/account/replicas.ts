@@ -28,6 +28,7 @@ export function showDivergence(account: Account, group: string, node?: string): 
       const [actual] = position < 0 ? [] : calls.splice(position, 1);
       const isSkipped =
         (isChange(expected) || hasType(expected.body, "GetTimestamp")) &&
+        (isChange(expected) || unwrap(apply.body).some((request) => hasType(request, "GetTimestamp"))) &&
         !apply.event.crossings.some(({ component }) => component === expected.component);
       if (actual ? jsonEquals(actual.result, expected.result) : !isSkipped) continue;
       account.show(expected);
