@@ -455,3 +455,15 @@ test("reopening a chapter is reported for those whose feedback has shown a grade
   for (const submitter of ["ada", "bob"]) submit(10, 8, { submitter });
   expect(await check(30)).toEqual([expect.stringMatching(/^ada, chapter 01: .* was collected later/)]);
 });
+
+test("a submission that is collected again has the latest list of ignored files", () => {
+  const store = new GradebookStore(folder.path);
+  for (const ignored of [[], ["Ignored server (1).ts"], []]) {
+    const origin = { platform: "git", entries: ["a"], ignored } as const;
+    store.addSubmission(
+      { submitter: "ada", chapter: first, submittedAt: due, files: {}, origin },
+      new Date(),
+    );
+    expect(store.listSubmissions(first, "ada")).toMatchObject([{ origin }]);
+  }
+});

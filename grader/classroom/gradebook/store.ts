@@ -174,7 +174,8 @@ export class GradebookStore {
     const folder = this.#getSubmitterPath(chapter, submitter);
     const path = join(folder, getId(time));
     const details = { submittedAt, origin, receivedAt: now.toISOString() };
-    if (!existsSync(join(path, "submission.json"))) {
+    const stored = readJson<typeof details>(join(path, "submission.json"));
+    if (!stored) {
       for (const [name, text] of Object.entries(files)) writeFileAtomic(join(path, "files", name), text);
       // Work that was assumed to be on time and now has a time is the same submission, so it keeps its result.
       for (const name of time ? ["explanations.json.gz", "result.json"] : []) {
@@ -182,6 +183,9 @@ export class GradebookStore {
         if (existsSync(undated)) writeFileAtomic(join(path, name), readFileSync(undated));
       }
       writeJson(join(path, "submission.json"), details);
+    } else if (String(stored.origin.ignored) !== String(origin.ignored)) {
+      // Pushing only a file that isn't graded leaves the ID as it is.
+      writeJson(join(path, "submission.json"), { ...stored, origin });
     }
     if (time) {
       rmSync(join(folder, getId(undefined), "submission.json"), { force: true });

@@ -84,6 +84,11 @@ describeConfined("git checkouts", () => {
       (repo) => repo.commit(4, "start").commit(10, "work").commit(19, "comment"),
       ["work 10", "comment 19"],
     ],
+    [
+      "late-days",
+      (repo) => repo.commit(11, "a").commit(11, "b").commit(13, "c").commit(17, "closed").commit(19, "d"),
+      ["b 11", "c 13", "d 19"],
+    ],
     ["late-then-fix", (repo) => repo.commit(11, "work").commit(19, { [protocol]: "// 2" }), ["work 11"]],
     [
       "extension",
@@ -198,6 +203,7 @@ describeConfined("git checkouts", () => {
       root,
       chapters: ["90-counter"],
       getDeadline: (submitter) => day(submitter === "extension" ? 15 : 10),
+      getClosingTimeMs: () => Date.parse(day(16)),
       timesFile: join(writeFiles(scratch, { "times.csv": times.join("\n") }), "times.csv"),
     });
   });
@@ -209,6 +215,17 @@ describeConfined("git checkouts", () => {
     );
     expect(actual, describeRows(intake, login)).toEqual(expected);
     expect(describeRows(intake, login)).toContain(row);
+  });
+
+  test("lists an ignored file only with its own chapter", async () => {
+    new TestRepository(join(scratch, "two/ada")).commit(5, {
+      "exercises/01-first-node/server.ts": "work",
+      "exercises/05-partitioning/ring.ts": "work",
+      "exercises/05-partitioning/ring (1).ts": "more",
+    });
+    const chapters = ["01-first-node", "05-partitioning"];
+    const { candidates } = await readExports([join(scratch, "two")], ["ada"], { chapters });
+    expect(candidates.map(({ origin }) => origin.ignored?.length)).toEqual([undefined, 1]);
   });
 
   test("runs no program that a repository names", () => {

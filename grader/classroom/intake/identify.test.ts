@@ -94,7 +94,7 @@ test.each<[string, Partial<ReaderWork>]>([
   const request = {
     type: "checkout",
     catalog,
-    deadlinesMs: {},
+    cutoffsMs: {},
     pushes: [{ commit: "a", timeMs: 5 }],
   } as const;
   const work = { chapter: "90-counter", files: { "add.ts": "" }, entries: [0], timeMs: 5 };

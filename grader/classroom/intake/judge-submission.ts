@@ -58,7 +58,7 @@ export function judgeSubmission(
     }
     const submittedAt =
       dating.timeMs === undefined ? undefined : new Date(dating.timeMs).toISOString().replace(".000", "");
-    const origin = describeOrigin(entries, commit, notes);
+    const origin = describeOrigin(entries, work, notes);
     candidates.push({ submitter, chapter, files, submittedAt, origin });
     const clock = { timeZone: options.classTimeZone, due: options.getDeadline(submitter, chapter) };
     const time = describeTime(submittedAt, dating.source, entries, clock);
@@ -67,7 +67,7 @@ export function judgeSubmission(
   }
   for (const { entry, text, isFailure = false } of notes) {
     const state = states[entry] as (typeof states)[number];
-    state.details.push(text);
+    if (!state.details.includes(text)) state.details.push(text);
     state.isRejected ||= isFailure;
   }
   // An upload without any work is a mistake that its owner has to hear about. A repository always has the stubs.
@@ -91,12 +91,12 @@ export function judgeSubmission(
 
 function describeOrigin(
   entries: readonly ClaimedEntry[],
-  commit: string | undefined,
+  { chapter, commit }: ReaderWork,
   notes: readonly EntryNote[],
 ): CandidateOrigin {
   const { platform, isDraft } = entries[0] as ClaimedEntry;
-  const ignored = notes.flatMap(({ text, isIgnored, isFailure }) =>
-    isIgnored || isFailure ? toPrintable(text) : [],
+  const ignored = notes.flatMap((note) =>
+    (note.isIgnored || note.isFailure) && (note.chapter ?? chapter) === chapter ? toPrintable(note.text) : [],
   );
   return {
     platform,

@@ -24,14 +24,15 @@ export interface BranchVersion {
 type Git = (args: string[], input?: string) => Buffer;
 
 /**
- * Returns up to two versions of each chapter: the last before its deadline, and the newest.
+ * Returns the versions of each chapter that may count: the last before each of its cutoffs, and the newest.
  *
+ * @param cutoffsMs For each chapter, its deadline and then the end of each late day.
  * @param pushes The pushes that the server recorded, oldest first. Without any, commit dates are used.
  */
 export async function readCheckout(
   folder: string,
   catalog: ChapterCatalog,
-  deadlinesMs: { readonly [chapter: string]: number },
+  cutoffsMs: { readonly [chapter: string]: readonly number[] },
   pushes: readonly BranchVersion[],
 ): Promise<ReaderResult> {
   const git = openRepository(folder);
@@ -41,23 +42,34 @@ export async function readCheckout(
   const tip = history.at(-1) as BranchVersion;
   const newest = await selectFiles([listCommit(git, tip.commit)], catalog);
   for (const chapter of catalog.chapters) {
-    const deadlineMs = deadlinesMs[chapter] ?? Infinity;
+    const [deadlineMs = Infinity, ...lateDaysMs] = cutoffsMs[chapter] ?? [];
     const last = dateWork(git, history, newest.works, chapter);
     if (last && last.timeMs <= deadlineMs) {
       works.push(last);
       continue;
     }
-    const onTime = history.filter(({ timeMs }) => timeMs <= deadlineMs);
-    const commit = onTime.at(-1)?.commit;
-    if (last && commit === undefined && existsSync(join(folder, ".git", "shallow")))
+    if (
+      last &&
+      history.every(({ timeMs }) => timeMs > deadlineMs) &&
+      existsSync(join(folder, ".git", "shallow"))
+    )
       throw new SubmissionError(
         "It is a shallow clone that ends after the deadline. Run `git fetch --unshallow` in it.",
       );
-    const earlier =
-      commit && (await selectFiles([listCommit(git, commit)], { ...catalog, chapters: [chapter] }));
-    works.push(
-      ...[earlier ? dateWork(git, onTime, earlier.works, chapter) : undefined, last].filter((work) => !!work),
-    );
+    const versions = last ? [last] : [];
+    let unchangedSinceMs = (last ?? tip).timeMs;
+    for (const cutoffMs of [deadlineMs, ...lateDaysMs].reverse()) {
+      const earlier = history.filter(({ timeMs }) => timeMs <= cutoffMs);
+      const version = earlier.at(-1);
+      if (!version || unchangedSinceMs <= cutoffMs) continue;
+      const found = await selectFiles([listCommit(git, version.commit)], { ...catalog, chapters: [chapter] });
+      const work = dateWork(git, earlier, found.works, chapter);
+      // The table needn't say for every late day that the stubs were still unchanged.
+      if (work && (work.timeMs <= deadlineMs || work.problem || Object.keys(work.files).length > 0))
+        versions.unshift(work);
+      unchangedSinceMs = (work ?? version).timeMs;
+    }
+    works.push(...versions);
     if (last && pushes.length === 0 && wasWrittenBefore(git, last.commit, deadlineMs))
       notes.push(
         `Commit ${last.commit.slice(0, 7)} has changes from before the deadline, but was merged, rebased or amended after it. Push times would show whether they were submitted in time.`,

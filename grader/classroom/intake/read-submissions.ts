@@ -2,7 +2,7 @@ import { lstatSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { UsageError } from "../../course/chapters.ts";
 import { checkSandboxSupport } from "../../runner/sandbox/launch.ts";
-import { getDeadlineEndMs } from "../gradebook/class-time.ts";
+import { addDays, getDeadlineEndMs } from "../gradebook/class-time.ts";
 import { listSubmitters, type Submitter } from "../gradebook/roster.ts";
 import { type IdentityContext, identifyEntry } from "./identify.ts";
 import { type ClaimedEntry, judgeSubmission, type SubmissionOutcome } from "./judge-submission.ts";
@@ -201,15 +201,12 @@ async function readEntries(
     }));
     return await readConfined({ type: "upload", catalog, entries: uploads }, mounts);
   }
-  const deadlines = catalog.chapters.flatMap((chapter) => {
-    const deadline = options.getDeadline(submitter.name, chapter);
-    return deadline === undefined ? [] : [[chapter, getDeadlineEndMs(deadline)]];
-  });
+  const cutoffs = catalog.chapters.map((chapter) => [chapter, listCutoffs(options, submitter.name, chapter)]);
   const pushes = listTimeRecords(times, { name, submitter })
     .flatMap(({ commit, timeMs }) => (commit ? [{ commit, timeMs }] : []))
     .sort((a, b) => a.timeMs - b.timeMs);
   return await readConfined(
-    { type: "checkout", catalog, deadlinesMs: Object.fromEntries(deadlines), pushes },
+    { type: "checkout", catalog, cutoffsMs: Object.fromEntries(cutoffs), pushes },
     mounts,
   );
 }
@@ -219,4 +216,17 @@ function getMountablePath(folder: string, { name }: ExportEntry): string {
   const stats = name.includes("\0") ? undefined : lstatSync(join(folder, name), { throwIfNoEntry: false });
   if (stats?.isFile() || stats?.isDirectory()) return realpathSync(join(folder, name));
   throw new SubmissionError("It is a link or a special file. Replace it with a folder or an archive.");
+}
+
+/** Each version has to be read and graded, and some classes accept late work forever. */
+const maxLateDays = 30;
+
+/** Returns a deadline and the end of each late day that can earn points, in milliseconds since the epoch. */
+function listCutoffs(options: IntakeOptions, submitter: string, chapter: string): number[] {
+  const due = options.getDeadline(submitter, chapter);
+  if (due === undefined) return [];
+  const closingMs = options.getClosingTimeMs?.(submitter, chapter) ?? Infinity;
+  return Array.from({ length: 1 + maxLateDays }, (_, days) =>
+    addDays(getDeadlineEndMs(due), days, { timeZone: options.classTimeZone, due }),
+  ).filter((timeMs) => timeMs <= closingMs);
 }

@@ -92,7 +92,7 @@ function parseGradescopeMetadata(text: string): GradescopeRecord[] {
 async function handle(request: ReaderRequest): Promise<ExportListing | ReaderResult> {
   if (request.type === "list") return await listExport();
   if (request.type === "checkout")
-    return await readCheckout("/entries/0", request.catalog, request.deadlinesMs, request.pushes);
+    return await readCheckout("/entries/0", request.catalog, request.cutoffsMs, request.pushes);
   const entries = request.entries.map(({ name, isFolder, member }, index) => {
     const list = async () => {
       if (member === undefined)

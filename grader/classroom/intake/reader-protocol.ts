@@ -46,7 +46,7 @@ export type ReaderRequest =
   | {
       readonly type: "checkout";
       readonly catalog: ChapterCatalog;
-      readonly deadlinesMs: { readonly [chapter: string]: number };
+      readonly cutoffsMs: { readonly [chapter: string]: readonly number[] };
       readonly pushes: readonly { readonly commit: string; readonly timeMs: number }[];
     };
 

@@ -51,7 +51,10 @@ const isResult = ajv.compile<ReaderResult>(
       ),
     ),
     notes: listOf(
-      objectOf({ entry: index, text }, { isFailure: { type: "boolean" }, isIgnored: { type: "boolean" } }),
+      objectOf(
+        { entry: index, text },
+        { chapter: text, isFailure: { type: "boolean" }, isIgnored: { type: "boolean" } },
+      ),
     ),
   }),
 );
@@ -123,7 +126,8 @@ export function isPlausible(
     works.every(
       ({ chapter, files, entries, timeMs }) =>
         request.catalog.chapters.includes(chapter) &&
-        works.filter((other) => other.chapter === chapter).length <= (isCheckout ? 2 : 1) &&
+        works.filter((other) => other.chapter === chapter).length <=
+          1 + (isCheckout ? (request.cutoffsMs[chapter]?.length ?? 0) : 0) &&
         entries.every(isEntry) &&
         isTimeAllowed(timeMs) &&
         Object.keys(files).every((name) => isSubmittedName(chapter, name)) &&

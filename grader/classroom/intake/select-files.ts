@@ -44,6 +44,8 @@ export interface SelectedWork {
 export interface EntryNote {
   readonly entry: number;
   readonly text: string;
+  /** The chapter whose work it concerns, unless it concerns the whole entry. */
+  readonly chapter?: string;
   readonly isFailure?: boolean;
   /** Whether the note names files that aren't graded, in which case the student's feedback repeats it. */
   readonly isIgnored?: boolean;
@@ -100,6 +102,7 @@ export async function selectFiles(
     );
   };
   const works: SelectedWork[] = [];
+  const notes: EntryNote[] = [];
   for (const chapter of catalog.chapters) {
     const work = await selector.selectChapter(sourceTrees, chapter);
     if (work.sources.length > 0) works.push(await addLayerWork(work, selectLayer));
@@ -110,9 +113,9 @@ export async function selectFiles(
         (file) => misnamedSource.test(file.path) && !isToolPath(file.path) && homes.has(getFolder(file)),
       );
     selector.noteIgnored(scripts, "because only .ts files are graded", 8);
+    notes.push(...selector.notes.splice(0).map((note) => ({ ...note, chapter })));
   }
-  // A chapter that is also a layer has been selected twice.
-  return { works, notes: [...new Map(selector.notes.map((note) => [JSON.stringify(note), note])).values()] };
+  return { works, notes };
 }
 
 /** Adds the chapters that some work imports. They count toward its date, but on their own they aren't work on it. */

@@ -10,6 +10,8 @@ export interface IntakeOptions {
   readonly roster: Roster;
   /** Returns a submitter's deadline in ISO 8601, including any extension, or undefined if the chapter has none. */
   getDeadline(submitter: string, chapter: string): string | undefined;
+  /** Returns the last time at which a submitter's late work can earn points, in milliseconds since the epoch. */
+  getClosingTimeMs?(submitter: string, chapter: string): number | undefined;
   /** The class's IANA time zone, in which the table shows times. */
   readonly classTimeZone?: string | undefined;
   /** The value of `--times`: our own CSV format, Moodle's grading worksheet, or JSON from Canvas's Submissions API. */

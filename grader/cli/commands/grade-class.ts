@@ -14,7 +14,7 @@ import {
 } from "../../classroom/gradebook/class-folder.ts";
 import { listMismatches } from "../../classroom/gradebook/compare-platform.ts";
 import { lockClassFolder } from "../../classroom/gradebook/lock.ts";
-import { getDeadline } from "../../classroom/gradebook/policy.ts";
+import { getDeadline, getSubmitterClosingTimeMs } from "../../classroom/gradebook/policy.ts";
 import {
   answersTo,
   findSubmitter,
@@ -189,6 +189,10 @@ async function collectSubmissions(
     getDeadline(name, chapter) {
       const submitter = findSubmitter(roster, name, chapter);
       return submitter && getDeadline(policy, submitter, chapter);
+    },
+    getClosingTimeMs(name, chapter) {
+      const submitter = findSubmitter(roster, name, chapter);
+      return submitter && getSubmitterClosingTimeMs(policy, submitter, chapter);
     },
     classTimeZone: policy.timeZone,
     timesFile: values.times,

@@ -27,9 +27,19 @@ jobs:
         run: |
           # A new branch, a forced push and a manual run have nothing to compare with, so they start from the handout.
           git cat-file -e "$BEFORE^{commit}" 2> /dev/null || BEFORE=$(git rev-list --max-parents=0 HEAD | tail -n 1)
+          # Merging a newly released chapter changes its files too, but isn't work on it.
+          is_untouched() {
+            node -e '
+              const [, chapter] = process.argv;
+              const read = (path) => fs.existsSync(path) && fs.readFileSync(path, "utf8").replaceAll("\r", "");
+              const stubs = Object.entries(JSON.parse(read(`grader/suites/${chapter}/stubs.json`)));
+              process.exit(stubs.every(([file, lines]) => read(`exercises/${chapter}/${file}`) === lines.join("\n")) ? 0 : 1);
+            ' "$1"
+          }
           status=0
           for chapter in $(git diff --name-only "$BEFORE" HEAD -- exercises | cut -d/ -f2 | sort -u); do
             [ -d "grader/suites/$chapter" ] || continue
+            is_untouched "$chapter" && continue
             npm run grade "$chapter" || status=1
           done
           exit $status
