@@ -24,7 +24,7 @@ type ClientContext = Context<OverloadMessage, Timer>;
  * Gives each of any number of concurrent calls exactly one answer (invariant
  * 12). Messages to and from the server may be lost, delayed, reordered or
  * duplicated. Calls are safe to repeat, the client never crashes or pauses, and
- * `ctx.now` is accurate. Restructure the private methods as you like.
+ * `ctx.monotonicNow` doesn't drift. Restructure the private methods freely.
  */
 export class BudgetedClient implements Node<OverloadMessage, Timer> {
   readonly #config: RetryConfig;

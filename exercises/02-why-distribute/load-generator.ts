@@ -24,8 +24,8 @@ type LoadContext = Context<LoadMessage, Timer>;
 
 /**
  * Runs one load test at a time. No message is lost, the generator never
- * crashes, and `ctx.now` is accurate. Only the messages are fixed, so
- * restructure the rest as you like.
+ * crashes, and `ctx.monotonicNow` doesn't drift. Only the messages are fixed,
+ * so restructure the rest as you like.
  */
 export class LoadGenerator implements Node<LoadMessage, Timer> {
   readonly #config: LoadConfig;

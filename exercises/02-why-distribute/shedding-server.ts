@@ -26,8 +26,8 @@ type ServerContext = Context<OverloadMessage>;
 /**
  * Queues the attempts of any number of clients for one worker, its `app`. Their
  * messages may be lost, delayed, reordered or duplicated. The server never
- * crashes or pauses, and `ctx.now` is accurate. Restructure the private methods
- * as you like.
+ * crashes or pauses, and `ctx.monotonicNow` doesn't drift. Restructure the
+ * private methods as you like.
  */
 export class SheddingServer implements Node<OverloadMessage> {
   readonly #config: SheddingConfig;

@@ -30,7 +30,7 @@ export class LoadGenerator implements Node<LoadMessage, "due"> {
 
   #start(ctx: LoadContext, measure: Measure): void {
     this.#measure = measure;
-    this.#startMs = ctx.now;
+    this.#startMs = ctx.monotonicNow;
     this.#firstId = this.#nextId;
     this.#latencies.clear();
     this.#sendDueRequests(ctx);
@@ -40,7 +40,7 @@ export class LoadGenerator implements Node<LoadMessage, "due"> {
     // Ignore duplicates, whether from this load test or an earlier one.
     if (id < this.#firstId || this.#latencies.has(id)) return;
     // Measuring from the send time would omit the wait for a connection.
-    this.#latencies.set(id, ctx.now - this.#dueMs(id));
+    this.#latencies.set(id, ctx.monotonicNow - this.#dueMs(id));
     if (this.#latencies.size === this.#measure.count) this.#report(ctx);
     else this.#sendDueRequests(ctx);
   }
@@ -48,14 +48,14 @@ export class LoadGenerator implements Node<LoadMessage, "due"> {
   /** Catches up with the schedule. After a pause or a wait for a connection, many requests may be due. */
   #sendDueRequests(ctx: LoadContext): void {
     const end = this.#firstId + this.#measure.count;
-    while (this.#nextId < end && this.#dueMs(this.#nextId) <= ctx.now) {
+    while (this.#nextId < end && this.#dueMs(this.#nextId) <= ctx.monotonicNow) {
       const inFlight = this.#nextId - this.#firstId - this.#latencies.size;
       // No timer is needed, since the response that frees a connection brings us back here.
       if (inFlight >= this.#config.connections) return;
       ctx.send(this.#config.server, { type: "Request", id: this.#nextId });
       this.#nextId++;
     }
-    if (this.#nextId < end) ctx.setTimer("due", this.#dueMs(this.#nextId) - ctx.now);
+    if (this.#nextId < end) ctx.setTimer("due", this.#dueMs(this.#nextId) - ctx.monotonicNow);
   }
 
   #dueMs(id: number): number {

@@ -27,7 +27,7 @@ export class SheddingServer implements Node<OverloadMessage> {
       const isSame = (job?: Job) => job?.client === from && job.id === id && job.attempt === attempt;
       if (isSame(this.#running) || this.#queue.some(isSame)) return;
       // Checking only that the deadline hasn't passed would start work that ends just too late.
-      const startByMs = ctx.now + timeoutMs - this.#settings.serviceMs - this.#settings.marginMs;
+      const startByMs = ctx.monotonicNow + timeoutMs - this.#settings.serviceMs - this.#settings.marginMs;
       this.#queue.push({ client: from, id, attempt, startByMs });
     } else {
       this.#reply(ctx, this.#running!, "Served");
@@ -44,7 +44,7 @@ export class SheddingServer implements Node<OverloadMessage> {
   #rejectExpired(ctx: ServerContext): void {
     const viable: Job[] = [];
     for (const job of this.#queue) {
-      if (ctx.now <= job.startByMs) viable.push(job);
+      if (ctx.monotonicNow <= job.startByMs) viable.push(job);
       else this.#reply(ctx, job, "Rejected");
     }
     this.#queue = viable;
