@@ -86,16 +86,14 @@ export function layOutActors(animation: RunAnimation, width: number): StageLayou
       ),
     ),
   );
+  const isSorted = animation.scene.sortsServers && animation.isByEvent && animation.outages.length === 0;
   const layouts = candidates.map((arrangement) => {
-    const { size, height } = arrangement;
+    const { size, height, serverSlots } = arrangement;
+    const serverGroups = isSorted
+      ? servers.map((id, i) => [[id], [serverSlots[i]!]] as const)
+      : [[servers, serverSlots] as const];
     const getCost = (at: ReadonlyMap<string, Point>) => rateLinks(animation, links, at, size);
-    const { at, cost } = assignSlots(
-      [
-        [servers, arrangement.serverSlots],
-        [minors, arrangement.minorSlots],
-      ],
-      getCost,
-    );
+    const { at, cost } = assignSlots([...serverGroups, [minors, arrangement.minorSlots]], getCost);
     return {
       size,
       height,

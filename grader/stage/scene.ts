@@ -102,6 +102,8 @@ export interface Scene {
   hasLegend?(actors: readonly RecordedActor[]): boolean;
   /** Whether to leave out the nodes' local applications, except in an excerpt of a run. */
   readonly hidesApps?: boolean;
+  /** Keeps a trace's servers in the order of their names, unless a partition has to be drawn between them. */
+  readonly sortsServers?: boolean;
   /** The caption of the first step. */
   readonly intro?: string;
   /** The virtual time at which playback starts, in ms. */

@@ -92,6 +92,7 @@ function isRoutine({ message, trigger }: SceneEvent): boolean {
 export const scene: Scene = {
   // Every node has a client, and drawing them all would double the height of the stage.
   hidesApps: true,
+  sortsServers: true,
   show: (state) => (state.kind === "server" ? showNode(state) : undefined),
   pill(send) {
     if (send.message.type === "Elected") return null;
