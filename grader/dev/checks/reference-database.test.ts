@@ -1,8 +1,10 @@
 /* Checks what the text says about our own database, where the suites don't require it of a learner's. */
 import { expect, test } from "vitest";
 import { type AnyApplication, Simulation } from "#lib/sim";
-import type { DatabaseConfig, DatabaseReply, DatabaseRequest } from "#protocol/19-your-database";
-import { Database } from "#work/19-your-database";
+import type { DatabaseConfig, DatabaseReply, DatabaseRequest, Exercise } from "#protocol/19-your-database";
+import { loadInProcess, resolveWorkAttribute } from "../../runner/load-in-process.ts";
+
+const { Database } = (await loadInProcess(resolveWorkAttribute("19-your-database", "solutions"))) as Exercise;
 
 /** Starts a database in which s2, on n2, owns account B and the other keys from `boundary` on. The client is at n4. */
 function startBank(boundary: string) {
