@@ -92,6 +92,8 @@ export class ConsoleClient {
     if (!this.#engineRequest) return;
     if (!this.#isPostgresReady) return this.#expectMessage("PostgreSQL didn’t start.");
     this.#postgres.postMessage(this.#engineRequest);
+    // The setup can't run away, and canceling it on a slow machine would blame the reader's database.
+    if (!this.#call?.isStatement) return this.#expectMessage("PostgreSQL didn’t start.");
     clearTimeout(this.#timer);
     this.#timer = setTimeout(
       () => this.cancel(`because it ran for more than ${deadlineMs / 1000} s`),

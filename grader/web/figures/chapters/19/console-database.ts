@@ -79,7 +79,6 @@ export class ConsoleDatabase {
         const replies = formatResponses(await protocol.handleBatch([encodeMessage("Q", encodeString(sql))]));
         // A gateway that dies takes the results of the earlier statements with it.
         outputs.push(...replies.slice(isLost() && replies.at(-1)?.kind === "error" ? -1 : 0));
-        if (isLost()) this.#connections.get(user)?.session.rollBack();
       }
       if (steps.length > 0) cluster.settle();
     } catch (error) {
@@ -110,11 +109,6 @@ export class ConsoleDatabase {
     const cluster = this.#cluster;
     const old = this.#connections.get(user);
     if (old && !old.isLost()) return old;
-    // On a new connection, the rest of the transaction would commit on its own.
-    if (old?.session.hasTransaction) {
-      old.session.rollBack();
-      throw SqlError.create("08006", `the connection to ${old.node} was lost, and your transaction with it`);
-    }
     // An experiment kills the leader of s3, which mustn't take Ann's gateway with it.
     const rank = (id: string) => Number(id === cluster.narrator.leaders.s3);
     const running = nodeIds.filter((id) => cluster.probes.has(id)).sort((a, b) => rank(a) - rank(b));
@@ -136,6 +130,11 @@ export class ConsoleDatabase {
     const protocol = new QueryProtocol(session, callEngine, () =>
       Promise.reject(createUnsupportedError("COPY in the book's console", "Use INSERT.")),
     );
+    if (old?.session.hasTransaction) {
+      // Otherwise, the remaining statements of the transaction would commit on their own.
+      session.status = "E";
+      outputs.push({ kind: "error", text: `The open transaction was lost with ${old.node}.` });
+    }
     const probe = cluster.probes.get(node);
     const connection = { node, session, protocol, isLost: () => cluster.probes.get(node) !== probe };
     this.#connections.set(user, connection);

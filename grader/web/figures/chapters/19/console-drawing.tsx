@@ -103,7 +103,7 @@ interface ConsoleDrawingProps {
 
 /** Draws each node with its replicas, of which the leaders wear crowns. */
 export function ConsoleDrawing({ step, progress, width, onCommand }: ConsoleDrawingProps) {
-  const nodeWidth = Math.min(128, Math.floor(width / nodeIds.length) - 12);
+  const nodeWidth = Math.min(width > 480 ? 128 : 110, Math.floor(width / nodeIds.length) - 12);
   const leaders = replicaGroups.map((group) => `${step.leaders[group] ?? "no node"} leads ${group}`);
   return (
     <Drawing width={width} height={height} label={`Three nodes: ${leaders.join(", ")}`} isInteractive>

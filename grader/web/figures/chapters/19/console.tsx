@@ -44,7 +44,7 @@ function ConsoleStage({
   const step = getStep(entry, index);
   const caption =
     isPoster && index === resting
-      ? "A leader {fault:is killed} in the middle of a transfer, with both rows locked. Press Play to see it commit."
+      ? "A leader {fault:is killed} while both rows are locked, and the transfer will still commit."
       : step.caption;
   // A command acts on the present, so the nodes of an earlier step aren't buttons.
   const onCommand = index === last && !isPoster ? (text: string) => state.submit(text) : undefined;
