@@ -25,7 +25,9 @@ const systemCalls = {
   truncateSync,
   readFileSync: (path: string) => find(path).written,
   closeSync: (file: Inode) => fs.open.delete(file),
-  rmSync: (path: string) => fs.names.delete(path),
+  rmSync() {
+    throw new Error("EBUSY");
+  },
   openSync(path: string, flag: string) {
     fs.onStep("open");
     const file = path === "." ? path : flag === "w" ? truncateSync(path, 0) : find(path);

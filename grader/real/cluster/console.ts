@@ -58,6 +58,7 @@ export class ClusterConsole {
   #lastAction: { readonly line: string; readonly ms: number } | undefined;
   /** The active network faults, in command syntax. */
   readonly #activeFaults = new Set<string>();
+  #isOpen = false;
   #wake = () => {};
 
   constructor(options: Omit<SupervisorOptions, "onEvent">, print: (line: string) => void) {
@@ -98,6 +99,7 @@ export class ClusterConsole {
       });
     }
     clearTimeout(timer);
+    this.#isOpen = true;
     const engineError = this.fatalError === undefined ? await engineStart : undefined;
     if (engineError) throw new UsageError(`The cluster can't start, because ${engineError}`);
   }
@@ -292,7 +294,7 @@ export class ClusterConsole {
     if (event.type === "held") return this.sql?.onHeld(id, event.progress);
     if (event.type === "killed")
       return this.#print(`${id} was killed from outside. Restart it with: start ${id}`);
-    if (event.type === "disk failed")
+    if (event.type === "disk failed" && this.#isOpen)
       return this.#print(`${id} stopped: ${event.text} ${this.#suggestRepair(id)}`);
     if (event.type === "confirmed") {
       const { confirmation } = event;
@@ -303,7 +305,7 @@ export class ClusterConsole {
       if (step) this.#print(`"${step}" is complete`);
       return;
     }
-    if (event.type === "crashed" || event.type === "not started") {
+    if (event.type === "crashed" || event.type === "not started" || event.type === "disk failed") {
       this.fatalError ??= event.text;
       return this.#print(`${id} crashed: ${event.text}`);
     }

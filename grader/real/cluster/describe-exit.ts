@@ -12,5 +12,5 @@ export function describeExit(stderr: string, code: number | null, signal: string
  * the only evidence is that the process said nothing.
  */
 export function wasKilled(stderr: string, signal: string | null): boolean {
-  return signal === null ? stderr.trim() === "" : signal === "SIGKILL" || signal === "SIGTERM";
+  return process.platform === "win32" ? stderr.trim() === "" : signal === "SIGKILL" || signal === "SIGTERM";
 }

@@ -16,6 +16,7 @@ import type {
 } from "./node-protocol.ts";
 import { PeerLinks } from "./peer-links.ts";
 import { createEngineClient } from "./sql/engine-relay.ts";
+import { shardRanges } from "./sql/key-layout.ts";
 import { getStore } from "./stores/registry.ts";
 
 /*
@@ -62,6 +63,26 @@ function blockUntilResumed(): void {
   if (readSync(standardInput, Buffer.alloc(1)) === 0) process.exit();
 }
 
+async function inspect(
+  host: NodeHost,
+  probe: DatabaseProbe,
+  { inspect: query, ledGroup, queryId }: Extract<SupervisorMessage, { queryId: number }>,
+): Promise<void> {
+  const [table] = shardRanges.findLast(([, group]) => group === ledGroup) ?? [];
+  if (table !== undefined) {
+    // A new leader may not have applied what its predecessor committed, but it must before it serves a read. This one
+    // is of an unused key, and brings its own timestamp, because the oracle may be down.
+    const startTs = 1 / (queryId + 1);
+    const interactive = { isolation: "snapshot", startTs, priorityTs: startTs } as const;
+    const response = await host.createClient()({
+      sql: [{ type: "Select", table, id: "unused" }],
+      interactive,
+    });
+    if (!("output" in response)) return;
+  }
+  sendToSupervisor({ type: "inspected", queryId, reports: probe.inspect(query) });
+}
+
 async function run(config: ClusterNodeConfig): Promise<void> {
   const { self, peerPorts, clientPorts, folder } = config;
   setOutputListener((line) => sendToSupervisor({ type: "printed", line }));
@@ -106,12 +127,7 @@ async function run(config: ClusterNodeConfig): Promise<void> {
     else if ("pause" in message) blockUntilResumed();
     else if ("engineCallId" in message) engine.onReply(message);
     else if ("outages" in message) host.outages = message.outages;
-    else if ("inspect" in message)
-      sendToSupervisor({
-        type: "inspected",
-        queryId: message.queryId,
-        reports: probe.inspect(message.inspect),
-      });
+    else if ("inspect" in message) void inspect(host, probe, message);
     else if ("hold" in message) {
       holdId = message.hold.id;
       probe.holdAfter(message.hold.after);

@@ -60,7 +60,7 @@ export type SupervisorMessage =
   | { readonly pause: true }
   | { readonly hold: CommitHold }
   | { readonly outages: GroupOutages }
-  | { readonly inspect: ShardQuery; readonly queryId: number }
+  | { readonly inspect: ShardQuery; readonly ledGroup: string | undefined; readonly queryId: number }
   | EngineReplyMessage
   | ConsoleInstruction;
 

@@ -96,9 +96,10 @@ export class SqlConsole {
     const answers = replicaGroups.map(async (group) => {
       const leader = await this.#waitForLeader(group);
       const id = leader ?? this.#health.placement[group]?.find(this.#health.isUp);
-      const reports = id && (await supervisor.inspect(id, query));
+      const isServing = leader !== undefined && !findOutages(this.#health, leader)[group];
+      const reports = id && (await supervisor.inspect(id, query, isServing ? group : undefined));
       if (!reports) print(`Group ${group} doesn't answer, so its keys are left out.`);
-      else if (!leader) print(`Group ${group} has no leader. Its replica on ${id} may be behind.`);
+      else if (!isServing) print(`Group ${group} is unavailable. Its replica on ${id} may be behind.`);
       return reports ? reports.filter(({ key }) => getGroup(key) === group) : [];
     });
     for (const line of formatKeyReports(query, (await Promise.all(answers)).flat())) print(line);

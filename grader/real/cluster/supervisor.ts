@@ -187,11 +187,11 @@ export class Supervisor {
     if (after) await Promise.all(this.ids.map((id) => this.inspect(id, { type: "locks" })));
   }
 
-  /** Asks a node about its replicas. Resolves to undefined if it isn't running or doesn't answer. */
-  async inspect(id: NodeId, query: ShardQuery): Promise<readonly KeyReport[] | undefined> {
+  /** Asks a node about its replicas, once that of `ledGroup` is up to date. Resolves to undefined if it doesn't answer. */
+  async inspect(id: NodeId, query: ShardQuery, ledGroup?: string): Promise<readonly KeyReport[] | undefined> {
     const [child, queryId] = [this.#processes.get(id), ++this.#queryCount];
     if (!child || this.nodes.get(id)!.state !== "up") return undefined;
-    this.#send(id, { inspect: query, queryId });
+    this.#send(id, { inspect: query, ledGroup, queryId });
     try {
       for await (const [message] of on(child, "message", {
         signal: AbortSignal.timeout(inspectionTimeoutMs),

@@ -127,12 +127,15 @@ function formatRow(row: SqlRow): string {
 
 /** Formats the answer to `locks` or `versions`, given the reports from one replica of each group. */
 export function formatKeyReports(query: ShardQuery, reports: readonly KeyReport[]): string[] {
-  const locks = reports.flatMap(({ key, lock }) => {
-    if (!lock) return [];
-    const purpose = lock.row ? `to write ${formatRow(lock.row)}` : "for reading";
-    const role = lock.primary === key ? "this is the primary" : `primary ${formatKey(lock.primary)}`;
-    return [`${formatKeys([key])}: locked by transaction ${lock.startTs} ${purpose}, ${role}`];
-  });
+  // Abandoned read locks can pile up, and mustn't push the writes off the list.
+  const locks = reports
+    .toSorted((one, other) => Number(!one.lock?.row) - Number(!other.lock?.row))
+    .flatMap(({ key, lock }) => {
+      if (!lock) return [];
+      const purpose = lock.row ? `to write ${formatRow(lock.row)}` : "for reading";
+      const role = lock.primary === key ? "this is the primary" : `primary ${formatKey(lock.primary)}`;
+      return [`${formatKeys([key])}: locked by transaction ${lock.startTs} ${purpose}, ${role}`];
+    });
   const versions = reports
     .flatMap(({ key, versions }) => versions.map((version) => ({ key, ...version })))
     .sort((one, other) => other.commitTs - one.commitTs)

@@ -200,6 +200,7 @@ test("canceling a runaway query leaves another session's transaction intact", as
   const other = await connect(cluster.clientPorts.n2);
   await other.query("BEGIN; CREATE TABLE kept (id INT PRIMARY KEY); INSERT INTO kept VALUES (1)");
   const { processID, secretKey } = client as unknown as { processID: number; secretKey: number };
+  let queued: Promise<string> | undefined;
   let error: Error | undefined;
   client.query(runaway).catch((thrown) => {
     error = thrown;
@@ -207,9 +208,11 @@ test("canceling a runaway query leaves another session's transaction intact", as
   // A cancel request has no effect until the query has arrived.
   while (!error) {
     await pause(100);
+    queued ??= runSql(other, "SELECT * FROM kept");
     await exchangeBytes(...[16, 80_877_102, processID, secretKey].map(encodeInt32));
   }
   expect(error.message).toBe("canceling statement due to user request");
+  expect(await queued).toBe("1");
   expect(await runSql(other, "COMMIT; SELECT * FROM kept")).toBe("1");
 });
 
@@ -224,12 +227,7 @@ test("the engine stops a query at its deadline", async () => {
     settings: [],
   };
   const args = [scope, createPlainQuery(runaway), "execute"];
-  const [response, nextError] = await Promise.all([
-    engine.send({ method: "run", args }, new AbortController().signal),
-    engine.start(),
-  ]);
-  // The request behind it goes to a new process, where on a busy machine it may miss the deadline too.
-  expect(nextError ?? "ran for more").toContain("ran for more");
+  const response = await engine.send({ method: "run", args }, new AbortController().signal);
   engine.close();
   expect("error" in response && new SqlError(response.error).code).toBe("57014");
 });

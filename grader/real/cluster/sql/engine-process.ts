@@ -6,6 +6,8 @@ import type { EngineRequest, EngineResponse } from "./engine-protocol.ts";
 import { SqlError } from "./wire.ts";
 
 const defaultDeadlineMs = 10_000;
+/** A call that was canceled in the queue is probably short, and letting it finish is cheaper than a restart. */
+const canceledDeadlineMs = 500;
 
 const createErrorResponse = (code: string, message: string): EngineResponse => ({
   error: SqlError.create(code, message).response,
@@ -41,7 +43,11 @@ export class EngineProcess {
   send(request: EngineRequest, signal: AbortSignal): Promise<EngineResponse> {
     return new Promise((resolve) => {
       if (signal.aborted || this.#state === "closed") return resolve(canceled);
-      this.#calls.push({ request, signal, resolve });
+      this.#calls.push({
+        request,
+        signal,
+        resolve: (response) => resolve(signal.aborted ? canceled : response),
+      });
       if (this.#state === "down") this.#launch();
       if (this.#state !== "ready") return;
       this.#child!.send(request);
@@ -100,8 +106,7 @@ export class EngineProcess {
     if (!signal) return;
     const tooSlow = `canceling statement because it ran for more than ${this.#deadlineMs / 1000} s`;
     const stop = () => this.#abandon(signal.aborted ? canceled : createErrorResponse("57014", tooSlow));
-    if (signal.aborted) return stop();
-    const timer = setTimeout(stop, this.#deadlineMs).unref();
+    const timer = setTimeout(stop, signal.aborted ? canceledDeadlineMs : this.#deadlineMs).unref();
     signal.addEventListener("abort", stop);
     this.#stopWatching = () => {
       clearTimeout(timer);

@@ -38,9 +38,10 @@ const markerPrefix = "\0";
 
 /**
  * Every transaction reads the catalog, and read locks are exclusive, so locking its row would allow one commit at a time.
- * Instead, the lock is striped: each shard has this many rows, of which a writer locks one, and DDL writes all.
+ * Instead, the lock is striped: each shard has this many rows, of which a writer locks one, and DDL writes all. It is
+ * prime, because the start timestamp picks the row, and an oracle may count in steps.
  */
-const schemaLockStripes = 16;
+const schemaLockStripes = 17;
 
 /**
  * An interactive transaction on the learner's database, whose rows are opaque strings. It reads from one snapshot and buffers
