@@ -3,6 +3,7 @@ import { pathToFileURL } from "node:url";
 import { bundleProgram } from "../build/bundle-cache.mjs";
 import { UsageError, writeSubmission } from "../course/chapters.ts";
 import { statePath } from "../course/paths.ts";
+import type { PartReport } from "../report/json.ts";
 import { removeFolder } from "../runner/pool.ts";
 import { isCommandAvailable } from "./help.ts";
 
@@ -13,6 +14,7 @@ export interface StudentCode {
   readonly files: { readonly [file: string]: string };
   /** The short names and replay strings of its failures, in the order of the rubric. */
   readonly failures: readonly { readonly id: string; readonly replay: string }[];
+  readonly parts: readonly PartReport[];
 }
 
 /** Reads a student's submission. The classroom tools are loaded by path, so that they stay out of handouts. */

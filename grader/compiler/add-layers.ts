@@ -15,7 +15,7 @@ export interface LayerChoice {
 export interface LayerOptions extends Pick<ChapterLayer, "slug" | "parts"> {
   readonly substitute: readonly SourceFile[] | undefined;
   readonly isAbsent: boolean;
-  readonly isReplaced: boolean;
+  readonly isReplaced?: boolean;
 }
 
 /** Reads the learner's version of a layer, or its substitute. The files include index.ts. */
@@ -24,10 +24,8 @@ export type LayerReader = (slug: string, isSubstitute: boolean) => readonly Sour
 /**
  * Adds the files of a chapter's layers to its source, and offers the compiler their substitutes. A substitute takes its
  * layer's place right away if that chapter is absent, so that `files` can always be type-checked.
- *
- * @param replaced The slug of a layer that gets its substitute even if it is finished.
  */
-export function addLayers(source: SubmissionSource, read: LayerReader, replaced?: string): SubmissionSource {
+export function addLayers(source: SubmissionSource, read: LayerReader): SubmissionSource {
   const files = [...source.files];
   const layerOptions = listLayers(source.slug).map((layer): LayerOptions => {
     const readFiles = (isSubstitute: boolean) =>
@@ -35,15 +33,18 @@ export function addLayers(source: SubmissionSource, read: LayerReader, replaced?
     const [own, substitute] = [readFiles(false), layer.substituteExports && readFiles(true)];
     const isAbsent = !own.some(({ file }) => file === `${layer.slug}/index.ts`);
     files.push(...((isAbsent && substitute) || own));
-    return {
-      slug: layer.slug,
-      parts: layer.parts,
-      substitute,
-      isAbsent,
-      isReplaced: layer.slug === replaced,
-    };
+    return { slug: layer.slug, parts: layer.parts, substitute, isAbsent };
   });
   return layerOptions.length === 0 ? source : { ...source, files, layerOptions };
+}
+
+/** Gives the layers with these slugs their substitutes, even if they are finished. */
+export function replaceLayers(source: SubmissionSource, slugs: readonly string[] = []): SubmissionSource {
+  const layerOptions = source.layerOptions?.map((layer) => ({
+    ...layer,
+    isReplaced: slugs.includes(layer.slug),
+  }));
+  return layerOptions ? { ...source, layerOptions } : source;
 }
 
 /** Returns whether a path is that of a file which the learner wrote. An error in a substitute is located at its caller. */

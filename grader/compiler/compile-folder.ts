@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { folders, projectRoot } from "../course/paths.ts";
 import { readTextFile } from "../course/text-file.ts";
-import { addLayers, type LayerReader } from "./add-layers.ts";
+import { addLayers, type LayerReader, replaceLayers } from "./add-layers.ts";
 import {
   type CompiledFile,
   type CompiledSubmission,
@@ -24,11 +24,11 @@ export function compile(
   slug: string,
   overlay: Overlay,
   lineTracking?: SubmissionSource["lineTracking"],
-  replacedLayer?: string,
+  replacedLayers?: readonly string[],
 ): CompiledSubmission {
   if (cache.size > maxCachedFiles) cache.clear();
   return compileFiles(
-    { ...rejectUnparsable(readSubmissionSource(slug, overlay, replacedLayer)), lineTracking },
+    { ...rejectUnparsable(readSubmissionSource(slug, overlay, replacedLayers)), lineTracking },
     cache,
   );
 }
@@ -41,11 +41,11 @@ export function readFiles(overlay: Overlay): SourceFile[] {
   });
 }
 
-/** Reads the source files of the submission in an overlay, and of its layers. `replacedLayer` gets its substitute. */
+/** Reads the source files of the submission in an overlay, and of its layers. `replacedLayers` get their substitutes. */
 export function readSubmissionSource(
   slug: string,
   overlay: Overlay,
-  replacedLayer?: string,
+  replacedLayers?: readonly string[],
 ): SubmissionSource {
   const files = readFiles(overlay).filter(({ file }) => file !== "index.ts");
   const indexes = [...overlay].reverse().map((folder) => join(folder, "index.ts"));
@@ -58,5 +58,5 @@ export function readSubmissionSource(
   };
   const readLayer: LayerReader = (layer, isSubstitute) =>
     readFiles(getLayerOverlay(overlay, layer, isSubstitute));
-  return addLayers(source, readLayer, replacedLayer);
+  return replaceLayers(addLayers(source, readLayer), replacedLayers);
 }

@@ -28,7 +28,7 @@ export interface VariantResult {
   readonly isCaught: boolean;
 }
 
-type VariantOptions = Pick<GradeOptions, "runs" | "onlyTest" | "parts">;
+type VariantOptions = Pick<GradeOptions, "runs" | "onlyTest" | "parts" | "compiled">;
 
 /**
  * Grades an alternative solution on every part, or a wrong answer on its own part up to the first failure.

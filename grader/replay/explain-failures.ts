@@ -2,7 +2,8 @@ import type { Overlay } from "../compiler/overlay.ts";
 import type { Grader, WorkOptions } from "../runner/grader.ts";
 import { isLayerBlamed } from "../runner/layer-findings.ts";
 import { getDefaultLimits } from "../runner/limits.ts";
-import type { ChapterVerdict, PartVerdict } from "../runner/score.ts";
+import { type ChapterVerdict, type PartVerdict, scoreChapter } from "../runner/score.ts";
+import { settleStack } from "../runner/settle-stack.ts";
 import { sanitize } from "../runner/worker/sandbox-protocol.ts";
 import { defaultRuns, defaultSeed } from "../runner/worker/settings.ts";
 import { blameLayers } from "./diagnosis/blame-layers.ts";
@@ -33,6 +34,7 @@ export async function runDiagnosis(
     cacheName: `${request.part}-diagnosis`,
     chapter: request.slug,
     overlay,
+    replacedLayers: request.replacedLayers,
     inputs: [request],
     limits: getLimits(isSandboxed),
     tracksLines: !request.omitsLines,
@@ -57,7 +59,8 @@ export interface ExplainOptions extends WorkOptions {
 
 /**
  * Returns the verdict with a diagnosis of each failed part: one shrunk failure with its trace and its viewer page, the
- * cause if it is known, and suspects. A failure that can't be reproduced stays as it is. Points and statuses never change.
+ * cause if it is known, and suspects. A failure that can't be reproduced stays as it is.
+ * In a chapter with layers, this first applies {@link settleStack}. Nothing else changes points or statuses.
  */
 export async function explainFailures(
   grader: Grader,
@@ -79,33 +82,40 @@ export async function explainFailures(
     parts.map(({ rubric }) => rubric.part),
   );
   const { chapter } = verdict.rubric;
-  let current = "";
+  const getVerdict = () => ({ ...verdict, ...scoreChapter(verdict.rubric, parts, verdict.typeErrors) });
+  const diagnosed = new Map<PartVerdict, PartVerdict>();
+  const diagnose = async (part: PartVerdict) => {
+    const request = !diagnosed.has(part) && planDiagnosis(chapter, part, seed);
+    if (request) onNextPart?.(getVerdict(), part.rubric.part);
+    const diagnosis = request && (await runDiagnosis(grader, overlay, request, { cache, signal }));
+    if (request)
+      diagnosed.set(
+        part,
+        diagnosis ? await attachViewer(grader.root, applyDiagnosis(part, diagnosis), diagnosis) : part,
+      );
+    return diagnosed.get(part) ?? part;
+  };
+  let current = 0;
   const experiments = createLayerExperiments(grader, {
-    chapter,
-    overlay,
-    seed,
-    runs,
-    cache,
-    signal,
-    onExperiment(part) {
-      if (part !== current) onLayerCheck?.({ ...verdict, parts }, current);
-      onExperiment?.(part);
+    ...{ chapter, overlay, seed, runs, cache, signal },
+    async onExperiment(name) {
+      const part = parts[current] as PartVerdict;
+      if (onLayerCheck && name !== part.rubric.part && part.status === "failed")
+        onLayerCheck({ ...getVerdict(), parts: parts.with(current, await diagnose(part)) }, part.rubric.part);
+      onExperiment?.(name);
     },
   });
-  const diagnose = async (part: PartVerdict) => {
-    const request = planDiagnosis(chapter, part, seed);
-    const diagnosis = request && (await runDiagnosis(grader, overlay, request, { cache, signal }));
-    return diagnosis ? await attachViewer(grader.root, applyDiagnosis(part, diagnosis), diagnosis) : part;
-  };
-  for (const [i, graded] of verdict.parts.entries()) {
-    current = graded.rubric.part;
-    if (planDiagnosis(chapter, graded, seed)) onNextPart?.({ ...verdict, parts }, current);
-    parts[i] = await diagnose(graded);
-    const checked = await blameLayers(chapter, graded, experiments);
+  for (; current < parts.length; current++)
+    parts[current] = await settleStack(parts[current] as PartVerdict, experiments);
+  for (current = 0; current < parts.length; current++) {
+    const part = parts[current] as PartVerdict;
+    const { tests } = await diagnose(part);
+    const checked = await blameLayers(part, experiments);
+    parts[current] = { ...checked, tests };
     // If a layer is at fault, the first diagnosis has accused the wrong chapter's lines.
-    parts[i] = isLayerBlamed(checked) ? await diagnose(checked) : { ...checked, tests: parts[i].tests };
+    if (isLayerBlamed(checked)) parts[current] = await diagnose(checked);
   }
-  return { ...verdict, parts };
+  return getVerdict();
 }
 
 /** Copies a task's output without control characters. A trace quotes whatever a sandboxed node sent, stored or logged. */

@@ -2,6 +2,7 @@
 import { displayPath, type Overlay } from "../compiler/overlay.ts";
 import { formatCommand } from "../course/format-command.ts";
 import type { Grader } from "../runner/grader.ts";
+import { listReplacedLayers, listReplayArguments } from "../runner/layer-findings.ts";
 import type { PartVerdict, TestVerdict } from "../runner/score.ts";
 import { deriveBaseSeed, type SeedKey } from "../runner/seed-key.ts";
 import type { Suspect } from "../runner/worker/journal.ts";
@@ -80,7 +81,7 @@ export async function explainSubmission(
         ...details,
         suspects: diagnosis?.tests[index]?.suspects ?? [],
         replay: shortReplay,
-        replayCommand: formatCommand("replay", [shortReplay]),
+        replayCommand: formatCommand("replay", listReplayArguments(shortReplay, listReplacedLayers(part))),
         // A single huge event can't be truncated.
         ...(viewerHtml && viewerHtml.length <= 2 * pageLimits.maxCharacters && { viewerHtml }),
       });

@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import type { ChapterTarget } from "../compiler/targets.ts";
 import { statePath } from "../course/paths.ts";
 import { writeFileAtomic } from "../report/json.ts";
+import { listReplacedLayers } from "../runner/layer-findings.ts";
 import { type ChapterVerdict, findLeadFailure, isLoadError, type TestVerdict } from "../runner/score.ts";
 import { formatWholeTestReplay } from "../runner/test-replay.ts";
 import type { RunRecording } from "../runner/worker/journal.ts";
@@ -33,6 +34,7 @@ export interface LastFailure extends GradingOptions {
   /** The title of the test. */
   readonly test: string;
   readonly anomalyName?: string | undefined;
+  readonly replacedLayers?: readonly string[];
 }
 
 /** The contents of .workbook/failures.json. */
@@ -41,6 +43,8 @@ export interface SavedFailures {
   readonly first?: string | undefined;
   /** One entry per failing part, starting with the most recent verdict. */
   readonly leads?: readonly LastFailure[];
+  /** The failing layers that were replaced when each part was last graded, by part. */
+  readonly replacedLayers?: { readonly [part: string]: readonly string[] };
   /** The latest failure of each test, by short name. */
   readonly byName: { readonly [name: string]: SavedFailure };
 }
@@ -90,11 +94,17 @@ export function saveFailures(
         part: part.rubric.part,
         test: lead.name,
         anomalyName: lead.outcome.anomaly?.name,
+        ...(part.layers && { replacedLayers: listReplacedLayers(part) }),
       };
     }),
     ...listLeads(saved).filter(({ part }) => !tested.some(({ rubric }) => rubric.part === part)),
   ];
-  writeFileAtomic(getPath(root), JSON.stringify({ first, leads, byName } satisfies SavedFailures));
+  const replacedLayers = { ...saved?.replacedLayers };
+  for (const part of parts) if (part.layers) replacedLayers[part.rubric.part] = listReplacedLayers(part);
+  writeFileAtomic(
+    getPath(root),
+    JSON.stringify({ first, leads, replacedLayers, byName } satisfies SavedFailures),
+  );
 }
 
 function listLeads(saved: SavedFailures | undefined): readonly LastFailure[] {

@@ -1,53 +1,54 @@
-/* Runs the experiments of diagnosis/blame-layers.ts in a grader's workers, or in its sandboxes if it has them. */
+/* Runs the experiments of runner/settle-stack.ts in a grader's workers, or in its sandboxes if it has them. */
 
+import { createHash } from "node:crypto";
 import type { CompiledSubmission } from "../compiler/compile-files.ts";
 import { getLayerOverlay, type Overlay } from "../compiler/overlay.ts";
 import { getSuiteMode } from "../course/chapters.ts";
 import type { GradeOptions, Grader } from "../runner/grader.ts";
-import { ResultCache } from "../runner/result-cache.ts";
+import type { LayerExperiments } from "../runner/settle-stack.ts";
 import { defaultRuns, defaultSeed } from "../runner/worker/settings.ts";
-import { type LayerExperiments, summarizeLayerPart } from "./diagnosis/blame-layers.ts";
 
 /** The options with which the importing chapter was graded. */
 export interface LayerExperimentOptions
   extends Pick<GradeOptions, "chapter" | "seed" | "seedKey" | "runs" | "cache" | "signal"> {
   readonly overlay: Overlay;
-  /** Called before each experiment that isn't cached, with the part that it grades. */
-  readonly onExperiment?: ((part: string) => void) | undefined;
+  /** Awaited before each experiment that isn't cached, with the part that it grades. */
+  readonly onExperiment?: ((part: string) => unknown) | undefined;
 }
 
-/** Creates the experiments for one submission. Its layers' own tests are always cached, since they decide no points. */
+/** Whether each layer's parts passed, by a hash of their inputs. Without it, a grader that has no cache would keep rechecking. */
+const checksByGrader = new WeakMap<Grader, Map<string, boolean>>();
+
+/** Creates the experiments for one submission. They decide points, so they use the verdict's own seeds, runs and cache. */
 export function createLayerExperiments(grader: Grader, options: LayerExperimentOptions): LayerExperiments {
-  const { chapter, overlay, seed = defaultSeed, seedKey, runs = defaultRuns, onExperiment } = options;
-  const { cache, signal } = options;
+  const { chapter, overlay, seed = defaultSeed, seedKey, runs = defaultRuns, cache, signal } = options;
+  const checks = checksByGrader.get(grader) ?? new Map<string, boolean>();
+  if (!cache) checksByGrader.set(grader, checks);
   const submissions = new Map<string, CompiledSubmission>();
-  const layerCache = cache ?? new ResultCache(grader.root);
-  const grade = async (
-    part: string,
-    request: GradeOptions & { overlay: Overlay },
-    replacedLayer?: string,
-  ) => {
-    const key = `${request.chapter} ${replacedLayer}`;
-    const compiled =
-      submissions.get(key) ?? (await grader.compile(request.chapter, request.overlay, replacedLayer));
+  const prepare = async (part: string, chapter: string, overlay: Overlay, replaced?: readonly string[]) => {
+    const key = `${chapter} ${replaced}`;
+    const compiled = submissions.get(key) ?? (await grader.compile(chapter, overlay, replaced));
     submissions.set(key, compiled);
-    return await grader.probePart(part, {
-      ...request,
-      compiled,
-      signal,
-      onStart: () => onExperiment?.(part),
-    });
+    const onStart = () => options.onExperiment?.(part);
+    return { chapter, overlay, compiled, seed, seedKey, runs, cache, signal, onStart };
   };
   return {
-    rerun: ({ part, test, round, replacedLayer }) => {
-      const seeds = { seed: seed + round, seedKey: round === 0 ? seedKey : undefined };
-      return grade(part, { chapter, overlay, runs, cache, onlyTest: test, ...seeds }, replacedLayer);
+    async rerun({ part, replacedLayers, onlyTest, round = 0 }) {
+      const request = await prepare(part, chapter, overlay, replacedLayers);
+      if (onlyTest === undefined) return (await grader.grade({ ...request, parts: [part] })).parts[0];
+      const seeds = round > 0 && { seed: seed + round, seedKey: undefined };
+      return await grader.probePart(part, { ...request, ...seeds, onlyTest });
     },
-    // The default seed and runs are used even in class, so that `npm run grade PART` shows the same failure.
-    gradeLayerPart: async (layer, part) => {
+    async checkLayerPart(layer, part) {
       if (getSuiteMode(grader.root, layer) === "none") return undefined;
-      const request = { chapter: layer, overlay: getLayerOverlay(overlay, layer), stopAtFirstFailure: true };
-      return summarizeLayerPart(await grade(part, { ...request, cache: layerCache }));
+      const request = await prepare(part, layer, getLayerOverlay(overlay, layer));
+      const inputs = JSON.stringify([part, request.compiled, seed, seedKey, runs]);
+      const key = createHash("sha256").update(inputs).digest("hex");
+      if (!checks.has(key)) {
+        const { status } = await grader.probePart(part, { ...request, stopAtFirstFailure: true });
+        checks.set(key, status === "passed");
+      }
+      return checks.get(key);
     },
   };
 }

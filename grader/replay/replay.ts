@@ -32,6 +32,8 @@ import { replayTask } from "./replay-task.ts";
 export interface ReplayRequest extends ReplayTarget {
   readonly root: string;
   readonly overlay: Overlay;
+  /** The slugs of the layers to replace with their substitutes. */
+  readonly replacedLayers?: readonly string[] | undefined;
 }
 
 /** The result of a replay. */
@@ -46,7 +48,7 @@ export interface ReplayOutput {
 /** Executes one run of the submission exactly once, and returns it as text. */
 export async function replay(request: ReplayRequest): Promise<ReplayOutput> {
   const { root, slug, overlay, seed, runs } = request;
-  const source = chooseLayers(rejectUnparsable(readSubmissionSource(slug, overlay)));
+  const source = chooseLayers(rejectUnparsable(readSubmissionSource(slug, overlay, request.replacedLayers)));
   setSettings({ seed, runs });
   // This discards whatever is printed outside the run itself, which is captured separately.
   return await new PrintedOutput().capture(
@@ -89,12 +91,12 @@ async function planInProcess(
 /** Replays a run like {@link replay}, but with the submission in the sandboxes of `grader`. */
 export async function replayInSandbox(
   grader: Grader,
-  { root: _, overlay, ...request }: ReplayRequest,
+  { root: _, overlay, replacedLayers, ...request }: ReplayRequest,
 ): Promise<ReplayOutput> {
   const { slug, target, runs } = request;
   if (typeof target === "string" && parseExampleName(target) !== undefined)
     throw new UsageError("An example can't be replayed in a sandbox. If you trust the code, add --trust.");
-  const options = { chapter: slug, overlay, inputs: [request], tracksLines: true };
+  const options = { chapter: slug, overlay, replacedLayers, inputs: [request], tracksLines: true };
   const [result] = await grader.runTask(replayTask, { ...options, limits: getDefaultLimits(runs, true) });
   const { output, failure: taskFailure } = toTerminalData(
     result ?? { output: undefined, failure: undefined },

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { displayPath } from "../compiler/overlay.ts";
 import { statePath } from "../course/paths.ts";
 import { writeFileAtomic } from "../report/json.ts";
+import { listReplacedLayers, listReplayArguments } from "../runner/layer-findings.ts";
 import type { PartVerdict, TestVerdict } from "../runner/score.ts";
 import type { Diagnosis } from "./diagnosis/request.ts";
 import type { RunViewerData } from "./viewer/data.ts";
@@ -28,12 +29,19 @@ export async function attachViewer(
 
 /** Returns the trace viewer page for a failing run of a test. */
 export function renderViewerPage(
-  { rubric }: PartVerdict,
+  { rubric, layers }: PartVerdict,
   test: TestVerdict,
   data: RunViewerData,
   limits?: ViewerLimits,
 ): Promise<string> {
-  return renderTraceHtml({ part: `${rubric.part} ${rubric.title}`, test: test.name, ...data }, limits);
+  const { replay } = data.recording;
+  // The page uses the replay string only in a command.
+  const args = replay && listReplayArguments(replay, listReplacedLayers({ layers })).join(" -- ");
+  const recording = { ...data.recording, ...(args && { replay: args }) };
+  return renderTraceHtml(
+    { part: `${rubric.part} ${rubric.title}`, test: test.name, ...data, recording },
+    limits,
+  );
 }
 
 /** Deletes the viewer pages of the given parts, so that no stale page remains for a test that now passes. */

@@ -6,6 +6,7 @@ import {
   findBlockingPart,
   formatLayerAdvice,
   formatLayerNotices,
+  formatReplacements,
   formatSubstitutions,
 } from "../runner/layer-findings.ts";
 import { formatRemaining, formatWritten } from "../runner/part-progress.ts";
@@ -50,7 +51,9 @@ export function formatChapter(
   const { chapter, title } = verdict.rubric;
   const totals = verdict.parts.some(({ isPartial }) => isPartial) ? "" : formatTotals(verdict);
   const lines = ["", ...justify("", `${chapter.slice(0, 2)} ${title}`, totals).map(bold), ""];
-  for (const notice of formatLayerNotices(verdict.parts[0])) lines.push(...wrapHanging("  ! ", notice), "");
+  const stacks = verdict.parts.map(({ rubric: { part }, layers }) => ({ part, layers }));
+  for (const notice of [...formatLayerNotices(stacks[0]), ...formatReplacements(stacks)])
+    lines.push(...wrapHanging("  ! ", notice), "");
   lines.push(...formatWarnings(verdict.warnings), ...formatTypeErrors(listTypeErrors(verdict)));
   for (const [i, part] of verdict.parts.entries()) {
     const isPending = part.rubric.part === pendingPart;

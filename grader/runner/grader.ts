@@ -70,8 +70,8 @@ export interface GradeOptions extends WorkOptions {
   readonly limits?: ResourceLimits;
   /** The result of `Grader.compile` for the same overlay, which saves compiling it again. */
   readonly compiled?: CompiledSubmission;
-  /** Called before any test runs, and so not at all if every result is reused. */
-  readonly onStart?: () => void;
+  /** Awaited before any test runs, and so not at all if every result is reused. */
+  readonly onStart?: () => unknown;
   /** Receives an early verdict on a part's first unfinished stage, once, if the later stages take a while. */
   readonly onCurrentStage?: (verdict: PartVerdict) => void;
   /** Receives the exports that a part's tests used. It isn't called if they are unknown, as when a worker died. */
@@ -84,6 +84,8 @@ export interface RunTaskOptions<Input> extends WorkOptions {
   readonly chapter: string;
   /** The folders that make up the submission. */
   readonly overlay: Overlay;
+  /** The slugs of the layers to replace with their substitutes. */
+  readonly replacedLayers?: readonly string[] | undefined;
   /** The task is called once for each input, in order. */
   readonly inputs: readonly Input[];
   /** Each call gets the time limit of a test, and all calls together that of a part. */
@@ -135,11 +137,15 @@ export class Grader {
     this.#currentRun?.killWorkers();
   }
 
-  /** Compiles a submission, in a sandbox if it is untrusted. `replacedLayer` gets its substitute. */
-  async compile(chapter: string, overlay: Overlay, replacedLayer?: string): Promise<CompiledSubmission> {
+  /** Compiles a submission, in a sandbox if it is untrusted. `replacedLayers` get their substitutes. */
+  async compile(
+    chapter: string,
+    overlay: Overlay,
+    replacedLayers?: readonly string[],
+  ): Promise<CompiledSubmission> {
     return this.#pool.isSandboxed
-      ? await compileConfined(chapter, overlay, { onIncident: this.#onIncident, replacedLayer })
-      : compile(chapter, overlay, undefined, replacedLayer);
+      ? await compileConfined(chapter, overlay, { onIncident: this.#onIncident, replacedLayers })
+      : compile(chapter, overlay, undefined, replacedLayers);
   }
 
   /**
@@ -207,7 +213,7 @@ export class Grader {
     const { seed, seedKey, runs, onlyTest, stopAtFirstFailure } = run.settings;
     // A seed key means that a class's marks are at stake.
     if (!cache || !pool.programs || seedKey !== undefined) {
-      onStart?.();
+      await onStart?.();
       return await this.#run(run);
     }
     const hashCourse = () => hashEnvironment(this.root, submission.slug, pool.programs);
@@ -222,7 +228,7 @@ export class Grader {
       if (saved) suite.restore(saved);
     }
     if (!suites.some(({ isUnfinished }) => isUnfinished)) return;
-    onStart?.();
+    await onStart?.();
     await this.#run(run);
     // An author may have edited a suite in the meantime.
     if (environment !== (await hashCourse())) return;
@@ -243,6 +249,7 @@ export class Grader {
     {
       chapter,
       overlay,
+      replacedLayers,
       inputs,
       limits,
       tracksLines,
@@ -255,8 +262,8 @@ export class Grader {
     const lineTracking = tracksLines ? { stubs: readPristineStubs(this.root, chapter) } : undefined;
     const pool = await this.#openTaskPool();
     const submission = pool.isSandboxed
-      ? await compileConfined(chapter, overlay, { lineTracking })
-      : compile(chapter, overlay, lineTracking);
+      ? await compileConfined(chapter, overlay, { lineTracking, replacedLayers })
+      : compile(chapter, overlay, lineTracking, replacedLayers);
     const bundle = await bundleTask(task.file);
     const environment = cache ? await hashEnvironment(this.root, chapter, [pool.programs, bundle]) : "";
     const [name, key] = [cacheName ?? suite.name, { submission, environment, settings: inputs }];

@@ -2,26 +2,31 @@
 import type { LayerChoice } from "../compiler/add-layers.ts";
 import { getLayerName } from "../course/layers.ts";
 
-/** The result of repeating a part's leading test with a layer's substitute. It stops when the substitute fails too. */
-export interface LayerSubstitution {
-  /** The number of base seeds that were tried, starting with the one that was graded. */
-  readonly seeds: number;
-  /** The number of them under which the test was seen to fail with the learner's layer. */
-  readonly ownFailures: number;
-  readonly failsWithSubstitute: boolean;
-}
-
-/** One layer of a graded part. The optional fields come from diagnosing a failure, and never affect points. */
+/** One layer of a graded part. The optional fields are set only after a failure. */
 export interface LayerFinding extends LayerChoice {
-  /** The first of the layer's parts that fails in its own chapter. */
+  /** The first of the layer's parts that fails in its own chapter. If it has a substitute, that was graded instead. */
   readonly failedPart?: string;
-  readonly substitution?: LayerSubstitution;
-  /** A layer is at fault only if it fails its own chapter. A substitute can clear it, but never convict it. */
+  /** Marks a layer that fails its own chapter, and has no substitute. */
   readonly isAtFault?: true;
+  /** Marks a layer that passes its own chapter, but whose substitute reliably removes the leading failure. */
+  readonly passesWithSubstitute?: true;
 }
 
 interface LayeredPart {
   readonly layers?: readonly LayerFinding[] | undefined;
+}
+
+/** Returns the slugs of the layers that were replaced because they fail. Repeating one of the part's runs needs the same. */
+export function listReplacedLayers({ layers = [] }: LayeredPart = {}): string[] {
+  return layers.flatMap(({ chapter, isSubstitute, failedPart }) =>
+    isSubstitute && failedPart ? chapter : [],
+  );
+}
+
+/** Returns what follows `npm run replay` to repeat a run with these layers replaced. */
+export function listReplayArguments(replay: string, replacedLayers: readonly string[] = []): string[] {
+  const numbers = replacedLayers.map((layer) => layer.slice(0, 2)).join("+");
+  return numbers ? [replay, `--substitute=${numbers}`] : [replay];
 }
 
 /** Returns whether the evidence points to a layer, so that no line of the part's own chapter may be accused. */
@@ -49,29 +54,30 @@ export function formatLayerNotices({ layers = [] }: LayeredPart = {}): string[] 
   });
 }
 
-/** Describes each layer that fails its own chapter. A verdict says this before anything else. */
+/** Returns a notice for each layer that was replaced because it fails, which names the parts that this applies to. */
+export function formatReplacements(parts: readonly (LayeredPart & { readonly part: string })[]): string[] {
+  return [...new Set(parts.flatMap((part) => listReplacedLayers(part)))].map((slug) => {
+    const affected = parts.filter((part) => listReplacedLayers(part).includes(slug));
+    const failedPart = affected[0]?.layers?.find(({ chapter }) => chapter === slug)?.failedPart;
+    return `Your ${getLayerName(slug)} from chapter ${slug.slice(0, 2)} fails its own tests, in part ${failedPart}, so we graded ${affected.map(({ part }) => part).join(", ")} on the built-in one instead. That costs no points.`;
+  });
+}
+
+/** Describes each layer that is at fault. A verdict says this before anything else. */
 export function formatLayerFaults({
   layers = [],
 }: LayeredPart): { chapter: string; text: string; command: string }[] {
-  return layers.flatMap(({ chapter, failedPart, substitution }) => {
-    const [number, name] = [chapter.slice(0, 2), getLayerName(chapter)];
-    if (failedPart === undefined) return [];
-    const evidence = !substitution
-      ? "Fix that first, because this failure may be only a consequence."
-      : substitution.failsWithSubstitute
-        ? "This test also fails with the built-in one, though, so that isn't the only bug."
-        : "This test passes with the built-in one, so fix yours first.";
-    const text = `Your ${name} from chapter ${number} fails its own tests, in part ${failedPart}. ${evidence}`;
-    return { chapter, text, command: `npm run grade ${failedPart}` };
+  return layers.flatMap(({ chapter, failedPart, isAtFault }) => {
+    const text = `Your ${getLayerName(chapter)} from chapter ${chapter.slice(0, 2)} fails its own tests, in part ${failedPart}. Fix that first, because this failure may be only a consequence.`;
+    return isAtFault ? { chapter, text, command: `npm run grade ${failedPart}` } : [];
   });
 }
 
 /** Returns a paragraph for each layer that passes its own tests, but whose substitute reliably removes the failure. */
-export function formatSubstitutions(part: LayeredPart): string[] {
-  if (formatLayerFaults(part).length > 0) return [];
-  return (part.layers ?? []).flatMap(({ chapter, substitution }) =>
-    substitution && !substitution.failsWithSubstitute && substitution.ownFailures === substitution.seeds
-      ? `With the built-in ${getLayerName(chapter)}, the test passes under ${substitution.seeds} base seeds, and with yours it fails under all of them. Either this chapter's code mishandles something that only yours does, or yours has a bug that chapter ${chapter.slice(0, 2)} misses.`
+export function formatSubstitutions({ layers = [] }: LayeredPart): string[] {
+  return layers.flatMap(({ chapter, passesWithSubstitute }) =>
+    passesWithSubstitute
+      ? `With the built-in ${getLayerName(chapter)}, the test passes under several base seeds, and with yours it fails under all of them. Either this chapter's code mishandles something that only yours does, or yours has a bug that chapter ${chapter.slice(0, 2)} misses.`
       : [],
   );
 }

@@ -23,5 +23,6 @@ export async function findSubmission(root: string, classFolder: string, login: s
   if (!submission)
     throw new UsageError(`The gradebook has no submission of chapter ${chapter.slice(0, 2)} by ${login}.`);
   const failures = mark?.submission?.readExplanations() ?? [];
-  return { path: submission.path, files: store.readFiles(submission), failures };
+  const parts = mark?.submission?.report.parts ?? [];
+  return { path: submission.path, files: store.readFiles(submission), failures, parts };
 }

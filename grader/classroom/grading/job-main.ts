@@ -10,8 +10,10 @@ import { blameLayers } from "../../replay/diagnosis/blame-layers.ts";
 import { createLayerExperiments } from "../../replay/layer-experiments.ts";
 import { buildPartReport } from "../../report/json.ts";
 import { Grader } from "../../runner/grader.ts";
+import { listReplacedLayers } from "../../runner/layer-findings.ts";
 import type { PartVerdict } from "../../runner/score.ts";
 import type { SeedKey } from "../../runner/seed-key.ts";
+import { settleStack } from "../../runner/settle-stack.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import { WorkerPool } from "../../runner/worker-pool.ts";
 import { hashFiles, hashJson, type StoredExplanation } from "../gradebook/store.ts";
@@ -35,6 +37,8 @@ const incidents: string[] = [];
 async function gradeJob(grader: Grader, { chapter, files, seedKey, runs, parts }: GradingJob): Promise<void> {
   const overlay = [writeSubmission(grader.root, chapter, files, process.cwd())];
   const compiled = await grader.compile(chapter, overlay);
+  const onExperiment = (part: string) => void send({ startedPart: part });
+  const experiments = createLayerExperiments(grader, { chapter, overlay, seedKey, runs, onExperiment });
   const outcomes: PartOutcome[] = [];
   const verdicts: PartVerdict[] = [];
   for (const { part, reusable } of parts) {
@@ -50,7 +54,9 @@ async function gradeJob(grader: Grader, { chapter, files, seedKey, runs, parts }
     // would depend on which other parts happened to be graded along with it.
     const options = { chapter, overlay, compiled, seedKey, runs, parts: [part] };
     const graded = await grader.grade({ ...options, onUsedExports: (_, names) => (usedExports = names) });
-    const verdict = graded.parts[0] as PartVerdict;
+    const verdict = await settleStack(graded.parts[0] as PartVerdict, experiments);
+    // On another stack, the tests may have got further, and used more exports.
+    if (verdict !== graded.parts[0]) usedExports = null;
     const broken = verdict.tests.find(({ status }) => status === "error");
     if (broken) throw new Error(`${part} "${broken.name}" couldn't be evaluated: ${broken.outcome.message}`);
     verdicts.push(verdict);
@@ -62,14 +68,14 @@ async function gradeJob(grader: Grader, { chapter, files, seedKey, runs, parts }
   });
   try {
     const explanations: { [part: string]: readonly StoredExplanation[] } = {};
-    const onExperiment = (part: string) => void send({ startedPart: part });
-    const experiments = createLayerExperiments(grader, { chapter, overlay, seedKey, runs, onExperiment });
     for (const scored of verdicts) {
-      const verdict = await blameLayers(chapter, scored, experiments);
+      const verdict = await blameLayers(scored, experiments);
       const { part } = verdict.rubric;
       await send({ startedPart: part });
+      const replaced = listReplacedLayers(verdict);
+      const stack = replaced.length > 0 ? await grader.compile(chapter, overlay, replaced) : compiled;
       const regrade = async (key: SeedKey) =>
-        (await grader.grade({ chapter, overlay, compiled, seedKey: key, runs, parts: [part] }))
+        (await grader.grade({ chapter, overlay, compiled: stack, seedKey: key, runs, parts: [part] }))
           .parts[0] as PartVerdict;
       const feedback = await explainWithPractice(grader, { chapter, overlay, seedKey }, verdict, regrade);
       const index = parts.findIndex((entry) => entry.part === part);

@@ -39,7 +39,7 @@ export function hashGrader(): string {
 /**
  * Returns a hash for each part of a chapter, in rubric order. It covers the part's test file with everything that it
  * imports, the protocols, and the fields of the rubric that reach the report. Hints aren't among them. It also covers
- * the suites of the chapter's layers, which decide whether the report blames one.
+ * the suites of the chapter's layers, which decide whether one is replaced or blamed.
  */
 export async function hashSuites(root: string, chapter: string): Promise<Map<string, string>> {
   const protocols = [chapter, ...listLayerSlugs(chapter)].map((slug) =>

@@ -3,10 +3,11 @@
  * one chapter each, and leave out the students who have no mark.
  */
 import { stringify } from "csv-stringify/sync";
+import { listLayers } from "../../course/layers.ts";
 import type { Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
 import { roundPoints } from "../gradebook/marks.ts";
 import { findParticipant, getMoodleMaximum, type PlatformFacts } from "../gradebook/platform-facts.ts";
-import { explainMark, listFlags, type StudentMark } from "./marks.ts";
+import { describeStack, explainMark, listFlags, type StudentMark } from "./marks.ts";
 
 /**
  * Puts an apostrophe before anything that a spreadsheet could take for a formula. That includes text after a separator
@@ -24,7 +25,8 @@ function toCsv(rows: readonly (readonly (string | number | undefined)[])[], bom 
 export function toGradebookCsv({ chapters, rows }: Gradebook): string {
   const columns = chapters.flatMap(({ slug, maxPoints }) => {
     const number = slug.slice(0, 2);
-    return [`${slug} (${maxPoints})`, `${number} raw`, `${number} days late`, `${number} status`];
+    const stack = listLayers(slug).length > 0 ? [`${number} stack`] : [];
+    return [`${slug} (${maxPoints})`, `${number} raw`, `${number} days late`, `${number} status`, ...stack];
   });
   const records = rows.map(({ student: { login, name, email, id }, marks, points }) => [
     ...[login, name, email, id, points],
@@ -33,6 +35,7 @@ export function toGradebookCsv({ chapters, rows }: Gradebook): string {
       mark.submission?.rawPoints,
       mark.submission?.daysLate,
       [...(mark.submission ? ["graded"] : []), ...listFlags(mark)].join(" "),
+      ...(listLayers(mark.chapter).length > 0 ? [describeStack(mark.submission)] : []),
     ]),
   ]);
   // Without a byte order mark, Excel misreads names that aren't ASCII.

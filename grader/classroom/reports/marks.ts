@@ -1,6 +1,7 @@
 /* Queries and wording that several reports share. */
 
 import { pluralize } from "#lib/trace";
+import { formatReplacements } from "../../runner/layer-findings.ts";
 import { type ClassClock, toLocalTime } from "../gradebook/class-time.ts";
 import { describeStatus } from "../gradebook/format-marks.ts";
 import type { ChapterMark, Gradebook, MarkedSubmission, MarkStatus } from "../gradebook/gradebook.ts";
@@ -86,6 +87,17 @@ export function describeStretch(submission: MarkedSubmission | undefined): strin
   return submission?.extraPoints === undefined ? "optional, not counted" : "optional, extra credit";
 }
 
+/** Names the layers that a submission was graded on, as in "own 05; built-in 12 for 19.1 19.4; own 14". */
+export function describeStack(submission: MarkedSubmission | undefined): string | undefined {
+  const parts = submission?.report.parts ?? [];
+  const layers = parts[0]?.layers?.map(({ chapter }, i) => {
+    const names = parts.flatMap(({ part, layers }) => (layers?.[i]?.isSubstitute ? part : []));
+    if (names.length === 0) return `own ${chapter.slice(0, 2)}`;
+    return `built-in ${chapter.slice(0, 2)}${names.length < parts.length ? ` for ${names.join(" ")}` : ""}`;
+  });
+  return layers?.join("; ");
+}
+
 /** Explains a mark in sentences that are addressed to the student. The reason for an extension is confidential. */
 export function explainMark(mark: ChapterMark): string[] {
   const { submission, otherSubmissions, due, extension, override, maxPoints } = mark;
@@ -111,6 +123,7 @@ export function explainMark(mark: ChapterMark): string[] {
       `We graded ${source}${submittedAt ? `, submitted on ${formatTime(submittedAt, mark)}` : ""}.`,
       ...mark.ignored,
       `It earned ${report.points} of ${report.maxPoints} points in the tests${scaled}.`,
+      ...formatReplacements(report.parts),
     );
     if (extraPoints)
       sentences.push(`Optional parts add ${extraPoints} as extra credit, which makes ${rawPoints}.`);

@@ -5,7 +5,7 @@ import { pluralize } from "#lib/trace";
 import type { ChapterMark } from "../gradebook/gradebook.ts";
 import type { IntakeRow } from "../intake/types.ts";
 import { StudentLinks } from "./mark-views.tsx";
-import { formatTime, listFlags, type StudentMark } from "./marks.ts";
+import { describeStack, formatTime, listFlags, type StudentMark } from "./marks.ts";
 
 /** Shows every student's mark for a chapter, with its submission time and the reasons for anything unusual. */
 export function SubmissionTable({ marks }: { marks: readonly StudentMark[] }): VNode {
@@ -67,6 +67,7 @@ export function SubmissionTable({ marks }: { marks: readonly StudentMark[] }): V
 
 function listNotes({ submission, extension, override, problems, timeZone, due }: ChapterMark): string[] {
   const { daysLate = 0, graceDays, penaltyPercent } = submission ?? {};
+  const stack = describeStack(submission);
   return [
     daysLate > 0
       ? `${pluralize(daysLate, "day")}${graceDays ? ` (${graceDays} free)` : ""}, −${penaltyPercent}%.`
@@ -74,6 +75,7 @@ function listNotes({ submission, extension, override, problems, timeZone, due }:
     extension
       ? `Until ${formatTime(extension.due, { timeZone, due })}${extension.reason ? ` (${extension.reason})` : ""}.`
       : [],
+    stack ? `Stack: ${stack}.` : [],
     override?.reason ?? [],
     problems,
   ].flat();

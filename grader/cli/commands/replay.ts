@@ -5,12 +5,14 @@ import { displayPath } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { findTarget } from "../../compiler/targets.ts";
 import { findPart, loadRubric, UsageError } from "../../course/chapters.ts";
+import { getLayerName, listLayers } from "../../course/layers.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import { findFirstFailure, readFailures, type SavedFailures } from "../../replay/failure-store.ts";
 import { type ReplayOutput, type ReplayRequest, replay, replayInSandbox } from "../../replay/replay.ts";
 import { parseExampleName } from "../../replay/replay-example.ts";
 import type { EventFilter } from "../../replay/select-events.ts";
 import { wrap, wrapOutput } from "../../report/wrap.ts";
+import { listReplacedLayers, listReplayArguments } from "../../runner/layer-findings.ts";
 import { parseTestName, parseTestReplay } from "../../runner/test-replay.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { type ParsedArguments, parseArguments } from "../args.ts";
@@ -27,6 +29,10 @@ const options = {
   against: {
     placeholder: "solutions | DIR",
     description: "run these files instead of the ones that were graded",
+  },
+  substitute: {
+    placeholder: "05+12 | none",
+    description: "in chapter 19, replace these chapters with the built-in ones",
   },
   trust: trustOption,
   class: { placeholder: "DIR", description: "for instructors: the class folder" },
@@ -49,24 +55,42 @@ export async function command(args: string[]): Promise<number> {
     values.against === undefined ? { against: saved?.against, trust: values.trust ?? saved?.trust } : values;
   const overlay = resolveOverlay(chaptersRoot, slug, flags.against);
   const isSandboxed = shouldSandbox(chaptersRoot, flags);
+  const part = (parseTestName(name) ?? parseTestReplay(name))?.part;
+  const graded = part && values.against === undefined ? failures?.replacedLayers?.[part] : undefined;
+  const replacedLayers = chooseSubstitutes(slug, values, graded);
   if (heading) console.log(heading);
   if (flags.against !== undefined) console.log(`Running the files in ${displayPath(overlay[0] as string)}\n`);
   const output = await (isSandboxed ? replayUntrusted : replay)({
     root: chaptersRoot,
     slug,
     overlay,
+    replacedLayers,
     target: saved?.replay ?? parseTestName(name) ?? name,
     recording: saved?.recording,
     seed: saved?.seed ?? defaultSeed,
     runs: saved?.runs ?? defaultRuns,
     filter: parseFilter(values),
   });
-  const target = (parseTestName(name) ?? parseTestReplay(name))?.part ?? slug.slice(0, 2);
+  const target = part ?? slug.slice(0, 2);
   return printOutput(
     name,
     output,
     `✓ This run ${saved ? "now passes" : "passes"}. To try the others: npm run grade ${target}`,
+    replacedLayers,
   );
+}
+
+/** Returns the layers to replace, and announces them. Without `--substitute`, they are the ones that grading replaced. */
+function chooseSubstitutes(slug: string, { substitute }: ReplayFlags, graded: readonly string[] = []) {
+  const named = (substitute === "none" ? [] : substitute?.split("+"))?.map((number) => {
+    const layer = listLayers(slug).find((layer) => layer.slug.startsWith(`${number}-`));
+    if (layer?.substituteExports) return layer.slug;
+    throw new UsageError(
+      `Chapter ${slug.slice(0, 2)} has no substitute for "${number}". In chapter 19, --substitute takes 05, 12, 05+12 or none.`,
+    );
+  });
+  for (const layer of named ?? graded) console.log(`Running on the built-in ${getLayerName(layer)}\n`);
+  return named ?? graded;
 }
 
 function parseFilter({ events, about }: ReplayFlags): EventFilter {
@@ -103,6 +127,9 @@ async function replayStudent(argument: string | undefined, flags: ReplayFlags): 
   const target = name.includes(":") ? name : code.failures.find(({ id }) => isWanted(id))?.replay;
   if (target === undefined) throw new UsageError(`${flags.student} has no failure to replay in ${name}.`);
   const { heading } = await describeRun(target);
+  const id = code.failures.find(({ replay }) => replay === target)?.id ?? target;
+  const graded = code.parts.find(({ part }) => id.startsWith(`${part}/`));
+  const replacedLayers = chooseSubstitutes(slug, flags, listReplacedLayers(graded));
   if (heading) console.log(heading);
   console.log(`Running the files in ${displayPath(code.path)}/files in a sandbox\n`);
   return await withStudentFolder(chaptersRoot, slug, code, async (folder) => {
@@ -110,6 +137,7 @@ async function replayStudent(argument: string | undefined, flags: ReplayFlags): 
       root: chaptersRoot,
       slug,
       overlay: [folder],
+      replacedLayers,
       target,
       seed: defaultSeed,
       runs: defaultRuns,
@@ -120,7 +148,7 @@ async function replayStudent(argument: string | undefined, flags: ReplayFlags): 
     const lines = output.lines.map((line) =>
       line.replaceAll(displayPath(folder), stored).replaceAll(displayPath(dirname(folder)), stored),
     );
-    return printOutput(name, { ...output, lines }, "✓ This run passes.");
+    return printOutput(name, { ...output, lines }, "✓ This run passes.", replacedLayers);
   });
 }
 
@@ -148,8 +176,14 @@ async function replayUntrusted(request: ReplayRequest): Promise<ReplayOutput> {
 }
 
 /** Prints a replayed run, and returns the exit status. */
-function printOutput(name: string, { lines, hasFailed, replay }: ReplayOutput, passes: string): number {
-  const sharing = replay === name ? [] : ["", `On another machine: npm run replay ${replay}`];
+function printOutput(
+  name: string,
+  { lines, hasFailed, replay }: ReplayOutput,
+  passes: string,
+  replacedLayers: readonly string[],
+): number {
+  const args = listReplayArguments(replay, replacedLayers).join(" -- ");
+  const sharing = replay === name ? [] : ["", `On another machine: npm run replay ${args}`];
   // A command must stay on one line to be pasted, however long it is.
   console.log([...wrapOutput(lines), ...(hasFailed ? sharing : ["", passes])].join("\n"));
   return hasFailed ? 1 : 0;

@@ -5,6 +5,8 @@ import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
+import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
+import { checkVariant } from "../check-variant.ts";
 
 const chapter = "19-your-database";
 
@@ -26,5 +28,20 @@ test.each([1, 2, 3])(
     expect(parts[0]?.layers?.map(({ isSubstitute }) => isSubstitute)).toEqual([true, true, false]);
     expect(parts.flatMap(({ tests }) => tests).filter(({ status }) => status !== "passed")).toEqual([]);
     expect([...typeErrors, ...parts.flatMap((part) => part.typeErrors)]).toEqual([]);
+  },
+);
+
+// Anyone can choose the substitutes, so they must not be an easier course.
+test.each(listVariants(projectRoot, chapter).filter((variant) => variant.expect))(
+  "$name fails on both stacks",
+  async (variant) => {
+    const grader = await Grader.open();
+    onTestFinished(() => grader.close());
+    const overlay = buildVariantOverlay(projectRoot, chapter, variant.name);
+    for (const replaced of [[], ["05-partitioning", "12-raft"]]) {
+      const compiled = await grader.compile(chapter, overlay, replaced);
+      const { isCaught } = await checkVariant(grader, variant, 0, { compiled });
+      expect(isCaught, `with substitutes for [${replaced}]`).toBe(true);
+    }
   },
 );

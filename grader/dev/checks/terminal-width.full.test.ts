@@ -28,7 +28,7 @@ const removeLayout = (text: string) => text.replace(/[\s└]/g, "");
 async function printVerdict(slug: string, name: string, part: string) {
   const overlay = buildVariantOverlay(projectRoot, slug, name);
   const graded = await grader.grade({ chapter: slug, overlay, parts: [part], runs: 30 });
-  const verdict = await explainFailures(grader, graded, overlay);
+  const verdict = await explainFailures(grader, graded, overlay, { runs: 30 });
   const context = { folder: `exercises/${slug}`, isOwnSubmission: true, hintsLeft: () => 4 };
   const text = [...formatChapter(verdict, context), formatNextStep([verdict], () => context)].join("\n");
   return { text, failure: findLeadFailure(verdict.parts[0]!)?.outcome };

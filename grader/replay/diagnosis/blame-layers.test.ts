@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
 import { listLayerSlugs } from "../../course/layers.ts";
 import { commonAnomalies } from "../../course/rules.ts";
-import { formatLayerAdvice, formatSubstitutions } from "../../runner/layer-findings.ts";
+import { formatLayerAdvice, formatSubstitutions, listReplacedLayers } from "../../runner/layer-findings.ts";
 import type { PartVerdict } from "../../runner/score.ts";
-import { blameLayers, type LayerRerun } from "./blame-layers.ts";
+import { type LayerExperiments, type LayerRerun, settleStack } from "../../runner/settle-stack.ts";
+import { blameLayers } from "./blame-layers.ts";
 
 const slug = "19-your-database";
 const layers = listLayerSlugs(slug).map((chapter) => ({ chapter, isSubstitute: false, unfinishedParts: [] }));
@@ -16,38 +17,44 @@ function createVerdict(hasFailed: boolean, outcome: object = { kind: "AssertionF
 type FailureModel = (rerun: LayerRerun) => boolean;
 
 async function diagnose(failedParts: string[], fails: FailureModel, verdict = createVerdict(true)) {
-  const part = await blameLayers(slug, verdict, {
-    gradeLayerPart: async (_, name) => (failedParts.includes(name) ? "failed" : "passed"),
+  const experiments: LayerExperiments = {
+    checkLayerPart: async (_, name) => !failedParts.includes(name),
     rerun: async (request) => createVerdict(fails(request)),
-  });
-  const blamed = part.layers?.flatMap(({ chapter, isAtFault }) => (isAtFault ? chapter.slice(0, 2) : []));
-  return { blamed, text: [...formatLayerAdvice(part), ...formatSubstitutions(part)].join() };
+  };
+  const part = await blameLayers(await settleStack(verdict, experiments), experiments);
+  const texts = [...listReplacedLayers(part), ...formatLayerAdvice(part), ...formatSubstitutions(part)];
+  return [part.tests[0]?.status, ...texts].join();
 }
 
-const onOwnRaft: FailureModel = ({ replacedLayer }) => replacedLayer !== "12-raft";
+const onOwnRaft: FailureModel = ({ replacedLayers }) => !replacedLayers.includes("12-raft");
 
-test.each<[string, string[], FailureModel, string[], string]>([
-  ["a broken Raft", ["12.3", "12.4"], onOwnRaft, ["12"], "npm run grade 12.3"],
-  ["a broken Raft under broken glue", ["12.3"], () => true, [], "isn't the only bug"],
-  ["two broken layers", ["12.3", "14.2"], () => true, ["12", "14"], "grade 14.2"],
-  ["broken glue and a failing stretch part", ["12.7"], () => true, [], ""],
-  ["a failure that only the own Raft has", [], onOwnRaft, [], "Either"],
-  ["a bug that the substitute hides once", [], (run) => onOwnRaft(run) || run.round > 0, [], ""],
-  ["a rare bug", [], () => false, [], ""],
-])("%s", async (_, failedParts, fails, blamed, phrase) => {
-  expect(await diagnose(failedParts, fails)).toEqual({
-    blamed,
-    text: phrase && expect.stringContaining(phrase),
-  });
+test.each<[string, string[], FailureModel, RegExp]>([
+  ["a broken Raft", ["12.3", "12.4"], onOwnRaft, /^passed,12-raft$/],
+  ["a broken ring and Raft", ["05.2", "12.6"], onOwnRaft, /^passed,05-partitioning,12-raft$/],
+  ["a broken Raft under broken glue", ["12.3"], () => true, /^failed,12-raft$/],
+  ["a broken Raft and transactions", ["12.3", "14.2"], () => true, /^failed,12-raft,.*grade 14.2$/s],
+  ["broken glue and a failing stretch part", ["12.7"], () => true, /^failed$/],
+  ["a failure that only a correct Raft has", [], onOwnRaft, /^failed,With the built-in replicated log/],
+  ["a bug that the substitute hides once", [], (run) => onOwnRaft(run) || run.round !== 0, /^failed$/],
+  ["a rare bug", [], () => false, /^failed$/],
+])("%s", async (_, failedParts, fails, expected) => {
+  expect(await diagnose(failedParts, fails)).toMatch(expected);
 });
 
 test.each([
-  ["database.ts", []],
-  ["12-raft/log.ts", ["12"]],
-])("a load error in %s blames %j", async (file, blamed) => {
-  const verdict = createVerdict(true, {
-    kind: "ModuleLoadError",
-    anomaly: commonAnomalies.loadError.of(file),
-  });
-  expect((await diagnose(["12.1", "14.1"], () => true, verdict)).blamed).toEqual(blamed);
+  ["passed", undefined, "passed"],
+  ["not-started", "19.1", "not-started"],
+  ["not-started", "12.3", "passed,12-raft"],
+])("a test that is %s, with the todo %s, becomes %s on a broken Raft", async (status, todo, expected) => {
+  const verdict = { ...createVerdict(false), tests: [{ status, outcome: { todo } }] };
+  expect(await diagnose(["12.3"], onOwnRaft, verdict as unknown as PartVerdict)).toBe(expected);
+});
+
+test.each([
+  ["database.ts", /^failed$/],
+  ["12-raft/index.ts", /^passed,12-raft$/],
+  ["14-distributed-sql/shard.ts", /grade 14.2$/],
+])("a load error in %s", async (file, expected) => {
+  const verdict = createVerdict(true, { anomaly: commonAnomalies.loadError.of(file) });
+  expect(await diagnose(["14.2"], onOwnRaft, verdict)).toMatch(expected);
 });

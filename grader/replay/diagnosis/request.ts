@@ -2,7 +2,7 @@
 
 import { listPartFiles } from "../../course/rubric.ts";
 import { commonAnomalies } from "../../course/rules.ts";
-import { isLayerBlamed } from "../../runner/layer-findings.ts";
+import { isLayerBlamed, listReplacedLayers } from "../../runner/layer-findings.ts";
 import { findLeadFailure, isClusterFailure, type PartVerdict, type TestVerdict } from "../../runner/score.ts";
 import { formatWholeTestReplay } from "../../runner/test-replay.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
@@ -29,6 +29,8 @@ export interface DiagnosisRequest {
   readonly effort?: number;
   /** Asks for a worker without line tracking, because the bug is in a layer and the trace must not accuse a line. */
   readonly omitsLines?: boolean;
+  /** The layers whose substitutes the worker has to load, because the part was graded on them. */
+  readonly replacedLayers?: readonly string[];
   /** Makes the result include the clues, for fitting their weights. */
   readonly includesEvidence?: boolean;
 }
@@ -83,6 +85,7 @@ export function planDiagnosis(slug: string, part: PartVerdict, seed: number): Di
       index: part.tests.indexOf(test),
       replay: getReplay(test, seed),
     })),
+    ...(part.layers && { replacedLayers: listReplacedLayers(part) }),
     // The message already names the loop.
     ...(isRunaway(lead) && { effort: 0 }),
     ...(isLayerBlamed(part) && { effort: 0, omitsLines: true }),

@@ -22,8 +22,8 @@ const maxCrashes = 2;
 export interface ConfinedCompileOptions extends Pick<SubmissionSource, "lineTracking"> {
   /** Receives a sentence whenever the compiler is run again because it was killed from outside. */
   readonly onIncident?: (message: string) => void;
-  /** The slug of a layer to replace with its substitute. */
-  readonly replacedLayer?: string | undefined;
+  /** The slugs of the layers to replace with their substitutes. */
+  readonly replacedLayers?: readonly string[] | undefined;
 }
 
 /**
@@ -36,9 +36,9 @@ export interface ConfinedCompileOptions extends Pick<SubmissionSource, "lineTrac
 export async function compileConfined(
   slug: string,
   overlay: Overlay,
-  { lineTracking, onIncident, replacedLayer }: ConfinedCompileOptions = {},
+  { lineTracking, onIncident, replacedLayers }: ConfinedCompileOptions = {},
 ): Promise<CompiledSubmission> {
-  let source: SubmissionSource = { ...readSubmissionSource(slug, overlay, replacedLayer), lineTracking };
+  let source: SubmissionSource = { ...readSubmissionSource(slug, overlay, replacedLayers), lineTracking };
   const onKilled = (isLast: boolean) => {
     const message = "The compiler was killed from outside, as happens when the machine is short of memory.";
     if (isLast) throw new UsageError(`${message} Free some memory, and try again.`);

@@ -1,4 +1,4 @@
-import { blameLayers, type LayerExperiments } from "../../replay/diagnosis/blame-layers.ts";
+import { blameLayers } from "../../replay/diagnosis/blame-layers.ts";
 import {
   applyDiagnosis,
   canRerun,
@@ -7,8 +7,8 @@ import {
   planShrinking,
 } from "../../replay/diagnosis/request.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
-import { isLayerBlamed } from "../../runner/layer-findings.ts";
-import type { ChapterVerdict } from "../../runner/score.ts";
+import type { ChapterVerdict, PartVerdict } from "../../runner/score.ts";
+import type { LayerExperiments } from "../../runner/settle-stack.ts";
 import type { WorkerClient } from "./worker-client.ts";
 
 /** A verdict, with the explanations of its failures that are known so far. Both are keyed by the test's ID. */
@@ -26,7 +26,7 @@ export interface GradingResult {
 export async function* explainVerdict(
   verdict: ChapterVerdict,
   seed: number,
-  getWorker: (tracksLines: boolean) => WorkerClient,
+  getWorker: (part: PartVerdict) => WorkerClient,
   experiments: LayerExperiments,
 ): AsyncGenerator<GradingResult> {
   const slug = verdict.rubric.chapter;
@@ -36,13 +36,13 @@ export async function* explainVerdict(
     ...(report && { [id]: report }),
   });
   for (const [i, graded] of verdict.parts.entries()) {
-    const part = await blameLayers(slug, graded, experiments);
+    const part = await blameLayers(graded, experiments);
     if (graded.layers) {
       result = { ...result, verdict: { ...verdict, parts: result.verdict.parts.with(i, part) } };
       yield result;
     }
     const request = planDiagnosis(slug, part, seed);
-    const diagnosis = request && (await getWorker(!request.omitsLines).diagnose(request));
+    const diagnosis = request && (await getWorker(part).diagnose(request));
     if (!diagnosis) continue;
     const parts = result.verdict.parts.with(i, applyDiagnosis(part, diagnosis));
     result = {
@@ -52,11 +52,11 @@ export async function* explainVerdict(
     };
     yield result;
   }
-  for (const { rubric, tests, output, layers } of result.verdict.parts) {
-    const tracksLines = !isLayerBlamed({ layers });
+  for (const part of result.verdict.parts) {
+    const { rubric, tests, output } = part;
     for (const test of tests.filter(canRerun)) {
       if (!test.isLead) {
-        const diagnosis = await getWorker(tracksLines).diagnose(planShrinking(slug, getReplay(test, seed)));
+        const diagnosis = await getWorker(part).diagnose(planShrinking(slug, getReplay(test, seed)));
         result = { ...result, reports: addReport(test.id, diagnosis?.report) };
       }
       const report = result.reports[test.id];
@@ -65,7 +65,7 @@ export async function* explainVerdict(
           replay: report.replay,
           ...(report.recording && { recording: report.recording }),
         };
-        const lines = await getWorker(tracksLines).captureOutput({
+        const lines = await getWorker(part).captureOutput({
           part: rubric.part,
           test: test.name,
           ...run,

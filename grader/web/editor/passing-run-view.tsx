@@ -1,7 +1,9 @@
 import { useEffect, useState } from "preact/hooks";
+import { replaceLayers } from "../../compiler/add-layers.ts";
 import type { PartRubric } from "../../course/rubric.ts";
 import type { PassingRun, RunRelation } from "../../replay/passing-run.ts";
 import type { PastFailure } from "../../replay/past-failure.ts";
+import { listReplacedLayers } from "../../runner/layer-findings.ts";
 import { Stage } from "../../stage/stage.tsx";
 import { RetryNotice } from "../client/retry-notice.tsx";
 import type { FinishedGrading } from "./hooks.ts";
@@ -33,8 +35,9 @@ export function PassingRunView({ state, part, workspace, onFound }: PassingRunVi
   const [error, setError] = useState<string>();
   useEffect(() => {
     if (run !== undefined || error !== undefined) return;
+    const verdict = state.result.verdict.parts.find(({ rubric }) => rubric.part === part.part);
     const worker = startReplayWorker({
-      ...workspace.toSource(state.texts),
+      ...replaceLayers(workspace.toSource(state.texts), listReplacedLayers(verdict)),
       lineTracking: workspace.lineTracking,
     });
     worker

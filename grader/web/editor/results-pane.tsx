@@ -9,8 +9,10 @@ import { listQuotedLines } from "../../report/quoted-lines.ts";
 import {
   formatLayerFaults,
   formatLayerNotices,
+  formatReplacements,
   formatSubstitutions,
   isLayerBlamed,
+  listReplacedLayers,
 } from "../../runner/layer-findings.ts";
 import { formatNextFunction, formatRemaining, formatWritten } from "../../runner/part-progress.ts";
 import {
@@ -74,9 +76,11 @@ export function ResultsPane({ state, selection, link, onMoveOn, onPassingRun }: 
   return (
     <>
       {hasChanged && <p class="stale">Your code has changed since these results.</p>}
-      {formatLayerNotices(verdict).map((notice) => (
-        <p class="layer-notice">{notice}</p>
-      ))}
+      {[...formatLayerNotices(verdict), ...formatReplacements([{ ...verdict, part: part.part }])].map(
+        (notice) => (
+          <p class="layer-notice">{notice}</p>
+        ),
+      )}
       {formatLayerFaults(verdict).map(({ chapter, text }) => (
         <p class="layer-fault" role="status">
           {text} <a href={`${chapter}.html`}>Open chapter {chapter.slice(0, 2)}</a>
@@ -122,6 +126,7 @@ function RunningView(
         <p class="grading-progress">
           <progress value={ended} max={total} aria-label="Tests run" /> {state.isStopped && "Stopped with "}
           {tally}
+          {ended === total && part?.layers && !state.isStopped && ". Checking your ring and Raft…"}
         </p>
       )}
       {!part || !test ? (
@@ -205,6 +210,7 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
   const text = omitAnomalyName(title, story);
   const sharedRun = {
     texts: workspace.changedWithLayers,
+    replacedLayers: listReplacedLayers(part),
     part: `${part.rubric.part} ${part.rubric.title}`,
     test: test.name,
   };

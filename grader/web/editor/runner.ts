@@ -1,7 +1,9 @@
+import { replaceLayers } from "../../compiler/add-layers.ts";
 import type { SubmissionSource } from "../../compiler/compile-files.ts";
 import { listTestsByStage, type PartRubric, type Rubric } from "../../course/rubric.ts";
 import { planShrinking } from "../../replay/diagnosis/request.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
+import { isLayerBlamed, listReplacedLayers } from "../../runner/layer-findings.ts";
 import {
   type ChapterVerdict,
   formatRecheck,
@@ -11,6 +13,7 @@ import {
   scoreCurrentStage,
   scorePart,
 } from "../../runner/score.ts";
+import { type LayerExperiments, settleStack } from "../../runner/settle-stack.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
 import { defaultRuns } from "../../runner/worker/settings.ts";
 import { recordRunningTests } from "./crash-marker.ts";
@@ -149,10 +152,13 @@ class GradingSession {
     try {
       await this.#recheck();
       await Promise.all(Array.from({ length: workerCount }, () => this.#drainQueue(queue)));
+      const experiments = this.#createExperiments();
+      const parts: PartVerdict[] = [];
+      for (const part of this.#parts) parts.push(await settleStack(this.#score(part), experiments));
       if (this.#isTerminated) return undefined;
-      const verdict = scoreChapter(rubric, this.#parts.map(this.#score), []);
+      const verdict = scoreChapter(rubric, parts, []);
       this.#publish({ verdict, reports: {}, printed: {} });
-      await this.#explainFailures(verdict);
+      await this.#explainFailures(verdict, experiments);
     } catch (error) {
       if (!(error instanceof WorkerFailure)) throw error;
       const outcome = this.#result
@@ -168,7 +174,7 @@ class GradingSession {
     const { parts, lastFailure: last, onRecheck } = this.#request;
     const rubric = parts.find(({ part }) => part === last?.part);
     if (!last || !rubric) return;
-    const [worker, part] = [this.#startWorker(), createPartState(rubric)];
+    const [worker, part] = [this.#startWorker("", undefined, last.replacedLayers), createPartState(rubric)];
     warmUp();
     await this.#runPart(worker, part, Math.min(...testTimeoutsMs), last.test);
     worker.terminate();
@@ -183,7 +189,11 @@ class GradingSession {
 
   readonly #score = (part: PartState): PartVerdict => scorePart(part.rubric, this.#getResults(part));
 
-  #startWorker(name = "", lineTracking?: SubmissionSource["lineTracking"]): WorkerClient {
+  #startWorker(
+    name = "",
+    lineTracking?: SubmissionSource["lineTracking"],
+    replacedLayers?: readonly string[],
+  ): WorkerClient {
     const worker = name === "" && spareWorker?.hasFailed === false ? spareWorker : new WorkerClient(name);
     if (worker === spareWorker) spareWorker = undefined;
     this.#workers.add(worker);
@@ -191,7 +201,7 @@ class GradingSession {
     const testOrder = Object.fromEntries(parts.map((part) => [part.part, listTestsByStage(part)]));
     worker.send({
       type: "load",
-      source: { ...source, lineTracking },
+      source: { ...(replacedLayers ? replaceLayers(source, replacedLayers) : source), lineTracking },
       settings: { seed, runs, testOrder, unloadableFiles: { ...this.#unloadableFiles } },
     });
     return worker;
@@ -298,23 +308,28 @@ class GradingSession {
     part.running = undefined;
   }
 
-  /** Explains the failures in a worker of their own, since tracking lines would slow down the tests. */
-  async #explainFailures(verdict: ChapterVerdict): Promise<void> {
-    const workers = new Map<boolean, WorkerClient>();
-    const getWorker = (tracksLines: boolean) => {
-      let worker = workers.get(tracksLines);
-      if (!worker || worker.hasFailed)
-        worker = this.#startWorker("", tracksLines ? this.#request.lineTracking : undefined);
-      workers.set(tracksLines, worker);
-      return worker;
-    };
-    const experiments = createLayerExperiments(this.#request, async (part, changes) => {
+  #createExperiments(): LayerExperiments {
+    return createLayerExperiments(this.#request, async (part, changes) => {
       if (this.#isTerminated) return undefined;
       const session = new GradingSession({ ...this.#request, ...changes, parts: [part], onProgress() {} });
       this.#experiment = session;
       await session.#drainQueue([...session.#parts]).finally(() => session.terminate());
       return this.#isTerminated ? undefined : session.#parts[0]?.verdict;
     });
+  }
+
+  /** Explains the failures in a worker of their own, since tracking lines would slow down the tests. */
+  async #explainFailures(verdict: ChapterVerdict, experiments: LayerExperiments): Promise<void> {
+    const workers = new Map<string, WorkerClient>();
+    const getWorker = (part: PartVerdict) => {
+      const [tracksLines, replaced] = [!isLayerBlamed(part), listReplacedLayers(part)];
+      const key = `${tracksLines} ${replaced}`;
+      let worker = workers.get(key);
+      if (!worker || worker.hasFailed)
+        worker = this.#startWorker("", tracksLines ? this.#request.lineTracking : undefined, replaced);
+      workers.set(key, worker);
+      return worker;
+    };
     for await (const result of explainVerdict(verdict, this.#request.seed ?? 0, getWorker, experiments)) {
       if (this.#isTerminated) return;
       this.#publish(result);

@@ -202,20 +202,19 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
     return { page, text: JSON.stringify(summary) };
   };
 
-  test.runIf(inject("tier") === "full")("a database on a broken Raft, which marks no line", async () => {
+  test.runIf(inject("tier") === "full")("a broken database on a broken Raft, which is replaced", async () => {
     const slug = "19-your-database";
     const { page } = await expectSameVerdict(slug, "19.1", {
-      ...readFiles([solutionPath(projectRoot, slug)]),
+      ...readFiles(buildVariantOverlay(projectRoot, slug, "snapshot-omits-locks")),
       ...readPrerequisites(slug),
       ...toLayerFiles(
         "12-raft",
         readFiles(buildVariantOverlay(projectRoot, "12-raft", "applies-only-the-last")),
       ),
     });
-    expect(await page.locator(".layer-notice").innerText()).toContain("chapter 05");
-    expect(await page.locator(".layer-fault").innerText()).toContain("12.2");
+    const notices = await page.locator(".layer-notice").allInnerTexts();
+    expect(notices.join()).toMatch(/chapter 05.*12\.2, so we graded 19\.1 on the built-in/);
     await page.locator("#results .stage").waitFor();
-    expect(await page.locator(".cause-line, .current-line, .cm-lintRange-error").count()).toBe(0);
   });
 
   const sample = ["01-first-node", "05-partitioning", "12-raft"];

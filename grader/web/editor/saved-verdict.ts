@@ -8,6 +8,7 @@ import type { PartRubric, Rubric } from "../../course/rubric.ts";
 import { canRerun } from "../../replay/diagnosis/request.ts";
 import type { LastFailure } from "../../replay/failure-store.ts";
 import { describePastFailure, type PastFailure } from "../../replay/past-failure.ts";
+import { listReplacedLayers } from "../../runner/layer-findings.ts";
 import { findLeadFailure, isLoadError, type PartVerdict } from "../../runner/score.ts";
 import { readStoredJson, removeStored, writeStored } from "../client/storage.ts";
 import type { GradingResult } from "./explain-verdict.ts";
@@ -77,7 +78,7 @@ export function readPastFailure(part: string): PastFailure | undefined {
 }
 
 /** The test that led a part's latest verdict. Unlike a `PastFailure`, it is forgotten once it has been fixed. */
-export type LeadFailure = Pick<LastFailure, "part" | "test" | "anomalyName">;
+export type LeadFailure = Pick<LastFailure, "part" | "test" | "anomalyName" | "replacedLayers">;
 
 /** Saves the failure that the part's next grading reruns first. Code that doesn't load leaves the previous one. */
 export function rememberLead(verdict: PartVerdict): void {
@@ -89,6 +90,7 @@ export function rememberLead(verdict: PartVerdict): void {
       part,
       test: lead.name,
       anomalyName: lead.outcome.anomaly?.name,
+      ...(verdict.layers && { replacedLayers: listReplacedLayers(verdict) }),
     } satisfies LeadFailure);
 }
 

@@ -6,6 +6,7 @@ export interface SharedRun {
   /** The files that differ from the stubs. */
   readonly texts: { readonly [file: string]: string };
   readonly replay: string;
+  readonly replacedLayers?: readonly string[];
   /** The number and title of the part, such as "05.5 Live shard migration". */
   readonly part: string;
   readonly test: string;

@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { replaceLayers } from "../../compiler/add-layers.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
 import { type RunLink, RunView } from "./run-view.tsx";
 import { explainRun } from "./runner.ts";
@@ -17,7 +18,7 @@ export function SharedRunPrompt({ run, link }: { run: SharedRun; link: RunLink }
     try {
       setTexts(snapshotCode(workspace));
       const result = await explainRun(
-        { ...workspace.toSource(), lineTracking: workspace.lineTracking },
+        { ...replaceLayers(workspace.toSource(), run.replacedLayers), lineTracking: workspace.lineTracking },
         run.replay,
       );
       setReport(result);

@@ -1,0 +1,66 @@
+/* Decides which layers a part's points come from. The terminal, the book and class grading each supply the experiments. */
+import { findLayer, getFileLayer } from "../course/layers.ts";
+import { type LayerFinding, listReplacedLayers } from "./layer-findings.ts";
+import { isLoadError, type PartVerdict } from "./score.ts";
+
+/** A request to grade a part of the importing chapter again. */
+export interface LayerRerun {
+  readonly part: string;
+  /** The slugs of the layers to replace with their substitutes. */
+  readonly replacedLayers: readonly string[];
+  readonly onlyTest?: string;
+  /** Round 0, the default, has the seeds that were graded, and each later round has others. */
+  readonly round?: number;
+}
+
+/** Experiments on one submission, with the seeds and runs of its verdict. Each resolves to undefined if it can't be run. */
+export interface LayerExperiments {
+  /** Returns whether a part of a layer passes in its own chapter. It is asked often, so it should be memoized. */
+  checkLayerPart(layer: string, part: string): Promise<boolean | undefined>;
+  rerun(request: LayerRerun): Promise<PartVerdict | undefined>;
+}
+
+/**
+ * Returns the verdict that counts. If a part fails, and some of its layers fail their own chapters, it is graded again
+ * on their substitutes. That verdict stands even if it is worse, since it is the one that skipping those chapters gets.
+ */
+export async function settleStack(part: PartVerdict, experiments: LayerExperiments): Promise<PartVerdict> {
+  if (!part.layers || !mayBeDueToLayer(part)) return part;
+  const layers: LayerFinding[] = [];
+  for (const layer of part.layers) {
+    const failedPart = isReplaceable(layer) && (await findFailedPart(layer, part, experiments));
+    layers.push(failedPart ? { ...layer, isSubstitute: true, failedPart } : layer);
+  }
+  const replacedLayers = listReplacedLayers({ layers });
+  if (replacedLayers.length === 0) return part;
+  const regraded = await experiments.rerun({ part: part.rubric.part, replacedLayers });
+  return regraded ? { ...regraded, typeErrors: part.typeErrors, layers } : part;
+}
+
+/** A layer's `todo` counts as a failure, because the compiler misses one that is called indirectly. */
+function mayBeDueToLayer({ tests, layers = [] }: PartVerdict): boolean {
+  const numbers = layers.filter(isReplaceable).map(({ chapter }) => chapter.slice(0, 2));
+  return tests.some(({ status, outcome: { todo = "" } }) =>
+    status === "not-started" ? numbers.includes(todo.slice(0, 2)) : status !== "passed",
+  );
+}
+
+/** Returns whether a layer is the learner's, and has a substitute. */
+export function isReplaceable({ chapter, isSubstitute }: LayerFinding): boolean {
+  return !isSubstitute && findLayer(chapter)?.substituteExports !== undefined;
+}
+
+/** Returns the first finished part of a layer that fails in its own chapter. */
+export async function findFailedPart(
+  { chapter, unfinishedParts }: LayerFinding,
+  { tests }: PartVerdict,
+  { checkLayerPart }: LayerExperiments,
+): Promise<string | undefined> {
+  // Tests that stop at an earlier part's `todo` show no bug.
+  const parts =
+    findLayer(chapter)?.parts.filter((part) => unfinishedParts.every((other) => part < other)) ?? [];
+  for (const part of parts) if ((await checkLayerPart(chapter, part)) === false) return part;
+  // A chapter's own tests tolerate a broken index.ts, but importing it doesn't.
+  const unloadable = tests.filter(isLoadError).flatMap(({ outcome }) => outcome.anomaly?.subjects ?? []);
+  return unloadable.some((file) => getFileLayer(file) === chapter) ? parts[0] : undefined;
+}
