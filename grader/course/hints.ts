@@ -46,7 +46,7 @@ export interface OfferedHint {
   readonly isRevealed: boolean;
 }
 
-/** What hints depend on: some fields of a test's outcome, and the learner's stage. */
+/** The facts that hints depend on: some fields of a test's outcome, and the learner's stage. */
 export interface HintedFailure {
   readonly anomaly?: { readonly name: string } | undefined;
   /** The verdict states a confirmed cause, which leaves nothing to guess. */

@@ -66,7 +66,7 @@ export function recordCalls<T>(action: () => T): { result: T; calls: LoggedCall[
 }
 
 /**
- * Returns whether the last of the recorded calls explains a failure by itself. It does if no object carries state from
+ * Returns whether the last of the recorded calls is enough to explain a failure. It does if no object carries state from
  * one call to the next, and the call either threw or returned the wrong value.
  */
 export function isAboutLastCall(calls: readonly LoggedCall[], mismatch: Mismatch | undefined): boolean {

@@ -41,7 +41,7 @@ export interface ShownCause {
   readonly rows: readonly number[];
 }
 
-/** Formats a failing run as text, and as data for the viewer. */
+/** Formats a failing run for the terminal and for the viewer. */
 export function buildFailureReport(run: FailingRun, shown?: ShownCause): FailureReport {
   const { replay, outcome, trace, calls = [], recording } = run;
   const { anomaly, mismatch, where } = outcome;

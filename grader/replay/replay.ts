@@ -45,7 +45,7 @@ export interface ReplayOutput {
   readonly replay: string;
 }
 
-/** Executes one run of the submission exactly once, and returns it as text. */
+/** Executes one run of the submission exactly once, and returns its formatted trace. */
 export async function replay(request: ReplayRequest): Promise<ReplayOutput> {
   const { root, slug, overlay, seed, runs } = request;
   const source = chooseLayers(rejectUnparsable(readSubmissionSource(slug, overlay, request.replacedLayers)));

@@ -14,7 +14,7 @@ export interface ListedEvent {
   /** The event's number, or 0 for whatever precedes the first. */
   readonly number: number;
   readonly lines: readonly string[];
-  /** What the submission printed during the event. */
+  /** The lines that the submission printed during the event. */
   readonly printed: readonly string[];
   /** Whether it is a fault, or a client's request or reply that isn't a repeat. */
   readonly isNotable: boolean;

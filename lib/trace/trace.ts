@@ -42,7 +42,7 @@ export interface TraceRow {
   readonly interrupted?: InterruptedHandler | undefined;
   /** The rows of the unsynced writes that a crash lost. */
   readonly lostWrites?: readonly number[] | undefined;
-  /** What the node's components received and emitted while it handled this event, in order. */
+  /** The messages that the node's components received and emitted while it handled this event, in order. */
   readonly components?: readonly ComponentEvent[] | undefined;
   /** The lines that the handler of this event printed to the console, if they were recorded. */
   readonly printed?: readonly string[] | undefined;

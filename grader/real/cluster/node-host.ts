@@ -41,7 +41,7 @@ export interface NodeHostOptions {
 }
 
 const timeoutMs = { keys: 2_000, SQL: 20_000, none: 0 };
-/** How long a SQL request waits for a group that is known to be unavailable. */
+/** The time that a SQL request waits for a group that is known to be unavailable. */
 const outageTimeoutMs = 4_000;
 
 /**

@@ -19,7 +19,7 @@ const outageIntervalMs = 500;
 /** How long an election may take, and how long a node may be silent before it counts as down. */
 const patienceMs = 10_000;
 
-/** What a `SqlConsole` needs from the console that it is part of. */
+/** The services that a `SqlConsole` needs from the console that it is part of. */
 export interface SqlConsoleHost {
   readonly supervisor: Supervisor;
   getPlacement(): GroupPlacement;

@@ -6,7 +6,7 @@ import type { GroupId, GroupPlacement } from "#protocol/19-your-database";
 import { getGroup, metadataGroup, replicaGroups } from "../sql/key-layout.ts";
 import type { SqlInput } from "../stores/store.ts";
 
-/** What a console knows about its cluster. */
+/** A console's view of its cluster. */
 export interface ClusterHealth {
   readonly placement: GroupPlacement;
   isUp(id: NodeId): boolean;
@@ -14,7 +14,7 @@ export interface ClusterHealth {
   findLeader(group: GroupId): NodeId | undefined;
 }
 
-/** Why each unavailable group is so, as in "group s1 has no majority (n3, n5 down, out of n1, n3, n5)". */
+/** The reason why each group is unavailable, as in "group s1 has no majority (n3, n5 down, out of n1, n3, n5)". */
 export type GroupOutages = { readonly [group: GroupId]: string };
 
 /** Returns the groups that can't serve the gateway on a node. */

@@ -22,7 +22,7 @@ export interface CommitProgress {
   readonly isHeld: boolean;
 }
 
-/** What one replica stores for a key. The versions are in order, oldest first. */
+/** The data that one replica stores for a key. The versions are in order, oldest first. */
 export interface KeyReport {
   readonly key: Key;
   readonly lock: Intent | undefined;

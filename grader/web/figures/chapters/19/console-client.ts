@@ -12,7 +12,7 @@ import {
   slug,
 } from "./console-data.ts";
 
-/** How long PostgreSQL may take over a statement, as in the real cluster. */
+/** The time limit of a statement, as in the real cluster. */
 const deadlineMs = 10_000;
 
 /** Owns the console's two workers, and relays between them. Either can be terminated without the other. */

@@ -72,7 +72,7 @@ export function getStep({ steps }: ConsoleEntry, index = steps.length - 1): Cons
   return Object.assign({}, ...steps.slice(0, index + 1));
 }
 
-/** Where the database's worker looks for code. */
+/** The places where the database's worker looks for code. */
 export interface CodeLocations {
   readonly baseUrl: string;
   readonly isLocalServer: boolean;
@@ -83,7 +83,7 @@ export interface CodeLocations {
 /** The code that a new database runs. "recording" means that there is none. */
 export interface ConsoleOpening {
   readonly source: "yours" | "solution" | "recording";
-  /** Why the reader's finished code couldn't be used, or "". */
+  /** The reason why the reader's finished code couldn't be used, or "". */
   readonly problem: string;
   /** The creation of the accounts. */
   readonly entry?: ConsoleEntry;

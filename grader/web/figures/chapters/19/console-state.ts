@@ -11,7 +11,7 @@ const maxEntries = 100;
 export const recordingNotice =
   "This edition doesn’t include our solution, so it can only play recordings of the experiments. Once your 19.4 passes, it runs any SQL on your own database.";
 
-/** What the console shows, and the reader's actions on it. It opens on a recording, and loads nothing until asked. */
+/** The console's state, and the reader's actions on it. It opens on a recording, and loads nothing until asked. */
 export class ConsoleState {
   entries = recordings[openingExperiment]!;
   isPoster = true;
