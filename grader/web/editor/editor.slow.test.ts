@@ -57,7 +57,7 @@ async function checkTypeErrors(page: Page): Promise<void> {
   await page.keyboard.press("Control+Enter");
   await page.locator("#contract").getByText("0 of 9 points").waitFor();
   await poll(() => page.locator("#results").innerText()).toMatch(
-    /Did you mean 'amount'\?.*Missing reply: a client read/s,
+    /Did you mean 'amount'\?.*Missing reply\s+[Aa] client read/s,
   );
   await page.addScriptTag({ path: createRequire(import.meta.url).resolve("axe-core/axe.min.js") });
   const audit = `axe.run("#workspace").then(({ violations }) => violations

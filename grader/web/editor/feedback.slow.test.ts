@@ -120,7 +120,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
     expect(await page.locator(".inspector .event-output").innerText()).toBe("s1 » handling a request");
     await page.locator('.run [data-actor="s1"] .target').click();
     const state = await page.locator(".run-side .node-state", { hasText: "s1" }).first().boundingBox();
-    const stage = await page.locator(".run .stage").boundingBox();
+    const stage = await page.locator(".run .stage", { hasText: "Failing run" }).boundingBox();
     expect(state?.x).toBeGreaterThanOrEqual(Number(stage?.x) + Number(stage?.width));
     await getButton("Back to the code").click();
     await page.locator("#results").getByRole("link", { name: "invariant 2" }).first().click();

@@ -226,7 +226,7 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
         {run && mismatch && <CallView calls={undefined} mismatch={mismatch} />}
         {!isLoadError(test) && (
           <p>
-            <b>{rule ? "Rule:" : "Test:"}</b> {rule ?? test.name}
+            <b>{rule ? "Rule:" : "Test:"}</b> <LinkedText text={rule ?? test.name} onGoTo={onGoTo} />
           </p>
         )}
       </article>

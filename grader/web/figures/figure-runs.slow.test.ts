@@ -87,7 +87,7 @@ test.each([
   ["13-replicated-kv", "late-write:1:no-faults", undefined, undefined],
   ["13-replicated-kv", "far-read:1:cut.r3.590=900", "local-reads", "linearizable"],
   ["13-replicated-kv", "far-read:1:cut.r3.590=900", undefined, undefined],
-  ["14-distributed-sql", "deposits:1:no-faults", "no-write-conflict-check", "serializable"],
+  ["14-distributed-sql", "deposits:1:no-faults", "no-write-conflict-check", "must not overwrite a commit"],
   ["14-distributed-sql", "deposits:1:no-faults", undefined, undefined],
   ["15-htap", "transfer:1:drop.db-to-col.1", "skips-read-index", "was acknowledged"],
   ["15-htap", "transfer:1:drop.db-to-col.1", undefined, undefined],
