@@ -49,20 +49,37 @@ test.each([
   expect([hasFullMarks, layers[1]]).toMatchObject([true, { isSubstitute: true, ...finding }]);
 });
 
-test("a bug in chapter 14 is blamed on its part, and on no line", async () => {
-  const { layers, suspects, trace } = await diagnose("19.1", { [sql]: "no-write-conflict-check" });
-  expect([layers[2], suspects]).toMatchObject([{ failedPart: "14.2", isAtFault: true }, []]);
+test.each([
+  ["vote-regardless-of-log", "19.1", "12.2"],
+  ["applies-only-the-last", "19.1", "12.2"],
+  ["nothing-restored-after-a-crash", "19.1", "12.4"],
+  ["replicates-to-initial-members-only", "19.6", "12.5"],
+])("the Raft %s is replaced in %s, because it fails %s", async (name, part, failedPart) => {
+  const { hasFullMarks, layers } = await diagnose(part, { [raft]: name });
+  expect([hasFullMarks, layers[1]]).toMatchObject([true, { isSubstitute: true, failedPart }]);
+});
+
+test.each([
+  ["increment-overwrites", "19.4", "14.1"],
+  ["no-write-conflict-check", "19.1", "14.2"],
+  ["reads-the-newest-version", "19.1", "14.2"],
+  ["reads-are-not-locked", "19.4", "14.4"],
+  ["always-rolls-back", "19.4", "14.5"],
+])("%s fails %s, whose verdict blames %s and no line", async (name, part, failedPart) => {
+  const { layers, suspects, trace } = await diagnose(part, { [sql]: name });
+  expect([layers[2], suspects]).toMatchObject([{ failedPart, isAtFault: true }, []]);
   expect(trace.join()).not.toMatch(/\.ts:\d/);
 });
 
 test.each([
   ["snapshot-omits-locks", "19.1"],
+  ["oracle-in-memory", "19.3"],
   // Only Raft exposes this bug, so taking the better of two results would hide it.
   ["listens-to-removed-server", "19.6"],
 ])("%s fails %s on a correct Raft, and no layer is replaced or blamed", async (name, part) => {
   const { hasFullMarks, layers, suspects } = await diagnose(part, { [database]: name });
   expect([hasFullMarks, layers.filter(({ failedPart }) => failedPart)]).toEqual([false, []]);
-  if (part === "19.1") expect(suspects).not.toEqual([]);
+  if (part !== "19.6") expect(suspects).not.toEqual([]);
   expect(suspects.filter(({ file }) => file.includes("/"))).toEqual([]);
 });
 

@@ -1,7 +1,6 @@
 /* Runs the SQL engine. It stores no rows, so the page can stop a statement by terminating this worker. */
 
 import "./install-buffer.ts";
-// @ts-expect-error: site/postgres-plugin.ts provides this module.
 import { totalBytes, urls } from "virtual:postgres-files";
 import { loadModule } from "libpg-query";
 import { SqlEngine } from "../../../../real/cluster/sql/engine.ts";
