@@ -15,6 +15,7 @@ import {
   generateMutants,
   type Mutant,
   readEquivalentMutants,
+  sampleMutants,
 } from "../../variants/mutants.ts";
 import { parseArguments, parseInteger } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
@@ -22,7 +23,7 @@ import { onTerminationSignal } from "../on-signal.ts";
 const options = {
   sample: {
     placeholder: "N",
-    description: "test only every Nth mutant (default: 1)",
+    description: "test only a fixed sample of about one mutant in N (default: 1)",
   },
 } as const;
 
@@ -37,12 +38,12 @@ export async function command(args: string[]): Promise<number> {
     argument === undefined
       ? listChapters(chaptersRoot).map((slug) => ({ slug }))
       : [findTarget(chaptersRoot, argument)];
-  const stride = parseInteger("sample", values.sample, 1, 1);
+  const oneIn = parseInteger("sample", values.sample, 1, 1);
   const grader = await Grader.open({ root: chaptersRoot });
   const release = onTerminationSignal(() => grader.killWorkers());
   let survived = 0;
   try {
-    for (const target of targets) survived += await testMutants(grader, target, stride);
+    for (const target of targets) survived += await testMutants(grader, target, oneIn);
   } finally {
     release();
     await grader.close();
@@ -51,7 +52,7 @@ export async function command(args: string[]): Promise<number> {
 }
 
 /** Tests the mutants of a chapter, or of one part's files, and returns the number of survivors. */
-async function testMutants(grader: Grader, target: ChapterTarget, stride: number): Promise<number> {
+async function testMutants(grader: Grader, target: ChapterTarget, oneIn: number): Promise<number> {
   const { slug } = target;
   const part = getOnlyPart(target);
   const { root } = grader;
@@ -60,7 +61,7 @@ async function testMutants(grader: Grader, target: ChapterTarget, stride: number
   const { parts } = await loadRubric(root, slug);
   const targetPart = parts.find((candidate) => candidate.part === part);
   const mutants = all.filter(({ file }) => !targetPart || listPartFiles(targetPart).includes(file));
-  const sample = mutants.filter((_, i) => i % stride === 0);
+  const sample = sampleMutants(mutants, oneIn);
   const count = { suites: 0, types: 0, equivalent: 0, survived: 0 };
   for (const mutant of sample) {
     const outcome = equivalents.has(formatMutantName(mutant))
