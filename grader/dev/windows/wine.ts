@@ -13,7 +13,13 @@ const nodeVersion = "20";
 const courseName = "My Workbook (1)";
 const installTimeoutMs = 300_000;
 
-const missingPrograms = ["micromamba", "wine", "x86_64-w64-mingw32-ld"].filter(
+/**
+ * The arguments of `setarch` that run Wine without address randomization. Debian's Wine has no preloader to reserve
+ * Windows' fixed addresses, so a process fails to start whenever Linux happens to put its heap on one of them.
+ */
+const wineCommand = ["--addr-no-randomize", "wine"];
+
+const missingPrograms = ["micromamba", "setarch", "wine", "x86_64-w64-mingw32-ld"].filter(
   (program) => spawnSync(program, ["--version"]).error,
 );
 
@@ -74,14 +80,23 @@ export class WineMachine {
     const server = createServer().listen(0, "127.0.0.1");
     await once(server, "listening");
     const port = String((server.address() as AddressInfo).port);
-    const relay = spawn("wine", ["C:\\node\\node.exe", "grader/dev/windows/relay.cjs", port], {
-      cwd: this.coursePath(),
-      env: { ...this.#env, COMMAND_LINE: line },
-      stdio: "ignore",
-    });
+    const relay = spawn(
+      "setarch",
+      [...wineCommand, "C:\\node\\node.exe", "grader/dev/windows/relay.cjs", port],
+      {
+        cwd: this.coursePath(),
+        env: { ...this.#env, COMMAND_LINE: line },
+        stdio: "ignore",
+      },
+    );
     const exited = once(relay, "exit");
     const connected = once(server, "connection", { signal: AbortSignal.timeout(60_000) });
-    const [socket] = (await connected.finally(() => server.close())) as [Socket];
+    const [socket] = (await connected
+      .finally(() => server.close())
+      .catch(() => {
+        const state = relay.exitCode ?? relay.signalCode ?? "still running";
+        throw new Error(`Wine didn't start "${line}". Its exit status: ${state}.`);
+      })) as [Socket];
     const running = {
       output: "",
       status: undefined as number | undefined,
@@ -109,7 +124,7 @@ export class WineMachine {
   }
 
   async #installWine(): Promise<void> {
-    await this.#exec("wine", ["winecfg", "-v", "win10"]);
+    await this.#exec("setarch", [...wineCommand, "winecfg", "-v", "win10"]);
     // Packages written in Rust need ProcessPrng, which Wine 8 lacks. This library forwards it to an older equivalent.
     const library = join(this.#drive, "windows/system32/bcryptprimitives.dll");
     if (existsSync(library)) return;
