@@ -3,8 +3,9 @@
 import { createHash } from "node:crypto";
 import type { CompiledSubmission } from "../compiler/compile-files.ts";
 import { getLayerOverlay, type Overlay } from "../compiler/overlay.ts";
-import { getSuiteMode } from "../course/chapters.ts";
+import { getSuiteMode, UsageError } from "../course/chapters.ts";
 import type { GradeOptions, Grader } from "../runner/grader.ts";
+import type { SeedKey } from "../runner/seed-key.ts";
 import type { LayerExperiments } from "../runner/settle-stack.ts";
 import { defaultRuns, defaultSeed } from "../runner/worker/settings.ts";
 
@@ -12,6 +13,8 @@ import { defaultRuns, defaultSeed } from "../runner/worker/settings.ts";
 export interface LayerExperimentOptions
   extends Pick<GradeOptions, "chapter" | "seed" | "seedKey" | "runs" | "cache" | "signal"> {
   readonly overlay: Overlay;
+  /** The seed key of each layer's own chapter, by slug, so that a layer fails here exactly if it fails there. */
+  readonly layerSeedKeys?: { readonly [layer: string]: SeedKey } | undefined;
   /** Awaited before each experiment that isn't cached, with the part that it grades. */
   readonly onExperiment?: ((part: string) => unknown) | undefined;
 }
@@ -21,7 +24,7 @@ const checksByGrader = new WeakMap<Grader, Map<string, boolean>>();
 
 /** Creates the experiments for one submission. They decide points, so they use the verdict's own seeds, runs and cache. */
 export function createLayerExperiments(grader: Grader, options: LayerExperimentOptions): LayerExperiments {
-  const { chapter, overlay, seed = defaultSeed, seedKey, runs = defaultRuns, cache, signal } = options;
+  const { chapter, overlay, seed = defaultSeed, runs = defaultRuns, cache, signal } = options;
   const checks = checksByGrader.get(grader) ?? new Map<string, boolean>();
   if (!cache) checksByGrader.set(grader, checks);
   const submissions = new Map<string, CompiledSubmission>();
@@ -30,6 +33,7 @@ export function createLayerExperiments(grader: Grader, options: LayerExperimentO
     const compiled = submissions.get(key) ?? (await grader.compile(chapter, overlay, replaced));
     submissions.set(key, compiled);
     const onStart = () => options.onExperiment?.(part);
+    const seedKey = options.layerSeedKeys?.[chapter] ?? options.seedKey;
     return { chapter, overlay, compiled, seed, seedKey, runs, cache, signal, onStart };
   };
   return {
@@ -42,10 +46,15 @@ export function createLayerExperiments(grader: Grader, options: LayerExperimentO
     async checkLayerPart(layer, part) {
       if (getSuiteMode(grader.root, layer) === "none") return undefined;
       const request = await prepare(part, layer, getLayerOverlay(overlay, layer));
-      const inputs = JSON.stringify([part, request.compiled, seed, seedKey, runs]);
+      const inputs = JSON.stringify([part, request.compiled, seed, request.seedKey, runs]);
       const key = createHash("sha256").update(inputs).digest("hex");
       if (!checks.has(key)) {
         const { status } = await grader.probePart(part, { ...request, stopAtFirstFailure: true });
+        // The grader's own failure says nothing about the layer, so it must not decide the stack.
+        if (status === "error")
+          throw new UsageError(
+            `Part ${part}, which this chapter runs on, couldn't be graded. Run: npm run grade ${part}`,
+          );
         checks.set(key, status === "passed");
       }
       return checks.get(key);

@@ -34,11 +34,12 @@ export type JobMessage = { readonly startedPart: string } | { readonly outcome: 
 const send = (message: JobMessage) => new Promise((resolve) => process.send?.(message, resolve));
 const incidents: string[] = [];
 
-async function gradeJob(grader: Grader, { chapter, files, seedKey, runs, parts }: GradingJob): Promise<void> {
+async function gradeJob(grader: Grader, job: GradingJob): Promise<void> {
+  const { chapter, files, seedKey, runs, parts } = job;
   const overlay = [writeSubmission(grader.root, chapter, files, process.cwd())];
   const compiled = await grader.compile(chapter, overlay);
   const onExperiment = (part: string) => void send({ startedPart: part });
-  const experiments = createLayerExperiments(grader, { chapter, overlay, seedKey, runs, onExperiment });
+  const experiments = createLayerExperiments(grader, { ...job, overlay, onExperiment });
   const outcomes: PartOutcome[] = [];
   const verdicts: PartVerdict[] = [];
   for (const { part, reusable } of parts) {

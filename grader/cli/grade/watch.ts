@@ -147,8 +147,11 @@ class WatchSession {
       clearScreen();
       print([...(isTerminal() ? recheck : []), ...formatChapter(verdict, getContext(slug))]);
       if (activity === undefined) return verdict;
-      // The next save may cancel the rest of this run.
-      recordVerdicts(request, [verdict]);
+      // The next save may cancel the rest of this run. A failure on layers isn't final until they have been checked.
+      const isSettled = latest.every(({ parts }) =>
+        parts.every((part) => !part.layers || part.status === "passed"),
+      );
+      if (isSettled) recordVerdicts(request, [verdict]);
       print([
         ...(getExitStatus([verdict]) === 0 ? [] : ["", formatNextStep([verdict], getContext)]),
         "",
@@ -173,10 +176,15 @@ class WatchSession {
         show([verdict], "looking for the cause");
       const warned = await addWarnings(grader, verdict, options);
       if (isTerminal() && warned.warnings?.length) show([warned], "looking for the cause");
+      let isShown = false;
       finished.push(
         await explainFailures(grader, warned, options.overlay, {
           ...options,
           onExperiment: announceLayerChecks(slug),
+          onLayerCheck(soFar) {
+            if (!isShown) show([soFar], "checking the earlier chapters");
+            isShown = true;
+          },
         }),
       );
     }

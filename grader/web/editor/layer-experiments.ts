@@ -60,6 +60,7 @@ export function createLayerExperiments(request: GradingRequest, probe: PartProbe
       const cached = readStoredJson<{ hash: number; status: PartVerdict["status"] }>(`layer/${part}`);
       if (cached?.hash === hashSource(source)) return cached.status === "passed";
       const verdict = await probe(rubric, { source });
+      if (verdict?.status === "error") throw new WorkerFailure(`Part ${part} couldn't be graded.`);
       if (verdict) rememberLayerPart(source, verdict);
       return verdict && verdict.status === "passed";
     },
