@@ -21,7 +21,7 @@ export function getLayerOverlay(overlay: Overlay, layer: string, isSubstitute = 
   return chapterFolders.map((folder) => join(folder, "..", layer)).filter(isFolder);
 }
 
-/** These files are in the exercise folder but aren't graded: the course's protocol and the learner's properties. */
+/** These files aren't graded: the course's protocol, and the properties that a learner may have written with release 1.0. */
 const nonSubmissionFiles = new Set(["protocol.ts", "properties.ts"]);
 
 /** Returns the sorted names of the submission's TypeScript files across all folders. The learner's own tests don't count. */

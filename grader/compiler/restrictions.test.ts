@@ -103,5 +103,5 @@ test("a chapter in which you write a checker can't import the library's", () => 
       hasLibrary: () => true,
     });
   expect(find("checker.ts")).toMatchObject([{ message: expect.stringContaining("use your own") }]);
-  expect(find("properties.ts")).toEqual([]);
+  expect(find("server.ts")).toEqual([]);
 });

@@ -17,16 +17,9 @@ export interface TypeDiagnostic {
   readonly message: string;
 }
 
-/**
- * Runs tsc on a submission, or on the given `files`, and returns the errors in those files. A temporary tsconfig.json
- * is written to `folder`.
- */
-export async function typeCheck(
-  root: string,
-  overlay: Overlay,
-  folder: string,
-  files: readonly string[] = listOverlayFiles(overlay).flatMap((file) => findFile(overlay, file) ?? []),
-): Promise<TypeDiagnostic[]> {
+/** Runs tsc on a submission, and returns the errors in its files. A temporary tsconfig.json is written to `folder`. */
+export async function typeCheck(root: string, overlay: Overlay, folder: string): Promise<TypeDiagnostic[]> {
+  const files = listOverlayFiles(overlay).flatMap((file) => findFile(overlay, file) ?? []);
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(buildTypeConfig(root, overlay, files)));
   return parseDiagnostics(await runTsc(folder), folder, files);
 }

@@ -4,8 +4,6 @@ export type CommandAudience = "learner" | "instructor" | "maintainer";
 /** One entry in the table of commands. The command's own module declares its flags. */
 export interface CommandSpec {
   readonly audience: CommandAudience;
-  /** Marks a command for learners that needs the solutions. In a handout, its script only prints an explanation. */
-  readonly needsClone?: true;
   /** Runs the command from a cached bundle, which starts faster than loading its sources through tsx. */
   readonly bundled?: true;
   /** The positional arguments in the usage line. `NN` stands for a chapter and `NN.2` for a part. */

@@ -36,15 +36,6 @@ export const commands = {
     args: "[NN | NN.2]",
     summary: "Asks you to predict what a cluster does next, with spaced repetition.",
   },
-  properties: {
-    audience: "learner",
-    needsClone: true,
-    bundled: true,
-    args: "NN | NN.2",
-    summary: "Checks the properties that you wrote, and shows which wrong answers they catch.",
-    exitStatus:
-      "0 every property holds for all correct solutions, 1 one does not, 2 the check failed to run.",
-  },
   lab: {
     audience: "learner",
     args: "10",

@@ -3,7 +3,6 @@ import { join } from "node:path";
 import type { InlineConfig } from "vite";
 import { listChapters } from "../course/chapters.ts";
 import { chapterPath, projectRoot as root } from "../course/paths.ts";
-import { createPropertiesEndpoint } from "../practice/properties/endpoint.ts";
 import { toProjectPath } from "./module-paths.ts";
 import { createServerConfig } from "./server/pages.ts";
 import { BookSite } from "./site/site.ts";
@@ -29,8 +28,7 @@ export function createBookConfig(onChange: () => Promise<void>): InlineConfig {
     config: () => ({
       server: { watch: { ignored: (file: string) => unwatched.test(toProjectPath(root, file) ?? "") } },
     }),
-    configureServer({ middlewares, watcher, ws }) {
-      middlewares.use(createPropertiesEndpoint(root));
+    configureServer({ watcher, ws }) {
       const reload = async () => {
         const previous = version;
         version = site.refresh();

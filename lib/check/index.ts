@@ -43,7 +43,6 @@
  */
 
 export { converged, type DivergenceWitness, type ReplicaContents } from "./converged.ts";
-export { type ExampleProperty, example, type PropertyList } from "./example-property.ts";
 export { historyInvariant } from "./history-invariant.ts";
 export {
   agreement,

@@ -65,17 +65,14 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
       /\/problems\//,
       /\/(wrong|right)\//,
       /\/equivalent-mutants\.md$/,
-      /^grader\/suites\/[^/]+\/(properties\.ts|measurements\.ts|questions\.json)$/,
+      /^grader\/suites\/[^/]+\/(measurements\.ts|questions\.json)$/,
       /^(?!grader\/suites\/).*\.test\.ts$/,
       /^grader\/dev\//,
       /^grader\/docgen\//,
       /^grader\/classroom\/grading\//,
-      /^grader\/practice\/properties\//,
       /^grader\/web\/vite\.config\.ts$/,
       /^docs\//,
-      ...listCommands(({ audience, needsClone = false }) => audience !== "learner" || needsClone).map(
-        getCommandFile,
-      ),
+      ...listCommands(({ audience }) => audience !== "learner").map(getCommandFile),
     ];
     for (const pattern of forbidden) {
       // A pattern that matches nothing in the project has gone stale, and would let files through unnoticed.
@@ -132,7 +129,7 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
     for (const name of Object.keys(manifest.dependencies))
       expect(lock.packages).toHaveProperty([`node_modules/${name}`]);
     expect(Object.keys(manifest.scripts).join(" ")).toBe(
-      "start grade hint replay quiz properties lab cluster check:history reset pack handout:update",
+      "start grade hint replay quiz lab cluster check:history reset pack handout:update",
     );
   });
 
@@ -211,7 +208,6 @@ test.each([
   [".test.ts", "sealed", true],
   [".test.ts", "open", false],
   ["/stubs.json", "sealed", false],
-  ["/properties.ts", "sealed", false],
 ] as const)("lines from %s, with suites %s, are secret: %s", (fragment, suites, isSecret) => {
   expect(projectFiles.some((path) => path.includes(fragment))).toBe(true);
   const origins = [...(secretsByMode.get(suites) as SecretLines).origins.values()];

@@ -31,9 +31,7 @@ test("shared-anomalies.ts declares, once each, exactly the anomalies that severa
 describe.each(listChapters(projectRoot))("%s", (slug) => {
   const stubs = Object.entries(readPristineStubs(projectRoot, slug));
   const sources = listFiles(`${folders.suites}/${slug}`)
-    .filter(
-      (path) => path.endsWith(".ts") && !/\/(right\/|questions|(rubric|rules|properties)\.ts)/.test(path),
-    )
+    .filter((path) => path.endsWith(".ts") && !/\/(right\/|questions|(rubric|rules)\.ts)/.test(path))
     .map((path) => ({ path, text: readFileSync(join(projectRoot, path), "utf8") }));
 
   test("only a challenge's specification has a comment of over 200 words", async () => {

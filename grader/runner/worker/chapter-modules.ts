@@ -40,11 +40,6 @@ export async function importSubmission(slug: string): Promise<unknown> {
   return await load(`#work/${slug}`);
 }
 
-/** Returns library and protocol modules, keyed by their specifiers, such as "#lib/sim". */
-export async function importModules(ids: readonly string[]): Promise<{ [id: string]: unknown }> {
-  return Object.fromEntries(await Promise.all(ids.map(async (id) => [id, await load(id)] as const)));
-}
-
 /** Returns the chapter's scenarios. Only the browser's version of this function needs the slug. */
 export async function importScenarios(_slug: string): Promise<ScenariosModule> {
   return ((await load("scenarios")) ?? { scenarios: {} }) as ScenariosModule;

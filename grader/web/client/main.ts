@@ -1,11 +1,10 @@
 import { enableGlossaryPopups } from "./glossary-popups.ts";
-import { isFullClone, isLocalServer, onReport } from "./local-api.ts";
+import { isLocalServer, onReport } from "./local-api.ts";
 import { enableOfflineUse } from "./offline.ts";
 import { openEditor, restoreEditor } from "./open-editor.ts";
 import { enablePaging } from "./paging.ts";
 import { enablePredictBoxes } from "./predict.ts";
 import { showProgress, syncProgress } from "./progress.ts";
-import { addPropertyButtons } from "./property-buttons.ts";
 import { showQuizProgress, startQuiz } from "./quiz.ts";
 import { showReadingProgress, trackReading } from "./reading-progress.ts";
 import { writeStored } from "./storage.ts";
@@ -100,9 +99,6 @@ for (const code of document.querySelectorAll("article code")) {
   code.replaceWith(button);
   button.append(code);
 }
-
-// Checking properties requires the variants, which only the server of a full clone has.
-if (isFullClone && editorButton) addPropertyButtons(editorButton.dataset.chapter ?? "", openEditor);
 
 /** Opens the editor at the file of the part that is being read. An editor that is open already keeps its file. */
 function openEditorHere(): void {

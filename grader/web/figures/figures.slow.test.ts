@@ -2,7 +2,6 @@
 
 import { execFile } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -21,7 +20,6 @@ import { instantiate } from "./load-code.ts";
 import type { FigureRequest } from "./worker-protocol.ts";
 
 const root = join(import.meta.dirname, "../../..");
-const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 
 if (missingBrowserReason !== undefined) {
   if (!process.env.CI) console.log(`skipped: ${missingBrowserReason}`);
@@ -310,6 +308,8 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
   });
 
   test("a figure reruns when its exercise is saved", async () => {
+    // Release 1.0 may have left this file. The book must not compile it.
+    writeFileSync(join(copy, "exercises/01-first-node/properties.ts"), "export const properties = (");
     await open("01-first-node");
     const container = await figure("01/lost-message");
     await container.getByTitle("your 01.1 is not implemented yet").waitFor();
@@ -326,50 +326,6 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     await container.getByText(`exercises/01-first-node/server.ts:${line}`).waitFor();
     writeFileSync(exercise, solution.replace("+ amount", "+ Math.max(amount, -1)"));
     await container.getByText("8 seats left").waitFor();
-    await closePage();
-  });
-
-  test("properties can be written and checked with the keyboard", async () => {
-    const file = join(copy, "exercises/05-partitioning/properties.ts");
-    await open("05-partitioning");
-    await page.getByRole("button", { name: "Write properties for 05.1" }).press("Enter");
-    // The cursor starts on the line that closes the list of properties.
-    await page.locator(".cm-content:focus").waitFor();
-    await page.locator(".cm-activeLine").getByText("];", { exact: true }).waitFor();
-    await page.keyboard.insertText(
-      'example("no hash is below 0", () => keys.every((key) => hashKey(key) >= 0)),\n',
-    );
-    await page.keyboard.insertText(
-      'example("all keys have one hash", () => hashKey("a") === hashKey("b")),\n',
-    );
-    await page.keyboard.press("Control+Enter");
-    const container = page.locator("#workspace .properties");
-    await container.getByText(/^Caught so far: /).waitFor();
-    const text = await container.innerText();
-    expect(text).toMatch(/no hash is below 0\s+catches 1 of 10 wrong answers: 5\n/);
-    expect(text).toMatch(
-      /✗ all keys have one hash\s+This property fails on a correct solution, in the following run:\s+hashKey\(a\) = \d+/,
-    );
-    expect(text).toContain("negative hash");
-    expect(text).not.toMatch(/eight.bit.hash/);
-    expect(readFileSync(file, "utf8")).toContain("all keys have one hash");
-    await page.getByText("checking…").waitFor({ state: "detached" });
-    await page.addScriptTag({ path: axe });
-    for (const [width, colorScheme] of [
-      [1280, "light"],
-      [390, "dark"],
-    ] as const) {
-      await page.setViewportSize({ width, height: 844 });
-      await page.emulateMedia({ colorScheme });
-      expect(await page.evaluate(buildAxeScript("#workspace")), colorScheme).toEqual([]);
-      expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(width);
-    }
-    await page.setViewportSize({ width: 1280, height: 844 });
-    // The editor shares this file with `npm run properties`, and picks up external changes.
-    writeFileSync(file, "export const properties = () => 4;");
-    await page.locator(".cm-content").getByText("() => 4").waitFor();
-    await page.getByRole("button", { name: "Check properties" }).click();
-    await container.getByText(/expected an array of properties, got 4/).waitFor();
     await closePage();
   });
 
@@ -415,8 +371,3 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     await closePage();
   });
 });
-
-/** Returns a script that lists the serious accessibility violations that axe-core finds under a selector. */
-const buildAxeScript = (selector: string) => `axe.run("${selector}").then(({ violations }) => violations
-  .filter(({ impact }) => impact === "serious" || impact === "critical")
-  .map(({ id, nodes }) => id + ": " + nodes.slice(0, 3).map((node) => node.target + " " + node.failureSummary).join(" | ")))`;

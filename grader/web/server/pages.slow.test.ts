@@ -32,7 +32,6 @@ test("`npm start` prints the book's address and serves nothing but the book", as
       "grader/suites/05-partitioning/wrong/1-hash.md",
       "grader/suites/01-first-node/right/changes.md",
       "grader/suites/05-partitioning/equivalent-mutants.md",
-      "grader/suites/05-partitioning/properties.ts",
     ];
     for (const path of ["/etc/passwd", ...[...privateFiles, ...spoilers].map((name) => join(root, name))])
       for (const url of [

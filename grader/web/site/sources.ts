@@ -22,7 +22,7 @@ export const sourceRoots: readonly string[] = [...rootFiles, ...sourceFolders];
 const kinds: readonly (readonly [RegExp, SourceKind | undefined])[] = [
   [/(^|\/)(\.|node_modules\/)|~$|^grader\/(classroom|cli|dev)\/|^solutions\/problems\//, undefined],
   [/^chapters\/|^README\.md$/, "text"],
-  [/^solutions\/|^grader\/suites\/[^/]+\/(wrong\/|right\/|properties\.ts|equivalent-mutants\.md)/, "spoiler"],
+  [/^solutions\/|^grader\/suites\/[^/]+\/(wrong\/|right\/|equivalent-mutants\.md)/, "spoiler"],
   [/^grader\/suites\/\d\d-|^exercises\/[^/]+\/(protocol|index)\.ts$/, "code"],
   [/\.test\.ts$|\.md$/, undefined],
   [/^(grader|lib)\/|^(package|package-lock|tsconfig)\.json$/, "code"],
