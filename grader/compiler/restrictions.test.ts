@@ -96,12 +96,8 @@ test.each([
 
 test("a chapter in which you write a checker can't import the library's", () => {
   const text = 'import { linearizable } from "#lib/check";';
-  const find = (file: string) =>
-    findRestrictionViolations(text, parse(text), {
-      slug: "09-a",
-      hasFile: (name) => name === file,
-      hasLibrary: () => true,
-    });
-  expect(find("checker.ts")).toMatchObject([{ message: expect.stringContaining("use your own") }]);
-  expect(find("server.ts")).toEqual([]);
+  const find = (slug: string) =>
+    findRestrictionViolations(text, parse(text), { slug, hasFile: () => true, hasLibrary: () => true });
+  expect(find("09-consistency-models")).toMatchObject([{ message: expect.stringContaining("use your own") }]);
+  expect(find("08-clocks")).toEqual([]);
 });

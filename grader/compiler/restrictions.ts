@@ -1,4 +1,4 @@
-import { listChapterImports } from "../course/layers.ts";
+import { getChapterImports, listChapterImports } from "../course/layers.ts";
 import {
   type AstNode,
   getChild,
@@ -86,9 +86,10 @@ function checkImport(
   const from = getChild(node, "source")?.value;
   if (typeof from !== "string" || !/^(Import|Export)/.test(node.type)) return;
   const library = /^#lib\/([a-z]+)$/.exec(from)?.[1];
-  // The library's checker would answer the exercise, and its loops cost no steps.
-  if (library === "check" && hasFile("checker.ts") && node.importKind !== "type") {
-    report(node, `imports "${from}", but this chapter has you write a checker; use your own`);
+  const forbidden = Object.entries(getChapterImports(slug).forbiddenLibraries ?? {});
+  const [, reason] = forbidden.find(([name]) => name === library) ?? [];
+  if (reason !== undefined && node.importKind !== "type") {
+    report(node, `imports "${from}", but ${reason}`);
     return;
   }
   if (listChapterImports(slug).includes(from) || (library !== undefined && hasLibrary(library))) return;

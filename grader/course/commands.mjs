@@ -128,7 +128,7 @@ export const commands = {
 
   generate: {
     audience: "maintainer",
-    args: "[stubs | questions | snippets | stills | bibliography | syllabus] [NN]",
+    args: "[indexes | stubs | questions | snippets | stills | bibliography | syllabus] [NN]",
     summary: "Regenerates stubs.json, questions.json, snippets, stills, the bibliography and the syllabus.",
     exitStatus: "0 everything is up to date, 1 a snippet is broken or --check found stale content.",
   },

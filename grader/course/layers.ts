@@ -1,4 +1,5 @@
 /* The earlier chapters that a chapter's code may import, which are its *layers*. This module also runs in the browser. */
+import { importsByChapter } from "./chapter-imports.ts";
 
 /** A chapter that another one imports as `#work/NN-slug`. */
 export interface ChapterLayer {
@@ -11,33 +12,32 @@ export interface ChapterLayer {
   readonly substituteExports?: readonly string[];
 }
 
-const layersByChapter: { readonly [slug: string]: readonly ChapterLayer[] } = {
-  "19-your-database": [
-    { slug: "05-partitioning", name: "hash ring", parts: ["05.2"], substituteExports: ["createRing"] },
-    {
-      slug: "12-raft",
-      name: "replicated log",
-      parts: ["12.1", "12.2", "12.3", "12.4", "12.5", "12.6"],
-      substituteExports: ["Raft"],
-    },
-    {
-      slug: "14-distributed-sql",
-      name: "transaction layer",
-      parts: ["14.1", "14.2", "14.3", "14.4", "14.5", "14.6", "14.7"],
-    },
-  ],
-};
+/**
+ * The fields of a rubric that the compiler needs. It also runs where there are no rubrics, as in a sandbox or a handout
+ * without suites, so `npm run generate indexes` copies them to chapter-imports.ts.
+ */
+export interface ChapterImports {
+  /** The earlier chapters that its code may import, lowest first. */
+  readonly layers?: readonly ChapterLayer[];
+  /** The modules of lib/ that its code must not import, each with a reason that completes `imports "…", but`. */
+  readonly forbiddenLibraries?: { readonly [name: string]: string };
+}
+
+const chapters = new Map<string, ChapterImports>(Object.entries(importsByChapter));
+
+/** Returns what a chapter's rubric says about its imports. */
+export function getChapterImports(slug: string): ChapterImports {
+  return chapters.get(slug) ?? {};
+}
 
 /** Returns the layers of a chapter, lowest first. Most chapters have none. */
 export function listLayers(slug: string): readonly ChapterLayer[] {
-  return Object.hasOwn(layersByChapter, slug) ? layersByChapter[slug]! : [];
+  return getChapterImports(slug).layers ?? [];
 }
 
 /** Returns a chapter's definition as a layer, or undefined if no other chapter imports it. */
 export function findLayer(chapter: string): ChapterLayer | undefined {
-  return Object.values(layersByChapter)
-    .flat()
-    .find(({ slug }) => slug === chapter);
+  return [...chapters.keys()].flatMap(listLayers).find(({ slug }) => slug === chapter);
 }
 
 /** Returns what messages call a layer, such as "hash ring". */

@@ -1,3 +1,4 @@
+import type { ChapterImports } from "./layers.ts";
 import type { ListedRule } from "./rules.ts";
 
 /**
@@ -81,11 +82,29 @@ export interface FailureHint {
   readonly text: string;
 }
 
-/** The parts of a chapter and their points. The rubric is the only source of points. */
-export interface Rubric {
+/** A chapter's manifest: its place in the course, what it may import, and its parts. It is the only source of points. */
+export interface Rubric extends ChapterImports {
   /** The chapter's slug, such as "05-partitioning", which is also the name of its folders. */
   readonly chapter: string;
   readonly title: string;
+  /** Marks an instructor's own chapter, which the editorial checks, the syllabus and the bibliography leave out. */
+  readonly isLocal?: true;
+  /** What the reader builds, as a phrase for the table of contents. */
+  readonly summary?: string;
+  /** The title of its section of the book, which is "More exercises" by default. */
+  readonly section?: string;
+  /** The label of the cover's button if this chapter comes first. The button then opens the editor. */
+  readonly invitation?: string;
+  /** Puts its first figure on the cover, instead of the first chapter's. */
+  readonly isOnCover?: true;
+  /** Marks the chapter that builds the whole database, whose page has the SQL console. */
+  readonly hasConsole?: true;
+  /** The range of hours that its required parts take. */
+  readonly hours?: readonly [min: number, max: number];
+  /** The numbers of the chapters that a syllabus must put before it, such as "10". */
+  readonly prerequisites?: readonly string[];
+  /** The standard terms that its text must name, separated by commas. Case, punctuation and endings are ignored. */
+  readonly requiredTerms?: string;
   /** The rules that the chapter's suite checks, from its `rules.ts`. */
   readonly rules: readonly ListedRule[];
   readonly parts: readonly PartRubric[];

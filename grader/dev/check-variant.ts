@@ -165,7 +165,7 @@ export async function checkFailureHints(
   const unhinted = failures.filter(
     ({ part, anomalyName }) => !findFailureHint(findPart(rubric, part), anomalyName),
   );
-  if (unhinted.length > (1 - minHintedShare) * failures.length) {
+  if (!rubric.isLocal && unhinted.length > (1 - minHintedShare) * failures.length) {
     const list = unhinted
       .map(({ name, part, anomalyName }) => `\n  ${part} ${name}: ${anomalyName}`)
       .join("");

@@ -8,11 +8,11 @@ const createChapter = (slug: string, ...items: string[]) => ({
   text: `# Title\n\n- not a reference\n\n## References\n\n${items.join("\n")}\n\n## Answers\n\n- nor this\n`,
 });
 
-test("the bibliography is up to date", () => {
+test("the bibliography is up to date", async () => {
   expect(
     readFileSync(chapterPath(projectRoot, "bibliography.md"), "utf8"),
     "Run npm run generate bibliography",
-  ).toBe(buildBibliography(projectRoot));
+  ).toBe(await buildBibliography(projectRoot));
 });
 
 test("works are merged by title, sorted by author, and stripped of their comments", () => {

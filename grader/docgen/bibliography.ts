@@ -1,5 +1,5 @@
 import { readChapterText } from "../course/chapter-text.ts";
-import { listChapters } from "../course/chapters.ts";
+import { listCoreChapters } from "../course/chapters.ts";
 import { createAuthoringError } from "../variants/authoring-error.ts";
 
 /** The Markdown source of one chapter. */
@@ -17,8 +17,9 @@ cite it, which also say where to start. The [summary](summary.md#what-to-read-ne
 const citationPattern = /^- (.+?, \[?\*((?:\\\*|[^*])+)\*(?:\]\(\S+\))?(?:, .*?\b(?:19|20)\d\d\b)?)/;
 
 /** Returns the text of chapters/bibliography.md. */
-export function buildBibliography(root: string): string {
-  return mergeReferences(listChapters(root).map((slug) => ({ slug, text: readChapterText(root, slug) })));
+export async function buildBibliography(root: string): Promise<string> {
+  const slugs = await listCoreChapters(root);
+  return mergeReferences(slugs.map((slug) => ({ slug, text: readChapterText(root, slug) })));
 }
 
 /**

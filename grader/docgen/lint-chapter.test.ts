@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { listChapterFiles } from "../course/chapter-text.ts";
-import { listChapters, loadRubric, readPristineStubs } from "../course/chapters.ts";
+import { getPageName, listChapterFiles } from "../course/chapter-text.ts";
+import { listChapters, listCoreChapters, loadRubric, readPristineStubs } from "../course/chapters.ts";
 import { projectRoot } from "../course/paths.ts";
 import { listStages, type Rubric } from "../course/rubric.ts";
 import { defineRules } from "../course/rules.ts";
@@ -14,11 +14,14 @@ import {
   lintChapterStructure,
 } from "./lint-chapter.ts";
 import { lintPhrase, lintProse } from "./lint-prose.ts";
-import { requiredTerms } from "./required-terms.ts";
 import { listDocuments } from "./snippets.ts";
 import { readOutlines } from "./syllabus/schedule.ts";
 
-test.each(listChapters(projectRoot))("the structure of chapter %s matches its rubric", async (slug) => {
+const chapters = await listCoreChapters(projectRoot);
+const localChapters = listChapters(projectRoot).filter((slug) => !chapters.includes(slug));
+const documents = listDocuments().filter((path) => !localChapters.includes(getPageName(path)));
+
+test.each(chapters)("the structure of chapter %s matches its rubric", async (slug) => {
   const path = `chapters/${slug}.md`;
   const [text = "", stretchText] = listChapterFiles(projectRoot, slug).map((file) =>
     readFileSync(join(projectRoot, "chapters", file), "utf8"),
@@ -38,7 +41,7 @@ test.each(await readOutlines(projectRoot))(
     const partHours = required.reduce((sum, { effort }) => sum + effort!.minutes / 60, 0);
     expect(
       Math.abs(partHours - hours),
-      `the parts take ${partHours} hours, and the chapter ${hours}`,
+      `the parts take ${partHours} hours, but the rubric's hours average ${hours}`,
     ).toBeLessThanOrEqual(0.5);
     const walls = required.filter((part) => part.effort!.minutes > 120 && listStages(part).length === 0);
     expect(
@@ -48,24 +51,24 @@ test.each(await readOutlines(projectRoot))(
   },
 );
 
-test.each(listChapters(projectRoot))("chapter %s names its required terms", (slug) => {
+test.each(chapters)("chapter %s names its required terms", async (slug) => {
   const path = `chapters/${slug}.md`;
-  const terms = requiredTerms[slug] ?? [];
-  expect(terms, "Add the chapter to required-terms.ts").not.toEqual([]);
+  const terms = (await loadRubric(projectRoot, slug)).requiredTerms?.trim().split(/,\s*/) ?? [];
+  expect(terms, "Add requiredTerms to the rubric").not.toEqual([]);
   expect(findUnnamedTerms(path, readFileSync(join(projectRoot, path), "utf8"), terms)).toEqual([]);
 });
 
-test.each(listChapters(projectRoot))("the README's chapter table lists %s with its title", async (slug) => {
-  const { title } = await loadRubric(projectRoot, slug);
+test.each(chapters)("the README's chapter table lists %s with its title", async (slug) => {
+  const { title, summary } = await loadRubric(projectRoot, slug);
   const readme = readFileSync(join(projectRoot, "README.md"), "utf8");
-  expect(readme).toContain(`| ${slug.slice(0, 2)} | [${title}](chapters/${slug}.md) |`);
+  expect(readme).toContain(`| ${slug.slice(0, 2)} | [${title}](chapters/${slug}.md) | ${summary} |`);
 });
 
 test.each(listDocuments())("%s has no broken relative links", (path) => {
   expect(findBrokenLinks(projectRoot, path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
 });
 
-test.each(listDocuments())("%s has no character art", (path) => {
+test.each(documents)("%s has no character art", (path) => {
   expect(findCharacterArt(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
 });
 
@@ -81,25 +84,22 @@ test.each([
   expect(findCharacterArt("x.md", text)).toHaveLength(count);
 });
 
-test.each(listDocuments())("%s passes the prose checks", (path) => {
+test.each(documents)("%s passes the prose checks", (path) => {
   expect(lintProse(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
 });
 
-test.each(listChapters(projectRoot))(
-  "the test titles, hints and stubs of %s pass the prose checks",
-  async (slug) => {
-    const { parts } = await loadRubric(projectRoot, slug);
-    const phrases = parts.flatMap(({ tests, hints, failureHints = [] }) => [
-      ...tests,
-      ...hints,
-      ...failureHints.map(({ text }) => text),
-    ]);
-    const lines = Object.values(readPristineStubs(projectRoot, slug)).flatMap((text) => text.split("\n"));
-    expect([...phrases, ...lines].flatMap(lintPhrase)).toEqual([]);
-  },
-);
+test.each(chapters)("the test titles, hints and stubs of %s pass the prose checks", async (slug) => {
+  const { parts } = await loadRubric(projectRoot, slug);
+  const phrases = parts.flatMap(({ tests, hints, failureHints = [] }) => [
+    ...tests,
+    ...hints,
+    ...failureHints.map(({ text }) => text),
+  ]);
+  const lines = Object.values(readPristineStubs(projectRoot, slug)).flatMap((text) => text.split("\n"));
+  expect([...phrases, ...lines].flatMap(lintPhrase)).toEqual([]);
+});
 
-test.each(listDocuments().filter((path) => path.startsWith("chapters/")))(
+test.each(documents.filter((path) => path.startsWith("chapters/")))(
   "%s has no overly wide code blocks, and links its terms to the glossary",
   (path) => {
     expect(lintChapterLayout(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
@@ -247,4 +247,13 @@ test("reports nonstandard spellings and the archaic use of Who", () => {
   ]);
   expect(lintPhrase("a time-out fires")).toEqual(['"a time-out fires" uses "time-out": write timeout']);
   expect(lintProse("x.md", "Nobody knows whoever it was.\n")).toEqual([]);
+});
+
+test.each([
+  ["It takes two to\nthree hours.", false],
+  ["Allow 2 to 3 hours.", false],
+  ["Plan on two to four hours.", true],
+])("compares the estimate %j with the rubric's hours", (text, isReported) => {
+  const problems = lintChapterStructure("x.md", text, { ...rubric, hours: [2, 3] });
+  expect(problems.join().includes('must say "two to three hours"')).toBe(isReported);
 });

@@ -35,6 +35,7 @@ export function lintChapterStructure(path: string, text: string, rubric: Rubric,
       ...checkOutline(document),
       ...checkInvariants(document, stretch, rubric),
       ...checkSafetyInvariants(text, rubric),
+      ...checkEstimate(text, rubric),
       ...checkLength(document, 1500),
       ...lintPredictions(text),
     ].map((message) => `${path}${message}`),
@@ -152,6 +153,21 @@ function checkSafetyInvariants(text: string, { rules }: Rubric): string[] {
   const list = [numbers.slice(0, -1).join(", "), numbers.at(-1)].filter(Boolean).join(" or ");
   const sentence = `A part that violates safety invariant ${list} earns at most half of its points.`;
   return text.replace(/\s+/g, " ").includes(sentence) ? [] : [`: must say "${sentence}"`];
+}
+
+const numberWords = (
+  "zero one two three four five six seven eight nine ten " +
+  "eleven twelve thirteen fourteen fifteen sixteen seventeen eighteen nineteen twenty"
+).split(" ");
+
+/** Requires the text to state the rubric's hours somewhere, in words or in digits. */
+function checkEstimate(text: string, { hours }: Rubric): string[] {
+  if (!hours) return [];
+  const phrases = [hours.map((count) => numberWords[count] ?? count), hours].map(
+    (range) => `${range.join(" to ")} hours`,
+  );
+  const isStated = phrases.some((phrase) => text.replace(/\s+/g, " ").includes(phrase));
+  return isStated ? [] : [`: must say "${phrases[0]}", as the rubric does`];
 }
 
 function checkLength({ wordCount }: MarkdownDocument, min: number): string[] {

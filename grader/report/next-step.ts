@@ -88,8 +88,10 @@ function describeSequel(verdict: ChapterVerdict, context: TerminalContext): stri
   );
   if (unfinished)
     return `${unfinished.part} was unfinished when you last graded it: npm run grade ${unfinished.part}`;
-  if (verdict.rubric.chapter.startsWith("19-"))
-    return "use your database, in the SQL console of chapter 19 (npm start) or with npm run cluster 19";
+  const number = verdict.rubric.chapter.slice(0, 2);
+  if (verdict.rubric.hasConsole)
+    return `use your database, in the SQL console of chapter ${number} (npm start) or with npm run cluster ${number}`;
+  if (nextChapter === undefined && verdict.rubric.isLocal) return "another chapter.";
   if (nextChapter === undefined) return "“Break it” at the end of the chapter, or another chapter.";
   return `chapter ${nextChapter.slice(0, 2)}, ${formatChapterPath(nextChapter)}.`;
 }

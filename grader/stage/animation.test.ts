@@ -160,7 +160,7 @@ test("findScene knows every chapter's scene", async () => {
   const files = readdirSync(join(import.meta.dirname, "scenes")).filter((name) =>
     /^\d\d-[a-z-]+\.ts$/.test(name),
   );
-  for (const file of files) expect(await findScene(file), `Add ${file} to find-scene.ts`).toBeDefined();
+  for (const file of files) expect(await findScene(file), `${file} must export scene`).toBeDefined();
   expect(await findScene("12/five:1")).toBe(await findScene("12-raft"));
   expect(await findScene("99-unknown")).toBeUndefined();
 });

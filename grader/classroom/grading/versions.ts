@@ -27,6 +27,7 @@ export function hashGrader(): string {
       "grader/report/json.ts",
       "grader/replay/diagnosis/blame-layers.ts",
       "grader/replay/layer-experiments.ts",
+      "grader/course/chapter-imports.ts",
       "grader/course/layers.ts",
       "grader/course/rubric.ts",
       "grader/course/rules.ts",

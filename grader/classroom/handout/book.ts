@@ -62,10 +62,10 @@ function collectSources(root: string, chapters: readonly string[]): Map<string, 
     const isNeeded = keptFolders.some((folder) => path.startsWith(`${folder}/`)) || !isOmitted(path);
     if (isNeeded) sources.set(path, readFileSync(join(root, path)));
   }
-  // The book bundles every scene that this table lists, one per line.
-  const sceneTable = "grader/stage/find-scene.ts";
-  const tableLines = String(sources.get(sceneTable)).split("\n");
-  sources.set(sceneTable, tableLines.filter((line) => !isOmitted(line)).join("\n"));
+  // The book bundles every scene that this file's glob matches, so narrow that to the selected chapters.
+  const sceneFinder = "grader/stage/find-scene.ts";
+  const narrow = (glob: string) => `[${chapters.map((slug) => glob.replace("[0-9][0-9]-*", slug))}]`;
+  sources.set(sceneFinder, String(sources.get(sceneFinder)).replace(/"\S+\*\.ts"/, narrow));
   for (const slug of chapters)
     for (const [name, text] of Object.entries(readPristineStubs(root, slug)))
       sources.set(`${folders.exercises}/${slug}/${name}`, text);

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { beforeAll, describe, expect, inject, test } from "vitest";
-import { listChapters, loadRubric, type SuiteMode } from "../../course/chapters.ts";
+import { listChapters, listCoreChapters, loadRubric, type SuiteMode } from "../../course/chapters.ts";
 import { getCommandFile, listCommands } from "../../course/commands.mjs";
 import { projectRoot } from "../../course/paths.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
@@ -15,6 +15,7 @@ import { selectWork } from "./select-work.ts";
 import { removeDeadLinks, stripChapter } from "./strip-text.ts";
 import { writeHandout } from "./update.ts";
 
+const coreChapters = await listCoreChapters(projectRoot);
 const chapters = listChapters(projectRoot);
 const trees = new Map<SuiteMode, FileTree>();
 const suiteModes: readonly SuiteMode[] = ["open", "sealed", "none"];
@@ -214,7 +215,7 @@ test.each([
   expect(origins.some((path) => path.includes(fragment))).toBe(isSecret);
 });
 
-test.each(chapters)("the scan finds each solution note of %s, even if it has been rewrapped", (slug) => {
+test.each(coreChapters)("the scan finds each solution note of %s, even if it has been rewrapped", (slug) => {
   const path = `solutions/problems/${slug}.md`;
   const notes = readFileSync(join(projectRoot, path), "utf8").split(/^## /m).slice(1);
   expect(notes).not.toEqual([]);

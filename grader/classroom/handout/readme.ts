@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { loadRubric } from "../../course/chapters.ts";
 import { stillsFolder } from "../../course/live-figures.ts";
 import type { HandoutOptions } from "./build.ts";
 
@@ -14,13 +15,15 @@ const gradingNotes = {
  * Renders a handout's README from learners-readme.md. Template lines that start with `<!-- suites -->` are dropped if
  * the handout has no suites.
  */
-export function renderReadme(root: string, { chapters, suites, assignedParts }: HandoutOptions): string {
+export async function renderReadme(
+  root: string,
+  { chapters, suites, assignedParts }: HandoutOptions,
+): Promise<string> {
   const read = (path: string) => readFileSync(join(root, path), "utf8");
-  const numbers = chapters.map((slug) => slug.slice(0, 2));
-  const findChapterRow = (number: string) =>
-    read("README.md")
-      .split("\n")
-      .find((line) => line.startsWith(`| ${number} |`)) ?? `| ${number} | | |`;
+  const formatRow = async (slug: string) => {
+    const { title, summary = "" } = await loadRubric(root, slug);
+    return `| ${slug.slice(0, 2)} | [${title}](chapters/${slug}.md) | ${summary} |`;
+  };
   const firstText = `chapters/${chapters[0]}.md`;
   const opener =
     read(firstText)
@@ -31,10 +34,10 @@ export function renderReadme(root: string, { chapters, suites, assignedParts }: 
       `In chapter ${slug.slice(0, 2)}, the parts that count are ${parts.join(", ")}, whatever its text says.`,
   );
   const placeholders: { readonly [name: string]: string } = {
-    first: numbers[0] ?? "01",
+    first: chapters[0]!.slice(0, 2),
     firstText,
     opener: opener.replace(stillsFolder, `chapters/${stillsFolder}`),
-    chapters: numbers.map(findChapterRow).join("\n"),
+    chapters: (await Promise.all(chapters.map(formatRow))).join("\n"),
     graded: [...assigned, gradingNotes[suites]].join("\n\n"),
   };
   const template = read("grader/classroom/handout/learners-readme.md");

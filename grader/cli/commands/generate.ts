@@ -9,6 +9,7 @@ import { getPageName } from "../../course/chapter-text.ts";
 import { listChapters, loadRubric, readStubs, UsageError } from "../../course/chapters.ts";
 import { chapterPath, chaptersRoot, exercisePath, projectRoot, suitePath } from "../../course/paths.ts";
 import { formatStubFile } from "../../course/stub-file.ts";
+import { renderIndexes } from "../../dev/indexes.ts";
 import { buildBibliography } from "../../docgen/bibliography.ts";
 import { listDocuments, regenerateSnippets } from "../../docgen/snippets.ts";
 import { renderSyllabusDocuments } from "../../docgen/syllabus/render.ts";
@@ -32,6 +33,7 @@ interface GenerateRequest {
 
 /** Each generator returns the number of problems that remain after it has run. */
 const generators = new Map<string, (request: GenerateRequest) => Promise<number>>([
+  ["indexes", generateIndexes],
   ["stubs", generateStubs],
   ["questions", generateQuestions],
   ["snippets", generateSnippets],
@@ -49,7 +51,7 @@ export async function command(args: string[]): Promise<number> {
     !named && chapter !== undefined && suggestNames(chapter, [...generators.keys()]).length > 0;
   if (extra !== undefined || isMisspelled)
     throw new UsageError(
-      `Expected stubs, questions, snippets, stills, bibliography or syllabus and then a chapter (both optional), got "${positionals.join(" ")}".`,
+      `Expected indexes, stubs, questions, snippets, stills, bibliography or syllabus and then a chapter (both optional), got "${positionals.join(" ")}".`,
     );
   const target = chapter === undefined ? undefined : findTarget(chaptersRoot, chapter);
   if (target?.parts !== undefined)
@@ -63,6 +65,11 @@ export async function command(args: string[]): Promise<number> {
   for (const generate of named ? [named] : generators.values()) problems += await generate(request);
   console.log(problems === 0 ? "Everything is up to date." : `${pluralize(problems, "problem")}. See above.`);
   return problems === 0 ? 0 : 1;
+}
+
+async function generateIndexes({ check }: GenerateRequest): Promise<number> {
+  const indexes = await renderIndexes(projectRoot);
+  return [...indexes].filter(([path, text]) => !syncFile(join(projectRoot, path), text, check)).length;
 }
 
 async function generateStubs({ slug: only, check }: GenerateRequest): Promise<number> {
@@ -85,8 +92,12 @@ async function generateStubs({ slug: only, check }: GenerateRequest): Promise<nu
 async function generateQuestions({ slug: only, check, questionCount }: GenerateRequest): Promise<number> {
   let stale = 0;
   for (const slug of only ? [only] : listChapters(chaptersRoot)) {
-    if (!hasTemplates(chaptersRoot, slug))
-      throw new UsageError(`${displayPath(suitePath(chaptersRoot, slug, "questions.ts"))} is missing.`);
+    if (!hasTemplates(chaptersRoot, slug)) {
+      const problem = `${displayPath(suitePath(chaptersRoot, slug, "questions.ts"))} is missing`;
+      if (!(await loadRubric(chaptersRoot, slug)).isLocal) throw new UsageError(`${problem}.`);
+      console.log(`${slug} has no quiz, because ${problem}.`);
+      continue;
+    }
     const { entries, rejections } = await buildQuestionBank(chaptersRoot, slug, questionCount);
     console.log(`${slug}: ${pluralize(entries.length, "question")}`);
     for (const [reason, times] of [...rejections].sort()) console.log(`  rejected ${times} × ${reason}`);
@@ -129,9 +140,8 @@ async function generateStills({ slug, check }: GenerateRequest): Promise<number>
 
 /** The bibliography is a single file, so it is rebuilt in full even if a chapter was named. */
 async function generateBibliography({ check }: GenerateRequest): Promise<number> {
-  return syncFile(chapterPath(chaptersRoot, "bibliography.md"), buildBibliography(chaptersRoot), check)
-    ? 0
-    : 1;
+  const text = await buildBibliography(chaptersRoot);
+  return syncFile(chapterPath(chaptersRoot, "bibliography.md"), text, check) ? 0 : 1;
 }
 
 /** Like the bibliography, the syllabus is rebuilt in full. */

@@ -32,7 +32,7 @@ const options = {
   },
   substitute: {
     placeholder: "05+12 | none",
-    description: "in chapter 19, replace these chapters with the built-in ones",
+    description: "replace these imported chapters with the built-in ones",
   },
   trust: trustOption,
   class: { placeholder: "DIR", description: "for instructors: the class folder" },
@@ -85,8 +85,11 @@ function chooseSubstitutes(slug: string, { substitute }: ReplayFlags, graded: re
   const named = (substitute === "none" ? [] : substitute?.split("+"))?.map((number) => {
     const layer = listLayers(slug).find((layer) => layer.slug.startsWith(`${number}-`));
     if (layer?.substituteExports) return layer.slug;
+    const numbers = listLayers(slug).flatMap((other) =>
+      other.substituteExports ? other.slug.slice(0, 2) : [],
+    );
     throw new UsageError(
-      `Chapter ${slug.slice(0, 2)} has no substitute for "${number}". In chapter 19, --substitute takes 05, 12, 05+12 or none.`,
+      `Chapter ${slug.slice(0, 2)} has no substitute for "${number}". --substitute takes ${[...numbers, "none"].join(" or ")}. Join several with +.`,
     );
   });
   for (const layer of named ?? graded) console.log(`Running on the built-in ${getLayerName(layer)}\n`);
@@ -197,7 +200,7 @@ function resolveName(argument: string | undefined, failures: SavedFailures | und
   if (argument !== undefined) {
     if (runPattern.test(argument)) return argument.trim();
     if (/^test\d+$/.test(argument)) {
-      const part = parseTestName(failures?.first ?? "")?.part ?? "01.1";
+      const part = parseTestName(failures?.first ?? "")?.part ?? "NN.P";
       throw new UsageError(`A test's name includes its part: npm run replay ${part}/${argument}`);
     }
     const target = findTarget(chaptersRoot, argument);

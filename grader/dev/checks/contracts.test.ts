@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { Anomaly } from "#lib/sim";
-import { listChapters, loadRubric, readPristineStubs } from "../../course/chapters.ts";
+import { listCoreChapters, loadRubric, readPristineStubs } from "../../course/chapters.ts";
 import { folders, projectRoot } from "../../course/paths.ts";
 import { commonRules } from "../../course/rules.ts";
 import { sharedAnomalies } from "../../course/shared-anomalies.ts";
@@ -22,13 +22,15 @@ function countWords(comment: string): number {
 }
 
 test("shared-anomalies.ts declares, once each, exactly the anomalies that several chapters report", async () => {
-  const rubrics = await Promise.all(listChapters(projectRoot).map((slug) => loadRubric(projectRoot, slug)));
+  const rubrics = await Promise.all(
+    (await listCoreChapters(projectRoot)).map((slug) => loadRubric(projectRoot, slug)),
+  );
   const names = rubrics.flatMap(({ rules }) => rules.flatMap(({ anomalyNames }) => anomalyNames));
   const repeated = new Set(names.filter((name, i) => names.indexOf(name) < i));
   expect(Object.values(sharedAnomalies).flat().sort()).toEqual([...repeated].sort());
 });
 
-describe.each(listChapters(projectRoot))("%s", (slug) => {
+describe.each(await listCoreChapters(projectRoot))("%s", (slug) => {
   const stubs = Object.entries(readPristineStubs(projectRoot, slug));
   const sources = listFiles(`${folders.suites}/${slug}`)
     .filter((path) => path.endsWith(".ts") && !/\/(right\/|questions|(rubric|rules)\.ts)/.test(path))

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { listChapters, loadRubric } from "../../course/chapters.ts";
+import { listCoreChapters, loadRubric } from "../../course/chapters.ts";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { getDefaultLimits } from "../../runner/limits.ts";
@@ -22,7 +22,7 @@ beforeAll(async () => {
 });
 afterAll(() => grader.close());
 
-test.for(listChapters(projectRoot))(
+test.for(await listCoreChapters(projectRoot))(
   "every part, function and class of %s has a generated test",
   async (chapter) => {
     const parts = (await loadRubric(projectRoot, chapter)).parts.map(({ part }) => part);

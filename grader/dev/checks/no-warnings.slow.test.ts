@@ -3,11 +3,11 @@ import { expect, inject, test } from "vitest";
 import { listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
 import { inspectFiles } from "../../compiler/traps/inspect-files.ts";
 import { buildTypeConfig } from "../../compiler/type-check.ts";
-import { listChapters } from "../../course/chapters.ts";
+import { listCoreChapters } from "../../course/chapters.ts";
 import { exercisePath, projectRoot, solutionPath } from "../../course/paths.ts";
 import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
 
-const slugs = listChapters(projectRoot);
+const slugs = await listCoreChapters(projectRoot);
 
 function expectNoWarnings(overlay: Overlay, folders: readonly string[]): void {
   const files = folders.flatMap((folder) => listOverlayFiles([folder]).map((file) => join(folder, file)));

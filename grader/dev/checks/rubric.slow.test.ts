@@ -2,7 +2,7 @@ import { basename, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createVitest, type TestModule, type Vitest } from "vitest/node";
 import { readChapterText } from "../../course/chapter-text.ts";
-import { findTestFile, listChapters, loadRubric } from "../../course/chapters.ts";
+import { findTestFile, listChapters, listCoreChapters, loadRubric } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { buildChecklist, listStages, minorTestsHeading } from "../../course/rubric.ts";
 import { parseMarkdown } from "../../docgen/parse-markdown.ts";
@@ -52,7 +52,7 @@ test.each(listChapters(projectRoot))(
   },
 );
 
-test.each(listChapters(projectRoot))(
+test.each(await listCoreChapters(projectRoot))(
   "the hints of %s are distinct, start with a question, and contain no code",
   async (slug) => {
     for (const { part, hints } of (await loadRubric(projectRoot, slug)).parts) {
@@ -75,28 +75,32 @@ test.each(listChapters(projectRoot))("the hints of %s refer only to sections tha
   }
 });
 
-test.each(listChapters(projectRoot))("every test of %s is an item of its part's checklist", async (slug) => {
-  for (const rubric of (await loadRubric(projectRoot, slug)).parts) {
-    const sections = buildChecklist(rubric);
-    expect(sections.flatMap(({ tests }) => tests).sort()).toEqual(rubric.tests.toSorted());
-    const topics = sections.filter(({ heading }) => heading !== minorTestsHeading);
-    expect(topics.length, `the headings of ${rubric.part}`).toBeLessThanOrEqual(
-      listStages(rubric).length > 0 ? 5 : 4,
-    );
-    // A verdict leads with the first failure, which should be one that does harm.
-    const firstMinor = rubric.headings?.indexOf(minorTestsHeading) ?? -1;
-    expect(
-      firstMinor < 0 || rubric.headings?.slice(firstMinor).every((heading) => heading === minorTestsHeading),
-      `"${minorTestsHeading}" must be the last heading of ${rubric.part}`,
-    ).toBe(true);
-    for (const { heading, tests } of sections)
-      expect(heading, `"${tests[0]}" needs a short "// # Heading" line above it`).toMatch(
-        /^(Stage \d: )?.{1,28}$/,
+test.each(await listCoreChapters(projectRoot))(
+  "every test of %s is an item of its part's checklist",
+  async (slug) => {
+    for (const rubric of (await loadRubric(projectRoot, slug)).parts) {
+      const sections = buildChecklist(rubric);
+      expect(sections.flatMap(({ tests }) => tests).sort()).toEqual(rubric.tests.toSorted());
+      const topics = sections.filter(({ heading }) => heading !== minorTestsHeading);
+      expect(topics.length, `the headings of ${rubric.part}`).toBeLessThanOrEqual(
+        listStages(rubric).length > 0 ? 5 : 4,
       );
-    for (const title of rubric.tests)
-      expect(title, `a title of ${rubric.part} states a rule`).toMatch(/^(?!.*its contract)(\S+ ){3}/);
-  }
-});
+      // A verdict leads with the first failure, which should be one that does harm.
+      const firstMinor = rubric.headings?.indexOf(minorTestsHeading) ?? -1;
+      expect(
+        firstMinor < 0 ||
+          rubric.headings?.slice(firstMinor).every((heading) => heading === minorTestsHeading),
+        `"${minorTestsHeading}" must be the last heading of ${rubric.part}`,
+      ).toBe(true);
+      for (const { heading, tests } of sections)
+        expect(heading, `"${tests[0]}" needs a short "// # Heading" line above it`).toMatch(
+          /^(Stage \d: )?.{1,28}$/,
+        );
+      for (const title of rubric.tests)
+        expect(title, `a title of ${rubric.part} states a rule`).toMatch(/^(?!.*its contract)(\S+ ){3}/);
+    }
+  },
+);
 
 test("every suite is found", () => {
   const files = modules.map(({ moduleId }) => moduleId);

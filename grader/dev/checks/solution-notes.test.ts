@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { listChapters } from "../../course/chapters.ts";
+import { listChapters, listCoreChapters } from "../../course/chapters.ts";
 import { folders, projectRoot } from "../../course/paths.ts";
 import { findBrokenLinks } from "../../docgen/lint-chapter.ts";
 import { lintProse } from "../../docgen/lint-prose.ts";
@@ -9,7 +9,7 @@ import { parseMarkdown } from "../../docgen/parse-markdown.ts";
 import { listFiles } from "./source-files.ts";
 import { checkWording } from "./source-rules.ts";
 
-const chapters = listChapters(projectRoot);
+const chapters = await listCoreChapters(projectRoot);
 const read = (path: string) => readFileSync(join(projectRoot, path), "utf8");
 const getNotesPath = (slug: string) => `${folders.solutionNotes}/${slug}.md`;
 const sections = ["Model answer", "Marking guide", "Common mistakes"];
@@ -24,7 +24,12 @@ function listProblems(slug: string): string[] {
 }
 
 test("there is one file of solution notes per chapter", () => {
-  expect(listFiles(folders.solutionNotes)).toEqual(chapters.map(getNotesPath));
+  const optional = listChapters(projectRoot)
+    .filter((slug) => !chapters.includes(slug))
+    .map(getNotesPath);
+  expect(listFiles(folders.solutionNotes).filter((path) => !optional.includes(path))).toEqual(
+    chapters.map(getNotesPath),
+  );
 });
 
 test.each(chapters)("every problem in %s has an answer, a marking guide and common mistakes", (slug) => {

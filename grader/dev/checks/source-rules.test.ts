@@ -63,6 +63,10 @@ describe("the project", () => {
     expect([...paths].flatMap((path) => checkWording(path, readProjectSource(path)))).toEqual([]);
   });
 
+  test("names no chapter in the linter's settings", () => {
+    expect(readProjectSource("biome.json")).not.toMatch(/\/\d\d-/);
+  });
+
   test("has a test file for each entry of slowestFiles in vitest.config.ts", () => {
     const [, list = ""] =
       /slowestFiles = \[([^\]]+)\]/.exec(readProjectSource("grader/vitest.config.ts")) ?? [];
@@ -129,3 +133,11 @@ test("listFiles skips node_modules at any depth", async () => {
     expect(listFiles("a", root)).toEqual(["a/b/c.ts"]);
   });
 });
+
+test.each(['a === "12-raft"', 'a.startsWith("19-")', 'a === "09"', 'has("19.7")'])(
+  "only a chapter's own code may contain %s",
+  (text) => {
+    expect(lintSource(parseSource("lib/sim/a.ts", text)).join()).toContain("names a chapter");
+    expect(lintSource(parseSource("grader/suites/20-lock-manager/a.ts", text))).toEqual([]);
+  },
+);

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { listChapters, loadRubric } from "../../course/chapters.ts";
+import { listChapters, listCoreChapters, loadRubric } from "../../course/chapters.ts";
 import { listCommands } from "../../course/commands.mjs";
 import { projectRoot } from "../../course/paths.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
@@ -34,14 +34,17 @@ async function printVerdict(slug: string, name: string, part: string) {
   return { text, failure: findLeadFailure(verdict.parts[0]!)?.outcome };
 }
 
-test.each(listChapters(projectRoot))("a verdict of %s fits 80 columns and loses nothing", async (slug) => {
-  const wrong = listVariants(projectRoot, slug).filter(({ kind }) => kind === "wrong");
-  const { name = "", expect: expected } = wrong[wrong.length >> 1] ?? {};
-  const { text, failure } = await printVerdict(slug, name, expected?.part ?? "");
-  expect(findWideLines(text.split("\n"))).toEqual([]);
-  for (const line of [failure?.message ?? "no test failed", ...(failure?.trace ?? [])])
-    expect(removeLayout(text)).toContain(removeLayout(line));
-});
+test.each(await listCoreChapters(projectRoot))(
+  "a verdict of %s fits 80 columns and loses nothing",
+  async (slug) => {
+    const wrong = listVariants(projectRoot, slug).filter(({ kind }) => kind === "wrong");
+    const { name = "", expect: expected } = wrong[wrong.length >> 1] ?? {};
+    const { text, failure } = await printVerdict(slug, name, expected?.part ?? "");
+    expect(findWideLines(text.split("\n"))).toEqual([]);
+    for (const line of [failure?.message ?? "no test failed", ...(failure?.trace ?? [])])
+      expect(removeLayout(text)).toContain(removeLayout(line));
+  },
+);
 
 test("the trace of a duplicate Add shows the amount of every Add", async () => {
   const { text } = await printVerdict("01-first-node", "stale-request-executed", "01.4");

@@ -4,13 +4,15 @@
  */
 
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { listChapters, loadRubric } from "../../course/chapters.ts";
+import { listCoreChapters, loadRubric } from "../../course/chapters.ts";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import type { TradeoffReference } from "../../runner/worker/tradeoff-plot.ts";
 import { buildVariantOverlay } from "../../variants/variants.ts";
 
-const rubrics = await Promise.all(listChapters(projectRoot).map((slug) => loadRubric(projectRoot, slug)));
+const rubrics = await Promise.all(
+  (await listCoreChapters(projectRoot)).map((slug) => loadRubric(projectRoot, slug)),
+);
 const challenges = rubrics.flatMap(({ chapter, parts }) =>
   parts.filter(({ title }) => title.startsWith("Challenge:")).map(({ part }) => ({ chapter, part })),
 );

@@ -5,7 +5,7 @@
  */
 
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { listChapters, loadRubric } from "../../course/chapters.ts";
+import { listChapters, listCoreChapters, loadRubric } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { defaultSeed } from "../../runner/worker/settings.ts";
@@ -13,6 +13,7 @@ import { listVariants, type Variant } from "../../variants/variants.ts";
 import { catchWrongAnswer, checkFailureHints, type VariantResult } from "../check-variant.ts";
 import { readFailingTests } from "../failing-tests.ts";
 
+const coreChapters = await listCoreChapters(projectRoot);
 const chapters = listChapters(projectRoot);
 const tier = inject("tier");
 /** The quick tier checks the first wrong answer of each part, and then one in this many. */
@@ -69,13 +70,13 @@ export function testWrongAnswers(parity: 0 | 1): void {
 
 /** Registers tests that every chapter has enough variants. */
 export function testVariantCounts(): void {
-  test.each(chapters)("every part of %s has a wrong answer in the sample", async (slug) => {
+  test.each(coreChapters)("every part of %s has a wrong answer in the sample", async (slug) => {
     const sampled = new Set(selectWrongAnswers(slug).map((variant) => variant.expect?.part));
     const { parts } = await loadRubric(projectRoot, slug);
     expect(parts.map(({ part }) => part).filter((part) => !sampled.has(part))).toEqual([]);
   });
 
-  test.each(chapters)("%s has at least eight wrong answers and one alternative solution", (slug) => {
+  test.each(coreChapters)("%s has at least eight wrong answers and one alternative solution", (slug) => {
     const kinds = listVariants(projectRoot, slug).map(({ kind }) => kind);
     expect(kinds.filter((kind) => kind === "wrong").length).toBeGreaterThanOrEqual(8);
     expect(kinds).toContain("right");

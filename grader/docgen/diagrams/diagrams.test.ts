@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { getPageName } from "../../course/chapter-text.ts";
-import { listChapters, loadRubric } from "../../course/chapters.ts";
+import { listCoreChapters, loadRubric } from "../../course/chapters.ts";
 import { listLayers } from "../../course/layers.ts";
 import { chapterPath, folders, projectRoot } from "../../course/paths.ts";
 import { listDocuments } from "../snippets.ts";
@@ -48,7 +48,9 @@ test("the map shows exactly the parts that chapter 19 imports and requires, and 
   expect(glue).toEqual(parts.filter(({ stretch }) => !stretch).map(({ part }) => part));
   const withCode = new Set([...imported, ...glue].map((part) => part.slice(0, 2)));
   const topics = [...mapLayers.flatMap(({ ideas }) => ideas), ...otherTopics].map(([chapter]) => chapter);
-  expect([...withCode, ...topics].sort()).toEqual(listChapters(projectRoot).map((name) => name.slice(0, 2)));
+  expect([...withCode, ...topics].sort()).toEqual(
+    (await listCoreChapters(projectRoot)).map((name) => name.slice(0, 2)),
+  );
 });
 
 test("a label wraps between words, and at its line breaks", () => {

@@ -1,6 +1,6 @@
 /* Resolves a plan against the chapters, and rejects one that they no longer support. */
 import { readFileSync } from "node:fs";
-import { listChapters, loadRubric } from "../../course/chapters.ts";
+import { loadRubrics } from "../../course/chapters.ts";
 import { chapterPath } from "../../course/paths.ts";
 import type { PartRubric } from "../../course/rubric.ts";
 import { createAuthoringError } from "../../variants/authoring-error.ts";
@@ -47,34 +47,19 @@ export interface ScheduledWeek extends Pick<PlannedWeek, "theme" | "lectures" | 
   readonly problem: { readonly chapter: ChapterOutline; readonly number: number; readonly kind: string };
 }
 
-const numberWords = (
-  "zero one two three four five six seven eight nine ten " +
-  "eleven twelve thirteen fourteen fifteen sixteen seventeen eighteen nineteen twenty"
-).split(" ");
-
-/** Reads the outlines of all chapters. */
+/** Reads the outlines of the workbook's own chapters. */
 export async function readOutlines(root: string): Promise<ChapterOutline[]> {
-  const outlines: ChapterOutline[] = [];
-  for (const slug of listChapters(root)) {
-    const text = readFileSync(chapterPath(root, `${slug}.md`), "utf8");
-    const { title, parts } = await loadRubric(root, slug);
-    outlines.push({ slug, number: slug.slice(0, 2), title, parts, ...parseChapter(slug, text) });
-  }
-  return outlines;
+  const rubrics = (await loadRubrics(root)).filter(({ isLocal }) => !isLocal);
+  return rubrics.map(({ chapter: slug, title, parts, hours: [min, max] = [0, 0], prerequisites = [] }) => {
+    const sections = parseChapter(slug, readFileSync(chapterPath(root, `${slug}.md`), "utf8"));
+    const hours = (min + max) / 2;
+    return { slug, number: slug.slice(0, 2), title, parts, hours, prerequisites, ...sections };
+  });
 }
 
 function parseChapter(slug: string, text: string) {
-  const estimate = text.split(/\r?\n\r?\n/).find((paragraph) => paragraph.startsWith("Plan on ")) ?? "";
-  const [, low = "", high = ""] = /^Plan on (\w+) to (\w+) hours/.exec(estimate) ?? [];
-  if (!numberWords.includes(low) || !numberWords.includes(high))
-    throw createAuthoringError(
-      `chapters/${slug}.md`,
-      'The syllabus needs a paragraph that starts like "Plan on six to eight hours", with at most twenty.',
-    );
   const problems = text.split(/^## /m).find((section) => /^Problems\s/.test(section)) ?? "";
   return {
-    hours: (numberWords.indexOf(low) + numberWords.indexOf(high)) / 2,
-    prerequisites: estimate.match(/(?<=\]\()\d\d(?=-)/g) ?? [],
     citations: listCitations({ slug, text }),
     headings: text.match(/(?<=^## ).+/gm) ?? [],
     problems: problems.match(/(?<=^\d+\. \*\*)[^*.]+/gm) ?? [],

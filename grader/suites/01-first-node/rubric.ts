@@ -4,6 +4,14 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "01-first-node",
   title: "RPC, retries and idempotence",
+  summary: "a server, a client that retries, and exactly-once requests",
+  section: "Foundations",
+  invitation: "Write your first server",
+  hours: [4, 6],
+  requiredTerms: `
+    RPC, idempotent, idempotency key, at-least-once, at-most-once, exactly-once, exponential backoff,
+    jitter, timeout, durable, fsync, safety, liveness, crash-stop, crash-recovery, asynchronous,
+    partially synchronous, Byzantine, fault-toleran, linearizability, partial failure, Two Generals`,
   rules,
   parts: [
     {

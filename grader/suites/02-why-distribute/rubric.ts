@@ -4,6 +4,12 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "02-why-distribute",
   title: "Why distribute",
+  summary: "a capacity planner for cost, throughput and availability",
+  section: "Foundations",
+  hours: [4, 5],
+  requiredTerms: `
+    vertical scaling, horizontal scaling, latency, throughput, percentile, availability zone,
+    utilization, Little's law, coordinated omission, Amdahl's law, SLO, goodput`,
   rules,
   parts: [
     {

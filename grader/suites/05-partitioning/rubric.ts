@@ -4,6 +4,12 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "05-partitioning",
   title: "Partitioning and sharding",
+  summary: "consistent hashing, range sharding and live shard migration",
+  section: "Replication and sharding",
+  hours: [10, 12],
+  requiredTerms: `
+    shard, hash partitioning, range partitioning, consistent hashing, virtual node, hot spot,
+    preference list`,
   rules,
   parts: [
     {

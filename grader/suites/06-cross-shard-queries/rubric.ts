@@ -4,6 +4,13 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "06-cross-shard-queries",
   title: "Cross-shard queries",
+  summary: "scatter-gather, a global secondary index and a distributed join",
+  section: "Replication and sharding",
+  hours: [6, 8],
+  prerequisites: ["05"],
+  requiredTerms: `
+    shard key, scatter-gather, pushdown, secondary index, tail latency, optimistic concurrency control,
+    broadcast join, hash join, hedged request`,
   rules,
   parts: [
     {

@@ -4,6 +4,13 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "07-cap",
   title: "CAP and CRDTs",
+  summary: "a consistent register and an available one, under partition",
+  section: "Time and consistency",
+  hours: [5, 7],
+  prerequisites: ["03", "04"],
+  requiredTerms: `
+    multi-leader, CAP theorem, network partition, CP, AP, PACELC, CRDT, strong eventual consistency,
+    conflict resolution, PN-Counter, OR-Set, escrow`,
   rules,
   parts: [
     {

@@ -4,6 +4,15 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "09-consistency-models",
   title: "Consistency models",
+  summary: "session guarantees, a causal store and a linearizability checker",
+  section: "Time and consistency",
+  hours: [6, 8],
+  prerequisites: ["01", "08"],
+  // The library's checker would answer the exercise, and its loops cost no steps.
+  forbiddenLibraries: { check: "this chapter has you write a checker; use your own" },
+  requiredTerms: `
+    eventual consistency, strong consistency, read-your-writes, monotonic reads, session guarantee,
+    causal consistency, sequential consistency, linearization point`,
   rules,
   parts: [
     {

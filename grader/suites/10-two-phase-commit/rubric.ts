@@ -4,6 +4,13 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "10-two-phase-commit",
   title: "Two-phase commit",
+  summary: "a coordinator and participants, with crash recovery",
+  section: "Commit and consensus",
+  isOnCover: true,
+  hours: [6, 8],
+  requiredTerms: `
+    ACID, atomicity, isolation, serializability, conflict serializab, two-phase commit, 2PC, in doubt,
+    single point of failure, two-phase locking, presumed abort, saga`,
   rules,
   parts: [
     {

@@ -4,6 +4,12 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "11-paxos",
   title: "Consensus: Paxos",
+  summary: "single-decree Paxos, then Multi-Paxos",
+  section: "Commit and consensus",
+  hours: [6, 8],
+  prerequisites: ["01"],
+  requiredTerms: `
+    consensus, proposer, acceptor, learner, ballot, Multi-Paxos, FLP, total order broadcast, livelock`,
   rules,
   parts: [
     {

@@ -5,6 +5,12 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "12-raft",
   title: "Consensus: Raft",
+  summary: "leader election, log replication, snapshots and membership changes",
+  section: "Commit and consensus",
+  hours: [15, 20],
+  requiredTerms: `
+    leader election, term, heartbeat, split vote, election restriction, log compaction,
+    membership change, PreVote, CheckQuorum`,
   rules,
   parts: [
     {

@@ -4,6 +4,13 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "13-replicated-kv",
   title: "State machine replication",
+  summary: "a linearizable store with sessions, leases and watches",
+  section: "Commit and consensus",
+  hours: [6, 8],
+  prerequisites: ["12"],
+  requiredTerms: `
+    state machine replication, compare-and-swap, lease, fencing token, coordination service, ReadIndex,
+    linearizab`,
   rules,
   parts: [
     {

@@ -4,6 +4,14 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "14-distributed-sql",
   title: "Distributed SQL",
+  summary: "MVCC and Percolator transactions across shards",
+  section: "Database systems",
+  hours: [10, 12],
+  prerequisites: ["10"],
+  requiredTerms: `
+    NewSQL, MVCC, snapshot isolation, isolation level, read committed, repeatable read, dirty read,
+    lost update, write skew, phantom, strict serializability, SSI, Percolator, timestamp oracle,
+    deadlock, wound-wait`,
   rules,
   parts: [
     {

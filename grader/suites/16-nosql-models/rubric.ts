@@ -4,6 +4,13 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "16-nosql-models",
   title: "NoSQL data models and LSM trees",
+  summary: "a document store with offline sync, wide columns and an LSM tree",
+  section: "Database systems",
+  hours: [7, 9],
+  prerequisites: ["05", "07"],
+  requiredTerms: `
+    document store, wide-column, LSM tree, SSTable, memtable, compaction, write amplification,
+    Bloom filter, B-tree`,
   rules,
   parts: [
     {

@@ -4,6 +4,13 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "17-failures-and-rebalancing",
   title: "Failure detection and rebalancing",
+  summary: "failure detectors, SWIM gossip and replica placement",
+  section: "Database systems",
+  hours: [6, 8],
+  prerequisites: ["04", "05"],
+  requiredTerms: `
+    failure detector, SWIM, gossip, GC pause, rebalancing, consistency level, erasure coding,
+    phi accrual, incarnation number`,
   rules,
   parts: [
     {

@@ -4,6 +4,12 @@ import { rules } from "./rules.ts";
 export default rubric({
   chapter: "18-from-one-node-to-many",
   title: "Operations and live migration",
+  summary: "a zero-downtime migration between databases",
+  section: "Database systems",
+  hours: [5, 7],
+  requiredTerms: `
+    dual write, backfill, migration, cutover, managed service, serverless, vendor lock-in,
+    total cost of ownership`,
   rules,
   parts: [
     {

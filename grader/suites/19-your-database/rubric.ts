@@ -16,6 +16,29 @@ const filesByRule = {
 export default rubric({
   chapter: "19-your-database",
   title: "Your database",
+  summary: "a sharded, replicated SQL database, from your own ring, Raft and transactions",
+  section: "Putting it together",
+  hasConsole: true,
+  hours: [9, 11],
+  prerequisites: ["05", "12", "13", "14"],
+  layers: [
+    { slug: "05-partitioning", name: "hash ring", parts: ["05.2"], substituteExports: ["createRing"] },
+    {
+      slug: "12-raft",
+      name: "replicated log",
+      parts: ["12.1", "12.2", "12.3", "12.4", "12.5", "12.6"],
+      substituteExports: ["Raft"],
+    },
+    {
+      slug: "14-distributed-sql",
+      name: "transaction layer",
+      parts: ["14.1", "14.2", "14.3", "14.4", "14.5", "14.6", "14.7"],
+    },
+  ],
+  requiredTerms: `
+    state machine replication, Multi-Raft, replica placement, leader cache, head-of-line blocking,
+    deposed leader, Jepsen, list-append, ambiguous commit, end-to-end argument, exactly-once,
+    reconciliation loop, disruptive server`,
   rules,
   parts: [
     {

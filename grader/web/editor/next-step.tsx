@@ -12,7 +12,7 @@ interface NextStepProps {
 
 /** Says how much of the chapter is left, and leads to its next unfinished part or to the next chapter. */
 export function NextStep({ verdict, part, onMoveOn }: NextStepProps) {
-  const { chapter, parts } = verdict.rubric;
+  const { chapter, parts, hasConsole, isLocal } = verdict.rubric;
   const isDone = ({ part: id }: PartRubric) => {
     const graded = verdict.parts.find(({ rubric }) => rubric.part === id);
     return graded ? graded.status === "passed" : hasFullMarks(chapter, id);
@@ -23,7 +23,6 @@ export function NextStep({ verdict, part, onMoveOn }: NextStepProps) {
   const required = parts.filter((other) => !other.stretch);
   const [next] = left;
   const page = document.querySelector<HTMLAnchorElement>("a[rel=next]");
-  const isCapstone = chapter.startsWith("19-");
   const name = `chapter ${chapter.slice(0, 2)}`;
   return (
     <div class="next-step">
@@ -39,17 +38,17 @@ export function NextStep({ verdict, part, onMoveOn }: NextStepProps) {
         </button>
       ) : (
         <p class="run-actions">
-          {isCapstone && (
+          {hasConsole && (
             <a class="button" href={`./${chapter}.html?console`}>
               Open your database
             </a>
           )}
           {page && (
-            <a class={isCapstone ? "" : "button"} href={page.href}>
+            <a class={hasConsole ? "" : "button"} href={page.href}>
               Next: {page.lastChild?.textContent}
             </a>
           )}
-          <a href="#invariants">Recap and quiz</a>
+          {!isLocal && <a href="#invariants">Recap and quiz</a>}
           {stretch && (
             <button type="button" onClick={() => onMoveOn(stretch)}>
               Stretch: {stretch.part} {stretch.title}

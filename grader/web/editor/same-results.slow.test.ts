@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from "vitest";
 import { findFile, listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
-import { listChapters, writeSubmission } from "../../course/chapters.ts";
+import { listCoreChapters, writeSubmission } from "../../course/chapters.ts";
 import { listLayerSlugs, listLayers, selectLayerFiles, toLayerFiles } from "../../course/layers.ts";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
@@ -14,6 +14,7 @@ import type { ChapterVerdict } from "../../runner/score.ts";
 import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
 import { type BookServer, buildAndServeBook, gradePart, languageWorkerUrl } from "../test-server.ts";
 
+const coreChapters = await listCoreChapters(projectRoot);
 type FileContents = { readonly [file: string]: string };
 
 /** One wrong answer per chapter, each of which first fails in a stage whose tests run a node. */
@@ -218,7 +219,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
   });
 
   const sample = ["01-first-node", "05-partitioning", "12-raft"];
-  test.each(inject("tier") === "full" ? listChapters(projectRoot) : sample)(
+  test.each(inject("tier") === "full" ? coreChapters : sample)(
     "%s: a wrong answer, whose run marks a line of its code",
     async (slug) => {
       const name = wrongAnswers[slug.slice(0, 2)] ?? expect.fail(`Choose a wrong answer of ${slug}.`);

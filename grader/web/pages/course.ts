@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { listChapters, loadRubric } from "../../course/chapters.ts";
 import { chapterPath } from "../../course/paths.ts";
+import type { Rubric } from "../../course/rubric.ts";
 import { slugifyHeading } from "../../docgen/parse-markdown.ts";
 
 /** A graded part of a chapter, as shown in the book. */
@@ -21,26 +21,24 @@ export interface CourseChapter {
   /** The page name, such as "05-partitioning" or "glossary". */
   readonly name: string;
   readonly title: string;
-  /** What the reader builds in this chapter, taken from the table in the README. */
-  readonly summary: string;
+  /** Its rubric's fields, apart from those for grading. A page without exercises has none. */
+  readonly manifest: Partial<Omit<Rubric, "parts" | "rules">>;
   readonly parts: readonly CoursePart[];
 }
 
 /** Loads the title, summary and parts of each named page. Pages without exercises have no parts. */
 export async function loadCourse(root: string, names: readonly string[]): Promise<CourseChapter[]> {
-  const readme = readFileSync(join(root, "README.md"), "utf8");
   const graded = new Set(listChapters(root));
   return await Promise.all(
     names.map(async (name) => {
       const text = readFileSync(chapterPath(root, `${name}.md`), "utf8");
       const [, title = name] = /^# (?:\d\d )?(.*)$/m.exec(text) ?? [];
-      const row = readme.split("\n").find((line) => line.includes(`(chapters/${name}.md) |`)) ?? "";
-      const summary = row.split("|").at(-2)?.trim() ?? "";
-      const parts = graded.has(name) ? (await loadRubric(root, name)).parts : [];
+      const rubric: Partial<Rubric> = graded.has(name) ? await loadRubric(root, name) : {};
+      const { parts = [], rules: _, ...manifest } = rubric;
       return {
         name,
         title,
-        summary,
+        manifest,
         parts: parts.map(({ part, title: partTitle, file, points, stretch = false }) => {
           const anchor = slugifyHeading(`${part} ${partTitle}`);
           return { part, title: partTitle, file, anchor, points, isStretch: stretch };
@@ -50,25 +48,14 @@ export async function loadCourse(root: string, names: readonly string[]): Promis
   );
 }
 
-/** The sections of the book. Each runs from its first chapter to the start of the next section. */
-const sections = [
-  { title: "Foundations", first: "01" },
-  { title: "Replication and sharding", first: "03" },
-  { title: "Time and consistency", first: "07" },
-  { title: "Commit and consensus", first: "10" },
-  { title: "Database systems", first: "14" },
-  { title: "Putting it together", first: "19" },
-];
-
-/** Groups the numbered chapters into the sections of the book. A handout may have no chapters in some. */
+/** Groups the numbered chapters into the sections of the book, which are in the order of their first chapters. */
 export function groupIntoSections(
   course: readonly CourseChapter[],
 ): { title: string; chapters: CourseChapter[] }[] {
   const numbered = course.filter(({ name }) => /^\d\d/.test(name));
-  return sections
-    .map((section) => ({
-      title: section.title,
-      chapters: numbered.filter(({ name }) => sections.findLast(({ first }) => first <= name) === section),
-    }))
-    .filter(({ chapters }) => chapters.length > 0);
+  const getSection = ({ manifest }: CourseChapter) => manifest.section ?? "More exercises";
+  return [...new Set(numbered.map(getSection))].map((title) => ({
+    title,
+    chapters: numbered.filter((chapter) => getSection(chapter) === title),
+  }));
 }

@@ -16,10 +16,10 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ma
     .map(({ name, title }) => `<a href="./${name}.html">${title}</a>`);
   // A handout may start at a later chapter.
   const [first] = chapters;
-  const [start, place] = first?.name.startsWith("01-")
-    ? ["Write your first server", `?editor#${first.parts[0]?.anchor}`]
+  const [start, place] = first?.manifest.invitation
+    ? [first.manifest.invitation, `?editor#${first.parts[0]?.anchor}`]
     : ["Start reading", ""];
-  const capstone = chapters.find(({ name }) => name.startsWith("19-"));
+  const capstone = chapters.find(({ manifest }) => manifest.hasConsole);
   const invite = (kind: string) =>
     capstone ? `<a class="${kind}" href="./${capstone.name}.html?console">Try the finished database</a>` : "";
   const body = `<main id="text" tabindex="-1" class="cover">
@@ -39,7 +39,7 @@ ${figure}
 <div>
 <p class="eyebrow">What you end up with</p>
 <h2>A sharded, replicated SQL database, on your own Raft</h2>
-<p>Chapter 19 imports your hash ring, your Raft and your transactions, and you write the glue. Then you can crash a leader in the middle of a commit, and check that no money was lost.</p>
+<p>The final project imports your hash ring, your Raft and your transactions, and you write the glue. Then you can crash a leader in the middle of a commit, and check that no money was lost.</p>
 <p>The map fills in as your parts pass.</p>
 ${invite("button")}
 </div>
@@ -52,8 +52,8 @@ ${map}
 }
 
 function renderChapterLink(chapter: CourseChapter): string {
-  const { name, title, summary } = chapter;
+  const { name, title, manifest } = chapter;
   const slot = (tag: string, kind: string) => `<${tag} class="${kind}" data-chapter="${name}"></${tag}>`;
   const progress = slot("span", "scores") + slot("small", "read") + slot("small", "quiz-score");
-  return `<a href="./${name}.html">${renderNumber(chapter)}<span class="about"><b>${title}</b><small>${summary}</small>${progress}</span>${slot("span", "score")}</a>`;
+  return `<a href="./${name}.html">${renderNumber(chapter)}<span class="about"><b>${title}</b><small>${manifest.summary ?? ""}</small>${progress}</span>${slot("span", "score")}</a>`;
 }

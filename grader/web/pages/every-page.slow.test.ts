@@ -4,6 +4,7 @@ import { createRequire } from "node:module";
 import { gzipSync } from "node:zlib";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from "vitest";
+import { listCoreChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
 import { type BookServer, buildAndServeBook } from "../test-server.ts";
@@ -165,7 +166,7 @@ describe.skipIf(missingBrowserReason !== undefined)("every page", () => {
       expect.soft(await page.evaluate(countUnprinted), "blocks that are hidden or clipped in print").toBe(0);
       await page.emulateMedia({ media: "screen" });
       await page.setViewportSize({ width: 1440, height: 900 });
-      if (/^\d\d-/.test(name)) {
+      if ((await listCoreChapters(projectRoot)).includes(name)) {
         await checkFirstScreen(page, 1280, 720);
         await checkFirstScreen(page, 1440, 900);
       }

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { readChapterText } from "../../course/chapter-text.ts";
-import { listChapters, loadRubric } from "../../course/chapters.ts";
+import { listChapters, listCoreChapters, loadRubric } from "../../course/chapters.ts";
 import { chapterPath, projectRoot } from "../../course/paths.ts";
 import { parseMarkdown, slugifyHeading } from "../../docgen/parse-markdown.ts";
 import { loadCourse } from "./course.ts";
@@ -11,6 +11,7 @@ import { createRenderer } from "./markdown.ts";
 import { BookPages } from "./pages.ts";
 import { readHeading } from "./split-pages.ts";
 
+const coreChapters = await listCoreChapters(projectRoot);
 const pages = new BookPages(projectRoot);
 const html = new Map<string, string>();
 for (const name of pages.listNames()) html.set(name, await pages.renderHtml(name));
@@ -34,7 +35,7 @@ const removeStills = (page = "") => page.replace(/<div class="figure-still".*?(?
 
 test("the cover and every chapter open with a still", () => {
   for (const [name, text] of html)
-    if (/^(\d\d-|index)/.test(name))
+    if (name === "index" || coreChapters.includes(name))
       expect(/<figure data-live="[^"]+">(<[^>]*>)/.exec(text)?.[1], name).toContain("figure-still");
 });
 
@@ -110,7 +111,7 @@ test("a diagram is inlined in both of its layouts, without the styles of its fil
 
 test.each(["index", "preface"])("the map on the %s page links to every chapter", (name) => {
   const links = (html.get(name) ?? "").matchAll(/<a data-target="[\d.]+"(?: href="\.\/([\w-]+))?/g);
-  expect(new Set([...links].map(([, slug]) => slug))).toEqual(new Set(listChapters(projectRoot)));
+  expect(new Set([...links].map(([, slug]) => slug))).toEqual(new Set(coreChapters));
 });
 
 test("the map doesn't link to a chapter that a handout leaves out", async () => {
@@ -133,11 +134,12 @@ const listPages = (name: string) =>
 test.each(listChapters(projectRoot))(
   "%s has a page for each part, and every heading is on one page",
   async (slug) => {
-    const { parts } = await loadRubric(projectRoot, slug);
+    const { parts, isLocal } = await loadRubric(projectRoot, slug);
     const articles = listPages(slug);
-    expect(articles.map((article) => readHeading(article).id).slice(1)).toEqual([
+    const pageIds = articles.map((article) => readHeading(article).id).slice(1);
+    expect(pageIds.filter((id) => !isLocal || /^\d/.test(id))).toEqual([
       ...parts.map(({ part, title }) => slugifyHeading(`${part} ${title}`)),
-      ...["invariants", "quiz", "problems"],
+      ...(isLocal ? [] : ["invariants", "quiz", "problems"]),
     ]);
     expect(articles.filter((article) => !/^<[^>]* hidden=/.test(article))).toEqual([articles[0]]);
     // These are the anchors of GitHub, of the search index, of hints, and of links from before there were pages.
@@ -168,7 +170,7 @@ test("the preface shows its generated reading paths without their markers", () =
 });
 
 test("the chapters and the preface never send the book's reader to a terminal to grade", () => {
-  for (const name of ["preface", ...listChapters(projectRoot)])
+  for (const name of ["preface", ...coreChapters])
     expect(
       removeStills(html.get(name)).match(/npm (run (grade|hint|replay|reset)|start).{0,30}|data-book/gs),
       name,

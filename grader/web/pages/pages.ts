@@ -25,9 +25,6 @@ const pageOrder = [
 ];
 const rank = (name: string) => pageOrder.indexOf(pageOrder.includes(name) ? name : "NN");
 
-/** The cover shows this chapter's signature figure or, in a handout without it, that of the first chapter. */
-const coverChapter = "10-two-phase-commit";
-
 const liveFigure = /<figure [^>]*data-live=.*?<\/figure>/gs;
 /** Like code, a table makes a poor excerpt in a search result. */
 const codeBlock = /<figure class="code".*?<\/figure>|<pre\b.*?<\/pre>|<table.*?<\/table>/gs;
@@ -58,8 +55,8 @@ export class BookPages {
       const html = renderChapterPage(chapter, await this.#renderPage(name), course);
       return insertStills(this.#root, name, linkDatabaseMap(html, course));
     }
-    const graded = course.filter(({ parts }) => parts.length > 0).map((candidate) => candidate.name);
-    const slug = graded.includes(coverChapter) ? coverChapter : (graded[0] ?? "preface");
+    const graded = course.filter(({ parts }) => parts.length > 0);
+    const slug = (graded.find(({ manifest }) => manifest.isOnCover) ?? graded[0])?.name ?? "preface";
     const { html } = await this.#renderForCover(slug);
     const [figure = ""] = html.match(liveFigure) ?? [];
     const preface = await this.#renderForCover("preface");

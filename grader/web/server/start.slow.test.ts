@@ -7,12 +7,13 @@ import { join } from "node:path";
 import { pipeline } from "node:stream";
 import type { Browser, Page } from "playwright-core";
 import { beforeAll, beforeEach, describe, expect, inject, onTestFinished, test } from "vitest";
-import { listChapters } from "../../course/chapters.ts";
+import { listCoreChapters } from "../../course/chapters.ts";
 import { exercisePath, projectRoot, solutionPath, statePath } from "../../course/paths.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
 import { ProgressStore } from "../../report/progress-store.ts";
 import { copyProject, gradeCode, openUntilLive, startBook } from "./test-checkout.ts";
 
+const coreChapters = await listCoreChapters(projectRoot);
 const isFull = inject("tier") === "full";
 
 describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)("under npm start", () => {
@@ -53,7 +54,7 @@ describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)("under np
   }
 
   // The last chapter makes the most requests.
-  const names = ["index", ...listChapters(projectRoot).slice(isFull ? 0 : -1)];
+  const names = ["index", ...coreChapters.slice(isFull ? 0 : -1)];
   test.each(names)("%s takes at most 50 requests with an empty browser cache", async (name) => {
     const requests: string[] = [];
     page.on("request", (request) => requests.push(request.url()));

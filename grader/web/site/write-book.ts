@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { compile } from "../../compiler/compile-folder.ts";
-import { listChapters } from "../../course/chapters.ts";
+import { listChapters, loadRubrics, UsageError } from "../../course/chapters.ts";
 import { chapterPath, folders, statePath } from "../../course/paths.ts";
 import type { BookFiles } from "./cache.ts";
 import { type BundleChunk, buildManifest } from "./offline-manifest.ts";
@@ -100,7 +100,8 @@ export async function addDatabaseSolution(
   root: string,
   files: Map<string, string | Uint8Array>,
 ): Promise<void> {
-  const slug = "19-your-database";
+  const slug = (await loadRubrics(root)).find(({ hasConsole }) => hasConsole)?.chapter;
+  if (!slug) throw new UsageError("--with-solution needs the chapter that has the SQL console.");
   const solution = compile(slug, [join(root, folders.solutions, slug)]);
   files.set(`compiled/${slug}/solutions.json`, JSON.stringify(solution));
   // This spares a visitor most of the first start. Other editions go without, because it isn't reproducible.

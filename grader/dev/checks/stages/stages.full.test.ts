@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { loadRubricWithTodos } from "../../../compiler/stub-todos.ts";
-import { listChapters } from "../../../course/chapters.ts";
+import { listCoreChapters } from "../../../course/chapters.ts";
 import { projectRoot, solutionPath, statePath } from "../../../course/paths.ts";
 import { listStages, minorTestsHeading } from "../../../course/rubric.ts";
 import { type GradeOptions, Grader } from "../../../runner/grader.ts";
@@ -13,7 +13,7 @@ import { stagePlans } from "./plans.ts";
 const maxLinesPerStage = 50;
 
 const rubrics = await Promise.all(
-  listChapters(projectRoot).map((slug) => loadRubricWithTodos(projectRoot, slug)),
+  (await listCoreChapters(projectRoot)).map((slug) => loadRubricWithTodos(projectRoot, slug)),
 );
 const stagedParts = rubrics.flatMap(({ chapter, parts }) =>
   parts.flatMap((rubric) => {

@@ -4,7 +4,7 @@
  */
 
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { listChapters } from "../../../course/chapters.ts";
+import { listCoreChapters } from "../../../course/chapters.ts";
 import { projectRoot } from "../../../course/paths.ts";
 import { Grader } from "../../../runner/grader.ts";
 import { formatTestMessage } from "../../../runner/score.ts";
@@ -12,7 +12,7 @@ import { deriveSeedKey } from "../../../runner/seed-key.ts";
 import { fixedTableParts } from "./exceptions.ts";
 import { gradeWrapped } from "./grade-wrapped.ts";
 
-const chapters = inject("tier") === "full" ? listChapters(projectRoot) : ["11-paxos"];
+const chapters = inject("tier") === "full" ? await listCoreChapters(projectRoot) : ["11-paxos"];
 let grader: Grader;
 
 beforeAll(async () => {
