@@ -29,6 +29,16 @@ export declare function bundleSandboxProgram(name: "sandbox" | "probes" | "intak
 export declare function bundleViewer(scenePath?: string): Promise<string>;
 /** Bundles a chapter's test files, scenarios and questions, for a worker to load. */
 export declare function bundleSuites(root: string, slug: string): Promise<string>;
+/** The module that gives suites `expect` and `test.each`, relative to the project's root. */
+export declare const vitestApiFile: string;
+/** Returns whether an import must resolve to `vitestApiFile`. A suite that uses only `test` doesn't pay for loading it. */
+export declare function needsVitestApi(id: string, importer?: string): boolean;
+/** Returns the "file:line" of the first [line, column] in a bundle of suites that is their own code. It rebuilds them. */
+export declare function findSuiteLine(
+  root: string,
+  slug: string,
+  frames: number[][],
+): Promise<string | undefined>;
 /** Bundles a module that exports a task, for a worker to load. */
 export declare function bundleTask(file: string): Promise<string>;
 /** Bundles the run-time exports of a chapter's protocol.ts and those of its layers, for a worker to load. */

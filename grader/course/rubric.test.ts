@@ -1,7 +1,9 @@
 import { expect, test } from "vitest";
-import { minorTestsHeading, readTestHeadings, readTestTitles, rubric, splitPoints } from "./rubric.ts";
+import { minorTestsHeading, rubric, splitPoints } from "./rubric.ts";
+import { readTestDeclarations } from "./test-declarations.ts";
 
-const readTitles = (text: string) => readTestTitles("1-add.test.ts", [{ path: "1-add.test.ts", text }]);
+const read = (...texts: string[]) =>
+  readTestDeclarations(texts.map((text) => ({ path: "1-add.test.ts", text })));
 
 test("an invalid rubric is rejected", () => {
   const part = { part: "90.1", title: "Add", points: 3, file: "add.ts", hints: ["a", "b", "c"] } as const;
@@ -25,29 +27,33 @@ test("the tests of costs and conventions share at most a tenth of the points, an
   expect(split(19, 1)).toEqual(Array(20).fill(50));
 });
 
-test("titles are read in order, with either kind of quotes", () => {
+test("titles are read in order, with either kind of quotes", async () => {
   const source = [
     'test("one, two", () => {});',
     '// test("commented out", () => {});',
     `test('says "yes"', () => {});`,
     'test(\n  "it\'s \\"escaped\\"",\n  run,\n);',
   ].join("\n");
-  expect(readTitles(source)).toEqual(["one, two", 'says "yes"', `it's "escaped"`]);
+  expect((await read(source)).tests).toEqual(["one, two", 'says "yes"', `it's "escaped"`]);
 });
 
-test("a test is under the last heading before it in its own file", () => {
+test("a test is under the last heading before it in its own file", async () => {
   const text =
     'test("a", run);\n// # Begin\ntest("b", run);\n// A comment.\ntest("c", run);\n// # End\ntest("d", run);';
-  const sources = [text, 'test("e", run);'].map((source) => ({ path: "1-add.test.ts", text: source }));
-  expect(readTestHeadings(sources)).toEqual(["", "Begin", "Begin", "End", ""]);
+  expect((await read(text, 'test("e", run);')).headings).toEqual(["", "Begin", "Begin", "End", ""]);
 });
 
 test.each([
   ["", "1-add.test.ts has no tests"],
-  ['test("one", run);\ntest("one", run);', 'has two tests with the title "one"'],
+  ['test("one", run);\ntest("one", run);', '1-add.test.ts:2 repeats the title "one"'],
   ['test("one", run);\ntest(title, run);', "1-add.test.ts:2 must declare its test at the top level"],
   ['for (const run of runs) {\n  test("one", run);\n}', "1-add.test.ts:2 must declare"],
-  ['test.each([1])("one", run);', "1-add.test.ts:1 must declare"],
-])("a test file is rejected if its titles can't be listed: %j", (source, message) => {
-  expect(() => readTitles(source)).toThrow(message);
+  ['test.skip("one", run);', "1-add.test.ts:1 must declare"],
+  ['test.each([1, 2])("one", run);', ":1 repeats the title"],
+  ['test.each([1, ...more])("row %#", run);', ":1 must give test.each an array"],
+  ['test.each([[work.add(1, 2)]])("is %i", run);', "use only literals in its title"],
+  ['import { test, vi } from "vitest";', ":1 may import only"],
+  ['test("one", async () => {\n  fuzz(scenario, work);\n});', ":2 must await"],
+])("a test file is rejected if its titles can't be listed: %j", async (source, message) => {
+  await expect(read(source)).rejects.toThrow(message);
 });

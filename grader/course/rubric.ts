@@ -137,40 +137,6 @@ export function rubric(definition: RubricDefinition): RubricDefinition {
   return definition;
 }
 
-/** The path and contents of one file of a part's tests. */
-export interface TestSource {
-  readonly path: string;
-  readonly text: string;
-}
-
-/**
- * Returns the titles that a part's test files declare, in order.
- *
- * They are read from the source because running a file would load the submission, and no submission may influence which
- * tests count. A pattern is used instead of a parser to keep the CLI's startup fast; `dev/checks/rubric.slow.test.ts` verifies
- * that Vitest finds the same titles.
- *
- * @param path The path of the part's main test file, for error messages.
- * @throws Error if there are no tests, if a title is repeated, or if a test isn't a top-level call with a literal title.
- */
-export function readTestTitles(path: string, sources: readonly TestSource[]): string[] {
-  const titles = sources.flatMap(findTitles);
-  if (titles.length === 0) throw new Error(`${path} has no tests.`);
-  const repeated = titles.find((title, index) => titles.indexOf(title) < index);
-  if (repeated !== undefined) throw new Error(`${path} has two tests with the title "${repeated}".`);
-  return titles;
-}
-
-/** Returns the heading that each test is under, in the order of `readTestTitles`. It is empty if there is none. */
-export function readTestHeadings(sources: readonly TestSource[]): string[] {
-  return sources.flatMap(({ path, text }) =>
-    text.split(/^(?=\/\/ # )/m).flatMap((section) => {
-      const heading = /^\/\/ # (.*)/.exec(section)?.[1] ?? "";
-      return findTitles({ path, text: section }).map(() => heading);
-    }),
-  );
-}
-
 /** One heading of a part's contract, with the titles of the tests that check it. */
 export interface ChecklistSection {
   readonly heading: string;
@@ -204,19 +170,6 @@ export function listStages(part: PartRubric): ChecklistSection[] {
 /** Returns the titles of a staged part's tests, stage by stage. They run in this order, so that early stages report first. */
 export function listTestsByStage(part: PartRubric): string[] {
   return listStages(part).flatMap(({ tests }) => tests);
-}
-
-function findTitles({ path, text }: TestSource): string[] {
-  return [
-    ...text.matchAll(
-      /^( *)test(?=\(|\.(?:each|for|only|skip|todo)\b)(?:\(\s*(["'])((?:\\.|[^\\\n])*?)\2,)?/gm,
-    ),
-  ].map((match) => {
-    const [, indent, , title] = match;
-    if (indent === "" && title !== undefined) return title.replace(/\\(.)/g, "$1");
-    const line = text.slice(0, match.index).split("\n").length;
-    throw new Error(`${path}:${line} must declare its test at the top level, as test("a literal title", …).`);
-  });
 }
 
 /** Formats a hint as a numbered list with one step per line. */

@@ -184,6 +184,11 @@ export const { rules: commonRules, anomalies: commonAnomalies } = defineRules(
       statement: "the examples in the text print what the text says",
       anomalies: { failedExample: "Failed example" },
     },
+    expectations: {
+      class: "progress",
+      statement: "a value is what a test's `expect` asks for",
+      anomalies: { failedExpectation: "Unexpected result" },
+    },
     oneResult: {
       class: "progress",
       statement: "a duplicate of a reply tells the application nothing new",

@@ -1,4 +1,5 @@
-import { type ChapterVerdict, mergeVerdicts, type PartVerdict } from "./score.ts";
+import { type ChapterVerdict, mergeVerdicts, type PartVerdict, type TestVerdict } from "./score.ts";
+import { blameSuite } from "./worker/explain-error.ts";
 
 /** Grades some parts again, with either the submission or the course's own exercise files. */
 type Regrade = (parts: readonly string[], subject: "submission" | "stubs") => Promise<ChapterVerdict>;
@@ -30,7 +31,33 @@ function failErrors(part: PartVerdict): PartVerdict {
   const tests = part.tests.map((test) => {
     if (test.status !== "error") return test;
     const message = `Your code kept this test from running, twice in a row, although it runs with the original stubs. ${test.outcome.message}`;
-    return { ...test, status: "failed", outcome: { status: "failed", message } } as const;
+    return { ...test, status: "failed", outcome: { ...test.outcome, status: "failed", message } } as const;
   });
   return { ...part, status: "failed", tests };
+}
+
+/**
+ * Decides who caused the exceptions in a suite's own code. They look the same whether the suite has a bug or the
+ * submission returned a malformed value, so they are the author's if the test also throws on the reference solution.
+ *
+ * @param runOnSolution Runs the test with a title. It returns nothing if there is no solution, as in a handout.
+ * @param findLine Maps an exception's frames to a "file:line" in the suite.
+ */
+export async function attributeExceptions(
+  part: PartVerdict,
+  runOnSolution: (title: string) => Promise<PartVerdict | undefined>,
+  findLine: (frames: number[][]) => Promise<string | undefined>,
+): Promise<PartVerdict> {
+  const tests: TestVerdict[] = [];
+  // One malformed value often breaks many tests in the same way, and one experiment is enough for those.
+  const cleared = new Set<string | undefined>();
+  for (const [index, test] of part.tests.entries()) {
+    const { suiteException: own, ...outcome } = test.outcome;
+    const reference = own && !cleared.has(own.text) ? await runOnSolution(test.name) : undefined;
+    const mistake = reference?.tests[index]?.outcome.suiteException ?? (outcome.status === "error" && own);
+    const blamed = mistake && blameSuite(mistake.text, await findLine(mistake.frames));
+    if (!blamed) cleared.add(own?.text);
+    tests.push(blamed ? { ...test, status: "error", outcome: blamed } : { ...test, outcome });
+  }
+  return { ...part, tests, status: tests.some(({ status }) => status === "error") ? "error" : part.status };
 }

@@ -1,14 +1,14 @@
-import { mkdirSync, mkdtempSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync } from "node:fs";
 import { basename, join } from "node:path";
-import { bundleTask } from "../build/bundle-cache.mjs";
+import { bundleTask, findSuiteLine } from "../build/bundle-cache.mjs";
 import { type CompiledSubmission, compile } from "../compiler/compile-folder.ts";
 import { displayPath, type Overlay } from "../compiler/overlay.ts";
 import { loadRubricWithTodos } from "../compiler/stub-todos.ts";
 import { type TypeDiagnostic, typeCheck } from "../compiler/type-check.ts";
-import { findPart, readPristineStubs, UsageError } from "../course/chapters.ts";
-import { chaptersRoot, exercisePath, statePath } from "../course/paths.ts";
+import { findPart, getSuiteMode, readPristineStubs, UsageError } from "../course/chapters.ts";
+import { chaptersRoot, exercisePath, solutionPath, statePath } from "../course/paths.ts";
 import { listPartFiles, listTestsByStage, type PartRubric, type Rubric } from "../course/rubric.ts";
-import { attributeErrors } from "./attribute-errors.ts";
+import { attributeErrors, attributeExceptions } from "./attribute-errors.ts";
 import { ChapterRun, type ChapterRunOptions } from "./chapter-run.ts";
 import { getDefaultLimits, type ResourceLimits } from "./limits.ts";
 import { type Pool, removeFolder, removeStaleRunFolders } from "./pool.ts";
@@ -154,6 +154,28 @@ export class Grader {
    * @throws UsageError if the machine keeps killing the processes, so that there is no verdict.
    */
   async grade(options: GradeOptions): Promise<ChapterVerdict> {
+    const verdict = await this.#gradeAndRetry(options);
+    // These options are for callers that only ask whether something fails.
+    if (options.stopAtFirstFailure || options.onlyTest !== undefined) return verdict;
+    const parts: PartVerdict[] = [];
+    for (const part of verdict.parts) parts.push(await this.#attributeExceptions(part, options));
+    return { ...verdict, parts };
+  }
+
+  #attributeExceptions(part: PartVerdict, options: GradeOptions): Promise<PartVerdict> {
+    const { chapter, seed = defaultSeed, runs = defaultRuns, seedKey, cache, signal } = options;
+    const solution = solutionPath(this.root, chapter);
+    const request = { chapter, overlay: [solution], seed, runs, seedKey, cache, signal };
+    return attributeExceptions(
+      part,
+      async (onlyTest) =>
+        existsSync(solution) ? this.probePart(part.rubric.part, { ...request, onlyTest }) : undefined,
+      async (frames) =>
+        getSuiteMode(this.root, chapter) === "open" ? findSuiteLine(this.root, chapter, frames) : undefined,
+    );
+  }
+
+  async #gradeAndRetry(options: GradeOptions): Promise<ChapterVerdict> {
     const verdict = await this.#gradeOnce(options);
     if (!this.#pool.isSandboxed) return verdict;
     const { overlay: _overlay, compiled: _compiled, onUsedExports: _onUsedExports, ...withStubs } = options;

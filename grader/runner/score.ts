@@ -70,7 +70,7 @@ export interface ChapterVerdict {
 export interface PartResults {
   readonly outcomes: ReadonlyMap<string, TestOutcome>;
   /** The reason why some tests have no outcome. `isGraderError` means that the submission isn't at fault. */
-  readonly missing?: { readonly message: string; readonly isGraderError: boolean };
+  readonly missing?: Pick<TestOutcome, "message" | "suiteException"> & { readonly isGraderError: boolean };
   readonly output: readonly string[];
   readonly omittedLines: number;
   readonly typeErrors: readonly string[];
@@ -224,7 +224,12 @@ function scoreTest(
     missing?.message ??
     "The rubric lists this test, but the suite doesn't have it. Please report this to the course authors.";
   const status = missing && !missing.isGraderError ? "failed" : "error";
-  return { name, status, maxPoints, outcome: { status: "failed", message } };
+  return {
+    name,
+    status,
+    maxPoints,
+    outcome: { status: "failed", message, suiteException: missing?.suiteException },
+  };
 }
 
 /** Combines the statuses of the tests that hold up a part's current stage. */

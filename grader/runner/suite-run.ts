@@ -2,7 +2,7 @@ import { formatSeconds, type ResourceLimits } from "./limits.ts";
 import type { PoolResult, SuiteResult } from "./pool.ts";
 import { isRepeatableOutcome, type PartResults } from "./score.ts";
 import type { WorkerKill } from "./watchdog.ts";
-import { explainError } from "./worker/explain-error.ts";
+import { describeSuiteException, explainError, type SerializedError } from "./worker/explain-error.ts";
 import { readHeartbeat } from "./worker/heartbeat-file.ts";
 import type { TestOutcome, WorkerJournal } from "./worker/journal.ts";
 import { maxKilledAttempts } from "./worker/process-death.ts";
@@ -100,8 +100,8 @@ export class SuiteRun {
   }
 
   /** Marks the suite as finished. Tests that still have no outcome will be reported with `message`. */
-  giveUp(message: string, isGraderError = false): void {
-    this.#missing ??= { message, isGraderError };
+  giveUp(message: string, isGraderError = false, error?: SerializedError): void {
+    this.#missing ??= { message, isGraderError, suiteException: error && describeSuiteException(error) };
     this.isUnfinished = false;
   }
 
@@ -158,7 +158,11 @@ export class SuiteRun {
     this.isUnfinished = false;
     const [suiteError] = result?.errors ?? [];
     if (suiteError)
-      this.giveUp(`The suite of ${this.name} failed outside of its tests: ${suiteError.message}`, true);
+      this.giveUp(
+        `The suite of ${this.name} failed outside of its tests: ${suiteError.message}`,
+        true,
+        suiteError,
+      );
     const uncaught = uncaughtErrors.find((error) => (error.suite ?? this.name) === this.name);
     for (const [name, outcome] of this.#outcomes) {
       if (outcome.status !== "passed") continue;
@@ -183,7 +187,11 @@ export class SuiteRun {
     const { location = -1, hotLocation = -1 } = readHeartbeat(attempt.folder, journal.pid) ?? {};
     const where = { last: attempt.locations[location], hot: attempt.locations[hotLocation] };
     if (result?.errors.length && !kill && journal.running === undefined && this.#outcomes.size === 0) {
-      this.giveUp(`The suite of ${this.name} cannot be loaded: ${result.errors[0]?.message}`, true);
+      this.giveUp(
+        `The suite of ${this.name} cannot be loaded: ${result.errors[0]?.message}`,
+        true,
+        result.errors[0],
+      );
       return;
     }
     if (journal.running === undefined) {

@@ -3,6 +3,7 @@ import { join, sep } from "node:path";
 import { Writable } from "node:stream";
 import type { Plugin } from "vite";
 import type { Reporter, TestModule, TestSpecification, Vitest } from "vitest/node";
+import { needsVitestApi, vitestApiFile } from "../build/bundle-cache.mjs";
 import type { CompiledSubmission } from "../compiler/compile-files.ts";
 import { findTestFile } from "../course/chapters.ts";
 import { exercisePath, folders, projectRoot } from "../course/paths.ts";
@@ -152,6 +153,13 @@ class SubmissionPlugin implements Plugin {
   constructor(root: string) {
     this.#root = root;
   }
+
+  /** Vitest resolves its own name before any plugin can, so the import is rewritten instead. */
+  transform = (code: string, id: string) => {
+    if (!needsVitestApi("vitest", id)) return undefined;
+    const path = JSON.stringify(normalizePath(join(projectRoot, vitestApiFile)));
+    return { code: code.replace(/(?<=from )["']vitest["']/g, () => path), map: null };
+  };
 
   resolveId = (id: string): string | undefined => {
     const [, kind, name = ""] = /^#(work|protocol|lib)\/([a-z0-9-]+)$/.exec(id) ?? [];

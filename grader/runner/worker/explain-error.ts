@@ -60,6 +60,12 @@ export function explainError(thrown: SerializedError): TestOutcome {
     return { status: "not-started", kind: name, message, ...todo, ...getLocationField(message, location) };
   }
 
+  const suiteException =
+    asserted || where || name === "RunawayLoop" ? undefined : describeSuiteException(thrown);
+  // A malformed value from the submission can cause most exceptions in a suite, but not this one.
+  if (suiteException && name === "ReferenceError")
+    return { ...blameSuite(suiteException.text), suiteException };
+
   const known = cause && explainKnownCause(cause);
   const text =
     known?.message?.slice(0, maxMessageLength) ??
@@ -83,11 +89,38 @@ export function explainError(thrown: SerializedError): TestOutcome {
   }
   return {
     ...outcome,
+    ...(suiteException && { suiteException }),
     ...(outcome.where && caller && { caller }),
     ...(mismatch && message.length < maxMessageLength && { mismatch }),
     ...(replay !== undefined && { replay }),
     ...(typeof thrown.seeds?.run === "number" && { seeds: thrown.seeds }),
   };
+}
+
+/** Keeps what `attributeExceptions` needs to decide who caused an exception, and to find its line. */
+export function describeSuiteException({ name = "Error", message, stack }: SerializedError) {
+  const frames = [...String(stack).matchAll(/\.cjs:(\d+):(\d+)/g)].map((match) => match.slice(1).map(Number));
+  return { text: `${name}: ${message}`.slice(0, maxMessageLength), frames };
+}
+
+/** Returns the outcome of a test whose own code is wrong. `where` is a "file:line" in the suite. */
+export function blameSuite(exception: string, where = "The test"): TestOutcome {
+  return {
+    status: "error",
+    message: `The suite has a mistake, which its author must fix. ${where} threw ${exception}`,
+  };
+}
+
+/** Returns whether code may have thrown an error on purpose, as opposed to being unwritten, unloadable or endless. */
+export function isDeliberateError({ name = "", message = "" }: SerializedError): boolean {
+  const accidents = [
+    "NotImplemented",
+    "RunawayLoop",
+    "ModuleLoadError",
+    "AssertionFailure",
+    "ReferenceError",
+  ];
+  return !accidents.includes(name) && !isStackOverflow({ name, message });
 }
 
 function truncateSubject(subject: string): string {

@@ -27,6 +27,8 @@ export interface TestOutcome {
   readonly where?: string;
   /** The "file:line" in the submission that called the function at `where`. */
   readonly caller?: string;
+  /** An exception from outside the submission, with the [line, column] of each of its frames in the suites' bundle. */
+  readonly suiteException?: { readonly text: string; readonly frames: number[][] } | undefined;
   /** The lines at `where` and `caller`, once the failure has been rerun. */
   readonly thrownAt?: readonly QuotedLine[];
   /** Whether that rerun involved a node, as opposed to functions alone. */

@@ -43,7 +43,7 @@ export async function loadChapter(
   const modules: { [id: string]: unknown } = {
     ...libModules,
     "workbook:worker": sharedModules,
-    // Suites are ordinary vitest files, but `test` is all that they use. `loadTests` supplies it.
+    // `loadTests` supplies `test`, and the testkit's vitest-api.ts builds the rest on it.
     vitest: {},
     "workbook:testkit": {},
   };

@@ -68,8 +68,11 @@ export async function runTest(test: () => unknown): Promise<TestOutcome> {
     await test();
     return endTest([]).outcome;
   } catch (error) {
-    return endTest([
-      typeof error === "object" && error ? (error as SerializedError) : { message: String(error) },
-    ]).outcome;
+    return endTest([toErrorObject(error)]).outcome;
   }
+}
+
+/** Wraps a thrown value that isn't an object, such as a string. */
+export function toErrorObject(error: unknown): SerializedError {
+  return typeof error === "object" && error !== null ? error : { name: "Error", message: String(error) };
 }

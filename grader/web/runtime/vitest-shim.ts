@@ -1,7 +1,4 @@
-/*
- * The browser's replacement for "vitest". Suites use only `test`, so this just collects their tests for worker.ts to
- * run.
- */
+/* The browser's replacement for "vitest", which collects tests for worker.ts. The testkit's vitest-api.ts adds the rest. */
 
 import type { SuiteTest } from "../../runner/worker/chapter-modules.ts";
 

@@ -13,12 +13,11 @@ import { diagnosePart } from "../../replay/diagnosis/diagnose-part.ts";
 import type { Diagnosis, DiagnosisRequest } from "../../replay/diagnosis/request.ts";
 import type { PassingRun, PassingRunRequest } from "../../replay/passing-run.ts";
 import { countOmittedLines, resetOutput, setOutputListener } from "../../runner/worker/console.ts";
-import type { SerializedError } from "../../runner/worker/explain-error.ts";
 import type { JournalEntry } from "../../runner/worker/journal.ts";
 import { loadSubmission, setLoadingListener } from "../../runner/worker/module-loader.ts";
 import { setProgressListener } from "../../runner/worker/progress.ts";
 import { orderTests, type RunSettings, setSettings } from "../../runner/worker/settings.ts";
-import { beginTest, endTest } from "../../runner/worker/test-outcome.ts";
+import { runTest } from "../../runner/worker/test-outcome.ts";
 import { importTests } from "./chapter-modules.ts";
 import { captureFailureOutput, type FailureToRerun } from "./failure-output.ts";
 import type { LocationEvent } from "./last-location.ts";
@@ -107,14 +106,7 @@ async function gradePart(part: string, finished: ReadonlySet<string>): Promise<v
   for (const { name: title, run } of orderTests(part, await importTests(slug, part, getSubmission()))) {
     if (finished.has(title)) continue;
     post({ event: "start", test: title });
-    beginTest();
-    const errors: SerializedError[] = [];
-    try {
-      await run();
-    } catch (error) {
-      errors.push(error as SerializedError);
-    }
-    post({ event: "end", test: title, outcome: endTest(errors).outcome });
+    post({ event: "end", test: title, outcome: await runTest(run) });
   }
   const count = countOmittedLines();
   if (count > 0) post({ event: "more-output", count });

@@ -1,0 +1,136 @@
+/*
+ * Replaces "vitest" in the files of a suite that use more than `test`, wherever they run. Vitest's own packages decide
+ * whether a value matches, and expand tables. This file words the failures, and allows for code that isn't trusted.
+ */
+import * as vitest from "@vitest/expect";
+import { createTaskCollector } from "@vitest/runner";
+import { test as declareTest } from "vitest";
+import { formatValue } from "#lib/trace";
+import { suggestNames } from "../compiler/did-you-mean.ts";
+import { commonAnomalies } from "../course/rules.ts";
+import { isDeliberateError } from "../runner/worker/explain-error.ts";
+import { failComparison } from "./index.ts";
+
+const { AsymmetricMatcher, chai, isAsymmetric } = vitest;
+chai.use(vitest.JestChaiExpect);
+chai.use(vitest.JestAsymmetricMatchers);
+chai.config.truncateThreshold = 0;
+
+/** Declares a test or, as `test.each`, one for each row of a table. Options, such as a timeout, have no effect. */
+export const test = createTaskCollector((title, ...rest) =>
+  declareTest(
+    title,
+    rest.find((argument) => typeof argument === "function"),
+  ),
+);
+
+/** The supported matchers. The others need mocks, snapshot files or promises, none of which can reach a sandbox. */
+const matchers =
+  `toBe toEqual toStrictEqual toMatchObject toMatch toContain toContainEqual toHaveLength toHaveProperty
+  toBeTruthy toBeFalsy toBeDefined toBeUndefined toBeNull toBeNaN toBeTypeOf toBeInstanceOf toBeCloseTo toSatisfy
+  toBeGreaterThan toBeGreaterThanOrEqual toBeLessThan toBeLessThanOrEqual toThrow toThrowError`.split(/\s+/);
+const asymmetricMatchers =
+  "any anything arrayContaining objectContaining stringContaining stringMatching closeTo not".split(" ");
+
+/** Starts an assertion. `label` names the value in the verdict, as it does for `assertEqual`. */
+export const expect = new Proxy(createAssertion, { get: (_, name: string) => getAsymmetricMatcher(name) });
+
+function getAsymmetricMatcher(name: string) {
+  const matcher = Reflect.get(chai.expect, requireSupported(name, asymmetricMatchers));
+  return name === "not" ? matcher : (...args: unknown[]) => matcher.apply(chai.expect, args);
+}
+
+function requireSupported(name: string, supported: readonly string[]): string {
+  if (supported.includes(name)) return name;
+  const [similar] = suggestNames(name, supported);
+  const advice = similar ? `Did you mean ${similar}?` : `Use one of ${supported.join(", ")}.`;
+  throw new ReferenceError(`expect doesn't support ${name}. ${advice}`);
+}
+
+function createAssertion(actual: unknown, label = "the result", isNegated = false): object {
+  const check = (matcher: string, ...args: unknown[]) => {
+    const isThrow = matcher.startsWith("toThrow");
+    const call = isThrow ? attempt(actual as () => unknown) : undefined;
+    // The exception itself says more, since it has a line in the submission.
+    if (call && isNegated && args.length === 0) call.repeat();
+    if (matches(call?.repeat ?? actual, isNegated, matcher, isThrow ? args.map(toErrorPattern) : args))
+      return;
+    const isEquality = !isNegated && /^to(Be|Equal)$/.test(matcher);
+    const words = matcher.replace(
+      /NaN|[A-Z]/g,
+      (start) => ` ${start === "NaN" ? start : start.toLowerCase()}`,
+    );
+    const verb = `it ${isNegated ? "not " : ""}${words}`;
+    const texts = {
+      expected: `${isEquality ? "" : verb} ${args.map(format).join(", ")}`.trim(),
+      actual: call?.description ?? format(actual),
+    };
+    failComparison(actual, isEquality ? args[0] : undefined, commonAnomalies.failedExpectation, label, texts);
+  };
+  const get = (_: object, name: string) =>
+    name === "not"
+      ? createAssertion(actual, label, true)
+      : check.bind(null, requireSupported(name, matchers));
+  return new Proxy({}, { get });
+}
+
+function matches(actual: unknown, isNegated: boolean, matcher: string, args: unknown[]): boolean {
+  if (matcher === "toBe" && Object(args[0]) === args[0])
+    throw new TypeError("toBe can't compare objects, because a sandbox copies them. Use toEqual");
+  // Vitest would let an object with an `asymmetricMatch` method decide for itself what it equals.
+  if (
+    listObjects([actual, args]).some((value) => isAsymmetric(value) && !(value instanceof AsymmetricMatcher))
+  )
+    return false;
+  const assertion = isNegated ? chai.expect(actual).not : chai.expect(actual);
+  try {
+    Reflect.get(assertion, matcher === "toSatisfy" ? "satisfy" : matcher).apply(assertion, args);
+    return true;
+  } catch (error) {
+    if (error instanceof chai.AssertionError) return false;
+    throw error;
+  }
+}
+
+/** Calls the subject of `toThrow` once. An error that mustn't satisfy it, such as a syntax error, ends the test. */
+function attempt(action: () => unknown): { description: string; repeat(): void } {
+  if (typeof action !== "function") throw new TypeError("toThrow needs a function, as in expect(() => f())");
+  try {
+    return { description: format(action()), repeat() {} };
+  } catch (error) {
+    if (!isDeliberateError(Object(error))) throw error;
+    const repeat = () => {
+      throw error;
+    };
+    return { description: String(error), repeat };
+  }
+}
+
+/** Matches errors by name and message, because they lose their classes on the way out of a sandbox. */
+function toErrorPattern(expected: unknown): unknown {
+  const containing = getAsymmetricMatcher("objectContaining");
+  if (expected instanceof Error) return containing({ name: expected.name, message: expected.message });
+  return typeof expected === "function" && expected !== Error
+    ? containing({ name: expected.name })
+    : expected;
+}
+
+/** Returns the objects in a value, including itself, at any depth. */
+function listObjects(value: unknown): object[] {
+  const found = new Set([value]);
+  for (const item of found) {
+    if (typeof item !== "object" || item === null) continue;
+    for (const child of item instanceof Map || item instanceof Set ? item : Object.values(item))
+      found.add(child);
+  }
+  return [...found].filter((item) => typeof item === "object" && item !== null);
+}
+
+/** Formats plain data as traces do. They have no notation for maps, patterns, errors or matchers. */
+function format(value: unknown): string {
+  if (typeof value === "function") return value.name || "a function";
+  const isPlain = (item: object) => Array.isArray(item) || Object.getPrototypeOf(item) === Object.prototype;
+  return listObjects(value).every(isPlain)
+    ? formatValue(value, 300)
+    : chai.util.inspect(value, false, 5).slice(0, 300);
+}
