@@ -102,11 +102,45 @@ interface Snapshot<Change> extends Replica<Change> {
   readonly step: number;
 }
 
+/**
+ * Checks merges of states that are themselves merges. Some bugs need one on both sides, as when each side holds an add
+ * that the other has seen removed (https://github.com/basho/riak_dt/issues/82).
+ */
+function checkMergesOfMerges<Change>(
+  spec: CrdtSpec<Change>,
+  merge: (a: Replica<Change>, b: Replica<Change>) => Replica<Change> & { value: Json },
+  history: readonly Snapshot<Change>[],
+  steps: readonly string[],
+): void {
+  const states = history.flatMap((later, i) => [
+    { replica: later, name: `the state after step ${later.step}` },
+    ...history
+      .slice(0, i)
+      .filter(({ step }) => !later.seen.some(({ id }) => id === step))
+      .map((concurrent) => ({
+        replica: merge(concurrent, later),
+        name: `the merged states after steps ${concurrent.step} and ${later.step}`,
+      })),
+  ]);
+  const partial = states.filter(({ replica }) => replica.seen.length < history.length);
+  for (const a of partial) {
+    for (const b of partial) {
+      // A shorter history has covered any pair in which both lack the same update.
+      if (new Set([...a.replica.seen, ...b.replica.seen]).size < history.length) continue;
+      const { value, seen } = merge(a.replica, b.replica);
+      const describe = () =>
+        `${formatSteps(steps)}. One replica holds ${a.name}, and another holds ${b.name}. Their merged value`;
+      checkValue(spec, value, seen, describe);
+    }
+  }
+}
+
 const maxEnumeratedUpdates = 4;
 
 /**
  * Tries every history of up to four updates at three replicas. Before each update, its replica may merge any earlier
- * state of another. After it, the result is merged with itself and with every earlier state, in both orders.
+ * state of another. After it, the result is merged with itself and with every earlier state, in both orders, and
+ * the merges of concurrent states are merged again.
  */
 export function checkShortHistories<Change>(spec: CrdtSpec<Change>): void {
   const empty: Replica<Change> = { state: freeze(spec.empty()), seen: [] };
@@ -143,6 +177,7 @@ export function checkShortHistories<Change>(spec: CrdtSpec<Change>): void {
         );
       checkValue(spec, merged.value, merged.seen, () => describe(name));
     }
+    checkMergesOfMerges(spec, merge, [...history, latest], steps);
   };
   const extend = (history: readonly Snapshot<Change>[], steps: readonly string[], updateCount: number) => {
     const step = history.length + 1;
