@@ -1,6 +1,7 @@
 import { test } from "vitest";
 import { linearizable, type RegisterInput, register } from "#lib/check";
 import { History, type LogRow } from "#lib/history";
+import { Stream } from "#lib/random";
 import { canonical, type Json } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, RegisterOperation } from "#protocol/09-consistency-models";
@@ -214,7 +215,36 @@ function checkHistories(minLength: number, maxLength: number, runs: number): voi
   );
 }
 
-test("the verdict is right for random histories", () => checkHistories(2, 12, 900));
+/**
+ * Checks histories in which sequential reads allow only one order of the concurrent writes, so that the search fails if
+ * it mistakes any configuration on that path for a dead end. The IDs and values make careless memoization keys collide:
+ * without a separator, 1 followed by 11 looks like 11 followed by 1.
+ */
+function checkSimilarConfigurations(values: readonly Json[], runs: number): void {
+  // A collision also depends on the order of the search, and is rare. A fixed seed keeps luck out of the verdict.
+  const random = new Stream(0, "similar configurations");
+  for (let run = 0; run < runs; run++) {
+    const ids = random.shuffle(
+      [1, 2, 11, 12, 21, 111, 112, 121].slice(0, 2 * values.length),
+    );
+    const operations = random
+      .shuffle(values)
+      .flatMap((value, i) => [
+        createWrite(ids[2 * i]!, value, random.int(10 * i + 8), 100),
+        createRead(ids[2 * i + 1]!, value, 10 * i + 3, 10 * i + 8),
+      ]);
+    const byInvocation = operations.toSorted((x, y) => x.invokedMs - y.invokedMs);
+    assertVerdict(random.pick([byInvocation, byInvocation.toReversed(), random.shuffle(operations)]), true);
+  }
+}
+
+test("the verdict is right for random histories", () => {
+  checkHistories(2, 12, 900);
+  checkSimilarConfigurations([1, 11, 111], 300);
+  checkSimilarConfigurations([1, 11, 111, 1111], 300);
+  // These are equal once they are converted to strings.
+  checkSimilarConfigurations([1, "1", [1]], 30);
+});
 
 /** Lists every choice of `count` items, with repetition and without regard to order. */
 function listMultisets<Item>(items: readonly Item[], count: number): Item[][] {
