@@ -224,9 +224,7 @@ function checkSimilarConfigurations(values: readonly Json[], runs: number): void
   // A collision also depends on the order of the search, and is rare. A fixed seed keeps luck out of the verdict.
   const random = new Stream(0, "similar configurations");
   for (let run = 0; run < runs; run++) {
-    const ids = random.shuffle(
-      [1, 2, 11, 12, 21, 111, 112, 121].slice(0, 2 * values.length),
-    );
+    const ids = random.shuffle([1, 2, 11, 12, 21, 111, 112, 121].slice(0, 2 * values.length));
     const operations = random
       .shuffle(values)
       .flatMap((value, i) => [
