@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { folders, projectRoot } from "../course/paths.ts";
+import { readPristineStubs } from "../course/chapters.ts";
+import { folders, projectRoot, suitePath } from "../course/paths.ts";
 import { readTextFile } from "../course/text-file.ts";
 import { addLayers, type LayerReader, replaceLayers } from "./add-layers.ts";
 import {
@@ -53,10 +54,19 @@ export function readSubmissionSource(
   const source = {
     slug,
     files,
-    indexes: indexes.filter((path) => existsSync(path)).map((path) => readTextFile(path)),
+    indexes: [
+      ...readOriginalIndex(slug),
+      ...indexes.filter((path) => existsSync(path)).map((path) => readTextFile(path)),
+    ],
     libraries: readdirSync(libFolder).filter((name) => existsSync(join(libFolder, name, "index.ts"))),
   };
   const readLayer: LayerReader = (layer, isSubstitute) =>
     readFiles(getLayerOverlay(overlay, layer, isSubstitute));
   return replaceLayers(addLayers(source, readLayer), replacedLayers);
+}
+
+/** A learner's index.ts may be older than one of the chapter's parts, whose exports must still lead to its stub. */
+function readOriginalIndex(slug: string): string[] {
+  if (!existsSync(suitePath(projectRoot, slug, "stubs.json"))) return [];
+  return [readPristineStubs(projectRoot, slug)["index.ts"] ?? ""];
 }

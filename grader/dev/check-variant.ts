@@ -129,7 +129,10 @@ export async function checkAlternative(
 ): Promise<VariantResult> {
   const { slug, name } = variant;
   const submission = await grader.compile(slug, buildVariantOverlay(grader.root, slug, name));
-  const allParts = (await loadRubric(grader.root, slug)).parts.map(({ part }) => part);
+  // Like a learner, an alternative may leave a stretch part out.
+  const allParts = (await loadRubric(grader.root, slug)).parts
+    .filter(({ part, stretch }) => !stretch || submission.todos.every((call) => call.part !== part))
+    .map(({ part }) => part);
   const parts = allParts.filter((part) => !pool.hasPassed(part, submission, seed));
   if (parts.length > 0) return await checkVariant(grader, variant, seed, { ...options, parts });
   const problem = "no test reaches the code that it changes";

@@ -7,11 +7,27 @@
  */
 import type { Rpc } from "#protocol/12-raft";
 import type { Command, GetTimestamp, ReplyMessage, TimestampReply } from "#protocol/14-distributed-sql";
-import type { Call, CallResult, GroupId, MoveReplica, ReplicaMoved } from "#protocol/19-your-database";
+import type {
+  Call,
+  CallResult,
+  DatabaseConfig,
+  GroupId,
+  MoveReplica,
+  RangeSplit,
+  ReplicaMoved,
+} from "#protocol/19-your-database";
 
 /** What a group can be asked. A bare `Command` comes from a gateway. */
 export type GroupRequest = Call | Command | GetTimestamp | MoveReplica;
-export type GroupReply = CallResult | ReplyMessage | TimestampReply | ReplicaMoved;
+export type GroupReply = CallResult | ReplyMessage | TimestampReply | ReplicaMoved | RangeSplit | WrongRange;
+
+export type RangeMap = DatabaseConfig["shards"];
+
+/** In 19.8, tells a router that it asked the wrong group, and what the sender knows of the ranges. */
+export interface WrongRange {
+  readonly type: "WrongRange";
+  readonly shards: RangeMap;
+}
 
 /** A request or its reply, and who on the requesting node is waiting for it. */
 export interface Addressed<Body> {

@@ -46,7 +46,10 @@ async function expectFullMarksInClass(
   };
   const outcome = await runJob(projectRoot, job, await createSandboxCommand());
   if ("problem" in outcome) expect.fail(outcome.problem);
-  const reports = outcome.parts.flatMap(({ report }) => report ?? []);
+  // Like a learner, an alternative may leave a stretch part out.
+  const reports = outcome.parts.flatMap(({ report }, i) =>
+    !report || (earlier.length > 0 && parts[i]!.stretch && report.status === "not-started") ? [] : report,
+  );
   expect(reports.length).toBeGreaterThan(0);
   expect(reports.flatMap(({ tests }) => tests.filter(({ status }) => status !== "passed"))).toEqual([]);
   expect(reports.map(({ points }) => points)).toEqual(reports.map(({ maxPoints }) => maxPoints));

@@ -185,5 +185,26 @@ export default rubric({
         ),
       ],
     },
+    {
+      part: "19.8",
+      title: "Splitting a range",
+      points: 20,
+      effort: { minutes: 240, difficulty: "hard" },
+      file: "splitting-database.ts",
+      spreads: true,
+      stretch: true,
+      hints: [
+        "Entry 7 of s1 is a split, and entry 8 locks a key in the upper half. What should each replica do with entry 8, and how does one that restores a snapshot through entry 9 know that?",
+        "Make a group's range map and its list of children replicated state. A child's initial state follows from that state, and no replica of the child may start without it. A router's map is only a cache.",
+        steps(
+          "Route `SplitRange` by its key. When you apply any request for a key that the group doesn't own, reply with the group's map, which the router merges into its own.",
+          "When the parent applies the split, add the boundary to its map, and record the child with the current members. When the child applies a retry of it, reply with `RangeSplit`.",
+          "Put the map and the children into snapshots. After `Apply` and `Restore`, start each child that this node is a founder of, unless it is running.",
+          "Before a child starts, sync its origin: the founders, the map, and the parent's commands for its keys. Start it from that after a restart.",
+          "If a Raft message is for a child that you don't have, drop it, and ask the sender for the origin.",
+          "Have every node send its map to a router that addresses the wrong group.",
+        ),
+      ],
+    },
   ],
 });

@@ -39,7 +39,11 @@ export const { rules, anomalies } = defineRules({
     class: "progress",
     invariant: [5, "availability"],
     statement: "a request must be answered while a majority of each group that it needs is reachable",
-    anomalies: { unanswered: "Unanswered request", stalledMove: "Stalled move" },
+    anomalies: {
+      unanswered: "Unanswered request",
+      stalledMove: "Stalled move",
+      stalledSplit: "Stalled split",
+    },
   },
   stableLeadership: {
     class: "progress",
@@ -52,6 +56,12 @@ export const { rules, anomalies } = defineRules({
     invariant: [7, "bounded storage"],
     statement: "timestamps, and calls that change nothing, must not make a disk grow without bound",
     anomalies: { growingDisk: "Growing disk" },
+  },
+  independentGroups: {
+    class: "progress",
+    invariant: [8, "independent groups"],
+    statement: "after a split, each half must have its own leader, and serve its keys without the other",
+    anomalies: { missingGroup: "Missing group", dependentGroup: "Dependent group" },
   },
   clientProtocol: {
     class: "progress",

@@ -32,11 +32,13 @@ import {
   transactEveryStatement,
 } from "./cluster/input-plans.ts";
 import {
+  beforeSplit,
   benchmarkLayout,
   crowdedNodes,
   oneGroup,
   threeGroups,
   threeNodes,
+  twoRanges,
   unevenGroups,
   withSpares,
 } from "./cluster/layouts.ts";
@@ -53,6 +55,22 @@ import {
 import { createOracleWorkload as oracle } from "./cluster/oracle-workload.ts";
 import { createSessionWorkload as payments } from "./cluster/session-workload.ts";
 import { createShardWorkload as calls } from "./cluster/shard-workload.ts";
+import {
+  crashAtStep,
+  evictSleeper,
+  lockBehindSplit,
+  loseOnlyWitness,
+  raceWithSplit,
+  repeatSplits,
+  separateGroups,
+  sleepThroughSplit,
+  split,
+  splitAfterMoves,
+  splitTwice,
+  splitUnderTransactions,
+  transactWithOldMap,
+  useOldMap,
+} from "./cluster/split-plans.ts";
 import {
   compactLock,
   deposeOracle,
@@ -87,6 +105,10 @@ const callsAndTimestamps = [
 const random = { faultsMs: 2_000 };
 const variedIds = { variesIds: true };
 const fast = { isFast: true };
+const splits = { canSplit: true };
+const bothHalves = (driver: Driver) => calls(driver, ["B", "C", "D"]);
+const movingKey = (driver: Driver) => calls(driver, ["D"]);
+const compacting = (snapshotEntries: number) => ({ ...beforeSplit, snapshotEntries });
 
 export const scenarios = {
   // 19.1
@@ -238,4 +260,28 @@ export const scenarios = {
   ),
   fastElections: define("fast-elections", oneGroup, [oracle], [pollAfterElections], fast),
   benchmark: define("benchmark", benchmarkLayout, [], [runBenchmark], fast),
+  // 19.8
+  oldMap: define("old-map", beforeSplit, [bothHalves], [useOldMap], splits),
+  lockBehindSplit: define("lock-behind-split", beforeSplit, [], [lockBehindSplit], splits),
+  splitRace: define("split-race", beforeSplit, callsAndTimestamps, [raceWithSplit], splits),
+  splitBank: define("split-bank", beforeSplit, [bank], [transactWithOldMap, splitUnderTransactions], splits),
+  splitSessions: define("split-sessions", beforeSplit, [retriedBank], [splitUnderTransactions], splits),
+  splitCrash: define("split-crash", compacting(3), [movingKey], [run(1), crashAtStep], splits),
+  repeatedSplits: define("repeated-splits", compacting(12), [bothHalves], [run(2), repeatSplits], splits),
+  splitSleeper: define("split-sleeper", compacting(12), [movingKey], [run(2), sleepThroughSplit], splits),
+  lostWitness: define("lost-witness", compacting(1), [movingKey], [run(3), loseOnlyWitness], splits),
+  separateGroups: define("separate-groups", twoRanges, [], [separateGroups], splits),
+  splitAfterMoves: define(
+    "split-after-moves",
+    compacting(12),
+    [bothHalves],
+    [run(2), splitAfterMoves],
+    splits,
+  ),
+  evictedSleeper: define("evicted-sleeper", beforeSplit, [bothHalves], [run(2), evictSleeper], splits),
+  splitFaults: define("split-faults", compacting(7), callsAndTimestamps, [splitTwice], {
+    ...random,
+    ...splits,
+  }),
+  splitCosts: define("split-costs", compacting(12), [], [split, checkRoutingCost, checkShardStorage], splits),
 };

@@ -271,7 +271,7 @@ export const stagePlans: { readonly [part: string]: { readonly [file: string]: S
   "19.1": {
     "replica.ts": {
       1: ["*"],
-      3: ["#compact", "#onRestore", /this.#compact/],
+      3: ["takeSnapshot", "#compact", "#onRestore", /this.#compact/],
       later: [
         "#advanceMove",
         /if \(this.#membership/,
@@ -289,5 +289,16 @@ export const stagePlans: { readonly [part: string]: { readonly [file: string]: S
   "19.6": {
     "moves.ts": { 1: ["*"] },
     "replica.ts": { 1: ["#advanceMove"], 2: [/if \(this.#membership.removed/] },
+  },
+  "19.8": {
+    "splitting-database.ts": {
+      1: ["*"],
+      2: ["takeSnapshot", /if \(report.type === "Restore/, /ctx.disk.s/, /for \(const name/],
+      3: [
+        "#correctRouter",
+        /if \((message.)?type === "(Request|WrongRange|Origin|GetOrigin)/,
+        /ctx.send\(from, { type: "GetOrigin/,
+      ],
+    },
   },
 };

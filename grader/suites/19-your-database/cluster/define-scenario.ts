@@ -4,6 +4,7 @@ import { Trace } from "#lib/trace";
 import type { DatabaseConfig, Exercise } from "#protocol/19-your-database";
 import { type Feature, findNeededFeatures, listFeatures } from "./account/ablation.ts";
 import { explainRun } from "./account/explain.ts";
+import { addSplits } from "./account/splits.ts";
 import { Driver } from "./driver.ts";
 import type { Plan } from "./faults.ts";
 import { Load, type Workload } from "./load.ts";
@@ -18,6 +19,8 @@ interface ScenarioOptions {
   readonly faultsMs?: number;
   /** Runs `FastDatabase` instead of `Database`. */
   readonly isFast?: boolean;
+  /** Runs `SplittingDatabase` instead. */
+  readonly canSplit?: boolean;
   /** Lets `placeGroups` choose the replicas. */
   readonly usesRing?: boolean;
   /** Gives requests IDs in many formats, instead of r1, r2 and so on. */
@@ -34,7 +37,7 @@ export function defineScenario(
   plans: readonly Plan[],
   options: ScenarioOptions = {},
 ): Scenario<Exercise> {
-  const { faultsMs = 0, isFast, usesRing, variesIds, without } = options;
+  const { faultsMs = 0, isFast, canSplit, usesRing, variesIds, without } = options;
   const snapshotEntries = without === "compaction" ? 1_000_000 : config.snapshotEntries;
   return {
     name: `19/${name}`,
@@ -57,7 +60,9 @@ export function defineScenario(
             () => "in its result",
           ),
         };
-        return new exercise[isFast ? "FastDatabase" : "Database"](started.config);
+        return new exercise[canSplit ? "SplittingDatabase" : isFast ? "FastDatabase" : "Database"](
+          started.config,
+        );
       };
       const rerun = (round: number, feature?: Feature) =>
         run(
@@ -76,7 +81,8 @@ export function defineScenario(
         const { recorder } = driver.sim;
         if (recorder instanceof Trace)
           recorder.narrator = {
-            explain: (recording) => explainRun(driver, started.config, recording),
+            explain: (recording) =>
+              explainRun(driver, addSplits(started.config, [...driver.splits.values()]), recording),
             experiment: () =>
               findNeededFeatures(listFeatures(recorder), driver.sim.failure?.anomaly.rule, rerun),
           };

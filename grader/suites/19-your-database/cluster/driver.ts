@@ -10,10 +10,17 @@ import type {
   Elected,
   Exercise,
   GroupId,
+  RangeSplit,
+  SplitRange,
 } from "#protocol/19-your-database";
 import { anomalies } from "../rules.ts";
 import type { Feature } from "./account/ablation.ts";
+import type { RequestedSplit } from "./account/splits.ts";
 import { type Task, TaskScheduler } from "./tasks.ts";
+
+/** A request or reply of any part, including 19.8. */
+export type ClientRequest = DatabaseRequest | SplitRange;
+type ClientReply = DatabaseReply | RangeSplit;
 
 /** For each kind of request, the types of its replies and the time that database.ts allows for one. */
 const contracts = {
@@ -22,10 +29,16 @@ const contracts = {
   Execute: { replies: ["Executed", "SerializationFailure"], deadlineMs: 10_000 },
   Transact: { replies: ["Transacted"], deadlineMs: 10_000 },
   MoveReplica: { replies: ["ReplicaMoved"], deadlineMs: 10_000 },
+  SplitRange: { replies: ["RangeSplit"], deadlineMs: 10_000 },
+};
+
+const stalls: { readonly [type: string]: typeof anomalies.unanswered } = {
+  MoveReplica: anomalies.stalledMove,
+  SplitRange: anomalies.stalledSplit,
 };
 
 /** A reply, and the node and event at which a client received it. */
-export interface Received<Reply = DatabaseReply> {
+export interface Received<Reply = ClientReply> {
   readonly reply: Reply;
   readonly node: NodeId;
   readonly eventIndex: number;
@@ -61,12 +74,16 @@ export class Driver extends TaskScheduler {
   /** Request IDs start with each of these in turn. */
   idPrefixes: readonly string[] = ["r"];
   /** The transactions that each operation of the history sent, by the name of its process. */
-  readonly requestsByOperation = new Map<string, DatabaseRequest[]>();
+  readonly requestsByOperation = new Map<string, ClientRequest[]>();
   /** The feature that this run does without, if it is a rerun for a diagnosis. */
   without: Feature | undefined;
+  /** The splits that have been requested, by child. */
+  readonly splits = new Map<GroupId, RequestedSplit>();
+  /** The half of a split whose majority is down, while clients use only the other. */
+  stoppedRelative: GroupId | undefined;
   sim!: Simulation;
   readonly #pending = new Map<string, AwaitedReply>();
-  readonly #outboxes = new Map<NodeId, DatabaseRequest[]>();
+  readonly #outboxes = new Map<NodeId, ClientRequest[]>();
   readonly #crashCounts = new Map<NodeId, number>();
   /** The index of the event at which each node last restarted. */
   readonly #restartIndexes = new Map<NodeId, number>();
@@ -160,7 +177,7 @@ export class Driver extends TaskScheduler {
   }
 
   /** Sends a request once, without waiting for a reply. */
-  send(node: NodeId, request: DatabaseRequest): void {
+  send(node: NodeId, request: ClientRequest): void {
     this.#outboxes.set(node, [...(this.#outboxes.get(node) ?? []), request]);
     this.sim.wakeApplication(node, "request");
   }
@@ -170,7 +187,7 @@ export class Driver extends TaskScheduler {
    * sent only once, and gets `undefined` if its node crashes.
    */
   *request(
-    request: DatabaseRequest,
+    request: ClientRequest,
     chooseNodes: () => readonly NodeId[],
     operation = "",
   ): Task<Received | undefined> {
@@ -212,14 +229,19 @@ export class Driver extends TaskScheduler {
     return pending.received;
   }
 
-  *#failUnanswered(request: DatabaseRequest, nodes: readonly NodeId[], sentMs: number): Task {
+  *#failUnanswered(request: ClientRequest, nodes: readonly NodeId[], sentMs: number): Task {
     const faults = [...this.faultyNodes].map(([node, condition]) => `${node} is ${condition}`);
-    const anomaly = request.type === "MoveReplica" ? anomalies.stalledMove : anomalies.unanswered;
+    const anomaly = this.stoppedRelative
+      ? anomalies.dependentGroup
+      : (stalls[request.type] ?? anomalies.unanswered);
+    const aside = this.stoppedRelative
+      ? ` ${this.stoppedRelative} has no majority, but doesn't own that key.`
+      : "";
     const since = Math.max(sentMs, this.stableFromMs);
     const state = faults.length > 0 ? faults.join(", ") : "every node is up";
     yield* this.fail(
       anomaly.of("requestId" in request ? request.requestId : request.client),
-      `${describeRequest(request)} got no reply from ${nodes.join(", ")} between ${since} and ${this.sim.now} ms, although a majority was reachable all that time (${state}).`,
+      `${describeRequest(request)} got no reply from ${nodes.join(", ")} between ${since} and ${this.sim.now} ms, although a majority was reachable all that time (${state}).${aside}`,
     );
   }
 
@@ -227,7 +249,7 @@ export class Driver extends TaskScheduler {
     const { kind, node, inApp, index } = event;
     if (kind === "crash") this.#crashCounts.set(node, (this.#crashCounts.get(node) ?? 0) + 1);
     if (kind === "restart") this.#restartIndexes.set(node, index);
-    const message = inApp ? (event.message as DatabaseReply | Elected | undefined) : undefined;
+    const message = inApp ? (event.message as ClientReply | Elected | undefined) : undefined;
     const missing = message && findMissingField(message);
     if (missing) {
       const text = `${node} sent its application a message without a valid ${missing}: ${formatValue(message)}.`;
@@ -245,7 +267,7 @@ export class Driver extends TaskScheduler {
 }
 
 /** Returns a field that a client needs in order to tell what a message is about. Unknown types of messages are ignored. */
-function findMissingField(message: DatabaseReply | Elected): string | undefined {
+function findMissingField(message: ClientReply | Elected): string | undefined {
   if (message.type === "Elected")
     return typeof message.group === "string" && typeof message.term === "number"
       ? undefined
@@ -261,14 +283,15 @@ function findMissingField(message: DatabaseReply | Elected): string | undefined 
 }
 
 /** Returns the ID that pairs a reply with its request. */
-function identify(message: DatabaseRequest | DatabaseReply): string {
+function identify(message: ClientRequest | ClientReply): string {
   if (message.type !== "Transact" && message.type !== "Transacted") return message.requestId;
   return `${formatValue(message.seq)} of ${formatValue(message.client)}`;
 }
 
-function describeRequest(request: DatabaseRequest): string {
+function describeRequest(request: ClientRequest): string {
   const name = `${request.type} ${identify(request)}`;
   if (request.type === "Call") return `${name} (${request.command.type} ${request.command.key})`;
+  if (request.type === "SplitRange") return `${name} (at ${request.key})`;
   return request.type === "MoveReplica"
     ? `${name} (${request.group}, from ${request.from} to ${request.to})`
     : name;

@@ -87,3 +87,18 @@ export const crowdedNodes: DatabaseConfig = {
   ],
   oracle: "tso",
 };
+
+/** One group that never compacts its log, and nodes for half of it to move to. */
+export const beforeSplit: DatabaseConfig = { ...threeNodes, nodes: listNodes(6), snapshotEntries: 10_000 };
+
+/** The same, but s1 has a second range, which a split of the first must leave alone. */
+export const twoRanges: DatabaseConfig = {
+  ...beforeSplit,
+  groups: { s1: listNodes(3), tso: ["n3"] },
+  shards: [
+    ["", "s1"],
+    ["accounts/F", "tso"],
+    ["accounts/G", "s1"],
+  ],
+  oracle: "tso",
+};

@@ -1,7 +1,6 @@
 import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
-import type { DatabaseRequest } from "#protocol/19-your-database";
-import type { Driver, Received } from "./driver.ts";
+import type { ClientRequest, Driver, Received } from "./driver.ts";
 import type { Task } from "./tasks.ts";
 
 /** What a set of clients does, and how their replies are judged. */
@@ -42,7 +41,7 @@ export class Connection {
 
   /** Retries a request until it is answered. It also goes to `others`, and to any node that may be a deposed leader. */
   *request<Reply>(
-    request: Exclude<DatabaseRequest, { type: "Execute" }>,
+    request: Exclude<ClientRequest, { type: "Execute" }>,
     others: readonly NodeId[] = [],
   ): Task<Received<Reply>> {
     const driver = this.#driver;

@@ -100,7 +100,7 @@ export class Account {
     const { type, key, group } = getCommand(request);
     if (type === "GetTimestamp") return this.config.oracle;
     if (type === "MoveReplica") return String(group);
-    return isCommand({ type })
+    return isCommand({ type }) || type === "SplitRange"
       ? this.config.shards.findLast(([first]) => first <= String(key))?.[1]
       : undefined;
   }

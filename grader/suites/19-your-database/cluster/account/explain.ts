@@ -8,9 +8,10 @@ import type { DatabaseConfig } from "#protocol/19-your-database";
 import { anomalies } from "../../rules.ts";
 import type { Driver } from "../driver.ts";
 import { Account, type RunEvent } from "./account.ts";
-import { carries, describe, joinSome, unwrap } from "./messages.ts";
+import { carries, describe, getCommand, joinSome, unwrap } from "./messages.ts";
 import { showDivergence, showSnapshot } from "./replicas.ts";
 import { listHops, showGroup, showMoves, showReply, showRetries } from "./requests.ts";
+import { showSplit } from "./splits.ts";
 import {
   findRepeated,
   isSameRequest,
@@ -39,7 +40,8 @@ export function explainRun(
     rule,
     subjects: [subject = ""],
   } = failure.anomaly;
-  if (rule.id === "availability") explainStall(account, driver, requests, subject);
+  if (rule.id === "availability" || failure.anomaly.name === anomalies.dependentGroup.name)
+    explainStall(account, driver, requests, subject);
   else if (rule.id === "stableLeadership") explainElections(account, driver);
   else if (rule.class === "cost") explainCost(account, rule.id, requests.at(-1)!, subject);
   else if (Object.hasOwn(config.groups, subject)) {
@@ -47,6 +49,12 @@ export function explainRun(
     account.show(account.list(subject, "BecameLeader").at(-1));
     account.show(deliveries.findLast(({ body }) => body.type === "Elected"));
   } else explainReply(account, driver, failure, requests, replies);
+  const lastReply = rule.id === "linearizableShards" ? replies.at(-1) : undefined;
+  const server = lastReply && listHops(account, lastReply).at(-1)!.actor;
+  const { key } = getCommand(
+    requests.find(({ body }) => body.requestId === lastReply?.body.requestId)?.body ?? {},
+  );
+  for (const split of driver.splits.values()) showSplit(account, split, server, key);
   const ignored = account.events.findLast(
     ({ kind, body, crossings }) =>
       kind === "timer" && body.type === "ComponentTimeout" && crossings.length === 0,

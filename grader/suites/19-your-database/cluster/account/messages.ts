@@ -11,7 +11,16 @@ export const getCommand = (request: Fields) =>
   request.type === "Call" ? toFields(request.command) : request;
 
 const shardReplies = ["Value", "Prewritten", "Locked", "WriteConflict", "Committed", "Aborted"];
-const withId = ["Call", "CallResult", "GetTimestamp", "TimestampReply", "MoveReplica", "ReplicaMoved"];
+const withId = [
+  "Call",
+  "CallResult",
+  "GetTimestamp",
+  "TimestampReply",
+  "MoveReplica",
+  "ReplicaMoved",
+  "SplitRange",
+  "RangeSplit",
+];
 
 /** Returns the requests and replies in an envelope, a log entry or a snapshot. */
 export function unwrap(value: unknown): Fields[] {
@@ -48,12 +57,15 @@ export function describe(value: unknown, focus: Fields = {}): string {
       return `Locked by ${toFields(message.intent).startTs}${txn && ` for${txn}`}`;
     case "GetTimestamp":
     case "ReplicaMoved":
+    case "RangeSplit":
     case "SerializationFailure":
       return `${type} ${id}`;
     case "TimestampReply":
       return `${type} ${id} = ${formatValue(message.ts)}`;
     case "MoveReplica":
       return `${type} ${id} (${message.group}, ${message.from} to ${message.to})`;
+    case "SplitRange":
+      return `${type} (${formatValue(key)} and up to ${message.newGroup})`;
     case "Execute":
       return `${type} ${id} [${describeSql(message.sql)}] ${message.interactive ? formatValue(message.interactive) : "in one step"}`;
     case "Executed":

@@ -114,7 +114,12 @@ function compareWithLog(account: Account, compact: Crossing, restore: Crossing, 
     .filter(isNeeded)
     .filter(({ body }) => !replayed.some((call) => isChange(call) && jsonEquals(call.body, body)));
   const extra = replayed.filter((call) => isChange(call) && !changes.has(describe(call.body)));
-  if (lost.length + extra.length === 0) return;
+  // After a split, a snapshot also holds commands from the parent's log.
+  const isInherited = ({ body }: Crossing) =>
+    account.crossings.some(
+      (other) => other.group !== restore.group && other.body.type === "Apply" && carries(other.body, body),
+    );
+  if (lost.length === 0 && extra.every(isInherited)) return;
   const list = (calls: readonly Crossing[]) =>
     joinSome(
       calls.map(

@@ -162,7 +162,7 @@ export function showRetries(account: Account, request: Fields, node: string, sin
     `${describe(request)} is for ${group}${label === group ? "" : `, but is addressed to ${label}`}. From ${sinceMs} ms on, ${targets ? `${node} sent it to ${targets}` : `no message from ${node} contains it`}.`,
   );
   if (label !== group && isCommand(getCommand(request)))
-    account.remarks.add(`config.shards is ${formatValue(account.config.shards, 200)}.`);
+    account.remarks.add(`The ranges are ${formatValue(account.config.shards, 200)}.`);
   showService(account, request, node, recent, attempts);
 }
 

@@ -1,0 +1,62 @@
+import { test } from "vitest";
+import * as work from "#work/19-your-database";
+import { fuzz, runScenario, selectCaseRuns } from "../../testkit/index.ts";
+import { crashCaseCount } from "./cluster/split-plans.ts";
+import { scenarios } from "./scenarios.ts";
+import { runSeeds } from "./unit/run-seeds.ts";
+
+// # Stage 1: Splitting
+
+test("keys keep their state, even for a router with the old map", () => {
+  runSeeds(scenarios.oldMap, work, 3);
+});
+
+test("a command that races with a split isn't lost", () => {
+  runSeeds(scenarios.lockBehindSplit, work, 1);
+  runSeeds(scenarios.splitRace, work, 1);
+});
+
+test("transactions run through a split", () => {
+  runSeeds(scenarios.splitBank, work, 1);
+  runSeeds(scenarios.splitSessions, work, 1);
+});
+
+// # Stage 2: Crashes and snapshots
+
+test("a split survives a crash at each of its steps", () => {
+  for (const seed of selectCaseRuns(scenarios.splitCrash, crashCaseCount))
+    runScenario(scenarios.splitCrash, work, { seed });
+});
+
+test("both halves can split again, and duplicates change nothing", () => {
+  runSeeds(scenarios.repeatedSplits, work, 2);
+});
+
+test("replicas that slept through a split can take over", () => {
+  for (const seed of selectCaseRuns(scenarios.splitSleeper, 4))
+    runScenario(scenarios.splitSleeper, work, { seed });
+  runSeeds(scenarios.lostWitness, work, 3);
+});
+
+// # Stage 3: Moves
+
+test("each half serves its keys while the other is down", () => {
+  runSeeds(scenarios.separateGroups, work, 1);
+});
+
+test("the parent can move before and after a split", () => {
+  runSeeds(scenarios.splitAfterMoves, work, 1);
+  runSeeds(scenarios.evictedSleeper, work, 2);
+});
+
+// # Stage 4: Random faults
+
+test("splits finish under random faults", async () => {
+  await fuzz(scenarios.splitFaults, work, { runs: 6 });
+});
+
+// # Costs and conventions
+
+test("routing stays cheap and disks stay bounded after a split", () => {
+  runSeeds(scenarios.splitCosts, work, 1);
+});
