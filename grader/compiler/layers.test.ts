@@ -1,8 +1,11 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { exercisePath, projectRoot, solutionPath } from "../course/paths.ts";
 import { addLayers } from "./add-layers.ts";
 import { compileFiles } from "./compile-files.ts";
+import { compile } from "./compile-folder.ts";
 import { serializeDependencies } from "./dependencies.ts";
 import { getLayerOverlay } from "./overlay.ts";
 
@@ -92,4 +95,14 @@ test("layers come from next to the chapter's own folder", () => {
     const overlay = [join(solutionPath(projectRoot), "loose-files"), getPath(projectRoot, database)];
     expect(getLayerOverlay(overlay, "12-raft")).toEqual([getPath(projectRoot, "12-raft")]);
   }
+});
+
+test("an index.ts that is older than a part keeps its own exports, and gains that part's", () => {
+  const folder = mkdtempSync(join(tmpdir(), "old-index-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, "index.ts"), 'export { Database } from "./mine.ts";');
+  expect(compile(database, [folder]).exports).toMatchObject({
+    Database: "mine.ts",
+    SplittingDatabase: "splitting-database.ts",
+  });
 });
