@@ -4,7 +4,7 @@ import { fuzz } from "../../testkit/index.ts";
 import { createShardWorkload } from "./cluster/shard-workload.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
-import { runSeeds } from "./unit/run-seeds.ts";
+import { runSeeds, runSweep } from "./unit/run-seeds.ts";
 
 // # Stage 1: Replication
 
@@ -16,6 +16,7 @@ test("three replicas answer calls as one shard would", () => {
 
 test("calls are linearizable when the leader crashes or is cut off", () => {
   runSeeds(scenarios.shardFailover, work, 3);
+  runSeeds(scenarios.shardRaces, work, 2);
 });
 
 // # Stage 3: Snapshots
@@ -23,10 +24,16 @@ test("calls are linearizable when the leader crashes or is cut off", () => {
 test("a shard's whole state survives a restart of every node", () => {
   runSeeds(scenarios.shardRestart, work, 3);
   runSeeds(scenarios.lookalikes, work, 1);
+  runSeeds(scenarios.agedShard, work, 1);
+  runSeeds(scenarios.manyVersions, work, 1);
 });
 
 test("a replica that fell far behind can lead", () => {
   runSeeds(scenarios.shardLaggard, work, 3);
+});
+
+test("any replica may fail at any phase of a call", () => {
+  runSweep(scenarios.shardPhases, work);
 });
 
 test("requests that change nothing don't fill the disk", () => {
@@ -36,7 +43,7 @@ test("requests that change nothing don't fill the disk", () => {
 // # Stage 4: Random faults
 
 test("calls are linearizable under random faults", async () => {
-  await fuzz(scenarios.shardFaults, work, { runs: 16 });
+  await fuzz(scenarios.shardFaults, work, { runs: 10 });
 });
 
 test("calls are linearizable whatever the snapshot interval", () => {

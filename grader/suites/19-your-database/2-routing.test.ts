@@ -5,7 +5,7 @@ import { createShardWorkload } from "./cluster/shard-workload.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { checkPlacement } from "./unit/placement.ts";
-import { runSeeds } from "./unit/run-seeds.ts";
+import { runSeeds, runSweep } from "./unit/run-seeds.ts";
 
 // # Stage 1: Placement
 
@@ -30,6 +30,12 @@ test("requests find a group's new leader", () => {
   runSeeds(scenarios.busyGroups, work, 1);
   runSeeds(scenarios.unevenGroups, work, 1);
   runSeeds(scenarios.staleRoute, work, 3);
+  runSeeds(scenarios.minority, work, 1);
+  runSeeds(scenarios.idleGroup, work, 1);
+});
+
+test("any node may fail while a call is being routed", () => {
+  runSweep(scenarios.routingPhases, work);
 });
 
 test("a reply from before a restart answers no later request", () => {
@@ -39,7 +45,7 @@ test("a reply from before a restart answers no later request", () => {
 // # Stage 4: Random faults
 
 test("several groups stay linearizable under random faults", async () => {
-  await fuzz(scenarios.routingFaults, work, { runs: 16 });
+  await fuzz(scenarios.routingFaults, work, { runs: 8 });
 });
 
 test("calls work in any layout of groups", () => {

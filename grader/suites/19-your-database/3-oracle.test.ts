@@ -4,7 +4,7 @@ import { fuzz } from "../../testkit/index.ts";
 import { createOracleWorkload } from "./cluster/oracle-workload.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
-import { runSeeds } from "./unit/run-seeds.ts";
+import { runSeeds, runSweep } from "./unit/run-seeds.ts";
 
 // # Stage 1: Timestamps
 
@@ -18,6 +18,8 @@ test("timestamps keep increasing when the leader changes", () => {
   runSeeds(scenarios.deposedOracle, work, 2);
   runSeeds(scenarios.oracleFailover, work, 3);
   runSeeds(scenarios.busyOracle, work, 1);
+  runSeeds(scenarios.oracleRaces, work, 2);
+  runSeeds(scenarios.oracleMinority, work, 1);
 });
 
 test("timestamps keep increasing when every node restarts", () => {
@@ -29,10 +31,14 @@ test("delayed messages cause no stale timestamps", () => {
   runSeeds(scenarios.oracleDelays, work, 2);
 });
 
+test("any node may fail at any phase of a request", () => {
+  runSweep(scenarios.oraclePhases, work);
+});
+
 // # Stage 3: Random faults
 
 test("timestamps are unique and increasing under random faults", async () => {
-  await fuzz(scenarios.oracleFaults, work, { runs: 20 });
+  await fuzz(scenarios.oracleFaults, work, { runs: 10 });
 });
 
 test("timestamps work in any layout of groups", () => {

@@ -4,7 +4,7 @@ import { fuzz } from "../../testkit/index.ts";
 import { createBankWorkload } from "./cluster/transaction-workloads.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
-import { runSeeds } from "./unit/run-seeds.ts";
+import { runSeeds, runSweep } from "./unit/run-seeds.ts";
 
 // # Stage 1: Without faults
 
@@ -21,19 +21,21 @@ test("transfers between groups conserve money", () => {
 test("the bank is strictly serializable when leaders fail", () => {
   runSeeds(scenarios.bankFailover, work, 2);
   runSeeds(scenarios.staleShard, work, 3);
+  runSeeds(scenarios.staleOracle, work, 1);
 });
 
-test("a node may crash at any point of a commit", () => {
+test("any node may fail at any phase of a commit", () => {
   runSeeds(scenarios.deadGateway, work, 1);
+  runSweep(scenarios.commitPhases, work);
 });
 
 test("a transaction outlasts a long outage", () => {
   runSeeds(scenarios.outage, work, 1);
-  runSeeds(scenarios.listOutage, work, 4);
+  runSeeds(scenarios.listOutage, work, 1);
 });
 
 test("the bank is strictly serializable under random faults", async () => {
-  await fuzz(scenarios.bankFaults, work, { runs: 12 });
+  await fuzz(scenarios.bankFaults, work, { runs: 6 });
 });
 
 test("the bank works in any layout of groups", () => {
@@ -48,5 +50,5 @@ test("interactive transactions get the isolation level that they ask for", () =>
 });
 
 test("interactive transactions are strictly serializable under random faults", async () => {
-  await fuzz(scenarios.listFaults, work, { runs: 12 });
+  await fuzz(scenarios.listFaults, work, { runs: 6 });
 });

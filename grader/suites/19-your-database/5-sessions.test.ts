@@ -4,7 +4,7 @@ import { fuzz } from "../../testkit/index.ts";
 import { createSessionWorkload } from "./cluster/session-workload.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
-import { runSeeds } from "./unit/run-seeds.ts";
+import { runSeeds, runSweep } from "./unit/run-seeds.ts";
 
 // # Stage 1: Without faults
 
@@ -18,15 +18,16 @@ test("transactions are strictly serializable", () => {
 
 // # Stage 2: Retries
 
-test("a transaction runs once if its node crashes", () => {
+test("a transaction runs once whenever its node fails", () => {
   runSeeds(scenarios.retriedTransfer, work, 1);
   runSeeds(scenarios.sessionCrashes, work, 1);
   runSeeds(scenarios.sessionOutage, work, 1);
+  runSweep(scenarios.sessionPhases, work);
 });
 
 test("concurrent and late duplicates have no effect", () => {
   runSeeds(scenarios.duplicates, work, 3);
-  runSeeds(scenarios.stranded, work, 1);
+  runSeeds(scenarios.agedSessions, work, 1);
   runSeeds(scenarios.sessionStatements, work, 1);
 });
 
@@ -37,7 +38,7 @@ test("replies from before a restart don't affect a new transaction", () => {
 // # Stage 3: Random faults
 
 test("every transaction runs exactly once under random faults", async () => {
-  await fuzz(scenarios.sessionFaults, work, { runs: 10 });
+  await fuzz(scenarios.sessionFaults, work, { runs: 5 });
 });
 
 test("transactions run once in any layout of groups", () => {

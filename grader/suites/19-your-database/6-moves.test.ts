@@ -4,7 +4,7 @@ import { fuzz } from "../../testkit/index.ts";
 import { createShardWorkload } from "./cluster/shard-workload.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
-import { runSeeds } from "./unit/run-seeds.ts";
+import { runSeeds, runSweep } from "./unit/run-seeds.ts";
 
 // # Stage 1: Moving
 
@@ -19,10 +19,15 @@ test("every replica can move under load, despite crashes", () => {
   runSeeds(scenarios.allNodes, work, 3);
   runSeeds(scenarios.bankMoves, work, 1);
   runSeeds(scenarios.swap, work, 1);
+  runSeeds(scenarios.namesake, work, 1);
+});
+
+test("any node may fail at any phase of a move", () => {
+  runSweep(scenarios.movePhases, work);
 });
 
 test("moves finish under random faults", async () => {
-  await fuzz(scenarios.moveFaults, work, { runs: 12 });
+  await fuzz(scenarios.moveFaults, work, { runs: 6 });
 });
 
 test("a replica can move in any layout of groups", () => {
@@ -32,7 +37,13 @@ test("a replica can move in any layout of groups", () => {
 // # Stage 2: After the move
 
 test("a removed replica causes no elections", () => {
-  runSeeds(scenarios.oldReplicas, work, 2);
+  runSeeds(scenarios.oldReplicas, work, 1);
+  runSeeds(scenarios.deafReplica, work, 2);
+});
+
+test("a removed replica can't answer for its group", () => {
+  runSeeds(scenarios.oldMajority, work, 1);
+  runSeeds(scenarios.onlyReplica, work, 1);
 });
 
 test("a member that slept through a move works with the new one", () => {

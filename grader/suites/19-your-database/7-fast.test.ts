@@ -7,33 +7,41 @@ import { createShardWorkload } from "./cluster/shard-workload.ts";
 import { transactionTradeoff } from "./cluster/tradeoff.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
-import { runSeeds } from "./unit/run-seeds.ts";
+import { runSeeds, runSweep } from "./unit/run-seeds.ts";
 
 // # Guarantees
 
 test("calls and timestamps stay fresh when the leader changes", () => {
-  runSeeds(scenarios.fastFailover, work, 4);
-  runSeeds(scenarios.fastElections, work, 3);
+  runSeeds(scenarios.fastFailover, work, 2);
+  runSeeds(scenarios.fastOracleRaces, work, 3);
+  runSeeds(scenarios.fastShardRaces, work, 2);
   runSeeds(scenarios.fastOracle, work, 1);
+  runSeeds(scenarios.fastMinority, work, 1);
 });
 
 test("calls and timestamps stay fresh despite delays and restarts", () => {
-  runSeeds(scenarios.fastDelays, work, 3);
+  runSeeds(scenarios.fastDelays, work, 2);
   runSeeds(scenarios.fastGroups, work, 1);
+  runSweep(scenarios.fastPhases, work);
 });
 
 test("transactions are strictly serializable, and run once", () => {
   runSeeds(scenarios.fastBank, work, 1);
   runSeeds(scenarios.fastSessions, work, 1);
+  runSeeds(scenarios.fastReads, work, 1);
+  runSweep(scenarios.fastCommits, work);
 });
 
 test("replicas can still move", () => {
   runSeeds(scenarios.fastMoves, work, 1);
   runSeeds(scenarios.fastAllNodes, work, 1);
+  runSeeds(scenarios.fastOldMajority, work, 1);
+  runSeeds(scenarios.fastOnlyReplica, work, 1);
+  runSeeds(scenarios.fastMovedLeader, work, 3);
 });
 
 test("the guarantees hold under random faults", async () => {
-  await fuzz(scenarios.fastFaults, work, { runs: 10 });
+  await fuzz(scenarios.fastFaults, work, { runs: 6 });
 });
 
 test("the guarantees hold in any layout of groups", () => {

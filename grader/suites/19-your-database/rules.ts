@@ -25,6 +25,7 @@ export const { rules, anomalies } = defineRules({
       "transactions must be atomic, and strictly serializable unless they ask for snapshot isolation",
     anomalies: {
       wrongTotal: "Wrong total",
+      wrongBalance: "Wrong balance",
       wrongResults: "Wrong results",
       isolationViolation: "Isolation violation",
     },

@@ -6,14 +6,13 @@ import {
   requestManyTimestamps,
   runBenchmark,
 } from "./cluster/cost-plans.ts";
-import { defineScenario as define } from "./cluster/define-scenario.ts";
+import { defineScenario as define, nameScenarios } from "./cluster/define-scenario.ts";
 import type { Driver } from "./cluster/driver.ts";
 import {
-  crashGateway,
   crashLeader,
-  delayAcknowledgments,
   deposeLeader,
   jumpClockDuringFailover,
+  letTimePass,
   loseMajorities,
   type Plan,
   promoteLaggard,
@@ -22,39 +21,29 @@ import {
   restartInTurn,
   slowDownGateway,
   splitLeader,
-  strandGateway,
   visitEveryNode,
 } from "./cluster/faults.ts";
-import {
-  executeEveryStatement,
-  readOldSnapshots,
-  rollBackLookalikes,
-  transactEveryStatement,
-} from "./cluster/input-plans.ts";
+import * as inputs from "./cluster/input-plans.ts";
 import {
   beforeSplit,
   benchmarkLayout,
   crowdedNodes,
+  fourNodes,
+  groupOfFive,
   oneGroup,
+  oneGroupWithSpares,
   threeGroups,
   threeNodes,
+  twoGroups,
   twoRanges,
   unevenGroups,
   withSpares,
 } from "./cluster/layouts.ts";
-import {
-  drainNode,
-  leaveOldReplicasRunning,
-  moveTwice,
-  repeatOldMove,
-  replaceAllNodes,
-  replaceDeadNode,
-  sleepThroughMove,
-  swapReplicas,
-} from "./cluster/move-plans.ts";
+import { raceSuccessors, strandWithMinority } from "./cluster/lease-plans.ts";
+import * as moves from "./cluster/move-plans.ts";
 import { createOracleWorkload as oracle } from "./cluster/oracle-workload.ts";
 import { createSessionWorkload as payments } from "./cluster/session-workload.ts";
-import { createShardWorkload as calls } from "./cluster/shard-workload.ts";
+import { createShardWorkload as calls, createWriterWorkload as writer } from "./cluster/shard-workload.ts";
 import {
   crashAtStep,
   evictSleeper,
@@ -71,19 +60,14 @@ import {
   transactWithOldMap,
   useOldMap,
 } from "./cluster/split-plans.ts";
+import * as stories from "./cluster/stories.ts";
+import { defineSweep } from "./cluster/sweep.ts";
+import { sweepCommit, sweepMove, sweepRequests, usualFaults } from "./cluster/swept-operations.ts";
 import {
-  compactLock,
-  deposeOracle,
-  loseAcknowledgment,
-  loseOneGroup,
-  loseShards,
-  loseTwoOfFive,
-  pollAfterElections,
-  readFromDeposedLeader,
-  reshuffleUnderLoad,
-  streamRequests,
-} from "./cluster/stories.ts";
-import { createBankWorkload as bank, createListWorkload as lists } from "./cluster/transaction-workloads.ts";
+  createBankWorkload as bank,
+  createTransferWorkload,
+  createListWorkload as lists,
+} from "./cluster/transaction-workloads.ts";
 
 const run =
   (count: number, thinkMs = 20): Plan =>
@@ -97,11 +81,34 @@ const onePayer = (driver: Driver) => payments(driver, { clients: ["ann"] });
 /** The names tell request 11 of ann from request 1 of ann1 only if they are kept apart from the numbers. */
 const patientPayers = (driver: Driver) => payments(driver, { clients: ["ann", "ann1"], needsResults: true });
 const duplicates = (driver: Driver) => payments(driver, { sendsDuplicates: true });
-const callsAndTimestamps = [
-  (driver: Driver) => calls(driver, ["A", "D"]),
-  (driver: Driver) => oracle(driver, 1),
+const timestamps = (driver: Driver) => oracle(driver, 1);
+const callsAndTimestamps = [(driver: Driver) => calls(driver, ["A", "D"]), timestamps];
+const transfers = [
+  (driver: Driver) => createTransferWorkload(driver, "A", "B"),
+  (driver: Driver) => createTransferWorkload(driver, "C", "A2", true),
 ];
+const groupOfOne = { ...fourNodes, groups: { s1: ["n1"] } };
 
+const write = "a series of calls (Prewrite, Get, Commit, Get)";
+const routedFaults = { "the client's node": usualFaults, "every server": ["blackout"] } as const;
+const shardSweep = sweepRequests(write, 9, { "a follower": usualFaults, "every server": ["restart"] });
+const routingSweep = sweepRequests(write, 4, { ...routedFaults, "a follower": ["outage"] });
+const oracleSweep = sweepRequests("a pair of timestamp requests", 8, routedFaults);
+const commitSweep = sweepCommit(7, {
+  "the client's node": [...usualFaults, "freeze"],
+  "a leader": usualFaults,
+  "every server": ["blackout"],
+});
+const moveSweep = sweepMove(5, {
+  "a leader": usualFaults,
+  "the old member": usualFaults,
+  "the new member": usualFaults,
+  "the client's node": ["restart"],
+  "every server": ["restart", "blackout"],
+});
+const fastCommitSweep = sweepCommit(6, { "the client's node": ["restart"], "a leader": ["outage"] });
+
+const failovers = [run(1), deposeLeader, splitLeader, promoteLaggard];
 const random = { faultsMs: 2_000 };
 const variedIds = { variesIds: true };
 const fast = { isFast: true };
@@ -110,178 +117,136 @@ const bothHalves = (driver: Driver) => calls(driver, ["B", "C", "D"]);
 const movingKey = (driver: Driver) => calls(driver, ["D"]);
 const compacting = (snapshotEntries: number) => ({ ...beforeSplit, snapshotEntries });
 
-export const scenarios = {
+export const scenarios = nameScenarios({
   // 19.1
-  compactedLock: define("compacted-lock", threeNodes, [], [compactLock]),
-  shard: define("shard", threeNodes, [calls], [run(4)]),
-  shardFailover: define("shard-failover", threeNodes, [calls], [run(1), crashLeader, deposeLeader]),
-  shardRestart: define("shard-restart", threeNodes, [calls], [run(3), restartAll, run(1), restartAll]),
-  shardLaggard: define("shard-laggard", threeNodes, [calls], [run(3), promoteLaggard]),
-  shardStorage: define("shard-storage", threeNodes, [oneKey], [run(6), restartAll, checkShardStorage]),
-  shardFaults: define("shard-faults", threeNodes, [calls], [run(5, 400)], random),
-  lookalikes: define("lookalikes", threeNodes, [oneKey], [rollBackLookalikes], variedIds),
+  compactedLock: define(threeNodes, [], [stories.compactLock]),
+  shard: define(threeNodes, [calls], [run(4), inputs.reread]),
+  shardFailover: define(threeNodes, [calls], [run(1), crashLeader, deposeLeader]),
+  shardRestart: define(threeNodes, [calls], [run(3), restartAll, run(1), restartAll]),
+  shardLaggard: define(threeNodes, [calls], [run(3), promoteLaggard]),
+  shardStorage: define(threeNodes, [oneKey], [run(6), restartAll, checkShardStorage]),
+  shardFaults: define(threeNodes, [calls], [run(5, 400)], random),
+  lookalikes: define(threeNodes, [oneKey], [inputs.rollBackLookalikes], variedIds),
+  shardPhases: defineSweep({ ...threeNodes, snapshotEntries: 5 }, [writer], shardSweep),
+  shardRaces: define(threeNodes, [writer], [raceSuccessors]),
+  agedShard: define(threeNodes, [calls], [run(3), letTimePass, run(2), restartAll]),
+  manyVersions: define({ ...threeNodes, snapshotEntries: 40 }, [], [inputs.writeManyVersions]),
   // 19.2
-  routing: define("routing", threeGroups, [calls], [visitEveryNode], { usesRing: true }),
-  routingFailover: define(
-    "routing-failover",
-    threeGroups,
-    [calls],
-    [run(2), crashLeader, restartInTurn, restartAll],
-  ),
-  staleRoute: define(
-    "stale-route",
-    oneGroup,
-    [calls],
-    [run(1), splitLeader, jumpClockDuringFailover, delayAcknowledgments],
-  ),
-  lostGroup: define("lost-group", threeGroups, [], [loseOneGroup]),
-  lateReplies: define("late-replies", threeGroups, [calls], [run(1), redeliverAfterRestart]),
-  routingFaults: define("routing-faults", threeGroups, [calls], [run(5, 400)], random),
-  routingCost: define(
-    "routing-cost",
-    threeGroups,
-    [calls],
-    [checkRoutingCost, crashLeader, crashLeader, checkRoutingCost],
-  ),
-  unevenGroups: define(
-    "uneven-groups",
-    unevenGroups,
-    [calls],
-    [visitEveryNode, restartAll, loseTwoOfFive],
-    variedIds,
-  ),
-  busyGroups: define("busy-groups", crowdedNodes, [], [reshuffleUnderLoad]),
+  routing: define(threeGroups, [calls], [visitEveryNode, inputs.reread], { usesRing: true }),
+  routingFailover: define(threeGroups, [calls], [run(2), crashLeader, restartInTurn, restartAll]),
+  staleRoute: define(oneGroup, [calls], [run(1), splitLeader, jumpClockDuringFailover]),
+  lostGroup: define(threeGroups, [], [stories.loseOneGroup]),
+  lateReplies: define(threeGroups, [calls], [run(1), redeliverAfterRestart]),
+  routingFaults: define(threeGroups, [calls], [run(5, 400)], random),
+  routingCost: define(threeGroups, [calls], [checkRoutingCost, crashLeader, crashLeader, checkRoutingCost]),
+  unevenGroups: define(unevenGroups, [calls], [visitEveryNode, restartAll, stories.loseTwoOfFive], variedIds),
+  busyGroups: define(crowdedNodes, [], [stories.reshuffleUnderLoad]),
+  routingPhases: defineSweep(fourNodes, [writer], routingSweep),
+  minority: define(groupOfFive, [writer], [strandWithMinority]),
+  idleGroup: define(fourNodes, [writer], [run(1), stories.loseIdleLeader]),
   // 19.3
-  oracle: define("oracle", threeGroups, [oracle], [visitEveryNode, streamRequests, loseShards]),
-  deposedOracle: define("deposed-oracle", oneGroup, [oracle], [deposeOracle]),
-  oracleFailover: define(
-    "oracle-failover",
-    oneGroup,
-    [oracle],
-    [run(1), deposeLeader, splitLeader, promoteLaggard],
-  ),
-  oracleRestart: define("oracle-restart", oneGroup, [oracle], [run(4), restartAll, run(2), restartAll]),
-  oracleDelays: define(
-    "oracle-delays",
-    oneGroup,
-    [oracle],
-    [run(1), slowDownGateway, redeliverAfterRestart, delayAcknowledgments],
-  ),
-  oracleFaults: define("oracle-faults", oneGroup, [oracle], [run(6, 300)], random),
-  oracleBatching: define("oracle-batching", oneGroup, [oracle], [checkBatching]),
-  oracleStorage: define("oracle-storage", oneGroup, [oracle], [checkOracleStorage]),
-  busyOracle: define("busy-oracle", oneGroup, [oracle], [requestManyTimestamps, crashLeader], variedIds),
-  sharedOracle: define("shared-oracle", unevenGroups, [calls, oracle], [run(3), restartAll]),
+  oracle: define(threeGroups, [oracle], [visitEveryNode, stories.streamRequests, stories.loseShards]),
+  deposedOracle: define(oneGroup, [oracle], [stories.deposeOracle]),
+  oracleFailover: define(oneGroup, [oracle], failovers),
+  oracleRestart: define(oneGroup, [oracle], [run(4), restartAll, run(2), restartAll]),
+  oracleDelays: define(oneGroup, [oracle], [run(1), slowDownGateway, redeliverAfterRestart]),
+  oracleFaults: define(oneGroup, [oracle], [run(6, 300)], random),
+  oracleBatching: define(oneGroup, [oracle], [checkBatching]),
+  oracleStorage: define(oneGroup, [oracle], [checkOracleStorage]),
+  busyOracle: define(oneGroup, [oracle], [requestManyTimestamps, crashLeader], variedIds),
+  sharedOracle: define(unevenGroups, [calls, oracle], [run(3), restartAll]),
+  oraclePhases: defineSweep(fourNodes, [timestamps], oracleSweep),
+  oracleRaces: define(oneGroup, [timestamps], [raceSuccessors]),
+  oracleMinority: define(groupOfFive, [timestamps], [strandWithMinority]),
   // 19.4
-  bank: define("bank", threeGroups, [bank, oracle], [run(3)], { usesRing: true }),
-  bankFailover: define("bank-failover", threeGroups, [bank], [crashLeader, splitLeader, restartAll]),
-  staleShard: define("stale-shard", threeGroups, [bank], [readFromDeposedLeader]),
-  deadGateway: define("dead-gateway", threeGroups, [bank], [redeliverAfterRestart, crashGateway]),
-  outage: define("outage", threeGroups, [bank], [(load) => loseMajorities(load, 110_000)]),
-  lists: define("lists", threeGroups, [lists], [run(2), deposeLeader]),
-  snapshotLists: define("snapshot-lists", threeGroups, [snapshotLists], [run(3), crashLeader]),
-  bankFaults: define("bank-faults", threeGroups, [bank], [run(3, 200)], { ...random, usesRing: true }),
-  listFaults: define("list-faults", threeGroups, [lists], [run(3, 200)], random),
+  bank: define(threeGroups, [bank, oracle], [run(3)], { usesRing: true }),
+  bankFailover: define(threeGroups, [bank], [crashLeader, splitLeader, restartAll]),
+  deadGateway: define(threeGroups, [bank], [redeliverAfterRestart]),
+  outage: define(threeGroups, [bank], [(load) => loseMajorities(load, 110_000)]),
+  lists: define(threeGroups, [lists], [run(2), deposeLeader]),
+  snapshotLists: define(threeGroups, [snapshotLists], [run(3), crashLeader]),
+  bankFaults: define(threeGroups, [bank], [run(3, 200)], { ...random, usesRing: true }),
+  listFaults: define(threeGroups, [lists], [run(3, 200)], random),
   statements: define(
-    "statements",
     unevenGroups,
     [lists, oracle, (driver) => calls(driver, ["Z"])],
-    [run(2), executeEveryStatement, readOldSnapshots],
+    [run(2), inputs.executeEveryStatement, inputs.readOldSnapshots],
     variedIds,
   ),
-  listOutage: define("list-outage", threeGroups, [lists], [loseMajorities]),
+  listOutage: define(threeGroups, [lists], [loseMajorities]),
+  commitPhases: defineSweep(twoGroups, transfers, commitSweep),
+  staleShard: define(threeGroups, transfers, [stories.readFromDeposedLeader]),
+  staleOracle: define(oneGroup, transfers, [stories.readBehindWrites, splitLeader]),
   // 19.5
-  sessions: define("sessions", threeGroups, [patientPayers], [(load) => load.run(11, { node: "n6" })]),
-  sessionIsolation: define("session-isolation", threeGroups, [retriedBank], [run(3)]),
-  retriedTransfer: define("retried-transfer", threeGroups, [onePayer], [loseAcknowledgment]),
-  sessionCrashes: define("session-crashes", threeGroups, [onePayer], [crashGateway, restartAll]),
-  duplicates: define("duplicates", threeGroups, [duplicates], [run(4)]),
-  sessionRestart: define("session-restart", threeGroups, [onePayer], [run(1), redeliverAfterRestart]),
-  sessionFaults: define("session-faults", threeGroups, [duplicates], [run(2, 200)], random),
-  sessionStatements: define("session-statements", threeGroups, [], [transactEveryStatement], variedIds),
-  sessionOutage: define("session-outage", threeGroups, [payments], [loseMajorities]),
-  stranded: define("stranded", threeGroups, [onePayer], [strandGateway]),
+  sessions: define(threeGroups, [patientPayers], [(load) => load.run(11, { node: "n6" })]),
+  sessionIsolation: define(threeGroups, [retriedBank], [run(3)]),
+  retriedTransfer: define(threeGroups, [onePayer], [stories.loseAcknowledgment]),
+  sessionCrashes: define(threeGroups, [onePayer], [crashLeader, restartAll]),
+  duplicates: define(threeGroups, [duplicates], [run(4)]),
+  sessionRestart: define(threeGroups, [onePayer], [run(1), redeliverAfterRestart]),
+  sessionFaults: define(threeGroups, [duplicates], [run(2, 200)], random),
+  sessionStatements: define(threeGroups, [], [inputs.transactEveryStatement], variedIds),
+  sessionOutage: define(threeGroups, [payments], [loseMajorities]),
+  sessionPhases: defineSweep(twoGroups, [onePayer], sweepCommit(7, routedFaults)),
+  agedSessions: define(twoGroups, [duplicates], [run(1), letTimePass]),
   // 19.6
-  deadNode: define("dead-node", withSpares, callsAndTimestamps, [run(6), replaceDeadNode]),
-  allNodes: define("all-nodes", withSpares, callsAndTimestamps, [run(2), replaceAllNodes]),
-  bankMoves: define("bank-moves", { ...withSpares, snapshotEntries: 10_000 }, [bank], [replaceAllNodes]),
-  oldReplicas: define("old-replicas", withSpares, callsAndTimestamps, [run(1), leaveOldReplicasRunning]),
-  oldMove: define("old-move", withSpares, callsAndTimestamps, [run(1), repeatOldMove]),
-  moveFaults: define("move-faults", withSpares, callsAndTimestamps, [moveTwice], random),
-  sleeper: define("sleeper", withSpares, callsAndTimestamps, [run(1), sleepThroughMove]),
-  swap: define("swap", threeGroups, [calls], [run(1), swapReplicas]),
-  movedCosts: define(
-    "moved-costs",
-    withSpares,
-    [oneKey],
-    [replaceAllNodes, checkRoutingCost, checkShardStorage],
-  ),
-  drain: define("drain", unevenGroups, [calls], [run(2), drainNode], variedIds),
+  deadNode: define(withSpares, callsAndTimestamps, [run(6), moves.replaceDeadNode]),
+  allNodes: define(withSpares, callsAndTimestamps, [run(2), moves.replaceAllNodes]),
+  bankMoves: define({ ...withSpares, snapshotEntries: 10_000 }, [bank], [moves.replaceAllNodes]),
+  oldReplicas: define(withSpares, callsAndTimestamps, [run(1), moves.leaveOldReplicasRunning]),
+  oldMove: define(withSpares, callsAndTimestamps, [run(1), moves.repeatOldMove]),
+  moveFaults: define(withSpares, callsAndTimestamps, [moves.moveTwice], random),
+  sleeper: define(withSpares, callsAndTimestamps, [run(1), moves.sleepThroughMove]),
+  swap: define(threeGroups, [calls], [run(1), moves.swapReplicas]),
+  movedCosts: define(withSpares, [oneKey], [moves.replaceAllNodes, checkRoutingCost, checkShardStorage]),
+  drain: define(unevenGroups, [calls], [run(2), moves.drainNode], variedIds),
+  movePhases: defineSweep(oneGroupWithSpares, [writer, timestamps], moveSweep),
+  deafReplica: define(oneGroupWithSpares, [writer], [moves.removeDeafReplica]),
+  oldMajority: define(oneGroupWithSpares, [writer, timestamps], [moves.strandWithOldMembers]),
+  onlyReplica: define(groupOfOne, [writer, timestamps], [moves.moveLeader]),
+  namesake: define(unevenGroups, [calls], [run(2), moves.moveNamesake, run(1), restartAll]),
   // 19.7
-  fastFailover: define(
-    "fast-failover",
-    oneGroup,
-    callsAndTimestamps,
-    [run(1), deposeLeader, splitLeader, promoteLaggard],
-    fast,
-  ),
-  fastDelays: define(
-    "fast-delays",
-    oneGroup,
-    callsAndTimestamps,
-    [run(1), delayAcknowledgments, restartAll, redeliverAfterRestart],
-    fast,
-  ),
-  fastBank: define("fast-bank", threeGroups, [bank], [readFromDeposedLeader, crashLeader, restartAll], fast),
-  fastSessions: define("fast-sessions", threeGroups, [duplicates], [loseAcknowledgment, crashLeader], fast),
-  fastMoves: define("fast-moves", withSpares, callsAndTimestamps, [run(1), leaveOldReplicasRunning], fast),
-  fastFaults: define("fast-faults", threeGroups, [lists, oracle], [run(3, 300)], {
-    faultsMs: 2_500,
-    ...fast,
-  }),
+  fastFailover: define(oneGroup, callsAndTimestamps, failovers, fast),
+  fastDelays: define(oneGroup, callsAndTimestamps, [run(1), restartAll, redeliverAfterRestart], fast),
+  fastBank: define(threeGroups, [bank], [stories.readFromDeposedLeader, crashLeader, restartAll], fast),
+  fastSessions: define(threeGroups, [duplicates], [stories.loseAcknowledgment, crashLeader], fast),
+  fastMoves: define(withSpares, callsAndTimestamps, [run(1), moves.leaveOldReplicasRunning], fast),
+  fastFaults: define(threeGroups, [lists, oracle], [run(3, 300)], { faultsMs: 2_500, ...fast }),
   fastOracle: define(
-    "fast-oracle",
     oneGroup,
     [oracle],
-    [streamRequests, requestManyTimestamps, crashLeader, slowDownGateway],
+    [stories.streamRequests, requestManyTimestamps, crashLeader, slowDownGateway],
     fast,
   ),
-  fastGroups: define("fast-groups", unevenGroups, [calls, oracle], [run(2), restartAll, loseTwoOfFive], {
+  fastGroups: define(unevenGroups, [calls, oracle], [run(2), restartAll, stories.loseTwoOfFive], {
     ...variedIds,
     ...fast,
   }),
-  fastAllNodes: define("fast-all-nodes", withSpares, callsAndTimestamps, [run(1), replaceAllNodes], fast),
-  fastCosts: define(
-    "fast-costs",
-    oneGroup,
-    [oracle],
-    [checkBatching, checkRoutingCost, checkShardStorage],
-    fast,
-  ),
-  fastElections: define("fast-elections", oneGroup, [oracle], [pollAfterElections], fast),
-  benchmark: define("benchmark", benchmarkLayout, [], [runBenchmark], fast),
+  fastAllNodes: define(withSpares, callsAndTimestamps, [run(1), moves.replaceAllNodes], fast),
+  fastCosts: define(oneGroup, [oracle], [checkBatching, checkRoutingCost, checkShardStorage], fast),
+  fastOracleRaces: define(oneGroup, [timestamps], [raceSuccessors], fast),
+  fastShardRaces: define(fourNodes, [writer], [raceSuccessors], fast),
+  fastPhases: defineSweep(fourNodes, [writer, timestamps], sweepRequests(write, 5, {}), fast),
+  fastCommits: defineSweep(twoGroups, transfers.slice(0, 1), fastCommitSweep, fast),
+  fastMinority: define(groupOfFive, [writer, timestamps], [strandWithMinority], fast),
+  fastOldMajority: define(oneGroupWithSpares, [writer], [moves.strandWithOldMembers], fast),
+  fastOnlyReplica: define(groupOfOne, [writer, timestamps], [moves.moveLeader], fast),
+  fastMovedLeader: define(fourNodes, [writer, timestamps], [moves.moveLeader], fast),
+  fastReads: define(twoGroups, transfers, [stories.readBehindWrites, inputs.reread], fast),
+  benchmark: define(benchmarkLayout, [], [runBenchmark], fast),
   // 19.8
-  oldMap: define("old-map", beforeSplit, [bothHalves], [useOldMap], splits),
-  lockBehindSplit: define("lock-behind-split", beforeSplit, [], [lockBehindSplit], splits),
-  splitRace: define("split-race", beforeSplit, callsAndTimestamps, [raceWithSplit], splits),
-  splitBank: define("split-bank", beforeSplit, [bank], [transactWithOldMap, splitUnderTransactions], splits),
-  splitSessions: define("split-sessions", beforeSplit, [retriedBank], [splitUnderTransactions], splits),
-  splitCrash: define("split-crash", compacting(3), [movingKey], [run(1), crashAtStep], splits),
-  repeatedSplits: define("repeated-splits", compacting(12), [bothHalves], [run(2), repeatSplits], splits),
-  splitSleeper: define("split-sleeper", compacting(12), [movingKey], [run(2), sleepThroughSplit], splits),
-  lostWitness: define("lost-witness", compacting(1), [movingKey], [run(3), loseOnlyWitness], splits),
-  separateGroups: define("separate-groups", twoRanges, [], [separateGroups], splits),
-  splitAfterMoves: define(
-    "split-after-moves",
-    compacting(12),
-    [bothHalves],
-    [run(2), splitAfterMoves],
-    splits,
-  ),
-  evictedSleeper: define("evicted-sleeper", beforeSplit, [bothHalves], [run(2), evictSleeper], splits),
-  splitFaults: define("split-faults", compacting(7), callsAndTimestamps, [splitTwice], {
-    ...random,
-    ...splits,
-  }),
-  splitCosts: define("split-costs", compacting(12), [], [split, checkRoutingCost, checkShardStorage], splits),
-};
+  oldMap: define(beforeSplit, [bothHalves], [useOldMap], splits),
+  lockBehindSplit: define(beforeSplit, [], [lockBehindSplit], splits),
+  splitRace: define(beforeSplit, callsAndTimestamps, [raceWithSplit], splits),
+  splitBank: define(beforeSplit, [bank], [transactWithOldMap, splitUnderTransactions], splits),
+  splitSessions: define(beforeSplit, [retriedBank], [splitUnderTransactions], splits),
+  splitCrash: define(compacting(3), [movingKey], [run(1), crashAtStep], splits),
+  repeatedSplits: define(compacting(12), [bothHalves], [run(2), repeatSplits], splits),
+  splitSleeper: define(compacting(12), [movingKey], [run(2), sleepThroughSplit], splits),
+  lostWitness: define(compacting(1), [movingKey], [run(3), loseOnlyWitness], splits),
+  separateGroups: define(twoRanges, [], [separateGroups], splits),
+  splitAfterMoves: define(compacting(12), [bothHalves], [run(2), splitAfterMoves], splits),
+  evictedSleeper: define(beforeSplit, [bothHalves], [run(2), evictSleeper], splits),
+  splitFaults: define(compacting(7), callsAndTimestamps, [splitTwice], { ...random, ...splits }),
+  splitCosts: define(compacting(12), [], [split, checkRoutingCost, checkShardStorage], splits),
+});

@@ -14,7 +14,7 @@ import type { Task } from "./tasks.ts";
 const maxDelayMs = 1_500;
 const featuresByFault: { readonly [kind: string]: Feature } = { crash: "restarts", jump: "clock jumps" };
 
-interface ScenarioOptions {
+export interface ScenarioOptions {
   /** The duration of random faults of every kind. By default, there are only the faults in the plans. */
   readonly faultsMs?: number;
   /** Runs `FastDatabase` instead of `Database`. */
@@ -31,7 +31,6 @@ interface ScenarioOptions {
 
 /** Defines a scenario that sets up its workloads, follows its plans in order, and ends with an audit. */
 export function defineScenario(
-  name: string,
   config: DatabaseConfig,
   workloads: readonly ((driver: Driver) => Workload)[],
   plans: readonly Plan[],
@@ -40,7 +39,7 @@ export function defineScenario(
   const { faultsMs = 0, isFast, canSplit, usesRing, variesIds, without } = options;
   const snapshotEntries = without === "compaction" ? 1_000_000 : config.snapshotEntries;
   return {
-    name: `19/${name}`,
+    name: "19/generated",
     faults: faultsMs > 0 ? faultKinds.filter((kind) => !without || featuresByFault[kind] !== without) : [],
     faultsMs,
     // Each request has its own deadline, so this is only a backstop.
@@ -65,11 +64,9 @@ export function defineScenario(
         );
       };
       const rerun = (round: number, feature?: Feature) =>
-        run(
-          defineScenario(name, config, workloads, plans, { ...options, without: feature }),
-          started.exercise,
-          { seed: context.random(`rerun ${round}`).int(2 ** 30) },
-        );
+        run(defineScenario(config, workloads, plans, { ...options, without: feature }), started.exercise, {
+          seed: context.random(`rerun ${round}`).int(2 ** 30),
+        });
       driver.without = without;
       if (faultsMs > 0) driver.stableFromMs = faultsMs + maxDelayMs;
       if (variesIds) driver.idPrefixes = ["", "ann/", "n1:", "a.b.", "x$", "r-", "a b|"];
@@ -95,4 +92,11 @@ export function defineScenario(
       return driver.toCluster(createNode, main());
     },
   };
+}
+
+/** Names each scenario after its key, so that `shardFaults` is replayed as 19/shard-faults. */
+export function nameScenarios<Table extends Record<string, Scenario<Exercise>>>(table: Table): Table {
+  for (const [key, scenario] of Object.entries(table))
+    Object.assign(scenario, { name: `19/${key.replace(/[A-Z]/g, "-$&").toLowerCase()}` });
+  return table;
 }

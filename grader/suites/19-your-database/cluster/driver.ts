@@ -45,6 +45,7 @@ export interface Received<Reply = ClientReply> {
 }
 
 interface AwaitedReply {
+  readonly request: ClientRequest;
   readonly askedNodes: Set<NodeId>;
   received?: Received;
   resume?: () => void;
@@ -81,6 +82,12 @@ export class Driver extends TaskScheduler {
   readonly splits = new Map<GroupId, RequestedSplit>();
   /** The half of a split whose majority is down, while clients use only the other. */
   stoppedRelative: GroupId | undefined;
+  /** A sentence for failure messages, which says what fault was last injected, and at what moment. */
+  injectedFault = "";
+  /** The time between a client's retries. */
+  retryMs: number;
+  /** Makes waiting clients ask a leader as soon as it is elected, before it can have committed anything. */
+  asksNewLeaders = false;
   sim!: Simulation;
   readonly #pending = new Map<string, AwaitedReply>();
   readonly #outboxes = new Map<NodeId, ClientRequest[]>();
@@ -94,6 +101,7 @@ export class Driver extends TaskScheduler {
     super();
     this.config = config;
     this.context = context;
+    this.retryMs = config.retryMs;
     this.random = context.random("faults");
   }
 
@@ -149,7 +157,7 @@ export class Driver extends TaskScheduler {
     const indexes = earlier.flatMap((received) => received?.eventIndex ?? []);
     const since = this.#describeChangesSince(Math.min(...indexes));
     this.sim.reportViolation(anomaly, {
-      text: text + since.text,
+      text: `${text}${since.text} ${this.injectedFault}`.trimEnd(),
       about: anomaly.subjects,
       earlier: [...indexes, ...since.indexes],
     });
@@ -170,6 +178,14 @@ export class Driver extends TaskScheduler {
       text: changes.length > 0 ? ` In between, ${changes.join(", and ")}.` : "",
       indexes: [restart?.[1], leader?.index].filter((index) => index !== undefined),
     };
+  }
+
+  /** Records a change in a node's health, which restarts the deadlines. */
+  setCondition(node: NodeId, condition?: string): void {
+    if (this.sim.isDestroyed(node)) return;
+    if (condition) this.faultyNodes.set(node, condition);
+    else this.faultyNodes.delete(node);
+    this.stableFromMs = Math.max(this.stableFromMs, this.sim.now);
   }
 
   createRequestId(): string {
@@ -196,7 +212,7 @@ export class Driver extends TaskScheduler {
       this.requestsByOperation.set(operation, [...(this.requestsByOperation.get(operation) ?? []), request]);
     const id = identify(request);
     const { replies, deadlineMs } = contracts[request.type];
-    const pending: AwaitedReply = { askedNodes: new Set() };
+    const pending: AwaitedReply = { request, askedNodes: new Set() };
     const sentMs = this.sim.now;
     let nodes = chooseNodes();
     const crashCount = this.#crashCounts.get(nodes[0]!);
@@ -215,7 +231,7 @@ export class Driver extends TaskScheduler {
       }
       yield (resume) => {
         pending.resume = resume;
-        this.sim.at(this.sim.now + this.config.retryMs, resume);
+        this.sim.at(this.sim.now + this.retryMs, resume);
       };
     }
     this.#pending.delete(id);
@@ -245,6 +261,14 @@ export class Driver extends TaskScheduler {
     );
   }
 
+  #resendTo(node: NodeId): void {
+    for (const { request, askedNodes } of this.#pending.values()) {
+      if ("sql" in request) continue;
+      askedNodes.add(node);
+      this.send(node, request);
+    }
+  }
+
   #onEvent(event: SimEvent): void {
     const { kind, node, inApp, index } = event;
     if (kind === "crash") this.#crashCounts.set(node, (this.#crashCounts.get(node) ?? 0) + 1);
@@ -257,6 +281,7 @@ export class Driver extends TaskScheduler {
     }
     if (message?.type === "Elected" && message.term > (this.leaders.get(message.group)?.term ?? -1))
       this.leaders.set(message.group, { node, term: message.term, index });
+    if (message?.type === "Elected" && this.asksNewLeaders) this.#resendTo(node);
     if (this.observers.size > 0) for (const observer of [...this.observers]) observer(event);
     if (!message || message.type === "Elected") return;
     const pending = this.#pending.get(identify(message));

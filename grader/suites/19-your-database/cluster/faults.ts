@@ -12,13 +12,6 @@ import type { Task } from "./tasks.ts";
 /** The script of a scenario, or one step of it. */
 export type Plan = (load: Load) => Task;
 
-/** Records a change in a node's health, which restarts the deadlines. */
-function setCondition(driver: Driver, node: NodeId, condition?: string): void {
-  if (condition) driver.faultyNodes.set(node, condition);
-  else driver.faultyNodes.delete(node);
-  driver.stableFromMs = Math.max(driver.stableFromMs, driver.sim.now);
-}
-
 /** Crashes nodes, and returns a function that restarts them. */
 export function crash(driver: Driver, ...nodes: readonly NodeId[]): () => void {
   const victims = nodes.filter((node) => !driver.sim.isDestroyed(node));
@@ -29,12 +22,12 @@ export function crash(driver: Driver, ...nodes: readonly NodeId[]): () => void {
     };
   }
   for (const node of victims) {
-    setCondition(driver, node, "down");
+    driver.setCondition(node, "down");
     driver.sim.crash(node);
   }
   return () => {
     for (const node of victims) {
-      setCondition(driver, node);
+      driver.setCondition(node);
       driver.sim.restart(node);
     }
   };
@@ -42,8 +35,21 @@ export function crash(driver: Driver, ...nodes: readonly NodeId[]): () => void {
 
 export function destroy(driver: Driver, node: NodeId): void {
   if (driver.without === "moves") return;
-  setCondition(driver, node, "gone for good");
+  driver.setCondition(node, "gone for good");
   driver.sim.destroy(node);
+}
+
+/** Drops messages in one direction, and returns a function that lets them through again. */
+export function blockLinks(
+  { sim }: Driver,
+  senders: readonly NodeId[],
+  receivers: readonly NodeId[],
+): () => void {
+  const links = senders.flatMap((from) => receivers.filter((to) => to !== from).map((to) => ({ from, to })));
+  for (const { from, to } of links) sim.blockLink(from, to);
+  return () => {
+    for (const { from, to } of links) sim.unblockLink(from, to);
+  };
 }
 
 /** Cuts a node off from `peers`, and returns a function that reconnects it. */
@@ -52,11 +58,11 @@ export function isolate(driver: Driver, node: NodeId, peers = driver.config.node
   const others = peers.filter((peer) => peer !== node);
   const links = others.flatMap((peer) => [[node, peer] as const, [peer, node] as const]);
   const condition = peers === driver.config.nodes ? "cut off" : `cut off from ${others.join(" and ")}`;
-  setCondition(driver, node, condition);
+  driver.setCondition(node, condition);
   sim.note("", `${node} is ${condition}`);
   for (const [from, to] of links) sim.blockLink(from, to);
   return () => {
-    setCondition(driver, node);
+    driver.setCondition(node);
     sim.note("", `${node} is reachable again`);
     for (const [from, to] of links) sim.unblockLink(from, to);
   };
@@ -76,10 +82,43 @@ function pickGroup({ random, config }: Driver): GroupId {
   return random.pick(Object.keys(config.groups));
 }
 
-function setClockBack({ sim, without }: Driver, node: NodeId, byMs: number): void {
+/** Steps a wall clock back, or forward if `byMs` is negative. */
+export function setClockBack({ sim, without }: Driver, node: NodeId, byMs: number): void {
   if (without === "clock jumps") return;
   sim.clock(node).jump(sim.now, -byMs);
-  sim.note(node, `the clock of ${node} jumps back by ${byMs} ms`);
+  sim.note(node, `the clock of ${node} jumps ${byMs > 0 ? "back" : "forward"} by ${Math.abs(byMs)} ms`);
+}
+
+export function skewClocks({ sim, config }: Driver, slow: NodeId): void {
+  for (const node of config.nodes) sim.clock(node).drift(sim.now, node === slow ? 0.95 : 1.05);
+  sim.note(slow, `the clock of ${slow} runs 5% slow, and the others 5% fast`);
+}
+
+export function hasSynced({ effects }: SimEvent): boolean {
+  return effects.some(({ effect }) => effect === "sync");
+}
+
+/** Helps a node win an election with its memory intact, by keeping its peers down until it campaigns. */
+export function* promote(driver: Driver, group: GroupId, node: NodeId, peers = driver.config.nodes): Task {
+  // It can win only once it has caught up.
+  yield* driver.sleep(120);
+  if (driver.leaders.get(group)?.node === node) return;
+  const restart = crash(driver, ...peers.filter((id) => id !== node));
+  yield* driver.waitFor((event) => event.node === node && event.kind === "timer" && hasSynced(event), 400);
+  restart();
+  yield* driver.sleep(1);
+}
+
+/** Ages everything that the nodes remember, in case they discard by age what they still need. */
+export function* letTimePass({ driver }: Load): Task {
+  const { sim, config } = driver;
+  sim.note("", "every node pauses for two minutes");
+  for (const node of config.nodes) sim.pause(node);
+  yield* driver.sleep(120_000);
+  for (const node of config.nodes) {
+    setClockBack(driver, node, -40 * 86_400_000);
+    sim.resume(node);
+  }
 }
 
 /** Waits until requests are in flight, and half of the time until one has just been acknowledged. */
@@ -132,12 +171,10 @@ export function* jumpClockDuringFailover(load: Load): Task {
 /** Cuts a leader off, with its clocks as wrong as they may be, while clients keep asking it too. */
 export function* deposeLeader(load: Load): Task {
   const { driver } = load;
-  const { sim, config } = driver;
   const running = load.run(3);
   yield* waitForTraffic(driver);
   const leader = yield* findLeader(driver, pickGroup(driver));
-  for (const node of config.nodes) sim.clock(node).drift(sim.now, node === leader ? 0.95 : 1.05);
-  sim.note(leader, `the clock of ${leader} runs 5% slow, and the others 5% fast`);
+  skewClocks(driver, leader);
   setClockBack(driver, leader, 2_000);
   const heal = isolate(driver, leader);
   // A leader with a lease may answer all of those requests, so send more once it has a successor.
@@ -152,23 +189,11 @@ export function* deposeLeader(load: Load): Task {
   yield* rest;
 }
 
-function waitForElection(driver: Driver): Task {
+export function waitForElection(driver: Driver): Task {
   return driver.waitFor(
     ({ inApp, message }) => inApp && (message as { type?: string })?.type === "Elected",
     600,
   );
-}
-
-/** Runs the clients for a while, and lets `heal` end a fault on time even if they are stuck. */
-function* runThroughFault(load: Load, durationMs: number, heal: () => void): Task {
-  const { driver } = load;
-  const endMs = driver.sim.now + durationMs;
-  driver.stableFromMs = Math.max(driver.stableFromMs, endMs);
-  driver.sim.at(endMs, heal);
-  while (driver.sim.now <= endMs) {
-    yield* load.run(2, { thinkMs: 60 });
-    yield* driver.sleep(10);
-  }
 }
 
 /** Cuts a leader off from its followers only, so that other nodes can still send it requests. */
@@ -179,34 +204,20 @@ export function* splitLeader(load: Load): Task {
   yield* load.audit(nodes.at(-1));
   const heal = isolate(driver, yield* findLeader(driver, group), groups[group]);
   // To any other group, this is a partial partition, in which Raft without PreVote needn't make progress.
-  if (Object.keys(groups).length > 1) return yield* runThroughFault(load, 1_500, heal);
+  if (Object.keys(groups).length > 1) {
+    driver.stableFromMs = driver.sim.now + 1_500;
+    const running = load.run(4, { thinkMs: 60 });
+    yield* driver.sleep(1_500);
+    heal();
+    return yield* running;
+  }
   yield* waitForElection(driver);
   yield* load.run(2, { node: groups[group]!.find((id) => !driver.faultyNodes.has(id))! });
   yield* load.audit(nodes.at(-1));
   heal();
 }
 
-/** Deposes a leader while old acknowledgments are still on their way to it. */
-export function* delayAcknowledgments(load: Load): Task {
-  const { driver } = load;
-  const { sim, config } = driver;
-  const leader = yield* findLeader(driver, pickGroup(driver));
-  setCondition(driver, leader, "slow to receive messages");
-  sim.note(leader, `messages to ${leader} take 900 ms longer`);
-  sim.slowDown(leader, 900);
-  sim.at(sim.now + 500, () => {
-    sim.note(leader, `messages from ${leader} are lost`);
-    for (const node of config.nodes) if (node !== leader) sim.blockLink(leader, node);
-  });
-  yield* runThroughFault(load, 1_800, () => {
-    sim.slowDown(leader, 0);
-    for (const node of config.nodes) if (node !== leader) sim.unblockLink(leader, node);
-    sim.note("", `${leader} is reachable again`);
-    setCondition(driver, leader);
-  });
-}
-
-/** Keeps a replica away until it needs a snapshot, and then deposes leaders until it is elected. */
+/** Keeps a replica away until it needs a snapshot, and then has it elected. */
 export function* promoteLaggard(load: Load): Task {
   const { driver } = load;
   const group = pickGroup(driver);
@@ -218,17 +229,9 @@ export function* promoteLaggard(load: Load): Task {
   const rest = load.run(1);
   heal();
   yield* rest;
-  yield* driver.sleep(200);
-  for (let attempt = 0; attempt < 6; attempt++) {
-    const leader = yield* findLeader(driver, group);
-    if (leader === laggard) break;
-    const reconnect = isolate(driver, leader);
-    yield* waitForElection(driver);
-    if ((yield* findLeader(driver, group)) === laggard) yield* load.run(1);
-    reconnect();
-    yield* driver.sleep(100);
-  }
+  yield* promote(driver, group, laggard);
   yield* load.audit();
+  yield* load.run(1);
 }
 
 /** Restarts a node twice at the same time of day, and gives the second incarnation the first one's messages. */
@@ -254,21 +257,6 @@ export function* redeliverAfterRestart(load: Load): Task {
   for (const { ms, from, message } of delivered)
     sim.at(ms + elapsedMs - 15, () => sim.redeliver(from!, node, message));
   yield* load.run(1, { node, thinkMs: 0 });
-}
-
-/** Crashes the clients' node at each phase of a transaction in turn. */
-export function* crashGateway(load: Load): Task {
-  const { driver } = load;
-  const node = driver.config.nodes.at(-1)!;
-  for (let delayMs = 100 + driver.random.int(40); delayMs < 300; delayMs += 40) {
-    const running = load.run(1, { node, thinkMs: 0 });
-    yield* driver.sleep(delayMs);
-    const restart = crash(driver, node);
-    yield* driver.sleep(driver.random.pick([1, 150]));
-    restart();
-    yield* running;
-    yield* load.audit();
-  }
 }
 
 /** Takes every group's majority away for a long time, while the clients' node stays up. */
@@ -313,24 +301,8 @@ export function* slowDownGateway(load: Load): Task {
   const node = config.nodes.at(-1)!;
   sim.note(node, `messages to ${node} take 250 ms longer`);
   sim.slowDown(node, 250);
-  setCondition(driver, node, "slow to receive messages");
+  driver.setCondition(node, "slow to receive messages");
   yield* load.run(4);
   sim.slowDown(node, 0);
-  setCondition(driver, node);
-}
-
-/** Strands a transaction at each of its phases in turn, and lets it go on once its client has long moved on. */
-export function* strandGateway(load: Load): Task {
-  const { driver } = load;
-  const node = driver.config.nodes.at(-1)!;
-  for (let delayMs = 50 + driver.random.int(40); delayMs < 210; delayMs += 40) {
-    const running = load.run(1, { node, thinkMs: 0 });
-    yield* driver.sleep(delayMs);
-    const heal = isolate(driver, node);
-    yield* running;
-    yield* load.run(1);
-    heal();
-    yield* driver.sleep(700);
-    yield* load.audit();
-  }
+  driver.setCondition(node);
 }

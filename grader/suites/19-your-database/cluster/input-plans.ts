@@ -7,6 +7,7 @@ import type { CallResult, Transact, Transacted } from "#protocol/19-your-databas
 import { anomalies } from "../rules.ts";
 import { restartAll } from "./faults.ts";
 import type { Load } from "./load.ts";
+import { KeyClient } from "./shard-workload.ts";
 import { createAccounts, deposit, execute, getRow, openingBalance, select, update } from "./sql.ts";
 import type { Task } from "./tasks.ts";
 
@@ -36,6 +37,17 @@ export function* rollBackLookalikes(load: Load): Task {
     yield* driver.spawn(...keys.map((key) => expectAborted({ type: "Prewrite", key, ...intent })));
   }
 }
+
+/** Gives a few keys many versions each, and checks that a snapshot has room for the oldest and the newest. */
+export function* writeManyVersions(load: Load): Task {
+  const clients = ["V1", "V2", "V3", "V4"].map((key) => new KeyClient(load.driver, key));
+  for (let i = 0; i < 40; i++)
+    yield* load.driver.spawn(...clients.map((client) => client.write(load.connect("c1"))));
+  yield* restartAll(load);
+  for (const client of clients) yield* client.audit(load.connect("c1"));
+}
+
+export const reread = (load: Load) => new KeyClient(load.driver, "R").reread(load.connect("reader"));
 
 type Step = readonly [sql: string, results: readonly Json[]];
 

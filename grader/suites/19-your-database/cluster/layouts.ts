@@ -102,3 +102,22 @@ export const twoRanges: DatabaseConfig = {
   ],
   oracle: "tso",
 };
+
+/** One group, two spare nodes and the client's. Frequent snapshots let even a short run restore one. */
+export const oneGroupWithSpares: DatabaseConfig = { ...threeNodes, nodes: listNodes(6), snapshotEntries: 5 };
+
+/** One group and the client's node. */
+export const fourNodes: DatabaseConfig = { ...oneGroupWithSpares, nodes: listNodes(4) };
+
+/** A group in which a leader and one follower are not a majority, even if that follower is counted twice. */
+export const groupOfFive: DatabaseConfig = { ...oneGroupWithSpares, groups: { s1: listNodes(5) } };
+
+/** The smallest cluster for a transfer between groups: account A is in s1, and B is with the oracle. */
+export const twoGroups: DatabaseConfig = {
+  ...withSpares,
+  nodes: listNodes(4),
+  shards: [
+    ["", "s1"],
+    ["accounts/B", "tso"],
+  ],
+};

@@ -9,6 +9,8 @@ export interface Workload {
   readonly clients: { readonly [name: string]: (connection: Connection) => Task };
   /** Set if operations are tied to one node, so that a client leaves one running when that node is isolated. */
   readonly isTiedToNode?: boolean;
+  /** Sends a node one read, which nobody waits for. */
+  poke?(node: NodeId): void;
   setUp?(connection: Connection): Task;
   /** Checks that everything acknowledged so far is still there. No operation starts in the meantime. */
   audit(connection: Connection): Task;
@@ -102,6 +104,10 @@ export class Load {
     return this.driver.spawn(
       ...this.#workloads.map((workload) => workload.audit(this.connect("audit", node))),
     );
+  }
+
+  poke(node: NodeId): void {
+    for (const workload of this.#workloads) workload.poke?.(node);
   }
 
   /** Waits for the abandoned operations, and audits. Every node must be healthy again, or down. */

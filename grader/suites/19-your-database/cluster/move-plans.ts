@@ -2,20 +2,33 @@
 import type { NodeId } from "#lib/sim";
 import type { MoveReplica } from "#protocol/19-your-database";
 import { anomalies } from "../rules.ts";
-import { crash, destroy, findLeader, isolate, restartAll, restartInTurn, visitEveryNode } from "./faults.ts";
+import {
+  blockLinks,
+  crash,
+  destroy,
+  findLeader,
+  isolate,
+  letTimePass,
+  restartAll,
+  restartInTurn,
+  visitEveryNode,
+} from "./faults.ts";
+import { strandWithMinority } from "./lease-plans.ts";
 import type { Load } from "./load.ts";
 import type { Task } from "./tasks.ts";
 
 const founders = ["n1", "n2", "n3"];
 
 function createMoves({ driver }: Load, from: NodeId, to: NodeId): MoveReplica[] {
-  return ["s1", "tso"].map((group) => ({
-    type: "MoveReplica",
-    requestId: driver.createRequestId(),
-    group,
-    from,
-    to,
-  }));
+  return ["s1", "tso"]
+    .filter((group) => group in driver.config.groups)
+    .map((group) => ({
+      type: "MoveReplica",
+      requestId: driver.createRequestId(),
+      group,
+      from,
+      to,
+    }));
 }
 
 function requestMoves(load: Load, moves: readonly MoveReplica[], node?: NodeId): Task {
@@ -78,15 +91,54 @@ export function* leaveOldReplicasRunning(load: Load): Task {
   yield* checkStableLeaders(load, `${follower} and ${leader}`);
 }
 
-function* checkStableLeaders(load: Load, removed: string): Task {
+/** Removes a follower that can send but not receive, so that no protocol can tell it to stop campaigning. */
+export function* removeDeafReplica(load: Load): Task {
+  const { driver } = load;
+  const leader = yield* findLeader(driver, "s1");
+  const [deaf, other] = founders.filter((id) => id !== leader) as [NodeId, NodeId];
+  const heal = isolate(driver, deaf);
+  yield* requestMoves(load, createMoves(load, deaf, "n4"));
+  yield* requestMoves(load, createMoves(load, other, "n5"));
+  yield* load.run(2);
+  yield* letTimePass(load);
+  // The members must now remember the removal from their snapshots.
+  yield* load.run(2);
+  crash(driver, leader, "n4", "n5")();
+  heal();
+  blockLinks(driver, driver.config.nodes, [deaf]);
+  driver.setCondition(deaf, "unable to receive messages");
+  driver.injectedFault = `From ${driver.sim.now} ms on, the grader let ${deaf} send messages, but not receive any.`;
+  yield* checkStableLeaders(load, deaf, 8);
+}
+
+/** Replaces both followers, and leaves the leader in touch with only those, which used to be its majority. */
+export function* strandWithOldMembers(load: Load): Task {
+  const leader = yield* findLeader(load.driver, "s1");
+  for (const [i, from] of founders.filter((id) => id !== leader).entries())
+    yield* requestMoves(load, createMoves(load, from, `n${i + 4}`));
+  yield* load.run(1);
+  yield* strandWithMinority(load, [leader, "n4", "n5"]);
+}
+
+/** Moves the leader's replica away, and goes on asking it. It may have a lease, or have been the only member. */
+export function* moveLeader(load: Load): Task {
+  const leader = yield* findLeader(load.driver, "s1");
+  yield* load.run(1, { node: leader });
+  load.driver.asksNewLeaders = true;
+  yield* requestMoves(load, createMoves(load, leader, "n4"), "n4");
+  isolate(load.driver, leader);
+  yield* load.run(1, { node: "n4", thinkMs: 0 });
+}
+
+function* checkStableLeaders(load: Load, removed: string, seconds = 2): Task {
   const { driver } = load;
   yield* driver.sleep(1_000);
   const terms = new Set<number>();
-  yield* driver.waitFor(() => terms.add(driver.leaders.get("s1")?.term ?? 0).size > 3, 2_000);
+  yield* driver.waitFor(() => terms.add(driver.leaders.get("s1")?.term ?? 0).size > 3, seconds * 1_000);
   if (terms.size <= 3) return;
   yield* driver.fail(
     anomalies.disruptedGroup.of("Elected"),
-    `after the removal of ${removed}, s1 elected leaders in terms ${[...terms].slice(1).join(", ")} within 2 seconds, although nothing failed in that time.`,
+    `after the removal of ${removed}, s1 elected leaders in terms ${[...terms].slice(1).join(", ")} within ${seconds} seconds, although nothing failed in that time.`,
   );
 }
 
@@ -142,6 +194,11 @@ export function* swapReplicas(load: Load): Task {
   yield* requestMoves(load, [createMoves(load, "n3", "n5")[0]!, createMoves(load, "n5", "n1")[1]!], "n3");
   yield* visitEveryNode(load);
   yield* restartInTurn(load);
+}
+
+/** Takes s1 of `unevenGroups` off n1, which must keep its replicas of s10 and s100. */
+export function moveNamesake(load: Load): Task {
+  return requestMoves(load, createMoves(load, "n1", "n4"));
 }
 
 /** Moves n1's replicas of `unevenGroups`, which have five, three and one members, and then takes two more nodes down. */

@@ -55,5 +55,6 @@ export function createOracleWorkload(driver: Driver, clientCount = 3): Workload 
       Array.from({ length: clientCount }, (_, i) => [`o${i + 1}`, getTwoTimestamps]),
     ),
     audit: getTimestamp,
+    poke: (node) => driver.send(node, { type: "GetTimestamp", requestId: driver.createRequestId() }),
   };
 }

@@ -1,5 +1,5 @@
 import { parse } from "#lib/sql";
-import { pluralize } from "#lib/trace";
+import { formatValue, pluralize } from "#lib/trace";
 import type { Transact, Transacted } from "#protocol/19-your-database";
 import { anomalies } from "../rules.ts";
 import type { Driver, Received } from "./driver.ts";
@@ -28,6 +28,15 @@ function recordExecutions(driver: Driver): readonly Received<Transacted>[] {
       executions.push({ reply, node, eventIndex: index });
   });
   return executions;
+}
+
+/** A duplicate may get null, or its own transaction's results, but not those of a later one. */
+function* checkLateResults(driver: Driver, received: Received<Transacted>): Task {
+  const { client, seq, results } = received.reply;
+  const [expected, { balance }] = [openingBalance + amount * seq, getRow(results!, 2)];
+  if (balance === expected) return;
+  const text = `${received.node} answered a duplicate of ${client}'s transaction ${seq}. Expected null or a balance of ${expected}, got ${formatValue(results)}.`;
+  yield* driver.fail(anomalies.wrongResults.of(client), text, received);
 }
 
 /** Creates clients that each pay from A into an account of their own, whose balance counts their transactions. */
@@ -93,6 +102,7 @@ export function createSessionWorkload(driver: Driver, options: SessionOptions = 
       // Give any duplicate that is still running the time to commit.
       yield* driver.sleep(800);
       yield* readBalances(connection, clients);
+      for (const execution of executions) yield* checkLateResults(driver, execution);
     },
   };
 }

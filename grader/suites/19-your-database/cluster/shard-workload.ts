@@ -34,10 +34,36 @@ export class KeyClient {
   #lock: (Acknowledged & { readonly command: Prewrite }) | undefined;
   /** All keys count from the same number, as a transaction has the same timestamp at all of its keys. */
   #lastTs = 4;
+  /** For each call that has been answered, the check of any further reply. */
+  readonly #lateChecks = new Map<string, (received: Received<CallResult>) => Task>();
 
   constructor(driver: Driver, key: string) {
     this.#driver = driver;
     this.#key = key;
+    driver.observers.add(({ inApp, message, node, index }) => {
+      const reply = message as CallResult | undefined;
+      const check = inApp && reply?.type === "CallResult" && this.#lateChecks.get(reply.requestId);
+      if (check) driver.spawn(check({ reply, node, eventIndex: index }));
+    });
+  }
+
+  /** Commits a new version, and reads after each step. */
+  *write(connection: Connection): Task {
+    yield* this.#acquire(connection, this.#createPrewrite(++this.#lastTs));
+    yield* this.read(connection);
+    yield* this.#commit(connection);
+    yield* this.read(connection);
+  }
+
+  /** Sends the same Get before, during and after an older transaction, since a timestamp doesn't fix the reply. */
+  *reread(connection: Connection): Task {
+    const prewrite = this.#createPrewrite(++this.#lastTs);
+    const readTs = ++this.#lastTs;
+    yield* this.read(connection, readTs);
+    yield* this.#acquire(connection, prewrite);
+    yield* this.read(connection, readTs);
+    yield* this.#rollBack(connection, prewrite.startTs);
+    yield* this.read(connection, readTs);
   }
 
   /** Makes one change, and reads it back. */
@@ -67,8 +93,8 @@ export class KeyClient {
     } else yield* this.read(connection);
   }
 
-  *read(connection: Connection): Task {
-    const get = { type: "Get", startTs: ++this.#lastTs, key: this.#key } as const;
+  *read(connection: Connection, startTs = ++this.#lastTs): Task {
+    const get = { type: "Get", startTs, key: this.#key } as const;
     const latest = this.#versions.at(-1);
     const value = { type: "Value", row: latest?.row ?? null } as const;
     const lock = this.#lock;
@@ -189,20 +215,35 @@ export class KeyClient {
     allowed: readonly Summary[],
     cause?: Acknowledged,
   ): Task<Acknowledged> {
-    const driver = this.#driver;
-    const requestId = driver.createRequestId();
+    const requestId = this.#driver.createRequestId();
     const received = yield* connection.request<CallResult>({ type: "Call", requestId, command });
-    const {
-      node,
-      reply: { reply },
-    } = received;
+    yield* this.#check(received, command, allowed, cause);
+    // A deposed leader's reply may lose the race, but another client could have acted on it. Locks come and go, so only
+    // outcomes and values are final.
+    const isOutcome = command.type === "Commit" || command.type === "Rollback";
+    const isFinal = ({ reply }: CallResult) =>
+      isOutcome || (allowed[0]!.type === "Value" && reply?.type === "Value");
+    const check = (late: Received<CallResult>) => this.#check(late, command, allowed, cause);
+    this.#lateChecks.set(requestId, function* (late) {
+      if (isFinal(late.reply)) yield* check(late);
+    });
+    return { command, received };
+  }
+
+  *#check(
+    received: Received<CallResult>,
+    command: Command,
+    allowed: readonly Summary[],
+    cause?: Acknowledged,
+  ): Task {
+    const [driver, { node }, { reply, requestId }] = [this.#driver, received, received.reply];
     if (typeof reply?.type !== "string")
       yield* driver.fail(
         anomalies.malformedReply.of(requestId),
         `${node} answered Call ${requestId} without the shard's reply: ${formatValue(received.reply)}.`,
       );
     const actual = summarize(reply);
-    if (allowed.some((summary) => jsonEquals(summary, actual))) return { command, received };
+    if (allowed.some((summary) => jsonEquals(summary, actual))) return;
     const condition = driver.faultyNodes.has(node) ? `, which is ${driver.faultyNodes.get(node)},` : "";
     const after = cause
       ? ` after ${cause.received.node} had acknowledged ${describeCommand(cause.command)}`
@@ -253,5 +294,16 @@ export function createShardWorkload(driver: Driver, ids: readonly string[] = ["A
       clients.map((client, i) => [`k${ids[i]}`, (connection) => client.change(connection)]),
     ),
     audit: (connection) => driver.spawn(...clients.map((client) => client.audit(connection))),
+  };
+}
+
+/** Creates a client whose operations all have the same phases, and leave any replica that misses one out of date. */
+export function createWriterWorkload(driver: Driver): Workload {
+  const client = new KeyClient(driver, "accounts/W");
+  const command = { type: "Get", key: "accounts/X", startTs: 1 } as const;
+  return {
+    clients: { writer: (connection) => client.write(connection) },
+    audit: (connection) => client.read(connection),
+    poke: (node) => driver.send(node, { type: "Call", requestId: driver.createRequestId(), command }),
   };
 }

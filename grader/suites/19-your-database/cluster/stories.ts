@@ -2,7 +2,7 @@
 import type { Command, Reply } from "#protocol/14-distributed-sql";
 import type { CallResult, Transacted } from "#protocol/19-your-database";
 import { anomalies } from "../rules.ts";
-import { crash, findLeader, isolate } from "./faults.ts";
+import { crash, findLeader, isolate, promote } from "./faults.ts";
 import { Load } from "./load.ts";
 import { createShardWorkload, KeyClient } from "./shard-workload.ts";
 import type { Task } from "./tasks.ts";
@@ -102,15 +102,9 @@ export function* streamRequests(load: Load): Task {
 /** Writes to s1's new leader from one node, and then reads from a node that still knows only the old one. */
 export function* readFromDeposedLeader(load: Load): Task {
   const { driver } = load;
-  yield* driver.sleep(100);
   // Only n1 belongs to no other group, so it can be isolated from s1 without disturbing them.
-  while ((yield* findLeader(driver, "s1")) !== "n1" && driver.sim.now < 5_000) {
-    const restart = crash(driver, yield* findLeader(driver, "s1"));
-    yield* driver.sleep(350);
-    restart();
-  }
+  yield* promote(driver, "s1", "n1");
   yield* load.audit("n6");
-  if ((yield* findLeader(driver, "s1")) !== "n1") return;
   const heal = isolate(driver, "n1", ["n2", "n3"]);
   yield* load.run(3, { node: "n2" });
   yield* load.audit("n6");
@@ -142,19 +136,25 @@ export function* reshuffleUnderLoad(load: Load): Task {
   }
 }
 
-/** Polls both leaders right after each of several elections, in case their leases overlap by a few milliseconds. */
-export function* pollAfterElections(load: Load): Task {
+/** Crashes a leader after a long silence, in which a group may have stopped its timers to save messages. */
+export function* loseIdleLeader(load: Load): Task {
   const { driver } = load;
-  for (let round = 0; round < 6; round++) {
-    yield* load.audit();
-    yield* driver.sleep(driver.random.int(200));
-    const leader = yield* findLeader(driver, "tso");
-    const heal = isolate(driver, leader);
-    yield* driver.waitFor(() => driver.leaders.get("tso")!.node !== leader, 3_000);
-    for (let i = 0; i < 20; i++) {
-      load.audit(yield* findLeader(driver, "tso"));
-      yield* driver.sleep(15);
-    }
-    heal();
+  yield* driver.sleep(11_000);
+  crash(driver, yield* findLeader(driver, "s1"));
+  yield* load.run(1, { node: driver.config.nodes.at(-1)! });
+}
+
+/** Overlaps many reads at one slow node with commits elsewhere, in case a read borrows an earlier one's timestamp. */
+export function* readBehindWrites(load: Load): Task {
+  const { driver } = load;
+  const node = driver.config.nodes.at(-1)!;
+  driver.sim.note(node, `messages to ${node} take 150 ms longer`);
+  driver.sim.slowDown(node, 150);
+  const tasks = [load.run(3, { node: "n1", thinkMs: 0 })];
+  for (let i = 0; i < 16; i++) {
+    tasks.push(load.audit(node));
+    yield* driver.sleep(40);
   }
+  driver.sim.slowDown(node, 0);
+  for (const task of tasks) yield* task;
 }

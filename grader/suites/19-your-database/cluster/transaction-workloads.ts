@@ -1,4 +1,4 @@
-/* The bank and list-append workloads, after Jepsen's tests of the same names. A run can have only one of them. */
+/* Workloads for `Execute`. The bank and list-append follow Jepsen's tests, and a run can have only one of those two. */
 import {
   historyInvariant,
   type ListStep,
@@ -9,7 +9,7 @@ import {
 import type { History } from "#lib/history";
 import type { Json } from "#lib/sim";
 import type { Statement } from "#lib/sql";
-import { formatValue } from "#lib/trace";
+import { formatValue, pluralize } from "#lib/trace";
 import type { InteractiveOptions } from "#protocol/14-distributed-sql";
 import type { Transacted } from "#protocol/19-your-database";
 import { anomalies } from "../rules.ts";
@@ -20,6 +20,7 @@ import {
   createAccounts,
   deposit,
   execute,
+  executeUntilDone,
   getRow,
   openingBalance,
   select,
@@ -148,5 +149,64 @@ export function createListWorkload(
     isTiedToNode: true,
     setUp: (connection) => createAccounts(driver, connection, accounts),
     audit: (connection) => transact(connection, accounts, 0),
+  };
+}
+
+/**
+ * Creates a client that uses `Execute` to transfer 1 between two accounts of its own. The balances count its commits,
+ * which the bank's total can't do: a transfer that runs twice conserves money.
+ */
+export function createTransferWorkload(
+  driver: Driver,
+  from: string,
+  to: string,
+  isInteractive = false,
+): Workload {
+  const reads = [select(from), select(to)];
+  /** The transfers that have been acknowledged, and those that have been sent and not reported as failed. */
+  let [minCount, maxCount] = [0, 0];
+
+  function* check({ name, node }: Connection, results: readonly Json[], min: number): Task {
+    const [paid, received] = [0, 1].map((i) => getRow(results, i).balance) as [number, number];
+    const action = `${name} read ${from} = ${paid}, ${to} = ${received} at ${node}`;
+    if (paid + received !== 2 * openingBalance)
+      yield* driver.fail(
+        anomalies.wrongTotal,
+        `${action}. Expected a total of ${2 * openingBalance}, got ${paid + received}.`,
+      );
+    const count = received - openingBalance;
+    if (min <= count && count <= maxCount) return;
+    const bound =
+      count < min
+        ? `at least ${min}, which had been acknowledged`
+        : `at most ${maxCount}, which had been sent and not reported as failed`;
+    yield* driver.fail(
+      anomalies.wrongBalance,
+      `${action}, the result of ${pluralize(count, "transfer")} of 1. Expected ${bound}.`,
+    );
+  }
+
+  function* transfer(connection: Connection): Task {
+    const [min, isolation] = [minCount, "serializable"] as const;
+    const first = isInteractive ? yield* execute(driver, connection, reads, { isolation }) : undefined;
+    if (typeof first === "string") return;
+    const sql = [...reads, update(from, deposit(-1)), update(to, deposit(1))];
+    const snapshot = first && { isolation, startTs: first.startTs!, priorityTs: first.startTs! };
+    maxCount++;
+    const reply = yield* execute(driver, connection, sql, snapshot);
+    if (reply === "fail") maxCount--;
+    if (typeof reply === "string") return;
+    minCount++;
+    yield* check(connection, reply.results, min);
+  }
+
+  return {
+    clients: { [`t${from}`]: transfer },
+    isTiedToNode: true,
+    setUp: (connection) => createAccounts(driver, connection, [from, to]),
+    *audit(connection) {
+      const min = minCount;
+      yield* check(connection, (yield* executeUntilDone(driver, connection, reads)).results, min);
+    },
   };
 }

@@ -54,7 +54,7 @@ export function checkGeneratedClusters(
         ...(hasMove ? [drawMove(random, config)] : []),
         ...random.list(1, 2, () => random.pick([crashLeader, restartAll, deposeLeader, promoteLaggard])),
       ];
-      const scenario = defineScenario("generated", config, workloads, plans, { isFast });
+      const scenario = defineScenario(config, workloads, plans, { isFast });
       const { failure } = run(scenario, exercise, {
         seed: random.int(1_000_000),
         ...(recorder && { recorder }),
