@@ -128,8 +128,8 @@ export const commands = {
 
   generate: {
     audience: "maintainer",
-    args: "[indexes | stubs | questions | snippets | stills | bibliography | syllabus] [NN]",
-    summary: "Regenerates stubs.json, questions.json, snippets, stills, the bibliography and the syllabus.",
+    args: "[indexes | stubs | questions | snippets | stills | bibliography | syllabus] [NN] | chapter 20-name",
+    summary: "Updates the generated files, or scaffolds a new chapter.",
     exitStatus: "0 everything is up to date, 1 a snippet is broken or --check found stale content.",
   },
   "test:variants": {

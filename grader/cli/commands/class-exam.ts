@@ -44,7 +44,14 @@ export async function command(args: string[]): Promise<number> {
   const avoided = earlier.flatMap((other) => readExamFingerprints(examsFolder, parseName("avoid", other)));
   const named = values.chapters === undefined ? folder.chapters : splitList(values.chapters);
   const targets = named.map((target) => findTarget(chaptersRoot, target));
-  const chapters = await loadExamChapters(chaptersRoot, targets, folder.policy.chapters);
+  const loaded = await loadExamChapters(chaptersRoot, targets, folder.policy.chapters);
+  const chapters = loaded.filter(({ templates }) => templates.length > 0);
+  for (const { slug } of loaded.filter((chapter) => !chapters.includes(chapter))) {
+    const problem = `${slug} has no quiz questions, so an exam can't cover it.`;
+    if (values.chapters !== undefined || chapters.length === 0)
+      throw new UsageError(`${problem} Name other chapters with --chapters.`);
+    console.log(problem);
+  }
 
   console.log(`Looking for unseen questions in ${pluralize(chapters.length, "chapter")}…\n`);
   const exam = await buildExam({

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pluralize } from "#lib/trace";
 import { suggestNames } from "../../compiler/did-you-mean.ts";
@@ -10,6 +10,7 @@ import { listChapters, loadRubric, readStubs, UsageError } from "../../course/ch
 import { chapterPath, chaptersRoot, exercisePath, projectRoot, suitePath } from "../../course/paths.ts";
 import { formatStubFile } from "../../course/stub-file.ts";
 import { renderIndexes } from "../../dev/indexes.ts";
+import { createChapter } from "../../dev/scaffold/create-chapter.ts";
 import { buildBibliography } from "../../docgen/bibliography.ts";
 import { listDocuments, regenerateSnippets } from "../../docgen/snippets.ts";
 import { renderSyllabusDocuments } from "../../docgen/syllabus/render.ts";
@@ -42,17 +43,22 @@ const generators = new Map<string, (request: GenerateRequest) => Promise<number>
   ["syllabus", generateSyllabus],
 ]);
 
-/** Regenerates the generated files that are committed to the repository. */
+/** Regenerates the generated files that are committed to the repository, or scaffolds a chapter. */
 export async function command(args: string[]): Promise<number> {
   const { positionals, values } = parseArguments("generate", args, options, 2);
+  if (positionals[0] === "chapter") {
+    if (values.check || values.count !== undefined) throw new UsageError("A new chapter takes no flags.");
+    return scaffoldChapter(positionals[1] ?? "");
+  }
   const named = generators.get(positionals[0] ?? "");
   const [chapter, extra] = positionals.slice(named ? 1 : 0);
   const isMisspelled =
-    !named && chapter !== undefined && suggestNames(chapter, [...generators.keys()]).length > 0;
+    !named && chapter !== undefined && suggestNames(chapter, ["chapter", ...generators.keys()]).length > 0;
   if (extra !== undefined || isMisspelled)
     throw new UsageError(
-      `Expected indexes, stubs, questions, snippets, stills, bibliography or syllabus and then a chapter (both optional), got "${positionals.join(" ")}".`,
+      `Expected indexes, stubs, questions, snippets, stills, bibliography or syllabus and then a chapter (both optional), got "${positionals.join(" ")}". To start a chapter: npm run generate chapter 20-name`,
     );
+  assertRubricsExist(chapter);
   const target = chapter === undefined ? undefined : findTarget(chaptersRoot, chapter);
   if (target?.parts !== undefined)
     throw new UsageError(`Expected a whole chapter, such as ${target.slug.slice(0, 2)}, got ${chapter}.`);
@@ -65,6 +71,24 @@ export async function command(args: string[]): Promise<number> {
   for (const generate of named ? [named] : generators.values()) problems += await generate(request);
   console.log(problems === 0 ? "Everything is up to date." : `${pluralize(problems, "problem")}. See above.`);
   return problems === 0 ? 0 : 1;
+}
+
+function scaffoldChapter(slug: string): number {
+  const paths = createChapter(chaptersRoot, slug);
+  console.log(`Created a working chapter, in which a server issues unique IDs:\n\n  ${paths.join("\n  ")}\n`);
+  console.log(`Try it: npm run grade ${slug.slice(0, 2)} -- --against=solutions`);
+  console.log("Then follow docs/writing-a-chapter.md to turn it into your own exercise.");
+  return 0;
+}
+
+/** Rejects stubs that have no rubric yet, because every generator would skip them without a word. */
+function assertRubricsExist(prefix = ""): void {
+  const chapters = listChapters(chaptersRoot);
+  for (const name of readdirSync(exercisePath(chaptersRoot))) {
+    if (!/^\d\d-/.test(name) || !name.startsWith(prefix) || chapters.includes(name)) continue;
+    const rubric = displayPath(suitePath(chaptersRoot, name, "rubric.ts"));
+    throw new UsageError(`exercises/${name} needs ${rubric} first. See docs/writing-a-chapter.md.`);
+  }
 }
 
 async function generateIndexes({ check }: GenerateRequest): Promise<number> {

@@ -43,7 +43,7 @@ async function printWithAnswers(
   seed: number,
 ): Promise<number> {
   const { all, load } = openQuestionSource(chaptersRoot, slug, parts);
-  if (all.length === 0) throw new UsageError(formatNoQuestions([slug]));
+  if (all.length === 0) throw new UsageError(`${slug} has no quiz. Choose another chapter.`);
   // A prime stride samples across all templates and difficulties, unless it divides the number of questions.
   const stride = all.length % 37 === 0 ? 41 : 37;
   for (let i = 0; i < Math.min(count, all.length); i++) {
@@ -137,6 +137,7 @@ class QuizSession {
     const all = [...sources].flatMap(([slug, source]) =>
       source.all.map(({ id, missed }) => ({ id, missed, slug })),
     );
+    if (all.length === 0) throw new UsageError(`${slugs[0]} has no quiz. Choose another chapter.`);
     const pending: PendingQuestion[] = [];
     for (const { id, slug } of chooseQuestions(all, reviews, this.#today, this.#count)) {
       const question = await sources.get(slug)?.load(id);

@@ -47,10 +47,11 @@ export function listFiles(folder: string, root = projectRoot): string[] {
     .sort();
 }
 
-/** Lists the project's TypeScript and JavaScript files, except for the miniature course that tests the runner. */
+/** Lists the project's TypeScript and JavaScript files, except for the scaffold's template and the runner's fixture. */
 export function listSourceFiles(): string[] {
   return [folders.chapters, folders.exercises, folders.grader, folders.lib, folders.solutions]
     .flatMap((folder) => listFiles(folder))
+    .filter((path) => !path.includes("/scaffold/template/"))
     .filter((path) => /\.(tsx?|mts|mjs|cjs)$/.test(path) && !path.startsWith("grader/runner/fixture/"));
 }
 

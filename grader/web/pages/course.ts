@@ -1,6 +1,6 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { listChapters, loadRubric } from "../../course/chapters.ts";
-import { chapterPath } from "../../course/paths.ts";
+import { chapterPath, suitePath } from "../../course/paths.ts";
 import type { Rubric } from "../../course/rubric.ts";
 import { slugifyHeading } from "../../docgen/parse-markdown.ts";
 
@@ -23,6 +23,7 @@ export interface CourseChapter {
   readonly title: string;
   /** Its rubric's fields, apart from those for grading. A page without exercises has none. */
   readonly manifest: Partial<Omit<Rubric, "parts" | "rules">>;
+  readonly hasQuiz: boolean;
   readonly parts: readonly CoursePart[];
 }
 
@@ -39,6 +40,7 @@ export async function loadCourse(root: string, names: readonly string[]): Promis
         name,
         title,
         manifest,
+        hasQuiz: existsSync(suitePath(root, name, "questions.json")),
         parts: parts.map(({ part, title: partTitle, file, points, stretch = false }) => {
           const anchor = slugifyHeading(`${part} ${partTitle}`);
           return { part, title: partTitle, file, anchor, points, isStretch: stretch };

@@ -60,10 +60,10 @@ ${eyebrow}${page.html}${outline}${part ? renderYourTurn(part) : ""}
   });
 }
 
-function listPages({ name, title, parts }: CourseChapter, html: string): ChapterPage[] {
+function listPages({ name, title, parts, hasQuiz }: CourseChapter, html: string): ChapterPage[] {
   if (name === "glossary") return splitGlossary(html);
   return parts.length > 0
-    ? splitChapter(name, html)
+    ? splitChapter(name, html, hasQuiz)
     : [{ id: readHeading(html).id, label: title, title, html }];
 }
 

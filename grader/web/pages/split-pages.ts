@@ -23,12 +23,12 @@ const closingPages = new Map([
   ["problems", { label: "Problems", title: "Problems, references and answers" }],
 ]);
 
-/** Splits a chapter into its opening page, one page per part, and the closing pages, to which it adds the quiz. */
-export function splitChapter(name: string, html: string): ChapterPage[] {
+/** Splits a chapter into its opening page, one page per part, and the closing pages, to which it adds any quiz. */
+export function splitChapter(name: string, html: string, hasQuiz: boolean): ChapterPage[] {
   const quiz = `<h2 id="quiz">Quiz</h2>
 <p>Predict what happens next in each run. Questions come back for review after a few days.</p>
 <section class="quiz" data-chapter="${name}"></section>\n`;
-  const sections = html.replace(/(?=<h2 id="problems")/, quiz).split(/(?=<h2 id=")/);
+  const sections = html.replace(/(?=<h2 id="problems")/, hasQuiz ? quiz : "").split(/(?=<h2 id=")/);
   const pages: ChapterPage[] = [];
   for (const section of sections) {
     const { id, text } = readHeading(section);
