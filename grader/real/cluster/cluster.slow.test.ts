@@ -182,6 +182,34 @@ test("chapter 19's database keeps a row when its replica moves and two of its th
   expect(await terminal.exitCode(), terminal.output).toBe(0);
 });
 
+test("a range splits with a lock in it, and both halves survive a restart", async () => {
+  const terminal = new ClusterProcess("19", "--split");
+  terminal.type("status");
+  await terminal.waitForOutput(/n3 +port/);
+  const open = (id: string) => connect(Number(new RegExp(`${id} +port (\\d+)`).exec(terminal.output)?.[1]));
+  const doomed = await open("n1");
+  // All of these keys are on s1.
+  await doomed.query("CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT INTO t VALUES (3, 0), (6, 0)");
+  terminal.type("kill gateway after primary");
+  await terminal.waitForOutput(/will be killed/);
+  await runSql(doomed, "UPDATE t SET v = 1 WHERE id IN (3, 6)");
+  terminal.type("split t/7", "split t/6");
+  await terminal.waitForOutput(/Found no row t\/7.*"split t\/6 from s1 to s4" is complete/s);
+  terminal.type("locks");
+  await terminal.waitForOutput(/t\/6 on s4: locked/);
+  await (await open("n2")).query("UPDATE t SET v = v + 1; INSERT INTO t VALUES (9, 5)");
+  terminal.type("kill all", "status", "start all");
+  await terminal.waitForOutput(/n3 .* down/);
+  const reader = await vi.waitFor(() => open("n1"), 120_000);
+  await expect.poll(() => runSql(reader, "SELECT * FROM t"), { timeout: 120_000 }).toBe("3,2 6,2 9,5");
+  await reader.query("CREATE TABLE u (id INT PRIMARY KEY); INSERT INTO u VALUES (3)");
+  await reader.end();
+  terminal.type("versions t/6", "quit");
+  expect(await terminal.exitCode(), terminal.output).toBe(0);
+  expect(terminal.output).toContain("t/6 on s4: (6,2) committed");
+  expect(terminal.output.match(/t\/6 on s4: locked/g)).toHaveLength(1);
+});
+
 test("a migration survives a gateway crash, after which the old store can be shut down", async () => {
   const terminal = new ClusterProcess("18");
   await terminal.waitForOutput(/Type help/);

@@ -22,6 +22,7 @@ test("explains how to fix an invalid command", () => {
   expect(() => parse("drop n1 200%")).toThrow("drop n1 10%");
   expect(() => parse("wait long")).toThrow("wait 3");
   expect(() => parse("move s1 n1")).toThrow("move s1 n2 n5");
+  expect(() => parse("split s1")).toThrow("split accounts/B");
   expect(() => parse("explode")).toThrow("Type help");
   expect(() => parseConsoleCommand("kill leader", ids, undefined)).toThrow(
     "There is no leader right now. Specify a node by ID.",

@@ -11,6 +11,7 @@ export type ConsoleCommand =
   /** A step of chapter 18's migration, such as "phase dualWrite". */
   | { readonly type: "step"; readonly step: string }
   | { readonly type: "move"; readonly group: string; readonly from: string; readonly to: string }
+  | { readonly type: "split"; readonly row: string }
   | { readonly type: "heal" | "status" | "help" | "quit" };
 
 const commandHelp = [
@@ -35,7 +36,10 @@ const stepHelp = [
   ["cutover newOnly", "resume writes, without the old store"],
 ] as const;
 
-const moveHelp = ["move s1 n2 n5", "move s1's replica from n2 to n5"] as const;
+const databaseHelp = [
+  ["move s1 n2 n5", "move s1's replica from n2 to n5"],
+  ["split accounts/B", "start a new group's range at that row"],
+] as const;
 
 const formatHelpLine = ([usage, description]: readonly [string, string]) =>
   `  ${usage.padEnd(31)}${description}`;
@@ -45,8 +49,8 @@ export const helpLines: readonly string[] = commandHelp.map(formatHelpLine);
 export const stepHelpLines: readonly string[] = stepHelp.map(formatHelpLine);
 /** The help text for the SQL stores. */
 export const commitHelpLines: readonly string[] = commitHelp.map(formatHelpLine);
-/** The help text for chapter 19's moves. */
-export const moveHelpLine = formatHelpLine(moveHelp);
+/** The help text for chapter 19's moves and splits. */
+export const databaseHelpLines: readonly string[] = databaseHelp.map(formatHelpLine);
 
 /**
  * Parses one line of console input. Returns undefined for a blank line or a comment.
@@ -92,6 +96,9 @@ export function parseConsoleCommand(
       if (from === undefined || to === undefined || more.length > 0) throw syntaxError(type);
       return { type, group: rest[0]!, from, to };
     }
+    case "split":
+      if (!/.\//.test(rest.join(" "))) throw syntaxError(type);
+      return { type, row: rest.join(" ") };
     case "phase":
     case "backfill":
     case "cutover":
@@ -143,6 +150,8 @@ function parseNumber(type: string, word: string | undefined, pattern: RegExp): n
 }
 
 function syntaxError(type: string): UsageError {
-  const [usage] = [...commandHelp, moveHelp].find(([usage]) => usage.startsWith(type)) ?? [`${type} n3`];
+  const [usage] = [...commandHelp, ...databaseHelp].find(([usage]) => usage.startsWith(type)) ?? [
+    `${type} n3`,
+  ];
   return new UsageError(`Invalid arguments for "${type}". Example: ${usage}`);
 }

@@ -5,13 +5,14 @@ import { describeAim, parseCommitCommand } from "./commit/phases.ts";
 import {
   type ConsoleCommand,
   commitHelpLines,
+  databaseHelpLines,
   helpLines,
-  moveHelpLine,
   parseConsoleCommand,
   stepHelpLines,
 } from "./console-commands.ts";
 import { MigrationOperator, resendIntervalMs } from "./operator.ts";
 import { moveRetryMs, ReplicaMover } from "./replica-mover.ts";
+import { knownLayout } from "./sql/key-layout.ts";
 import { SqlConsole } from "./sql-console.ts";
 import { databaseStore } from "./stores/database-store.ts";
 import { migrationStore, placeStore } from "./stores/migration-store.ts";
@@ -202,6 +203,8 @@ export class ClusterConsole {
         return this.#scheduleStep(command.step);
       case "move":
         return this.#startMove(command.group, command.from, command.to);
+      case "split":
+        return await this.#startSplit(command.row);
       case "wait":
         await pause(command.amount * 1_000);
         return;
@@ -209,7 +212,7 @@ export class ClusterConsole {
         return this.formatStatus().forEach(this.#print);
       case "help":
         if (this.sql) commitHelpLines.forEach(this.#print);
-        if (this.#store === databaseStore) this.#print(moveHelpLine);
+        if (this.#store === databaseStore) databaseHelpLines.forEach(this.#print);
         return [...(this.#operator ? stepHelpLines : []), ...helpLines].forEach(this.#print);
     }
   }
@@ -244,7 +247,7 @@ export class ClusterConsole {
   }
 
   #startMove(group: string, from: string, to: string): void {
-    const [mover, { ids }] = [this.#mover, this.supervisor];
+    const mover = this.#mover;
     if (!mover || this.#store !== databaseStore)
       throw new UsageError("Only npm run cluster 19 can move a replica.");
     if (!this.#implemented.includes("19.6"))
@@ -252,6 +255,23 @@ export class ClusterConsole {
         "Moving a replica requires part 19.6. Implement it first: see `npm run grade 19`.",
       );
     mover.start(group, from, to);
+    this.#keepRequesting(mover);
+  }
+
+  async #startSplit(row: string): Promise<void> {
+    const mover = this.#mover;
+    if (!mover || this.#store !== databaseStore)
+      throw new UsageError("Only npm run cluster 19 can split a range.");
+    if (!this.#implemented.includes("19.8"))
+      throw new UsageError(
+        "This cluster isn't running SplittingDatabase. Once 19.8 passes, start one with: npm run cluster 19 -- --split",
+      );
+    mover.startSplit(await this.sql!.findKey(row));
+    this.#keepRequesting(mover);
+  }
+
+  #keepRequesting(mover: ReplicaMover): void {
+    const { ids } = this.supervisor;
     let attempt = 0;
     this.#retryTimer ??= setInterval(() => {
       const id = ids[attempt++ % ids.length]!;
@@ -299,9 +319,10 @@ export class ClusterConsole {
     if (event.type === "confirmed") {
       const { confirmation } = event;
       const step =
-        confirmation.type === "ReplicaMoved"
+        "requestId" in confirmation
           ? this.#mover?.confirm(confirmation)
           : this.#operator?.confirm(id, confirmation);
+      if (this.#mover) knownLayout.ranges = this.#mover.ranges;
       if (step) this.#print(`"${step}" is complete`);
       return;
     }

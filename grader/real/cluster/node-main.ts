@@ -16,7 +16,7 @@ import type {
 } from "./node-protocol.ts";
 import { PeerLinks } from "./peer-links.ts";
 import { createEngineClient } from "./sql/engine-relay.ts";
-import { shardRanges } from "./sql/key-layout.ts";
+import { knownLayout } from "./sql/key-layout.ts";
 import { getStore } from "./stores/registry.ts";
 
 /*
@@ -68,14 +68,14 @@ async function inspect(
   probe: DatabaseProbe,
   { inspect: query, ledGroup, queryId }: Extract<SupervisorMessage, { queryId: number }>,
 ): Promise<void> {
-  const [table] = shardRanges.findLast(([, group]) => group === ledGroup) ?? [];
-  if (table !== undefined) {
+  const [start] = knownLayout.ranges.findLast(([, group]) => group === ledGroup) ?? [];
+  if (start !== undefined) {
     // A new leader may not have applied what its predecessor committed, but it must before it serves a read. This one
-    // is of an unused key, and brings its own timestamp, because the oracle may be down.
+    // is of an unused key below any later split, and brings its own timestamp, because the oracle may be down.
     const startTs = 1 / (queryId + 1);
     const interactive = { isolation: "snapshot", startTs, priorityTs: startTs } as const;
     const response = await host.createClient()({
-      sql: [{ type: "Select", table, id: "unused" }],
+      sql: [{ type: "Select", table: `${start}!`, id: "unused" }],
       interactive,
     });
     if (!("output" in response)) return;
@@ -126,7 +126,7 @@ async function run(config: ClusterNodeConfig): Promise<void> {
     if ("linkFaults" in message) links.setFaults(message.linkFaults);
     else if ("pause" in message) blockUntilResumed();
     else if ("engineCallId" in message) engine.onReply(message);
-    else if ("outages" in message) host.outages = message.outages;
+    else if ("outages" in message) [host.outages, knownLayout.ranges] = [message.outages, message.ranges];
     else if ("inspect" in message) void inspect(host, probe, message);
     else if ("hold" in message) {
       holdId = message.hold.id;

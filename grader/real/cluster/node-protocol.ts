@@ -1,5 +1,11 @@
 import type { NodeId } from "#lib/sim";
-import type { MoveReplica, ReplicaMoved } from "#protocol/19-your-database";
+import type {
+  DatabaseConfig,
+  MoveReplica,
+  RangeSplit,
+  ReplicaMoved,
+  SplitRange,
+} from "#protocol/19-your-database";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import type { GroupOutages } from "./commit/outages.ts";
 import type { CommitPhase, CommitProgress, KeyReport, ShardQuery } from "./commit/phases.ts";
@@ -37,10 +43,10 @@ export interface MaelstromNodeConfig extends StoreProcessConfig {
   readonly maelstrom: true;
 }
 
-/** What the console can ask of a node: a step of chapter 18's migration, or the move of a replica in chapter 19. */
-export type ConsoleInstruction = OperatorInstruction | MoveReplica;
+/** What the console can ask of a node: a step of chapter 18's migration, or a move or a split in chapter 19. */
+export type ConsoleInstruction = OperatorInstruction | MoveReplica | SplitRange;
 /** A node's acknowledgment of a `ConsoleInstruction`. */
-export type NodeConfirmation = GatewayConfirmation | ReplicaMoved;
+export type NodeConfirmation = GatewayConfirmation | ReplicaMoved | RangeSplit;
 
 /** The phase after which gateways must hold the next commit, if any. `id` tells one aim from the next. */
 export interface CommitHold {
@@ -59,7 +65,7 @@ export type SupervisorMessage =
   | { readonly linkFaults: { readonly [to: NodeId]: LinkFault } }
   | { readonly pause: true }
   | { readonly hold: CommitHold }
-  | { readonly outages: GroupOutages }
+  | { readonly outages: GroupOutages; readonly ranges: DatabaseConfig["shards"] }
   | { readonly inspect: ShardQuery; readonly ledGroup: string | undefined; readonly queryId: number }
   | EngineReplyMessage
   | ConsoleInstruction;

@@ -14,3 +14,16 @@ test("admits one move of a group at a time, and only to a node that was never a 
   expect(mover.formatStatus()).toEqual(["s1 on n2 n3"]);
   expect(() => mover.start("s1", "n2", "n1")).toThrow("n1 is or was a member");
 });
+
+test("a split excludes other changes of its group, and gives the child its parent's members", () => {
+  const mover = new ReplicaMover({ s1: ["n1"], s2: ["n2"], s3: ["n3"], time: ["n1"] });
+  mover.startSplit("1.b");
+  mover.startSplit("2.b");
+  expect(() => mover.startSplit("1.a")).toThrow("s1 is already splitting");
+  expect(() => mover.start("s2", "n2", "n3")).toThrow("s2 is already splitting");
+  for (const { requestId } of mover.pending) mover.confirm({ type: "RangeSplit", requestId });
+  expect(mover.placement).toMatchObject({ s4: ["n1"], s5: ["n2"] });
+  expect(() => mover.startSplit("1.b")).toThrow("s4 already starts at 1.b");
+  mover.start("s4", "n1", "n2");
+  expect(() => mover.startSplit("1.c")).toThrow("s4 is already moving");
+});

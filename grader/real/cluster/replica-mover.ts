@@ -1,14 +1,25 @@
 import type { NodeId } from "#lib/sim";
-import type { GroupId, GroupPlacement, MoveReplica, ReplicaMoved } from "#protocol/19-your-database";
+import type {
+  GroupId,
+  GroupPlacement,
+  MoveReplica,
+  RangeSplit,
+  ReplicaMoved,
+  SplitRange,
+} from "#protocol/19-your-database";
 import { UsageError } from "../../course/chapters.ts";
+import { formatKey } from "./commit/phases.ts";
+import { getGroup, shardRanges } from "./sql/key-layout.ts";
 
-/** The interval at which a move is requested again, each time from another node. */
+/** The interval at which a move or a split is requested again, each time from another node. */
 export const moveRetryMs = 250;
 
-/** Tracks where a SQL store's replicas are, and admits only the moves that chapter 19 allows. It does no I/O. */
+/** Tracks where a SQL store's replicas are, and admits only the moves and splits that chapter 19 allows. It does no I/O. */
 export class ReplicaMover {
   /** The requests that the caller must keep sending. */
-  pending: readonly MoveReplica[] = [];
+  pending: readonly (MoveReplica | SplitRange)[] = [];
+  /** The range map, with the splits that are complete. */
+  ranges = shardRanges;
   readonly #completed: MoveReplica[] = [];
   readonly #members: Map<GroupId, readonly NodeId[]>;
 
@@ -19,7 +30,9 @@ export class ReplicaMover {
   /** The members of each group that has no move in progress. */
   get placement(): GroupPlacement {
     return Object.fromEntries(
-      [...this.#members].filter(([group]) => !this.pending.some((move) => move.group === group)),
+      [...this.#members].filter(
+        ([group]) => !this.pending.some((move) => "group" in move && move.group === group),
+      ),
     );
   }
 
@@ -52,8 +65,7 @@ export class ReplicaMover {
       throw new UsageError(
         `Unknown group "${group}": expected one of ${[...this.#members.keys()].join(", ")}.`,
       );
-    if (this.pending.some((move) => move.group === group))
-      throw new UsageError(`A replica of ${group} is already moving. Wait until that move is complete.`);
+    this.#requireIdle(group);
     if (!members.includes(from))
       throw new UsageError(`${from} has no replica of ${group}: expected one of ${members.join(", ")}.`);
     if (this.#hasJoined(group, to))
@@ -63,11 +75,39 @@ export class ReplicaMover {
     this.pending = [...this.pending, { type: "MoveReplica", requestId, group, from, to }];
   }
 
+  /** @throws UsageError if the range can't be split at this key of the store. */
+  startSplit(key: string): void {
+    const [parent, row] = [getGroup(key, this.ranges), formatKey(key)];
+    if (this.ranges.some(([start]) => start === key))
+      throw new UsageError(`The range of ${parent} already starts at ${row}. Choose another row.`);
+    this.#requireIdle(parent);
+    // Every group but the oracle's is numbered, from 1.
+    const newGroup = `s${this.#members.size + this.pending.filter(({ type }) => type === "SplitRange").length}`;
+    const requestId = `split ${row} from ${parent} to ${newGroup}`;
+    this.pending = [...this.pending, { type: "SplitRange", requestId, key, newGroup }];
+  }
+
+  #requireIdle(group: GroupId): void {
+    const busy = this.pending.find(
+      (each) => group === ("key" in each ? getGroup(each.key, this.ranges) : each.group),
+    );
+    if (busy)
+      throw new UsageError(
+        `${group} is already ${"key" in busy ? "splitting" : "moving"}. Wait until "${busy.requestId}" is complete.`,
+      );
+  }
+
   /** Records an acknowledgment. Returns the command that it completes, unless it is a duplicate. */
-  confirm({ requestId }: ReplicaMoved): string | undefined {
+  confirm({ requestId }: ReplicaMoved | RangeSplit): string | undefined {
     const move = this.pending.find((candidate) => candidate.requestId === requestId);
     if (!move) return undefined;
     this.pending = this.pending.filter((other) => other !== move);
+    if (move.type === "SplitRange") {
+      this.#members.set(move.newGroup, this.#members.get(getGroup(move.key, this.ranges))!);
+      const position = this.ranges.findLastIndex(([start]) => start < move.key) + 1;
+      this.ranges = this.ranges.toSpliced(position, 0, [move.key, move.newGroup]);
+      return requestId;
+    }
     this.#completed.push(move);
     this.#members.set(move.group, [
       ...this.#members.get(move.group)!.filter((id) => id !== move.from),

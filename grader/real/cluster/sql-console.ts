@@ -10,9 +10,10 @@ import {
   describeAim,
   describeProgress,
   formatKeyReports,
+  type KeyReport,
   type ShardQuery,
 } from "./commit/phases.ts";
-import { getGroup, replicaGroups } from "./sql/key-layout.ts";
+import { getGroup, knownLayout, listGroups } from "./sql/key-layout.ts";
 import type { Supervisor } from "./supervisor.ts";
 
 const outageIntervalMs = 500;
@@ -36,10 +37,13 @@ export class SqlConsole {
 
   constructor(host: SqlConsoleHost) {
     this.#host = host;
-    this.#timer = setInterval(() => {
-      for (const id of host.supervisor.ids)
-        host.supervisor.instruct(id, { outages: findOutages(this.#health, id) });
-    }, outageIntervalMs).unref();
+    this.#timer = setInterval(() => this.#informNodes(), outageIntervalMs).unref();
+  }
+
+  #informNodes(): void {
+    const { supervisor } = this.#host;
+    for (const id of supervisor.ids)
+      supervisor.instruct(id, { outages: findOutages(this.#health, id), ranges: knownLayout.ranges });
   }
 
   close(): void {
@@ -50,7 +54,7 @@ export class SqlConsole {
   formatInvitation(): string {
     const { ids, nodes, clientPorts } = this.#host.supervisor;
     const getRank = (id: NodeId) =>
-      nodes.get(id)!.state === "up" ? (nodes.get(id)!.status?.rank ?? 0) : replicaGroups.length + 1;
+      nodes.get(id)!.state === "up" ? (nodes.get(id)!.status?.rank ?? 0) : listGroups().length + 1;
     return `psql -h localhost -p ${clientPorts[ids.toSorted((one, other) => getRank(one) - getRank(other))[0]!]}`;
   }
 
@@ -58,7 +62,20 @@ export class SqlConsole {
     if (command.type === "invalid") throw new UsageError(command.message);
     if (command.type === "aim") return await this.setAim(command);
     await this.#killing;
-    await (command.type === "killLeader" ? this.#kill(command.group) : this.#inspect(command));
+    if (command.type === "killLeader") return await this.#kill(command.group);
+    for (const line of formatKeyReports(command, await this.#inspect(command))) this.#host.print(line);
+  }
+
+  /** Returns the store's key for a row such as "accounts/A". Throws a `UsageError` if no group reports that row. */
+  async findKey(row: string): Promise<string> {
+    await this.#killing;
+    // A table that was dropped or truncated leaves older rows of the same name behind.
+    const getLastTs = ({ lock, versions }: KeyReport) => lock?.startTs ?? versions.at(-1)?.commitTs ?? 0;
+    const reports = await this.#inspect({ type: "versions", row });
+    const [newest] = reports.sort((one, other) => getLastTs(other) - getLastTs(one));
+    if (!newest)
+      throw new UsageError(`Found no row ${row}. Name the table and primary key of an existing row.`);
+    return newest.key;
   }
 
   /** Replaces or cancels the kill that waits for the next commit. */
@@ -91,18 +108,19 @@ export class SqlConsole {
       print(`To connect to another node: ${this.formatInvitation()}`);
   }
 
-  async #inspect(query: ShardQuery): Promise<void> {
+  async #inspect(query: ShardQuery): Promise<KeyReport[]> {
     const { supervisor, print } = this.#host;
-    const answers = replicaGroups.map(async (group) => {
+    const answers = listGroups().map(async (group) => {
       const leader = await this.#waitForLeader(group);
       const id = leader ?? this.#health.placement[group]?.find(this.#health.isUp);
       const isServing = leader !== undefined && !findOutages(this.#health, leader)[group];
+      this.#informNodes();
       const reports = id && (await supervisor.inspect(id, query, isServing ? group : undefined));
       if (!reports) print(`Group ${group} doesn't answer, so its keys are left out.`);
       else if (!isServing) print(`Group ${group} is unavailable. Its replica on ${id} may be behind.`);
       return reports ? reports.filter(({ key }) => getGroup(key) === group) : [];
     });
-    for (const line of formatKeyReports(query, (await Promise.all(answers)).flat())) print(line);
+    return (await Promise.all(answers)).flat();
   }
 
   async #waitForLeader(group: GroupId): Promise<NodeId | undefined> {

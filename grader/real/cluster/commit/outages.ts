@@ -3,7 +3,7 @@
 import type { NodeId } from "#lib/sim";
 import { parse } from "#lib/sql";
 import type { GroupId, GroupPlacement } from "#protocol/19-your-database";
-import { getGroup, metadataGroup, replicaGroups } from "../sql/key-layout.ts";
+import { getGroup, listGroups, metadataGroup } from "../sql/key-layout.ts";
 import type { SqlInput } from "../stores/store.ts";
 
 /** A console's view of its cluster. */
@@ -47,7 +47,7 @@ export function listNeededGroups({ sql, interactive }: SqlInput): GroupId[] {
   const groups = new Set(statements.map((each) => getGroup(`${each.table}/${"id" in each ? each.id : ""}`)));
   if (interactive?.startTs === undefined || statements.some(({ type }) => type !== "Select"))
     groups.add(metadataGroup);
-  return replicaGroups.filter((group) => groups.has(group));
+  return listGroups().filter((group) => groups.has(group));
 }
 
 /** Names the groups that keep a request from being answered or, if none is known to be down, those that it needs. */

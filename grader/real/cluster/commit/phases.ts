@@ -3,7 +3,7 @@
 import type { SqlRow } from "#lib/sql";
 import { pluralize } from "#lib/trace";
 import type { Intent, Key, Timestamp } from "#protocol/14-distributed-sql";
-import { catalogTable, getGroup, metadataGroup, replicaGroups } from "../sql/key-layout.ts";
+import { catalogTable, getGroup, listGroups, metadataGroup, replicaGroups } from "../sql/key-layout.ts";
 
 /** The phases of a commit, in order. "primary" is the commit point, and the client's reply follows it. */
 export const commitPhases = ["read", "prewrite", "timestamp", "primary", "secondaries"] as const;
@@ -77,8 +77,8 @@ export function parseCommitCommand(line: string): CommitCommand | undefined {
     return reject(
       'Invalid arguments for "kill". Examples: kill n3, kill leader s1 after prewrite, kill gateway after primary',
     );
-  if (group !== undefined && !replicaGroups.includes(group))
-    return reject(`Unknown group "${group}": expected one of ${replicaGroups.join(", ")}.`);
+  if (group !== undefined && !listGroups().includes(group))
+    return reject(`Unknown group "${group}": expected one of ${listGroups().join(", ")}.`);
   if (when === undefined) return { type: "killLeader", group: group! };
   const names: readonly string[] = commitPhases.slice(when === "before" ? 1 : 0);
   const after = commitPhases[names.indexOf(name!)];

@@ -54,6 +54,8 @@ export class DatabaseProbe {
   readonly #commits = new Map<Timestamp, ObservedCommit>();
   readonly #locks = new Map<Key, Intent>();
   readonly #versions = new Map<Key, Map<Timestamp, SqlRow>>();
+  /** The locks that have been released, as "startTs key". */
+  readonly #released = new Set<string>();
   readonly #heldMessages: Outgoing[] = [];
   #holdAfter: CommitPhase | undefined;
   #isHolding = false;
@@ -127,13 +129,15 @@ export class DatabaseProbe {
     });
   }
 
-  /** Restoring a snapshot applies old commands again, which leaves the same locks and versions. */
+  /** Old commands are applied again from snapshots. After a split, the parent replays locks that the child has released. */
   #recordApplied(command: Command, reply: Reply): void {
     const { startTs, key } = command;
+    if (this.#released.has(`${startTs} ${key}`)) return;
     if (command.type === "Prewrite" && reply.type === "Prewritten") this.#locks.set(key, { ...command });
     const lock = this.#locks.get(key);
     if (lock?.startTs !== startTs || (reply.type !== "Committed" && reply.type !== "Aborted")) return;
     this.#locks.delete(key);
+    this.#released.add(`${startTs} ${key}`);
     if (reply.type === "Committed" && lock.row)
       this.#versions.set(key, (this.#versions.get(key) ?? new Map()).set(reply.commitTs, lock.row));
   }

@@ -12,7 +12,7 @@ export const sequencesTable = "meta-sequences";
 /** Every SQL table is hash-partitioned into these. Partition 2 is on shard s2. */
 export const partitions = [1, 2, 3] as const;
 
-/** The range map. It keeps each partition's rows ("2.users/7") on the same shard as its list of IDs ("/2.users"). */
+/** The initial range map. It keeps each partition's rows ("2.users/7") on the same shard as its list of IDs ("/2.users"). */
 export const shardRanges: GatewayConfig["shards"] = [
   ["", "s1"],
   ["/2", "s2"],
@@ -28,9 +28,20 @@ export const shardRanges: GatewayConfig["shards"] = [
 export const replicaGroups = [...new Set(shardRanges.map(([, group]) => group))];
 export const replicationFactor = 3;
 
+/**
+ * The range map with the splits that the console has completed. A process belongs to one cluster, and uses this only to
+ * describe it: the database does its own routing.
+ */
+export const knownLayout = { ranges: shardRanges };
+
+/** Returns the groups, including those that came from splits. */
+export function listGroups(): string[] {
+  return [...new Set(knownLayout.ranges.map(([, group]) => group))];
+}
+
 /** Returns the group that stores a key. */
-export function getGroup(key: string): string {
-  return shardRanges.findLast(([from]) => from <= key)![1];
+export function getGroup(key: string, ranges = knownLayout.ranges): string {
+  return ranges.findLast(([from]) => from <= key)![1];
 }
 
 /** Returns the partition of a primary key. For a non-negative integer, that is 1 plus its remainder modulo 3. */

@@ -3,7 +3,14 @@ import type { InteractiveOptions, Table, Timestamp } from "#protocol/14-distribu
 import type { RequestExecutor } from "../api/store-client.ts";
 import type { CommitProgress } from "../commit/phases.ts";
 import type { SqlOutput } from "../stores/store.ts";
-import { catalogTable, getGroup, getPartitionTable, metadataGroup, partitions } from "./key-layout.ts";
+import {
+  catalogTable,
+  getGroup,
+  getPartitionTable,
+  metadataGroup,
+  partitions,
+  shardRanges,
+} from "./key-layout.ts";
 import {
   createLimitError,
   maxPartitionRows,
@@ -157,7 +164,9 @@ export class StoreTransaction {
     if (![...this.#reads.values()].some(({ table }) => table === catalogTable)) return [];
     const tables = partitions.map((partition) => getPartitionTable(catalogTable, partition));
     if (getTable(this.#writes, catalogTable).size === 0) {
-      const table = tables.find((each) => getGroup(each) === getGroup(writtenTable))!;
+      const table = tables.find(
+        (each) => getGroup(each, shardRanges) === getGroup(writtenTable, shardRanges),
+      )!;
       return [{ type: "Select", table, id: String(Math.floor(this.startTs!) % schemaLockStripes) }];
     }
     const ids = Array.from({ length: schemaLockStripes }, (_, i) => String(i));

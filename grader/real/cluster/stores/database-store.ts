@@ -1,6 +1,14 @@
 import type { HostContext } from "#lib/component";
 import { app, type Node, type NodeId } from "#lib/sim";
-import type { DatabaseReply, Elected, Exercise, GroupId, MoveReplica } from "#protocol/19-your-database";
+import type {
+  DatabaseReply,
+  Elected,
+  Exercise,
+  GroupId,
+  MoveReplica,
+  RangeSplit,
+  SplitRange,
+} from "#protocol/19-your-database";
 import { type CompositeProgram, createCompositeNode, NodeComponent } from "../composite-node.ts";
 import { replicaGroups, replicationFactor } from "../sql/key-layout.ts";
 import { getRaftSettings } from "./raft-log.ts";
@@ -36,7 +44,9 @@ function createAnnouncer(
 }
 
 function createProgram(config: StoreNodeConfig): CompositeProgram {
-  const { Database, FastDatabase, placeGroups } = config.modules["19-your-database"] as Exercise;
+  const { Database, FastDatabase, SplittingDatabase, placeGroups } = config.modules[
+    "19-your-database"
+  ] as Exercise;
   const nodes = config.members;
   const groups = placeGroups(replicaGroups, nodes, Math.min(replicationFactor, nodes.length));
   const elections: Elections = new Map();
@@ -46,26 +56,34 @@ function createProgram(config: StoreNodeConfig): CompositeProgram {
     onOutput: () => {},
   });
   const onOutput = (ctx: HostContext, message: unknown, to: NodeId) => {
-    const reply = message as DatabaseReply | Elected;
+    const reply = message as DatabaseReply | RangeSplit | Elected;
     // The runtime reports a message to an unknown node as the mistake that it is.
-    if (to !== app || reply.type === "ReplicaMoved") ctx.send(to, reply);
+    if (to !== app || reply.type === "ReplicaMoved" || reply.type === "RangeSplit") ctx.send(to, reply);
     else if (reply.type === "Elected") announcer.receive(ctx, app, reply);
     else if (reply.type === "Executed" || reply.type === "SerializationFailure")
       ctx.send(app, toStoreResponse(reply));
   };
   const raft = getRaftSettings(config);
-  const Server = config.isImplemented("19.7") ? FastDatabase : Database;
+  const Server = config.isImplemented("19.7")
+    ? FastDatabase
+    : config.isImplemented("19.8")
+      ? SplittingDatabase
+      : Database;
   const node = new Server({ ...getGatewayConfig(config), nodes, groups, raft, snapshotEntries });
   const database = new NodeComponent(node, { name: "database", peers: nodes, onOutput });
   return {
     components: [announcer, database],
     get status() {
-      const led = replicaGroups.filter((group) => elections.get(group)?.isWon);
+      const led = [...elections.keys()].sort().filter((group) => elections.get(group)?.isWon);
       const terms = Object.fromEntries(led.map((group) => [group, elections.get(group)!.term]));
-      return describeLeaders(terms, elections.size === replicaGroups.length, groups);
+      return describeLeaders(
+        terms,
+        replicaGroups.every((group) => elections.has(group)),
+        groups,
+      );
     },
     onRequest(ctx, message) {
-      const request = message as StoreRequest | MoveReplica;
+      const request = message as StoreRequest | MoveReplica | SplitRange;
       database.receive(ctx, app, request.type === "StoreRequest" ? toExecute(request) : request);
     },
   };
