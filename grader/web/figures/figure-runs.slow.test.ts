@@ -104,7 +104,7 @@ test.each([
   else expect(failure?.rule?.statement ?? "").toContain(invariant);
 });
 
-test.each(["deposed-oracle", "retried-transfer"])(
+test.each(["deposed-oracle", "retried-transfer", "lock-behind-split"])(
   "in 19/%s, only the wrong answer ends in a violation",
   async (figure) => {
     const slug = "19-your-database";

@@ -4,6 +4,7 @@ import type { TradeoffPoint } from "../../../runner/worker/tradeoff-plot.ts";
 import type { BenchmarkResult } from "../../../suites/19-your-database/cluster/cost-plans.ts";
 import { scenarios } from "../../../suites/19-your-database/scenarios.ts";
 import { watchOracle, watchTransfer } from "./19/client-view-run.ts";
+import { watchSplit } from "./19/split-run.ts";
 
 /** Runs the benchmark of 19.7 with the same seeds as its test. */
 function measureCosts(work: Exercise): TradeoffPoint {
@@ -20,5 +21,6 @@ function measureCosts(work: Exercise): TradeoffPoint {
 export const computations = {
   oracle: watchOracle,
   transfer: watchTransfer,
+  split: watchSplit,
   tradeoff: measureCosts,
 };

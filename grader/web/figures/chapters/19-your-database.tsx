@@ -33,9 +33,28 @@ const retriedTransfer = createPairedRunFigure<ClientViewState>({
   describe: ({ caption }) => caption,
 });
 
+const lockBehindSplit = createPairedRunFigure<ClientViewState>({
+  title: "Where does a lock go during a split?",
+  compute: "split",
+  replays: { "A Prewrite follows the split": "19/lock-behind-split:1:no-faults" },
+  halves: [
+    {
+      title: "Checked when proposed",
+      subtitle: "s1 runs whatever is in its log",
+      wrong: "owner-checked-at-proposal",
+    },
+    { title: "Checked when applied", subtitle: "s1 refuses a key that has left" },
+  ],
+  draw: (run, width, ms) => (
+    <ClientView {...{ run, width, ms }} client="clients" label="the replies about D, in order" />
+  ),
+  describe: ({ caption }) => caption,
+});
+
 export const figures: { readonly [name: string]: Figure } = {
   console: sqlConsole,
   "deposed-oracle": deposedOracle,
   "retried-transfer": retriedTransfer,
+  "lock-behind-split": lockBehindSplit,
   tradeoff,
 };

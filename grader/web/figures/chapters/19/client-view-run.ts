@@ -13,6 +13,8 @@ import type { RunFrame, TimedRun } from "../../timed-run.ts";
 /** A node, and the latest message between it and the client. */
 export interface ContactedNode {
   status?: string;
+  /** The log entries to draw on its disk. */
+  log?: Chip[];
   isLeader?: boolean;
   isDown?: boolean;
   isCutOff?: boolean;

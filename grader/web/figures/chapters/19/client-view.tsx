@@ -23,12 +23,18 @@ export function ClientView({ run, ms, width, client, label }: ClientViewProps) {
     ),
   ];
   const pitch = Math.min(200, width / ids.length);
-  const size = { width: Math.min(112, pitch - 28), memory: 52, disk: 18 };
+  const hasLogs = Object.values(run.frames.at(-1)!.state.nodes).some(({ log }) => log);
+  const logHeight = hasLogs ? 60 : 0;
+  const size = { width: Math.min(hasLogs ? 128 : 112, pitch - 28), memory: 52, disk: 18 + logHeight };
   const [row = []] = fitRows([values], width - 72, 28);
   return (
-    <Drawing width={width} height={376} label={`${label}: ${values.map(({ text }) => text).join(", ")}`}>
+    <Drawing
+      width={width}
+      height={376 + logHeight}
+      label={`${label}: ${values.map(({ text }) => text).join(", ")}`}
+    >
       {ids.map((id, i) => {
-        const { status = "", isLeader, isDown = false, isCutOff, message } = nodes[id] ?? {};
+        const { status = "", isLeader, isDown = false, isCutOff, message, log = [] } = nodes[id] ?? {};
         const offset = (i - (ids.length - 1) / 2) * pitch;
         const x = width / 2 + offset;
         const ends: [Point, Point] = [
@@ -42,20 +48,24 @@ export function ClientView({ run, ms, width, client, label }: ClientViewProps) {
             <Server
               {...{ x, size }}
               name={id}
-              y={244}
+              y={244 + logHeight / 2}
               wiped={isDown ? 1 : undefined}
-              face={{ crown: isLeader, memory: [[{ text: status, look: "plain" }]] }}
+              face={{
+                crown: isLeader,
+                memory: [[{ text: status, look: "plain" }]],
+                disk: log.map((chip) => [chip]),
+              }}
             />
             <MessageOnLink {...{ from, to }} chip={message?.chip} isLost={isDown} />
           </g>
         );
       })}
       <Person name={client} x={width / 2} y={26} />
-      <text class="note" x={width / 2} y={326}>
+      <text class="note" x={width / 2} y={326 + logHeight}>
         {label}
       </text>
-      <ChipRows rows={[row]} x={width / 2} y={354} />
-      {isViolated && <Cross x={(width + getRowWidth(row)) / 2 + 16} y={354} />}
+      <ChipRows rows={[row]} x={width / 2} y={354 + logHeight} />
+      {isViolated && <Cross x={(width + getRowWidth(row)) / 2 + 16} y={354 + logHeight} />}
     </Drawing>
   );
 }
