@@ -22,6 +22,12 @@ export function listChapterFiles(root: string, slug: string): string[] {
   return [`${slug}.md`, ...(existsSync(chapterPath(root, stretch)) ? [stretch] : [])];
 }
 
+/** Returns the path of the file that has the section of a part, such as "19.8". */
+export function findPartPage(root: string, slug: string, part: string): string {
+  const [main = "", stretch] = listChapterFiles(root, slug).map((file) => chapterPath(root, file));
+  return stretch && readFileSync(stretch, "utf8").includes(`\n## ${part} `) ? stretch : main;
+}
+
 /** Returns the whole text of a chapter or other page. Links to any page of stretch parts lead to its chapter instead. */
 export function readChapterText(root: string, slug: string): string {
   const [main = "", stretch] = listChapterFiles(root, slug).map((file) =>
