@@ -3,7 +3,7 @@ import type { AnyNode, Application, Invariant, NodeId } from "#lib/sim";
 import type { Engine, Exercise, StoreMessage } from "#protocol/15-htap";
 import { anomalies } from "../rules.ts";
 import { transfer } from "./accounts.ts";
-import { type ClientPlan, QueryClient } from "./client.ts";
+import { type ClientPlan, createQueryClient, type QueryViolations } from "./client.ts";
 import { type RowMessage, RowStore } from "./row-store.ts";
 import { RowStoreLog } from "./row-store-log.ts";
 
@@ -34,11 +34,16 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
         engine: random.pick<Engine>(["rows", "columns", "columns"]),
       })
     : (seq, query, minPosition) => ({ type: "Select", seq, query, minPosition });
+  const violations: QueryViolations = {};
   const clients = (withReaders ? readers : columnStores).map((self) => {
     const getAckedPosition = () => writer.ackedPosition;
     return [
       self,
-      new QueryClient({ self, count: plan.queries, log, getAckedPosition, buildRequest }, setting),
+      createQueryClient(
+        { self, count: plan.queries, log, getAckedPosition, buildRequest },
+        setting,
+        violations,
+      ),
     ] as const;
   });
   const durability = new AckDurability();
@@ -50,8 +55,7 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
     byColumn: plan.byColumn ?? false,
   };
   const readerConfig = { rowStore: "db", columnStores, retryMs: 80 };
-  const firstViolation = (kind: "wrong" | "stale" | "duplicate") => () =>
-    clients.find(([, client]) => client[kind] !== undefined)?.[1][kind];
+  const findStrayResult = () => clients.find(([, client]) => client.spuriousReply)?.[1].spuriousReply;
   return {
     nodes: {
       db: () => new RowStore(log, columnStores) as AnyNode,
@@ -68,9 +72,9 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
     immuneNodes: ["db"],
     applications: { db: writer, ...Object.fromEntries(clients) } as never,
     invariants: [
-      { anomaly: anomalies.wrongRows, onEvent: firstViolation("wrong") },
-      { anomaly: anomalies.staleRead, onEvent: firstViolation("stale") },
-      { anomaly: anomalies.strayResult, onEvent: firstViolation("duplicate") },
+      { anomaly: anomalies.wrongRows, onEvent: () => violations.wrong },
+      { anomaly: anomalies.staleRead, onEvent: () => violations.stale },
+      { anomaly: anomalies.strayResult, onEvent: findStrayResult },
       durability,
     ],
     eventually: [
@@ -80,8 +84,7 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
       },
       {
         anomaly: anomalies.stalledQuery,
-        check: () =>
-          clients.map(([, client]) => client.findUnfinished()).find((status) => status !== true) ?? true,
+        check: () => clients.map(([, client]) => client.missing()).find((status) => status !== true) ?? true,
       },
     ],
     script(_sim, event) {
