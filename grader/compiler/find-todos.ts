@@ -172,6 +172,8 @@ export function listTodoParts(text: string, firstLine = 1, lastLine = Number.POS
  * versions of index.ts. One with a syntax error has no calls, and is assumed to use all the others.
  */
 export function findTodos(files: readonly SourceFile[]): TodoCall[] {
+  // Finished code needn't be parsed again. An identifier can also be spelled with escapes.
+  if (!files.some(({ text }) => /todo|\\u/.test(text))) return [];
   const modules = files.map((source) => ({
     ...source,
     outline: source.error ? undefined : getOutline(source.text),
