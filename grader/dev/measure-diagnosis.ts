@@ -18,6 +18,8 @@ export interface KnownBug {
   readonly overlay: Overlay;
   /** The submission without the bug. Only the scoring reads it. */
   readonly base: Overlay;
+  /** The title of a test that catches the bug, to grade instead of the whole part. */
+  readonly onlyTest?: string | undefined;
 }
 
 /** A function that differs from the correct submission's. */
@@ -40,9 +42,19 @@ export async function measureDiagnosis(
   bug: KnownBug,
   includesEvidence = false,
 ): Promise<MeasuredDiagnosis> {
-  const { slug, overlay } = bug;
-  const graded = await grader.grade({ chapter: slug, overlay, parts: [bug.part] });
-  const [failed] = graded.parts as [PartVerdict];
+  const { slug, overlay, onlyTest } = bug;
+  const graded = await grader.grade({
+    chapter: slug,
+    overlay,
+    parts: [bug.part],
+    ...(onlyTest && { onlyTest }),
+  });
+  const [part] = graded.parts as [PartVerdict];
+  // The tests that didn't run count as failed, and would defer a failure in a later stage.
+  const selected = part.tests
+    .filter(({ name }) => name === onlyTest)
+    .map(({ isDeferred: _, ...test }) => test);
+  const failed = onlyTest ? { ...part, tests: selected } : part;
   const request = planDiagnosis(slug, failed, defaultSeed);
   const diagnosis = request && (await runDiagnosis(grader, overlay, { ...request, includesEvidence }));
   const diagnosed = diagnosis ? applyDiagnosis(failed, diagnosis) : failed;

@@ -52,8 +52,9 @@ test("an infinite loop is stopped, and its location is recorded even if the erro
 
 test("the iteration limit applies to each loop separately", () => {
   resetStepBudget();
-  for (let i = 0; i < 2; i++)
-    for (let count = 1; count <= maxLoopIterations; count++) countIteration("a.ts:8", count);
+  // Vitest turns each use of an import into a call of a getter.
+  const [iterate, max] = [countIteration, maxLoopIterations];
+  for (let i = 0; i < 2; i++) for (let count = 1; count <= max; count++) iterate("a.ts:8", count);
   expect(takeRunaway()).toBeUndefined();
 });
 

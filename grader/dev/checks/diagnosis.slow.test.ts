@@ -12,6 +12,7 @@ import { Grader } from "../../runner/grader.ts";
 import { findChapterSlug } from "../../runner/load-in-process.ts";
 import { findLeadFailure, isClusterFailure, type PartVerdict } from "../../runner/score.ts";
 import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
+import { readFailingTests } from "../failing-tests.ts";
 import { isFaulty, type KnownBug, measureDiagnosis } from "../measure-diagnosis.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "workbook-"));
@@ -175,7 +176,11 @@ test.each(sample)(
   "%s %s: every subject is in an event of the trace, unless no event of the run has it",
   async (part, name) => {
     const bug = getWrongAnswer(part, name);
-    const { outcome, diagnosis } = await measureDiagnosis(grader, bug);
+    const onlyTest =
+      inject("tier") === "full" ? undefined : readFailingTests(projectRoot, bug.slug).get(name);
+    const shortcut = await measureDiagnosis(grader, { ...bug, onlyTest });
+    // The recorded test may be out of date.
+    const { outcome, diagnosis } = shortcut.outcome ? shortcut : await measureDiagnosis(grader, bug);
     expect(outcome?.status).toBe("failed");
     const events = outcome?.trace?.filter((line) => /^ *\d+ {2}/.test(line)).join("\n");
     if (events === undefined) return;

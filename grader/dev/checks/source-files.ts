@@ -76,6 +76,7 @@ export function visitNodes(
   visit(node, parent);
   for (const field in node) {
     const value = node[field];
+    if (typeof value !== "object") continue;
     if (Array.isArray(value)) {
       for (const child of value) if (isAstNode(child)) visitNodes(child, visit, node);
     } else if (isAstNode(value)) {

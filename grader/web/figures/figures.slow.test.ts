@@ -12,7 +12,7 @@ import { compile } from "../../compiler/compile-folder.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
 import { buildVariantOverlay } from "../../variants/variants.ts";
 import { getContentType } from "../server/pages.ts";
-import { copyProject, startBook } from "../server/test-checkout.ts";
+import { copyBookCache, copyProject, startBook } from "../server/test-checkout.ts";
 import { addDatabaseSolution } from "../site/write-book.ts";
 import { buildAndServeBook } from "../test-server.ts";
 import { computeResult } from "./compute.ts";
@@ -42,6 +42,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
 
   beforeAll(async () => {
     copyProject(copy);
+    copyBookCache(copy);
     server = await startBook(copy);
     base = server.base;
     browser = await openBrowser();

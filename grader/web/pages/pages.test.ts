@@ -18,12 +18,13 @@ for (const name of pages.listNames()) html.set(name, await pages.renderHtml(name
 const listIds = (text: string) => new Set([...text.matchAll(/ id="([^"]+)"/g)].map(([, id]) => id));
 
 test("the book has no broken links", () => {
+  const ids = new Map([...html].map(([name, text]) => [name, listIds(text)]));
   const dead = [...html].flatMap(([name, text]) =>
     [...text.matchAll(/ href="([^"]+)"/g)].flatMap(([, href = ""]) => {
       const [path = "", id] = href.replace(/\?(editor|console)/, "").split("#");
       if (/^[a-z]+:/.test(href) || path.startsWith("./client/")) return [];
-      const target = path === "" ? text : html.get(path.replace(/^\.\/|\.html$/g, ""));
-      const exists = target !== undefined && (!id || listIds(target).has(decodeURIComponent(id)));
+      const target = ids.get(path === "" ? name : path.replace(/^\.\/|\.html$/g, ""));
+      const exists = target !== undefined && (!id || target.has(decodeURIComponent(id)));
       return exists ? [] : [`${name}.html: ${href}`];
     }),
   );

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,10 +8,10 @@ import { pipeline } from "node:stream";
 import type { Browser, Page } from "playwright-core";
 import { beforeAll, beforeEach, describe, expect, inject, onTestFinished, test } from "vitest";
 import { listCoreChapters } from "../../course/chapters.ts";
-import { exercisePath, projectRoot, solutionPath, statePath } from "../../course/paths.ts";
+import { exercisePath, projectRoot, solutionPath } from "../../course/paths.ts";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
 import { ProgressStore } from "../../report/progress-store.ts";
-import { copyProject, gradeCode, openUntilLive, startBook } from "./test-checkout.ts";
+import { copyBookCache, copyProject, gradeCode, openUntilLive, startBook } from "./test-checkout.ts";
 
 const coreChapters = await listCoreChapters(projectRoot);
 const isFull = inject("tier") === "full";
@@ -25,13 +25,7 @@ describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)("under np
   beforeAll(async () => {
     copy = mkdtempSync(join(tmpdir(), "workbook-start-"));
     copyProject(copy);
-    // Reuse what other tests have built, except for the temporary files that they are writing.
-    const cache = statePath(projectRoot, "book-cache");
-    if (existsSync(cache))
-      cpSync(cache, statePath(copy, "book-cache"), {
-        recursive: true,
-        filter: (path) => !/\.\d+$/.test(path),
-      });
+    copyBookCache(copy);
     browser = await openBrowser();
     const server = await startBook(copy);
     base = server.base;
@@ -78,43 +72,49 @@ describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)("under np
     await page.getByText("Running your code").first().waitFor();
   });
 
-  test("a regrade sends at most 10 requests to the server, and shares its progress with the terminal", async () => {
-    // The browser also reports the requests that its cache answers, so a proxy does the counting.
-    const requests: string[] = [];
-    const proxy = createServer((socket) => {
-      socket.on("data", (data) => requests.push(...(String(data).match(/^\w+ \S+(?= HTTP)/) ?? [])));
-      pipeline(socket, connect(Number(new URL(base).port), "127.0.0.1"), socket, () => {});
-    }).listen(0, "127.0.0.1");
-    onTestFinished(() => void proxy.close());
-    await once(proxy, "listening");
-    await openUntilLive(page, `http://127.0.0.1:${(proxy.address() as AddressInfo).port}/01-first-node.html`);
-    await page.locator('.your-turn[data-editor="01.1"]').dispatchEvent("click");
-    const solution = readFileSync(solutionPath(projectRoot, "01-first-node", "server.ts"), "utf8");
-    const unsynced = solution.replace(/.*\.sync\(\).*/g, "");
-    await gradeCode(page, unsynced);
-    requests.length = 0;
-    await gradeCode(page, `${unsynced}// Edited.\n`);
-    await expect
-      .poll(() => requests, { timeout: 300_000 })
-      .toContain("PUT /exercises/01-first-node/server.ts");
-    expect(requests.length, requests.join("\n")).toBeLessThanOrEqual(10);
-
-    const run = (...args: string[]) =>
-      new Promise<string>((resolve) =>
-        execFile(process.execPath, ["grader/cli.mjs", ...args], { cwd: copy }, (_, stdout) =>
-          resolve(stdout),
-        ),
+  test.runIf(isFull)(
+    "a regrade sends at most 10 requests to the server, and shares its progress with the terminal",
+    async () => {
+      // The browser also reports the requests that its cache answers, so a proxy does the counting.
+      const requests: string[] = [];
+      const proxy = createServer((socket) => {
+        socket.on("data", (data) => requests.push(...(String(data).match(/^\w+ \S+(?= HTTP)/) ?? [])));
+        pipeline(socket, connect(Number(new URL(base).port), "127.0.0.1"), socket, () => {});
+      }).listen(0, "127.0.0.1");
+      onTestFinished(() => void proxy.close());
+      await once(proxy, "listening");
+      await openUntilLive(
+        page,
+        `http://127.0.0.1:${(proxy.address() as AddressInfo).port}/01-first-node.html`,
       );
-    await expect.poll(() => new ProgressStore(copy).getStatus("01.1"), { timeout: 300_000 }).toBe("failed");
-    expect(await run("hint", "01.1")).toMatch(/About this failure|Where to look/);
-    await page.getByRole("tab", { name: "histories.ts" }).click();
-    await page.getByRole("button", { name: "Contract" }).click();
-    const path = ["01-first-node", "histories.ts"] as const;
-    cpSync(solutionPath(copy, ...path), exercisePath(copy, ...path));
-    await run("grade", "01.3");
-    await page.locator("#page-tabs [data-state=full]", { hasText: "01.3" }).waitFor();
-    await page.locator(".checklist .passed").first().waitFor();
-  });
+      await page.locator('.your-turn[data-editor="01.1"]').dispatchEvent("click");
+      const solution = readFileSync(solutionPath(projectRoot, "01-first-node", "server.ts"), "utf8");
+      const unsynced = solution.replace(/.*\.sync\(\).*/g, "");
+      await gradeCode(page, unsynced);
+      requests.length = 0;
+      await gradeCode(page, `${unsynced}// Edited.\n`);
+      await expect
+        .poll(() => requests, { timeout: 300_000 })
+        .toContain("PUT /exercises/01-first-node/server.ts");
+      expect(requests.length, requests.join("\n")).toBeLessThanOrEqual(10);
+
+      const run = (...args: string[]) =>
+        new Promise<string>((resolve) =>
+          execFile(process.execPath, ["grader/cli.mjs", ...args], { cwd: copy }, (_, stdout) =>
+            resolve(stdout),
+          ),
+        );
+      await expect.poll(() => new ProgressStore(copy).getStatus("01.1"), { timeout: 300_000 }).toBe("failed");
+      expect(await run("hint", "01.1")).toMatch(/About this failure|Where to look/);
+      await page.getByRole("tab", { name: "histories.ts" }).click();
+      await page.getByRole("button", { name: "Contract" }).click();
+      const path = ["01-first-node", "histories.ts"] as const;
+      cpSync(solutionPath(copy, ...path), exercisePath(copy, ...path));
+      await run("grade", "01.3");
+      await page.locator("#page-tabs [data-state=full]", { hasText: "01.3" }).waitFor();
+      await page.locator(".checklist .passed").first().waitFor();
+    },
+  );
 
   test.runIf(isFull)(
     "an open page follows edits to its text, its script, its renderer and the server",

@@ -1,11 +1,11 @@
 /* Helpers for the tests and benchmarks of `npm start`. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, readdirSync, realpathSync, symlinkSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, realpathSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Page } from "playwright-core";
-import { projectRoot } from "../../course/paths.ts";
+import { projectRoot, statePath } from "../../course/paths.ts";
 
 /** Copies the project, without its caches, to a folder in which files may be changed. */
 export function copyProject(folder: string): void {
@@ -16,6 +16,16 @@ export function copyProject(folder: string): void {
         filter: (path) => !path.endsWith("node_modules"),
       });
   symlinkSync(realpathSync(join(projectRoot, "node_modules")), join(folder, "node_modules"), "junction");
+}
+
+/** Gives a copy of the project what other tests have built, except for the temporary files that they are writing. */
+export function copyBookCache(folder: string): void {
+  const cache = statePath(projectRoot, "book-cache");
+  if (existsSync(cache))
+    cpSync(cache, statePath(folder, "book-cache"), {
+      recursive: true,
+      filter: (path) => !/\.\d+$/.test(path),
+    });
 }
 
 /** Runs `npm start` in a folder. `base` is the book's address, with a final slash. */
