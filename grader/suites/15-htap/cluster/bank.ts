@@ -37,14 +37,8 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
   const violations: QueryViolations = {};
   const clients = (withReaders ? readers : columnStores).map((self) => {
     const getAckedPosition = () => writer.ackedPosition;
-    return [
-      self,
-      createQueryClient(
-        { self, count: plan.queries, log, getAckedPosition, buildRequest },
-        setting,
-        violations,
-      ),
-    ] as const;
+    const clientPlan = { self, count: plan.queries, log, getAckedPosition, buildRequest };
+    return [self, createQueryClient(clientPlan, setting, violations)] as const;
   });
   const durability = new AckDurability();
   const storeConfig = {
