@@ -1,12 +1,21 @@
 import type { Random } from "#lib/random";
 import type { Recording, TraceLine } from "#lib/trace";
 
+/** An operation of a question's history, with the times of its invocation and its return. */
+export interface QuizBar {
+  readonly label: string;
+  readonly from: number;
+  readonly to: number;
+}
+
 /** The output of a question template for one seed. */
 export interface GeneratedQuestion {
   /** One to three sentences that introduce the nodes and their state. */
   readonly setting: string;
   /** The trace up to the moment of the question, with one line per event, or a table. It may be empty. */
   readonly run: readonly string[];
+  /** The operations that `run` draws, if it is a history. `drawHistory` returns both. */
+  readonly bars?: readonly QuizBar[] | undefined;
   readonly question: string;
   /** The correct answer. Templates must read it from the run instead of hard-coding it. */
   readonly answer: string;
@@ -54,20 +63,15 @@ export interface QuestionTemplate<Impl> {
   make(impl: Impl, draw: QuestionDraw): GeneratedQuestion | undefined;
 }
 
-/** A multiple-choice question, ready to be displayed. See `GeneratedQuestion` for the fields that they share. */
-export interface QuizQuestion {
+/** A multiple-choice question, ready to be displayed. */
+export interface QuizQuestion extends Omit<GeneratedQuestion, "answer" | "distractors"> {
   /** The template's name and the seed, such as "12.3/survives:7". */
   readonly id: string;
   /** The ID of the part that explains the answer, such as "12.3". */
   readonly part: string;
-  readonly setting: string;
-  readonly run: readonly string[];
-  readonly question: string;
   readonly choices: readonly string[];
   /** The index of the correct choice. */
   readonly answer: number;
-  readonly next: readonly string[];
-  readonly explanation: string;
   /** The recording of `run`, if it is a trace. It has only what `run` prints, so it doesn't give away the answer. */
   readonly runRecording?: Recording | undefined;
   /** The recording of `next`, if it is a trace, with the state of every node. */

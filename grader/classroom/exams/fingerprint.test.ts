@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { drawHistory } from "../../practice/quiz/choices.ts";
 import { listFingerprints } from "./fingerprint.ts";
 
 type Question = Parameters<typeof listFingerprints>[0];
@@ -53,10 +54,8 @@ test.each<[Substance, Question]>([
 });
 
 test("two histories are the same if the same operations overlap", () => {
-  const history = (start: number) => ({
-    ...original,
-    run: ["a  writes ├─────┤", `b  reads  ${" ".repeat(start)}├─────┤`],
-  });
+  const bar = (label: string, from: number) => ({ label, from, to: from + 6 });
+  const history = (start: number) => ({ ...original, ...drawHistory([bar("a", 0), bar("b", start)], 3) });
   expect(isSame(history(1), history(4))).toBe(true);
   expect(isSame(history(1), history(9))).toBe(false);
 });

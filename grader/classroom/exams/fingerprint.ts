@@ -7,10 +7,10 @@
  * template declares that it is what the question is about (`QuestionTemplate.substance`).
  */
 import { createHash } from "node:crypto";
-import type { GeneratedQuestion, QuestionTemplate } from "../../course/question.ts";
+import type { GeneratedQuestion, QuestionTemplate, QuizBar } from "../../course/question.ts";
 import { splitQuestionText } from "../../practice/quiz/question-recording.ts";
 
-type QuestionText = Pick<GeneratedQuestion, "setting" | "run" | "question" | "answer">;
+type QuestionText = Pick<GeneratedQuestion, "setting" | "run" | "bars" | "question" | "answer">;
 type Substance = NonNullable<QuestionTemplate<object>["substance"]>;
 
 /** A sentence, a row of a table or an event. */
@@ -62,7 +62,7 @@ export function listFingerprints(question: QuestionText, substance: Substance = 
   );
 }
 
-function listFacts({ setting, run, question }: QuestionText, substance: Substance): Fact[] {
+function listFacts({ setting, run, bars, question }: QuestionText, substance: Substance): Fact[] {
   const { lines, rest } = splitQuestionText(run);
   const events = lines.filter((line) => line !== undefined);
   const times = [...new Set(events.map(({ ms }) => ms))];
@@ -74,17 +74,13 @@ function listFacts({ setting, run, question }: QuestionText, substance: Substanc
       text: `${who} ${what} ${note}`,
       place: describeStep(times.indexOf(ms)),
     })),
-    ...rest.map((text, i) => ({
-      text,
-      place: text.includes("├") ? describeBar(text, rest) : describeStep(i),
-    })),
+    ...rest.map((text, i) => ({ text, place: bars?.[i] ? describeBar(bars[i], bars) : describeStep(i) })),
   ].map(({ text, place }) => ({ text: text.toLowerCase().replace(versionPattern, "($1)"), place }));
 }
 
 /** Places a bar of a history by the number of bars that precede and follow it, which determines what it overlaps. */
-function describeBar(bar: string, rows: readonly string[]): string {
-  const precedes = (a: string, b: string) => a.includes("┤") && a.indexOf("┤") < b.indexOf("├");
-  return `${rows.filter((row) => precedes(row, bar)).length}/${rows.filter((row) => precedes(bar, row)).length}`;
+function describeBar(bar: QuizBar, bars: readonly QuizBar[]): string {
+  return `${bars.filter(({ to }) => to < bar.from).length}/${bars.filter(({ from }) => bar.to < from).length}`;
 }
 
 /** Blanks out everything in a fact that could change without making it another fact. `subject` stays recognizable. */

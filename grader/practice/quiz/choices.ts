@@ -1,3 +1,12 @@
+import type { QuizBar } from "../../course/question.ts";
+
+/** Returns the fields of a question that show a history. In the terminal, a unit of time is one column. */
+export function drawHistory(bars: readonly QuizBar[], labelWidth: number) {
+  const draw = ({ label, from, to }: QuizBar) =>
+    `${label.padEnd(labelWidth + from)}├${"─".repeat(to - from - 1)}┤`;
+  return { run: bars.map(draw), bars };
+}
+
 /** Joins names with commas, or returns "none" if there are none. */
 export function formatList(names: readonly string[]): string {
   return names.length === 0 ? "none" : names.join(", ");

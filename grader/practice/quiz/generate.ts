@@ -94,7 +94,7 @@ export function regenerateQuestion<Impl>(
 function buildQuestion<Impl>(
   template: QuestionTemplate<Impl>,
   seed: number,
-  { setting, run, question, answer, next, explanation }: GeneratedQuestion,
+  { answer, distractors: _, ...text }: GeneratedQuestion,
   { missed, wrong }: Pick<QuestionBankEntry, "missed" | "wrong">,
 ): QuizQuestion {
   // Sort the choices so that their order doesn't give the answer away.
@@ -102,13 +102,9 @@ function buildQuestion<Impl>(
   return {
     id: `${template.name}:${seed}`,
     part: template.name.split("/")[0] as string,
-    setting,
-    run,
-    question,
+    ...text,
     choices,
     answer: choices.indexOf(answer),
-    next,
-    explanation,
     missed,
   };
 }

@@ -1,8 +1,32 @@
 import { Stream } from "#lib/random";
 import { type AnyApplication, type AnyNode, app, type Context, type NodeId, Simulation } from "#lib/sim";
-import { buildRecording, formatTraceLines, Trace, type TraceLine } from "#lib/trace";
+import {
+  buildRecording,
+  formatTraceLines,
+  listLineRows,
+  Trace,
+  type TraceLine,
+  type TraceRow,
+} from "#lib/trace";
 import type { QuestionDraw } from "../../course/question.ts";
 import { formatTraceText, takeExcerpt } from "../../replay/trace-text.ts";
+
+/**
+ * Selects the events that match any of its items. A string is a kind of event, a type of message, a participant, or
+ * "app" for any application. An object has values for `kind`, `sender`, `receiver` and the fields of a message.
+ */
+export type EventMask = readonly (string | { readonly [field: string]: unknown })[];
+
+function isSelected({ kind, actor, peer, payload }: TraceRow, filter: EventMask): boolean {
+  const [sender, receiver] = kind === "send" ? [actor, peer] : [peer, actor];
+  const fields = { ...Object(payload), kind, sender, receiver };
+  const names = [kind, fields.type, actor, peer, [actor, peer].some((id) => id?.endsWith("'s app")) && "app"];
+  const hasField = ([name, value]: [string, unknown]) =>
+    JSON.stringify(fields[name]) === JSON.stringify(value);
+  return filter.some((item) =>
+    typeof item === "string" ? names.includes(item) : Object.entries(item).every(hasField),
+  );
+}
 
 /** The cluster that a `QuestionRun` simulates, and the parts of its trace to show. */
 export interface QuestionRunOptions {
@@ -15,8 +39,8 @@ export interface QuestionRunOptions {
   readonly trustsClocks?: boolean;
   /** The fields of messages and disk writes to include in the trace. Defaults to all of them. */
   readonly show?: readonly string[];
-  /** Matches the trace lines to omit because they are irrelevant to the question. */
-  readonly hide?: RegExp;
+  /** The events to omit because they are irrelevant to the question. */
+  readonly hide?: EventMask;
 }
 
 interface ReceivedMessage<Message> {
@@ -197,13 +221,15 @@ export class QuestionRun<Message extends object> {
   }
 
   #formatLines(): TraceLine[] {
-    const { show, hide } = this.#options;
+    const { show, hide = [] } = this.#options;
     const lines = formatTraceLines(
       this.#trace,
       show === undefined ? {} : { show: this.#filterPresentFields(show) },
     );
+    const rows = listLineRows(this.#trace).map((row) => this.#trace.row(row));
+    const isHidden = (row: TraceRow) => row.payload === pollTimer || isSelected(row, hide);
     return lines
-      .filter(({ who, what }) => what !== `timer ${pollTimer}` && !hide?.test(`${who}  ${what}`))
+      .filter(({ number }) => !isHidden(rows[number - 1] as TraceRow))
       .map((line) => (line.kind === "send" ? { ...line, note: "… in flight" } : line));
   }
 

@@ -7,7 +7,7 @@ import type {
   ServerMessage,
 } from "#protocol/01-first-node";
 import type { QuestionTemplate } from "../../course/question.ts";
-import { permutations } from "../../practice/quiz/choices.ts";
+import { drawHistory, permutations } from "../../practice/quiz/choices.ts";
 import { QuestionRun } from "../../practice/quiz/question-run.ts";
 
 /** Asks whether a random history is linearizable. */
@@ -47,16 +47,13 @@ const linearizability: QuestionTemplate<Exercise> = {
     const all = permutations(history.map(({ name }) => name));
     const order = all.find((names) => work.isLinearization(history, names));
     const allConcurrent = history.map((operation) => ({ ...operation, invokedMs: 0, returnedMs: 1 }));
+    const bars = history.map(({ name, client, op, amount, invokedMs, returnedMs, result }) => {
+      const action = op === "add" ? `adds ${amount}, gets ${result}` : `reads ${result}`;
+      return { label: `${name}  ${client} ${action}`, from: invokedMs, to: returnedMs ?? 0 };
+    });
     return {
       setting: "A counter starts at 0. Each bar runs from an operation's invocation to its return.",
-      run: history.map(({ name, client, op, amount, invokedMs, returnedMs, result }) => {
-        const bar = `${" ".repeat(invokedMs)}├${"─".repeat((returnedMs ?? 0) - invokedMs - 1)}┤`;
-        return (
-          `${name}  ${client} ${op === "add" ? `adds ${amount}, gets ${result}` : `reads ${result}`}`.padEnd(
-            22,
-          ) + bar
-        );
-      }),
+      ...drawHistory(bars, 22),
       question: "Is this history linearizable?",
       answer: order ? "yes" : "no",
       distractors: ["yes", "no"],
@@ -96,7 +93,7 @@ function createDuplicatesTemplate(part: "01.1" | "01.4"): QuestionTemplate<Exerc
         nodes: { s1: () => new (isIdempotent ? work.IdempotentServer : work.Server)() as AnyNode },
         clients: ["c1", "c2"],
         show: ["requestId", "amount", "value"],
-        hide: /timer/,
+        hide: ["timer"],
       });
       const counts = { c1: 1, c2: 1 };
       const last = new Map<"c1" | "c2", ServerMessage>();
@@ -167,7 +164,7 @@ const deadline: QuestionTemplate<Exercise> = {
         s1: () => new work.IdempotentServer() as AnyNode,
       },
       show: ["requestId", "amount", "value", "outcome"],
-      hide: /timer/,
+      hide: ["timer"],
       trustsClocks: true,
     });
     const timeoutMs = random.pick([300, 500, 800]);
@@ -238,7 +235,7 @@ const chain: QuestionTemplate<Exercise> = {
       nodes: { f1: () => new work.DeadlineProxy({ backend: "b1", marginMs: 30 }) as AnyNode },
       clients: ["c1", "b1"],
       show: ["timeoutMs", "outcome", "value"],
-      hide: /timer/,
+      hide: ["timer"],
       trustsClocks: true,
     });
     const timeoutMs = random.pick([100, 200, 300, 400]);

@@ -189,7 +189,7 @@ const wait: QuestionTemplate<Exercise> = {
       uncertaintyMs,
       trustsClocks: true,
       show: ["timestamp"],
-      hide: /timer/,
+      hide: ["timer"],
     });
     play.advance(200);
     for (let i = 0; i < count; i++)

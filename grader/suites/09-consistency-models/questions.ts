@@ -1,6 +1,7 @@
 import type { Random } from "#lib/random";
 import type { Delays, Exercise, RegisterOperation } from "#protocol/09-consistency-models";
 import type { QuestionTemplate } from "../../course/question.ts";
+import { drawHistory } from "../../practice/quiz/choices.ts";
 import { deliveryQuestion, sessionQuestion } from "./questions/runs.ts";
 
 /** Generates two writes and then up to three more operations, the last of which is a read. */
@@ -29,12 +30,13 @@ const linearizabilityQuestion: QuestionTemplate<Exercise> = {
   make(work, { random }) {
     const operations = generateOperations(random);
     const found = work.findLinearization(operations);
+    const bars = operations.map(({ id, write, read, invokedMs: from, returnedMs: to }) => {
+      const action = write === null ? `reads ${read}` : `writes ${write}`;
+      return { label: `${id}  ${action}`, from, to: to ?? from };
+    });
     return {
       setting: "Each bar is one operation on a register, drawn from its invocation to its response.",
-      run: operations.map(
-        ({ id, write, read, invokedMs: from, returnedMs: to }) =>
-          `${id}  ${(write === null ? `reads ${read}` : `writes ${write}`).padEnd(10)}${" ".repeat(from)}├${"─".repeat((to ?? from) - from - 1)}┤`,
-      ),
+      ...drawHistory(bars, 13),
       question: "Is this history linearizable?",
       answer: found ? "yes" : "no",
       distractors: ["yes", "no"],

@@ -34,7 +34,7 @@ function startBank(
       ...Object.fromEntries(participants.map(participant)),
     },
     show: ["yes"],
-    hide: /timer|'s app/,
+    hide: ["timer", "app"],
     ...options,
   });
 }
@@ -183,7 +183,7 @@ const locked: QuestionTemplate<Exercise> = {
       nodes: { p1: () => new work.Participant(config) as AnyNode },
       clients: ["c", "d"],
       show: ["yes", "account", "amount"],
-      hide: /timer|'s app/,
+      hide: ["timer", "app"],
     });
     const prepare = (from: NodeId, id: string, action: Action) =>
       simulation.send(from, { type: "Prepare", id, work: [action], participants: ["p1", "p2"] }, "p1");

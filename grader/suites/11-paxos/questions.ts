@@ -85,7 +85,7 @@ const acceptor: QuestionTemplate<Exercise> = {
       nodes: { a1: () => new work.Acceptor() as AnyNode },
       clients: ["p1", "p2"],
       show: ["round", "value"],
-      hide: /timer/,
+      hide: ["timer"],
     });
     const sendRequest = () => {
       const proposer = random.pick(["p1", "p2"]);
@@ -209,7 +209,7 @@ const takeover: QuestionTemplate<Exercise> = {
         p2: () => new work.Proposer(config) as AnyNode,
       },
       show: ["round", "value"],
-      hide: /timer|'s app|Prepare|PromiseReply/,
+      hide: ["timer", "app", "Prepare", "PromiseReply"],
     });
     const reached = random
       .shuffle(ids)

@@ -1,23 +1,10 @@
-/** An operation of a quiz question's history. Its ends are fractions of the time axis. */
-interface QuizBar {
-  readonly label: string;
-  readonly from: number;
-  readonly to: number;
-}
+import type { QuizBar } from "../../course/question.ts";
 
-/**
- * Parses the bars that a question draws with characters for the terminal, or returns undefined for any other text. Only
- * the order of the ends matters, so they are spaced evenly. Ends that coincide overlap, as they do in the terminal.
- */
-export function parseHistoryBars(lines: readonly string[]): QuizBar[] | undefined {
-  if (!lines.every((line) => /├─*┤$/.test(line))) return undefined;
-  const ends = lines.map((line) => [line.indexOf("├"), line.indexOf("┤")] as const);
-  const columns = [...new Set(ends.flat())].sort((a, b) => a - b);
-  return ends.map(([from, to], i) => ({
-    label: lines[i]!.slice(0, from).trim(),
-    from: (columns.indexOf(from) + 0.25) / columns.length,
-    to: (columns.indexOf(to) + 0.75) / columns.length,
-  }));
+/** Spaces the ends of bars evenly from 0 to 1, since only their order matters. Ends that coincide overlap. */
+export function layOutBars(bars: readonly QuizBar[]): QuizBar[] {
+  const times = [...new Set(bars.flatMap(({ from, to }) => [from, to]))].sort((a, b) => a - b);
+  const place = (time: number, offset: number) => (times.indexOf(time) + offset) / times.length;
+  return bars.map(({ label, from, to }) => ({ label, from: place(from, 0.25), to: place(to, 0.75) }));
 }
 
 /** Draws each operation as a labeled bar. Screen readers get the real-time order in words. */
@@ -28,9 +15,9 @@ export function QuizHistory({ bars }: { bars: readonly QuizBar[] }) {
   };
   return (
     <div class="quiz-history">
-      {bars.map((bar) => [
+      {layOutBars(bars).map((bar, i) => [
         <span>{bar.label}</span>,
-        <div role="img" aria-label={describeOrder(bar)}>
+        <div role="img" aria-label={describeOrder(bars[i]!)}>
           <div style={{ marginLeft: `${100 * bar.from}%`, width: `${100 * (bar.to - bar.from)}%` }} />
         </div>,
       ])}

@@ -134,7 +134,7 @@ function showQuestion(
       );
       feedback.append(
         verdict,
-        renderText(question.next, question.nextRecording, question.part),
+        renderText(question.next, question.nextRecording, { chapter: question.part }),
         renderExplanation(question),
         nextButton,
       );
@@ -157,7 +157,7 @@ function showQuestion(
   const prompt = createParagraph(question.question);
   prompt.className = "prompt";
   const [run, ask] = [document.createElement("div"), document.createElement("div")];
-  run.append(renderText(question.run, question.runRecording));
+  run.append(renderText(question.run, question.runRecording, { bars: question.bars }));
   ask.append(prompt, choices);
   const columns = Object.assign(document.createElement("div"), { className: "quiz-columns" });
   columns.append(run, ask);

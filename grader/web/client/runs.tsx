@@ -2,12 +2,13 @@
 
 import { render } from "preact";
 import type { Recording } from "#lib/trace";
+import type { QuizQuestion } from "../../course/question.ts";
 import { splitQuestionText } from "../../practice/quiz/question-recording.ts";
 import { EventExcerpt } from "../../stage/event-list.tsx";
 import { ExcerptStage, listShownEvents, type RunExcerpt } from "../../stage/excerpt-stage.tsx";
 import { findScene } from "../../stage/find-scene.ts";
 import type { Scene } from "../../stage/scene.ts";
-import { parseHistoryBars, QuizHistory } from "./quiz-history.tsx";
+import { QuizHistory } from "./quiz-history.tsx";
 
 type Seek = (event: number) => void;
 
@@ -59,7 +60,7 @@ const unansweredScene: Scene = {
 export function renderQuizText(
   text: readonly string[],
   recording: Recording | undefined,
-  chapter?: string,
+  { chapter, bars }: { chapter?: string } & Pick<QuizQuestion, "bars">,
 ): DocumentFragment {
   const { lines, rest } = splitQuestionText(text);
   const fragment = document.createDocumentFragment();
@@ -81,7 +82,6 @@ export function renderQuizText(
       );
   }
   if (rest.length === 0) return fragment;
-  const bars = parseHistoryBars(rest);
   if (bars) {
     render(<QuizHistory bars={bars} />, fragment.appendChild(document.createElement("div")));
     return fragment;

@@ -2,12 +2,12 @@ import type { AnyNode } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Exercise, ReadRouterMessage, StreamMessage } from "#protocol/03-leader-follower";
 import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
-import { QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { type EventMask, QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 const followers = ["n2", "n3"];
 
 /** Starts a leader, a read router, and two followers that won't retransmit before the run ends. */
-function startCluster(work: Exercise, draw: QuestionDraw, syncFollowers: number, hide: RegExp) {
+function startCluster(work: Exercise, draw: QuestionDraw, syncFollowers: number, hide: EventMask) {
   const follower = () => new work.Follower({ leader: "n1", retryMs: 5_000 }) as AnyNode;
   const play = new QuestionRun<StreamMessage | ReadRouterMessage>(draw, {
     nodes: {
@@ -18,7 +18,7 @@ function startCluster(work: Exercise, draw: QuestionDraw, syncFollowers: number,
     },
     clients: ["w"],
     show: ["value", "flushed", "behind"],
-    hide: new RegExp(`timer|StartReplication|Entries$|${hide.source}`),
+    hide: ["timer", "StartReplication", { type: "Entries", entries: [] }, ...hide],
   });
   play.advance(50);
   return play;
@@ -30,7 +30,7 @@ export const leaderLoss: QuestionTemplate<Exercise> = {
   make(work, draw) {
     const { random } = draw;
     const syncFollowers = random.pick([0, 1, 1, 1, 2]);
-    const play = startCluster(work, draw, syncFollowers, /WriteAck/);
+    const play = startCluster(work, draw, syncFollowers, ["WriteAck"]);
     const values = ["a", "b", "c"].slice(0, random.between(2, 3));
     for (const [id, value] of values.entries()) {
       const affected = followers.filter(() => random.chance(0.15 + 0.3 * id));
@@ -77,7 +77,8 @@ export const session: QuestionTemplate<Exercise> = {
   substance: ["order"],
   make(work, draw) {
     const { random } = draw;
-    const play = startCluster(work, draw, 0, /Status|→ w|app.*Writ|→ n\d {2}Read|Get\b/);
+    const clients = [{ receiver: "w" }, { sender: "r's app" }, { type: "WriteAck", sender: "r" }];
+    const play = startCluster(work, draw, 0, ["Status", ...clients, { type: "Read", kind: "message" }]);
     const get = (id: number) => {
       play.send("r", { type: "Get", id, key: "x", maxLag: null });
       play.advance(200);

@@ -31,10 +31,6 @@ export const trickyKeys = ["xy", "a/x", "x", "", "0", "counter", "incarnation", 
 /** Values that are easily confused with null or with each other. */
 export const trickyValues = ["", "0", "null", "false", "tombstone", "v1", "v1", "v1/v2", " "];
 
-export function makeVersion(counter: number, node: NodeId): Version {
-  return { counter, node };
-}
-
 export function makeRow(key: string, counter: number, node: NodeId, value: string | null): Row {
   return { key, version: { counter, node }, value };
 }

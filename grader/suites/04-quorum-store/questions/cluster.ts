@@ -19,7 +19,7 @@ export function createCluster(
     nodes: Object.fromEntries([...config.replicas, "j", "k"].map((id) => [id, node])),
     clients: ["old"],
     show: ["value", "outcome"],
-    hide: /timer|old|ReplicaRead/,
+    hide: ["timer", "old", "ReplicaRead", "ReplicaReadReply"],
     ...options,
   });
 }

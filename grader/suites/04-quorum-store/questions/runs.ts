@@ -16,7 +16,7 @@ export const writeOutcome: QuestionTemplate<Exercise> = {
       work,
       draw,
       { ...baseConfig, w, r },
-      { hide: /timer|→ n\d {2}ReplicaRead/ },
+      { hide: ["timer", { type: "ReplicaRead", kind: "message" }] },
     );
     const lost = new Map(
       replicas.map((id) => [id, random.pick(["ReplicaRead", "ReplicaWrite", "ReplicaWriteAck", null])]),
@@ -71,8 +71,9 @@ export const newOldInversion: QuestionTemplate<Exercise> = {
     const majority = (replicas.length + 1) / 2;
     const writeBack = random.chance(0.5);
     const config = { ...baseConfig, replicas, w: majority, r: majority, writeBack };
+    const readReplies = { type: "ReplicaReadReply", receiver: "j" };
     const cluster = createCluster(work, draw, config, {
-      hide: /timer|old|Get|ReplicaRead$|ReplicaWriteAck|→ j {2}ReplicaRead|k → n\d {2}ReplicaWrite value = a/,
+      hide: ["timer", "old", "Get", "ReplicaRead", "ReplicaWriteAck", readReplies],
     });
     preloadRows(cluster, new Map(replicas.map((id) => [id, makeRow("x", 1, "n1", "a")])));
     const pickReplicas = (count: number) => random.shuffle(replicas).slice(0, count).sort();

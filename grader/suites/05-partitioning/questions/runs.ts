@@ -8,7 +8,7 @@ import {
   shardOf,
 } from "#protocol/05-partitioning";
 import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
-import { QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { type EventMask, QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 const key = "k7";
 const shard = shardOf(key);
@@ -38,7 +38,7 @@ export const cached: QuestionTemplate<Exercise> = {
       },
       clients: ["a1", "a2"],
       show: ["to", "expectedVersion"],
-      hide: /timer|app|AssignReply/,
+      hide: ["timer", "app", "AssignReply"],
     });
     let known: NodeId | undefined;
     for (const step of random.shuffle(["a1", "a2", "a1", "ask"])) {
@@ -98,7 +98,7 @@ function restart<Message extends object>(play: QuestionRun<Message>, id: NodeId)
 }
 
 /** Builds a cluster in which n1 owns the shard and the controller m can migrate it to n2. */
-function cluster(work: Exercise, draw: QuestionDraw, show: readonly string[], hide: RegExp) {
+function cluster(work: Exercise, draw: QuestionDraw, show: readonly string[], hide: EventMask) {
   const config = { controller: "m", rowsPerMessage: 10, retryMs: 200 };
   const play = new QuestionRun<ServerMessage | ControllerMessage>(draw, {
     nodes: {
@@ -130,7 +130,7 @@ export const moving: QuestionTemplate<Exercise> = {
   name: "05.5/moving",
   make(work, draw) {
     const { random } = draw;
-    const { play, request, move } = cluster(work, draw, [], /timer|c1|app/);
+    const { play, request, move } = cluster(work, draw, [], ["timer", "c1", "app"]);
     request("c1", 1, "n1", "a");
     const lost = random.pick([
       "BeginMove",
@@ -193,7 +193,12 @@ export const repeated: QuestionTemplate<Exercise> = {
   name: "05.5/repeated",
   make(work, draw) {
     const { random } = draw;
-    const { play, request, move } = cluster(work, draw, ["op"], /timer|app|Ok|Copied|Drop/);
+    const { play, request, move } = cluster(
+      work,
+      draw,
+      ["op"],
+      ["timer", "app", "RowsOk", "HandoverOk", "ActivateOk", "Copied", "Drop", "DropOk"],
+    );
     const values: { readonly [client: NodeId]: string } = { c1: "a", c2: "b" };
     const steps = random.shuffle(["c1", "c2", "move"]);
     const retrier = steps.find((step) => step !== "move") as NodeId;

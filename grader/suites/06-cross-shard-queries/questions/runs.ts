@@ -41,7 +41,7 @@ export const missing: QuestionTemplate<Exercise> = {
         ),
       },
       show: ["amount", "missing"],
-      hide: /timer/,
+      hide: ["timer"],
     });
     const query: Query = {
       from: "orders",
@@ -87,6 +87,7 @@ export const halfSaved: QuestionTemplate<Exercise> = {
     const store = new Store();
     store.seed("ann", "a@x");
     const indexer = () => new work.Indexer({ shards, retryMs: 500 }) as AnyNode;
+    const toWriters = (type: string) => ["n1", "n2"].map((receiver) => ({ type, receiver, kind: "message" }));
     const play = new QuestionRun<IndexMessage>(draw, {
       nodes: {
         n1: indexer,
@@ -95,7 +96,7 @@ export const halfSaved: QuestionTemplate<Exercise> = {
         ...createResponders<IndexMessage>(shards, (from, id, message) => store.handle(from, id, message)),
       },
       show: ["email", "users"],
-      hide: /timer|Read|Saved|→ n[12] {2}(UserRow|IndexPutOk|Written)/,
+      hide: ["timer", "Read", "Saved", ...["UserRow", "IndexPutOk", "Written"].flatMap(toWriters)],
     });
     const emails = ["b@x", random.pick(["a@x", "c@x", "c@x"])];
     for (const [i, email] of emails.entries()) {

@@ -18,7 +18,7 @@ export const cpRegister: QuestionTemplate<Exercise> = {
       ),
       delayMs: (from, to) => delays.get(from === "n1" ? to : from) ?? 10,
       show: ["value", "outcome"],
-      hide: /timer|→ n\d {2}ReplicaRead$|(n\d) → \1 /,
+      hide: ["timer", { type: "ReplicaRead", kind: "message" }, { sender: "n1", receiver: "n1" }],
       trustsClocks: true,
     });
     play.send("n1", { type: "Write", id: 1, value: "b" });
@@ -79,7 +79,7 @@ export const apRegister: QuestionTemplate<Exercise> = {
     const play = new QuestionRun<ApMessage>(draw, {
       nodes: { n1: node, n2: node },
       show: ["value"],
-      hide: /timer|Read|Values|Gossip$/,
+      hide: ["timer", "Read", "Values", { type: "Gossip", state: { versionVector: {}, values: [] } }],
     });
     let id = 0;
     const read = (at: NodeId) => {

@@ -15,7 +15,7 @@ export const siblings: QuestionTemplate<Exercise> = {
       nodes: { n1: server("n2"), n2: server("n1") },
       clients: ["c1", "c2"],
       show: ["value", "values"],
-      hide: /timer|PutReply|Get$/,
+      hide: ["timer", "PutReply", "Get"],
     });
     let request = 0;
     const lastRead = (client: NodeId) =>
@@ -77,7 +77,7 @@ export const lastWriter: QuestionTemplate<Exercise> = {
       clients: ["c1", "c2"],
       trustsClocks: true,
       show: ["value"],
-      hide: /timer|Written/,
+      hide: ["timer", "Written"],
     });
     const aheadMs = random.pick([20, 200, 300, 400]);
     play.sim.clock("n1").jump(0, aheadMs);

@@ -25,12 +25,13 @@ function createSite(work: Exercise, draw: QuestionDraw, enabled: readonly Guaran
   const replica = () => new LaggingReplica(["n1", "n2"], 1) as AnyNode;
   const gateway = (id: NodeId) => () =>
     new work.Gateway({ replicas: [id], guarantees: enabled, retryMs: 150, deadlineMs: 200 }) as AnyNode;
+  const polling = ["Pull", { type: "Log", entries: [] }, { sender: "n2", receiver: "n1" }];
   const play = new QuestionRun<GatewayMessage>(draw, {
     nodes: { n1: replica, n2: replica, g1: gateway("n1"), g2: gateway("n2") },
     clients: ["bob"],
     delayMs: 4,
     show: ["value", "outcome"],
-    hide: /timer|Pull|Log$|n2 . n1|g1's app|→ bob/,
+    hide: ["timer", "g1's app", { receiver: "bob" }, ...polling],
   });
   let [id, token]: [number, Json] = [0, null];
   const sendRequest = (at: NodeId, value?: string) => {
@@ -113,7 +114,7 @@ export const deliveryQuestion: QuestionTemplate<Exercise> = {
       nodes: { n3: () => new work.Replica({ replicas: ["n1", "n2", "n3"], gossipMs: 10_000 }) as AnyNode },
       clients: ["n1", "n2"],
       show: ["key", "deps"],
-      hide: /timer|app|n3 . n/,
+      hide: ["timer", "app", { type: "Gossip", sender: "n3" }],
     });
     const written: { [node: NodeId]: number } = {};
     const known: { [node: NodeId]: VersionVector } = {};

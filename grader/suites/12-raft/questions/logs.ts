@@ -26,12 +26,13 @@ export const survives: QuestionTemplate<Exercise> = {
       .sort();
     const alsoDown = ids.length === 5 && random.chance(0.5) ? [random.pick(ids.slice(1))] : [];
     const left = ids.slice(1).filter((id) => !alsoDown.includes(id));
+    const votesAndReplies = ["RequestVote", "RequestVoteReply", "AppendEntriesReply"];
     const outcomes = new Set<string>();
     let shown: Pick<RaftRun, "run"> & { next: string[] } = { run: [], next: [] };
     for (const next of left) {
       const play = createCluster(work, draw, ids, {
         show: ["term", "command", "success"],
-        hide: /'s app|Vote|timer|AppendEntries term = \d+$|Reply/,
+        hide: ["timer", "app", "old", ...votesAndReplies, { entries: [] }],
       });
       const end = runFailover(play, ids, { next, reached, alsoDown, text: `put x ${value}` });
       if (end === undefined) continue;

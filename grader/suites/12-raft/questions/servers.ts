@@ -8,7 +8,7 @@ import { config } from "../cluster/config.ts";
 export type RaftRun = QuestionRun<RaftMessage>;
 
 /** Hides the messages between a server and its application. */
-const hideAppMessages = { hide: /'s app/ };
+const hideAppMessages = { hide: ["app"] };
 
 export function createCluster(
   work: Exercise,

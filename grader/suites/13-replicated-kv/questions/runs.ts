@@ -56,7 +56,7 @@ export const retry: QuestionTemplate<Exercise> = {
       nodes: { n1: server, n2: server },
       clients: ["c1", "c2", "c3", "c4"],
       show: ["op", "expected", "value", "result"],
-      hide: /timer|'s app/,
+      hide: ["timer", "app"],
     });
     const advance = simulateLogs(run, [["n1", "n2"]]);
     const ask = (client: NodeId, to: NodeId, operation: Operation) => {
@@ -113,7 +113,7 @@ export const reads: QuestionTemplate<Exercise> = {
       nodes: { n1: () => new work.Server({ reads: "index", leaseMs: 0, driftPerMille: 50 }) as AnyNode },
       clients: ["c1", "c2", "writer"],
       show: ["index", "read", "op", "value", "leader", "result"],
-      hide: /timer|writer/,
+      hide: ["timer", "writer"],
     });
     const values = random.shuffle(digits).map((digit) => 10 * digit);
     const apply = (index: number) => {
@@ -177,7 +177,7 @@ export const moves: QuestionTemplate<Exercise> = {
       nodes: { a1: server("A", [move.shard]), b1: server("B", []) },
       clients: ["c1", "c2", "c3", "d"],
       show: ["operation", "result"],
-      hide: /timer|'s app|[→⇢] c[12]/,
+      hide: ["timer", "app", { receiver: "c1" }, { receiver: "c2" }],
     });
     const advance = simulateLogs(run, [["a1"], ["b1"]]);
     const [one = 0, two = 0] = random.shuffle(digits);

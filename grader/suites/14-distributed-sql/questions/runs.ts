@@ -57,7 +57,7 @@ export const lateCommands: QuestionTemplate<Exercise> = {
     const cluster = startBank(work, draw, {
       clients: ["g1", "g2"],
       show: ["startTs", "commitTs", "balance"],
-      hide: /timer|s1 . g.*startTs = 5/,
+      hide: ["timer", "Prewritten", "Committed", "Aborted"],
     });
     const [startTs, key, balance] = [5, "accounts/A", 10 * random.between(1, 9)];
     const prewrite: Command = {
@@ -106,7 +106,7 @@ export const snapshot: QuestionTemplate<Exercise> = {
     const { random } = draw;
     const cluster = startBank(work, draw, {
       show: ["ts", "startTs", "commitTs", "balance"],
-      hide: /timer|'s app|GetTimestamp|s1 . g1|g1 . s1 +Get/,
+      hide: ["timer", "app", "GetTimestamp", { sender: "s1", receiver: "g1" }, { type: "Get", sender: "g1" }],
     });
     const amounts = [10 * random.between(1, 4), 10 * random.between(1, 4)] as const;
     const lostFromMs = random.pick([120, 1_000]);
@@ -149,7 +149,7 @@ export const abandonedLock: QuestionTemplate<Exercise> = {
     const { random } = draw;
     const cluster = startBank(work, draw, {
       show: ["primary", "balance"],
-      hide: /timer|oracle|'s app|Get|Value|Locked/,
+      hide: ["timer", "oracle", "app", "Get", "Value", "Locked"],
     });
     const [payer = "", payee = ""] = random.shuffle(ids);
     const amount = 10 * random.between(1, 9);
@@ -197,7 +197,7 @@ export const deadlock: QuestionTemplate<Exercise> = {
     const { random } = draw;
     const cluster = startBank(work, draw, {
       show: ["priorityTs", "key"],
-      hide: /timer|oracle|'s app|Get|Value|Prewritten/,
+      hide: ["timer", "oracle", "app", "Get", "Value", "Prewritten"],
       trustsClocks: true,
     });
     const [older = "", younger = ""] = random.shuffle(["g1", "g2"]);

@@ -35,7 +35,7 @@ export const gaps: QuestionTemplate<Exercise> = {
       clients: ["db", "r1"],
       delayMs: 40,
       show: ["position", "id", "balance", "minPosition"],
-      hide: /timer|Fetch/,
+      hide: ["timer", "Fetch"],
     });
     const log = new RowStoreLog();
     for (const balance of random.shuffle(tens).slice(0, 4))
@@ -87,7 +87,7 @@ export const fresh: QuestionTemplate<Exercise> = {
         r1: () => new work.Reader({ rowStore: "db", columnStores: ["col"], retryMs: 400 }) as AnyNode,
       },
       show: ["position", "balance"],
-      hide: /timer|Fetch|db's app/,
+      hide: ["timer", "Fetch", "db's app"],
     });
     run.advance(20);
     const balances = random.shuffle(tens).slice(0, 3);

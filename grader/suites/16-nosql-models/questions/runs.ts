@@ -23,7 +23,7 @@ class ReplicatedContact {
     this.play = new QuestionRun(draw, {
       nodes: Object.fromEntries(devices.map((id) => [id, replica(id)])),
       show: ["phone"],
-      hide: /timer|Changes|RevsDiff|Checkpoint|GetDoc|Edited/,
+      hide: ["timer", "Changes", "RevsDiff", "Checkpoint", "GetDoc", "GetDocReply", "Edited"],
     });
     this.play.shouldDrop = () => true;
     this.edit("n1", undefined);

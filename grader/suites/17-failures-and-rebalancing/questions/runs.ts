@@ -19,10 +19,11 @@ export const indirectProbeQuestion: QuestionTemplate<Exercise> = {
   name: "17.3/around",
   make(work, draw) {
     const { random } = draw;
+    const selectProbes = (id: string) => [{ origin: id }, { type: "PingReq", sender: id }, `${id}'s app`];
     const play = new QuestionRun<MemberMessage>(draw, {
       nodes: Object.fromEntries(members.map((id) => [id, () => new work.Member(config) as AnyNode])),
       show: ["target", "node", "origin"],
-      hide: /timer|origin = n[234]|^n[234].*(PingReq|ProbeFailed)/,
+      hide: ["timer", ...["n2", "n3", "n4"].flatMap(selectProbes)],
       trustsClocks: true,
     });
     const [hopCount, crashed] = [random.pick([1, 1, 2, 2, 3]), random.pick(members.slice(1))];
@@ -84,7 +85,7 @@ export const gossipQuestion: QuestionTemplate<Exercise> = {
       nodes: { n1: () => new work.Member(passiveConfig) as AnyNode },
       clients: passiveConfig.members.slice(1),
       show: ["status", "incarnation"],
-      hide: /timer|n1 . n[234]/,
+      hide: ["timer", ...["n2", "n3", "n4"].map((receiver) => ({ sender: "n1", receiver }))],
       trustsClocks: true,
     });
     const first = random.between(1, 5);

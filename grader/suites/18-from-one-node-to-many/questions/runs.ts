@@ -1,7 +1,7 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, GatewayMessage, Phase } from "#protocol/18-from-one-node-to-many";
 import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
-import { QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { type EventMask, QuestionRun } from "../../../practice/quiz/question-run.ts";
 import { Store } from "../cluster/stores.ts";
 
 /** `retryMs` is long enough that no retransmission happens before the question is asked. */
@@ -10,8 +10,9 @@ const gateways = ["g1", "g2", "g3"];
 
 /** A run with three gateways and two stores. The only key is y, whose initial value is a. */
 class MigrationRun extends QuestionRun<GatewayMessage> {
-  constructor(work: Exercise, draw: QuestionDraw, hide: RegExp, isBackfilled = false) {
+  constructor(work: Exercise, draw: QuestionDraw, hide: EventMask, isBackfilled = false) {
     const rows = [{ key: "y", value: "a", version: 1 }];
+    const acknowledgments = ["SetPhaseOk", "BackfillDone", { type: "Done", value: null }];
     super(draw, {
       nodes: {
         ...Object.fromEntries(gateways.map((id) => [id, () => new work.Gateway(config) as AnyNode])),
@@ -20,7 +21,7 @@ class MigrationRun extends QuestionRun<GatewayMessage> {
       },
       clients: ["operator"],
       show: ["value", "version", "phase", "stage"],
-      hide: new RegExp(`timer|SetPhaseOk|BackfillDone|Put|Get|Done value = null|${hide.source}`),
+      hide: ["timer", "Put", "PutIfNewer", "Get", ...acknowledgments, ...hide],
     });
   }
 
@@ -56,7 +57,7 @@ export const retransmission: QuestionTemplate<Exercise> = {
   substance: ["order"],
   make(work, draw) {
     const { random } = draw;
-    const cluster = new MigrationRun(work, draw, /SetPhase/);
+    const cluster = new MigrationRun(work, draw, ["SetPhase"]);
     const faults = random.shuffle(["Reply", random.pick(["", "Reply"]), random.chance(0.9) ? "Write" : ""]);
     for (const [i, id] of gateways.entries()) cluster.put(id, "bcd"[i]!, faults[i]);
     const crashed = random.pick([undefined, ...gateways]);
@@ -82,7 +83,7 @@ export const dualWrites: QuestionTemplate<Exercise> = {
   name: "18.4/dual-writes",
   make(work, draw) {
     const { random } = draw;
-    const cluster = new MigrationRun(work, draw, /Reply|phase = dualWrite/, true);
+    const cluster = new MigrationRun(work, draw, ["Reply", { type: "SetPhase", phase: "dualWrite" }], true);
     const [behind = "", ahead = ""] = random.shuffle(["g2", "g3"]);
     for (const id of gateways) cluster.setPhase(id, "dualWrite");
     for (const id of gateways) cluster.setPhase(id, "new", id === behind ? "SetPhase" : "");
@@ -131,7 +132,7 @@ export const backfill: QuestionTemplate<Exercise> = {
   substance: ["order"],
   make(work, draw) {
     const { random } = draw;
-    const cluster = new MigrationRun(work, draw, /Reply|g3|phase = new/);
+    const cluster = new MigrationRun(work, draw, ["Reply", "g3", { type: "SetPhase", phase: "new" }]);
     const [writer = "", backfiller = ""] = random.shuffle(["g1", "g2"]);
     cluster.setPhase(backfiller, "dualWrite");
     cluster.setPhase(writer, "dualWrite", "SetPhase");
@@ -173,7 +174,7 @@ export const cutover: QuestionTemplate<Exercise> = {
   name: "18.6/cutover",
   make(work, draw) {
     const { random } = draw;
-    const cluster = new MigrationRun(work, draw, /Reply|SetPhase/, true);
+    const cluster = new MigrationRun(work, draw, ["Reply", "SetPhase"], true);
     const pair = random.shuffle(["g1", "g2"]);
     const [behind = "", ahead = ""] = pair;
     for (const phase of ["dualWrite", "new"] as const) for (const id of pair) cluster.setPhase(id, phase);
