@@ -1,9 +1,3 @@
-declare module "virtual:swc" {
-  export const wasmUrl: string;
-  /** Runs the CommonJS source of `@swc/wasm-typescript`. */
-  export function instantiate(module: { exports: object }, require: (name: string) => object): void;
-}
-
 declare module "virtual:project-files" {
   export const projectFiles: { readonly [path: string]: string };
 }

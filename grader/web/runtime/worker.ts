@@ -22,6 +22,7 @@ import { importTests } from "./chapter-modules.ts";
 import { captureFailureOutput, type FailureToRerun } from "./failure-output.ts";
 import type { LocationEvent } from "./last-location.ts";
 import { getSubmission, setSubmission } from "./submission.ts";
+import { loadSwc } from "./swc-shim.ts";
 
 /** A request from the page. The first one must be "load". */
 export type BrowserWorkerRequest =
@@ -65,6 +66,8 @@ scope.onmessage = ({ data }) => {
       }),
     );
 };
+// A spare worker does this while the learner is still typing.
+loadSwc();
 post({ event: "ready" });
 
 async function handleRequest(request: BrowserWorkerRequest): Promise<void> {
