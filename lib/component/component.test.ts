@@ -145,3 +145,11 @@ test("a trace shows what a component received and emitted, without changing the 
     'echo starts  echo receives Ping n = 1, self = "(circular)"  echo emits Pong  n1 syncs',
   );
 });
+
+test("a message is copied when it is sent, even if its outer object is frozen", () => {
+  const [entries, sent] = [[1], [] as unknown[]];
+  const node: AnyNode = { onStart: (ctx) => ctx.send("n2", Object.freeze({ entries })), onMessage: ignore };
+  runHost({ onStart: (ctx) => new Component("c", node, (_, __, message) => sent.push(message)).start(ctx) });
+  entries.push(2);
+  expect(sent).toEqual([{ entries: [1] }]);
+});

@@ -117,9 +117,14 @@ export class Component<Message> {
   }
 }
 
-/** Copies a JSON value, but shares its frozen parts, such as the entries and snapshots that came from a disk. */
+function isImmutable(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return true;
+  return Object.isFrozen(value) && Object.values(value).every(isImmutable);
+}
+
+/** Copies a JSON value, but shares its immutable parts, such as the entries and snapshots that came from a disk. */
 function copyMutable<T>(value: T): T {
-  if (typeof value !== "object" || value === null || Object.isFrozen(value)) return value;
+  if (isImmutable(value)) return value;
   if (Array.isArray(value)) return value.map(copyMutable) as T;
   // Spreading would silently turn a Map or a Set into {}. Left as it is, the host's `send` rejects it.
   if (Object.prototype.toString.call(value) !== "[object Object]") return value;
