@@ -40,7 +40,7 @@ jobs:
   # hand, it runs every check with a new base seed, which takes about an hour, or two on a slow machine.
   debian:
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 240 || 60 }}
+    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 240 || 90 }}
     container:
       image: node:20-bookworm
       # bubblewrap creates namespaces, which Docker's default profiles forbid. --init reaps the processes that tests kill.
@@ -56,6 +56,16 @@ jobs:
       - run: micromamba --version
       - if: github.event_name == 'push' || github.event_name == 'pull_request'
         run: .ci/run
+      - if: github.event_name == 'push' || github.event_name == 'pull_request'
+        name: Grade the alternative solutions of the chapters that changed
+        shell: bash
+        run: |
+          base=${{ github.event.pull_request.base.sha || github.event.before }}
+          # A first push has no base, so it is compared with the empty tree.
+          git fetch --depth=1 origin "$base" || base=$(git hash-object -t tree /dev/null)
+          chapters=$(git diff --name-only "$base" HEAD | sed -nE 's#^(exercises|solutions|grader/suites)/([0-9]{2}-[^/]+)/.*#\2#p' | sort -u | paste -sd '|')
+          [ -n "$chapters" ] || exit 0
+          npx vitest run --config grader/vitest.config.ts --mode full right-answers -t "$chapters"
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         run: .ci/run full --seed="$GITHUB_RUN_NUMBER"
 

@@ -1,8 +1,8 @@
-import { execFile } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { format, promisify } from "node:util";
+import { format } from "node:util";
 import { expect, test, vi } from "vitest";
 import { findDocExamples } from "../course/doc-example.ts";
 import { projectRoot } from "../course/paths.ts";
@@ -50,15 +50,10 @@ test("examples have no type errors", async () => {
       writeFileSync(join(folder, `example-${i}.ts`), importSolutions(code));
     const tsconfig = { extends: join(projectRoot, "tsconfig.json"), include: ["*.ts"], exclude: [] };
     writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(tsconfig));
-    const tsc = join(projectRoot, "node_modules", ".bin", "tsc");
-    const { stdout } = await promisify(execFile)(tsc, ["-p", folder, "--pretty", "false"]).catch(
-      (error) => error,
-    );
-    const errors = String(stdout).replace(
-      /\S*example-(\d+)\.ts/g,
-      (_, i) => `${examples[i]?.location} example`,
-    );
-    expect(errors.trim()).toBe("");
+    const args = [join(projectRoot, "node_modules/typescript/bin/tsc"), "-p", folder, "--pretty", "false"];
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+    const errors = stdout.replace(/\S*example-(\d+)\.ts/g, (_, i) => `${examples[i]?.location} example`);
+    expect(status, errors + stderr).toBe(0);
   });
 });
 

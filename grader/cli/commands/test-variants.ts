@@ -90,19 +90,16 @@ export async function command(args: string[]): Promise<number> {
     });
   }
   if (values.expect !== undefined) throw new UsageError("--expect only works together with --save.");
-  const variants = selectVariants(target, names);
+  const seedCount = parseInteger("seeds", values.seeds, 0, 3);
+  const variants = selectVariants(target, names).filter(({ kind }) => kind === "wrong" || seedCount > 0);
+  if (variants.length === 0)
+    throw new UsageError("There are no variants to check. To add a wrong answer, use --save=NAME.");
   // Apply all patches before grading any, so that the author sees every broken patch at once.
   mapCollectingErrors(variants, ({ slug, name }) => buildVariantOverlay(chaptersRoot, slug, name));
   const update = values.update === true;
   if (update && (seed !== defaultSeed || runs !== defaultRuns))
     throw new UsageError("--update records the default run, so it can't be combined with --seed or --runs.");
-  const request = {
-    seed,
-    seedCount: parseInteger("seeds", values.seeds, 0, 3),
-    runs,
-    update,
-    luck: values.luck === true,
-  };
+  const request = { seed, seedCount, runs, update, luck: values.luck === true };
   const isWholeChapter = names.length === 0 && target?.parts === undefined;
   let problemCount = 0;
   for (const slug of new Set(variants.map((variant) => variant.slug))) {
@@ -113,11 +110,9 @@ export async function command(args: string[]): Promise<number> {
     );
     if (isWholeChapter && !checkSnippets(slug, update)) problemCount++;
   }
-  console.log(
-    problemCount === 0
-      ? "\nEverything is as expected."
-      : `\n${pluralize(problemCount, "problem")}. See above.`,
-  );
+  const summary =
+    problemCount === 0 ? "Everything is as expected" : `${pluralize(problemCount, "problem")}. See above`;
+  console.log(`\nChecked ${pluralize(variants.length, "variant")}. ${summary}.`);
   return problemCount === 0 ? 0 : 1;
 }
 
