@@ -101,7 +101,7 @@ export async function* fitClueWeights(): AsyncGenerator<BenchmarkResult> {
       const evidence = result.diagnosis?.evidence ?? [];
       cases.push(
         evidence.map((probe) => ({
-          clues: names.map((name) => probe.clues[name]),
+          clues: names.map((name) => probe.clues[name] as number),
           isFaulty: isFaulty(result, probe),
         })),
       );

@@ -18,6 +18,7 @@ export async function blameLayers(part: PartVerdict, experiments: LayerExperimen
   // A load error names its file, so there is nothing to investigate if that is the chapter's own.
   if (isLoadError(lead) && !getFileLayer(lead.outcome.anomaly?.subjects[0] ?? "")) return part;
 
+  // A layer without a substitute is at fault if it fails its own chapter. `settleStack` has checked the others.
   const layers: LayerFinding[] = [];
   for (const layer of part.layers) {
     const isUnchecked = !layer.isSubstitute && !isReplaceable(layer);
@@ -27,6 +28,7 @@ export async function blameLayers(part: PartVerdict, experiments: LayerExperimen
   // Replacing one layer shows nothing while another is broken.
   if (isLayerBlamed({ layers })) return { ...part, layers };
 
+  // A layer can pass its own chapter and still have a bug, which shows if its substitute removes the failure.
   for (const [i, layer] of layers.entries())
     if (isReplaceable(layer) && (await failsOnlyOn(layer.chapter, part, lead.name, experiments)))
       layers[i] = { ...layer, passesWithSubstitute: true };

@@ -89,55 +89,63 @@ interface UnsyncedWrite {
   readonly source?: EffectSource | undefined;
   readonly change: DiskWrite;
   readonly row?: TraceRow | undefined;
+  /** Whether every handler that ran this line went on to sync. */
+  readonly isSyncedLater: boolean;
 }
 
 /** Proposes to sync after each write that a crash lost, and after each that a handler left unsynced. */
-export function proposeSyncs({ code, trace, calls }: RepairContext): ProposedRepair[] {
+export function proposeSyncs(context: RepairContext): ProposedRepair[] {
+  const writes = findUnsyncedWrites(context);
+  const groups = writes.slice(0, 6).map((write) => [write]);
+  if (writes.length > 1) groups.push(writes);
+  return groups.map((group) => proposeSyncAfter(group, context));
+}
+
+/** Lists the writes that handlers requested, each with the number of effects before the next sync, or -1 if none follows. */
+function listWrites(calls: readonly HandlerCall[]) {
+  return calls.flatMap(({ effects }) => {
+    const measureGap = (i: number) => effects.slice(i + 1).findIndex(({ effect }) => effect === "sync");
+    return effects.flatMap((each, i) => (each.effect === "write" ? [{ ...each, gap: measureGap(i) }] : []));
+  });
+}
+
+/** Returns one write for each line that may need a sync. Those that a crash lost come first. */
+function findUnsyncedWrites({ trace, calls }: RepairContext): UnsyncedWrite[] {
   const rows = [...trace.rows()].reverse();
-  const crashes = rows.filter(({ lostWrites }) => lostWrites);
-  const listWrites = (isWanted: (rest: readonly Effect[]) => boolean) =>
-    calls.flatMap(({ effects }) =>
-      effects.flatMap((each, i) => (each.effect === "write" && isWanted(effects.slice(i + 1)) ? [each] : [])),
-    );
-  const unsynced = listWrites(([next]) => next?.effect !== "sync");
-  const syncedLater = listWrites((rest) => rest.some(({ effect }) => effect === "sync"));
-  const neverSynced = listWrites((rest) => rest.every(({ effect }) => effect !== "sync"));
-  const includes = (writes: readonly Effect[], line: SourceLine | undefined) =>
-    writes.some(({ source }) => isAt(source, line));
-  const lost = crashes
+  const requested = listWrites(calls);
+  const lost = rows
     .flatMap(({ lostWrites = [] }) => lostWrites.map((row) => trace.row(row)).reverse())
+    .map((row) => ({ source: row.source, change: row.payload as DiskWrite, row }));
+  const unsynced = takeOnePerLine(requested.filter(({ gap }) => gap !== 0)).map(({ source, change }) => {
+    return { source, change, row: rows.find((row) => row.kind === "write" && isAt(row.source, source)) };
+  });
+  return takeOnePerLine([...lost, ...unsynced]).flatMap((write) => {
+    const gaps = requested.filter(({ source }) => isAt(source, write.source)).map(({ gap }) => gap);
+    const isSyncedLater = gaps.length > 0 && !gaps.includes(-1);
     // A crash can also come between a write and the sync that follows it, which is no mistake.
-    .filter(({ source }) => includes(unsynced, source) || !includes(syncedLater, source));
-  const writes = takeOnePerLine<UnsyncedWrite>([
-    ...lost.map((row) => ({ source: row.source, change: row.payload as DiskWrite, row })),
-    ...takeOnePerLine(unsynced).map(({ source, change }) => {
-      return { source, change, row: rows.find((row) => row.kind === "write" && isAt(row.source, source)) };
-    }),
-  ]);
-  const propose = (
-    { source, change, row }: UnsyncedWrite,
-    group: readonly UnsyncedWrite[],
-  ): ProposedRepair => {
-    const crash = crashes.find(({ lostWrites }) => row && lostWrites?.includes(row.number));
-    const frame = findSyncingFrame(code, source as EffectSource);
-    const location = frame === source ? "" : `, at ${source?.file}:${source?.line}`;
-    const write = `write (${nameWrite(change).slice(0, 60)}${location})`;
-    const isLate = includes(syncedLater, source) && !includes(neverSynced, source);
-    const others = group.slice(1).map(({ source }) => `${source?.file}:${source?.line}`);
-    const fact = crash
-      ? `The crash in ${citeEvent(trace, crash)} lost this ${write}, which wasn't synced${isLate ? " yet" : ""}.`
-      : `The node went on without syncing this ${write}.`;
-    return {
-      alteration: insertSyncs(group, 1),
-      control: insertSyncs(group, -1),
-      source: frame,
-      reason: `${fact} With a sync after it${others.length > 0 ? ` and after ${others.join(", ")}` : ""}, the run passes.`,
-      label: `${isLate ? "synced too late" : "never synced"}${crash ? ", and lost in the crash" : ""}`,
-      rows: [row, crash].filter((each) => each !== undefined),
-    };
+    return isSyncedLater && gaps.every((gap) => gap === 0) ? [] : [{ ...write, isSyncedLater }];
+  });
+}
+
+/** Proposes to sync after all the writes of a group, and blames the first. */
+function proposeSyncAfter(group: readonly UnsyncedWrite[], { code, trace }: RepairContext): ProposedRepair {
+  const { source, change, row, isSyncedLater } = group[0] as UnsyncedWrite;
+  const crash = row && [...trace.rows()].findLast(({ lostWrites }) => lostWrites?.includes(row.number));
+  const frame = findSyncingFrame(code, source as EffectSource);
+  const location = frame === source ? "" : `, at ${source?.file}:${source?.line}`;
+  const write = `write (${nameWrite(change).slice(0, 60)}${location})`;
+  const others = group.slice(1).map(({ source }) => `${source?.file}:${source?.line}`);
+  const fact = crash
+    ? `The crash in ${citeEvent(trace, crash)} lost this ${write}, which wasn't synced${isSyncedLater ? " yet" : ""}.`
+    : `The node went on without syncing this ${write}.`;
+  return {
+    alteration: insertSyncs(group, 1),
+    control: insertSyncs(group, -1),
+    source: frame,
+    reason: `${fact} With a sync after it${others.length > 0 ? ` and after ${others.join(", ")}` : ""}, the run passes.`,
+    label: `${isSyncedLater ? "synced too late" : "never synced"}${crash ? ", and lost in the crash" : ""}`,
+    rows: [row, crash].filter((each) => each !== undefined),
   };
-  const together = writes.length > 1 ? [propose(writes[0] as UnsyncedWrite, writes)] : [];
-  return [...writes.slice(0, 6).map((write) => propose(write, [write])), ...together];
 }
 
 /** Syncs after (1) or before (-1) the given writes. A loop of writes gets only one sync. */

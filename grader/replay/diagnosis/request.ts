@@ -1,5 +1,6 @@
 /* The input and the output of a diagnosis. The grader's process and the page use this file, so it runs no submission. */
 
+import type { SourceLine } from "#lib/sim";
 import { listPartFiles } from "../../course/rubric.ts";
 import { commonAnomalies } from "../../course/rules.ts";
 import { isLayerBlamed, listReplacedLayers } from "../../runner/layer-findings.ts";
@@ -7,7 +8,6 @@ import { findLeadFailure, isClusterFailure, type PartVerdict, type TestVerdict }
 import { formatWholeTestReplay } from "../../runner/test-replay.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
 import type { FailureReport } from "../failure-report.ts";
-import type { RankingEvidence } from "./suspects.ts";
 
 /** A part that has failed. */
 export interface DiagnosisRequest {
@@ -43,7 +43,8 @@ export interface Diagnosis {
   readonly report?: FailureReport;
   /** The suspects of each failed test, by position, and the cause of those that are known to have the lead's. */
   readonly tests: { readonly [index: number]: Pick<TestOutcome, "suspects" | "cause"> };
-  readonly evidence?: RankingEvidence;
+  /** The strength of each clue, by name, at every probe that was ranked. */
+  readonly evidence?: readonly (SourceLine & { readonly clues: { readonly [name: string]: number } })[];
 }
 
 /** Returns whether a failed test is worth rerunning. One that hung would hang again, and one that can't load shows nothing. */

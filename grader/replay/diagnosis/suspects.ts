@@ -1,4 +1,3 @@
-import type { SourceLine } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { ProbeKind } from "../../compiler/insert-probes.ts";
 import type { Suspect } from "../../runner/worker/journal.ts";
@@ -16,9 +15,6 @@ export interface RankedFunction {
     readonly odds: number;
   }[];
 }
-
-/** The clues of every probe that was ranked. */
-export type RankingEvidence = readonly (SourceLine & { readonly clues: ProbeClues })[];
 
 /** Ranks the functions that ran in a failing run. A probe's odds are the exponential of its weighted clues, and a function has those of all its probes. */
 export class SuspectRanking {
