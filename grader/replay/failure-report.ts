@@ -1,30 +1,19 @@
-import type { Anomaly } from "#lib/sim";
 import { buildFailureTrace, buildRecording, toFailureTrace } from "#lib/trace";
-import type { FailureCause, Mismatch, QuotedLine, RunRecording } from "../runner/worker/journal.ts";
+import type { FailureCause, RunRecording, TestOutcome } from "../runner/worker/journal.ts";
 import { listProbedFiles } from "../runner/worker/probe-counters.ts";
 import { isAboutLastCall, type LoggedCall, nodeConfigs, selectCalls } from "./call-log.ts";
 import { CodeMap } from "./diagnosis/code-map.ts";
 import type { FailingRun } from "./failing-run.ts";
 import type { RunViewerData } from "./viewer/data.ts";
 
+type OutcomeField = "anomaly" | "message" | "description" | "mismatch" | "where" | "thrownAt" | "cause";
+
 /**
  * The account of one failing run, usually after shrinking. All fields but `calls` and `viewerData` go into the test's outcome.
  */
-export interface FailureReport {
-  /** The rule that the run violated, and how. */
-  readonly anomaly?: Anomaly;
-  /** The values that `message` compares. It is undefined, not absent, if there are none, so that it replaces the original's. */
-  readonly mismatch?: Mismatch | undefined;
-  /** A description of the violation, with real values. */
-  readonly message: string;
-  /** The location in the submission as "file:line", if it threw. */
-  readonly where?: string;
-  /** The line at `where`, followed by the one that called it. */
-  readonly thrownAt?: readonly QuotedLine[];
+export interface FailureReport extends Pick<TestOutcome, OutcomeField> {
   /** The failure trace, one line per event or call. */
   readonly trace: readonly string[];
-  /** The line that caused the failure, if it is known. */
-  readonly cause?: FailureCause;
   /** The replay string of the run that this report describes. */
   readonly replay: string;
   /** The decisions of the run, if it was generated. */
@@ -44,7 +33,7 @@ export interface ShownCause {
 /** Formats a failing run for the terminal and for the viewer. */
 export function buildFailureReport(run: FailingRun, shown?: ShownCause): FailureReport {
   const { replay, outcome, trace, calls = [], recording } = run;
-  const { anomaly, mismatch, where } = outcome;
+  const { anomaly, description, mismatch, where } = outcome;
   // The engine's errors quote the expression that failed, which the compiler may have wrapped in a probe.
   const message = outcome.message.replace(/__probes\.\w+\(\.\.\.\)/g, "(intermediate value)");
   const cause = shown && { cause: shown.cause };
@@ -53,7 +42,8 @@ export function buildFailureReport(run: FailingRun, shown?: ShownCause): Failure
     thrownAt: new CodeMap(listProbedFiles()).quoteStack([where, outcome.caller]),
   };
   const details = { ...(anomaly && { anomaly }), ...thrown, ...(recording && { recording }) };
-  const report = { message, mismatch, replay, ...details, ...cause };
+  // Even an undefined description or mismatch has to replace that of the original run.
+  const report = { message, description, mismatch, replay, ...details, ...cause };
   if (trace.length === 0) {
     const selected = isAboutLastCall(calls, mismatch)
       ? [calls.length - 1]
@@ -63,8 +53,8 @@ export function buildFailureReport(run: FailingRun, shown?: ShownCause): Failure
   const citations = run.witnesses?.anomaly?.citations ?? [];
   const failure = { ...run.witnesses, message, ...(anomaly && { anomaly: { ...anomaly, citations } }) };
   const isShort = mismatch && mismatch.expected.length + mismatch.actual.length <= 100;
-  const caption = isShort ? `Expected ${mismatch.expected}, got ${mismatch.actual}` : anomaly?.name;
-  const recorded = buildRecording(trace, { ...run, failure, ...(caption && { caption }) });
+  const caption = isShort ? `Expected ${mismatch.expected}, got ${mismatch.actual}` : "";
+  const recorded = buildRecording(trace, { ...run, failure, caption });
   const account = narrate(trace, recorded);
   const { lines, faults, events } = account
     ? toFailureTrace(account, trace, run.injectedFaults)
@@ -74,7 +64,7 @@ export function buildFailureReport(run: FailingRun, shown?: ShownCause): Failure
         causeRows: shown?.rows ?? [],
         configs: new Map([...trace.instances].map(([id, node]) => [id, nodeConfigs.get(node)])),
       });
-  const viewerData = { recording: recorded, faults, keyEvents: events, ...cause };
+  const viewerData = { recording: recorded, description, faults, keyEvents: events, ...cause };
   return { ...report, trace: lines, viewerData };
 }
 

@@ -66,7 +66,7 @@ test("the last call explains a failure if it is stateless, and either threw or r
   };
   const work = observeCalls(exports) as typeof exports;
   const isAbout = (action: () => unknown, label?: string) => {
-    const mismatch = { subject: "", label: label ?? "", expected: "3", actual: "1", note: "" };
+    const mismatch = { label: label ?? "", expected: "3", actual: "1", note: "" };
     return isAboutLastCall(recordCalls(action).calls, label === undefined ? undefined : mismatch);
   };
   expect(isAbout(() => [work.first(2, 0), work.first(1, 3)], "the result")).toBe(true);

@@ -125,10 +125,11 @@ function describeTurningPoint(event: SceneEvent, { failure }: Recording): string
       if (event.reason === "noFaults" || event.reason === "faultsEnd") return undefined;
       return `{fault:Fault:} ${toSentence(note.includes(actor) ? note : `${actor} ${note}`)}`;
     case "violation": {
-      // A caption has no room for the invariant's name.
-      const number = failure?.rule?.invariant?.number;
-      const headline = number === undefined ? "The test fails" : `Invariant ${number} violated`;
-      return `{fault:${headline}.} ${toSentence(failure?.caption ?? keepFirstSentences(note))}`;
+      const { anomalyName, caption } = failure ?? {};
+      const text = caption === "" ? "" : ` ${toSentence(caption ?? keepFirstSentences(note))}`;
+      if (!anomalyName) return `{fault:The test fails.}${text}`;
+      // A message names its anomaly itself.
+      return `{fault:${caption === undefined ? "✕" : `${anomalyName}.`}}${text}`;
     }
     default:
       return undefined;

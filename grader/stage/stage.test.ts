@@ -97,18 +97,14 @@ test("a failing run rests on its violation, and marks the actors that it concern
       { kind: "violation", ms: run.endMs, actor: "", note: "n2 and n3 differ" } as const,
     ],
     failure: {
-      rule: {
-        id: "agree",
-        class: "safety",
-        statement: "replicas agree",
-        invariant: { number: 2, name: "agreement" },
-      } as const,
+      anomalyName: "Divergence",
+      caption: "",
       message: "n2 and n3 differ",
       ms: run.endMs,
       actors: ["n2", "n3"],
     },
   };
-  expect(render({ recording })).toContain("Invariant 2 violated.");
+  expect(render({ recording })).toContain("Divergence.");
   expect(render({ recording }).match(/class="culprit"/g)).toHaveLength(2);
   expect(render({ recording, event: 1 })).not.toContain("culprit");
 });

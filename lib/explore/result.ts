@@ -1,6 +1,6 @@
 import { getPropertyAnomaly, PropertyMonitor } from "#lib/check";
 import type { Failure, HandlerFailure, Recorder } from "#lib/sim";
-import { type Anomaly, resolveViolation } from "#lib/sim";
+import { resolveViolation } from "#lib/sim";
 import { formatBudgets } from "./budgets.ts";
 import { replayPath } from "./determinism-audit.ts";
 import type { HiddenStateError } from "./hidden-state.ts";
@@ -12,18 +12,12 @@ import { type StateSpace, toPathStep } from "./state-space.ts";
 import { checkStateInvariants, type InvariantViolation } from "./view.ts";
 
 /** A shortest path to a violation. */
-export interface Counterexample {
+export interface Counterexample extends Pick<Failure, "anomaly" | "message" | "description" | "error"> {
   /**
    * The kind of failure: `invariant` for a violated invariant, `exception` if a handler threw, or `misuse` if a handler
    * used the library incorrectly.
    */
   readonly kind: Failure["kind"];
-  /** The rule that was violated, and how. */
-  readonly anomaly: Anomaly;
-  /** A sentence that describes the violation, with real values. */
-  readonly message: string;
-  /** The value that the handler threw, if it threw. */
-  readonly error?: unknown;
   /**
    * The steps from the initial state, without each node's first start. A message that is never delivered in them was
    * lost or is still in flight.
@@ -137,6 +131,7 @@ function buildCounterexample(search: FinishedSearch, found: readonly SearchMove[
     kind: "kind" in cause ? cause.kind : "invariant",
     anomaly: cause.anomaly,
     message,
+    ...("description" in cause && { description: cause.description }),
     ...("error" in cause && { error: cause.error }),
     steps: dropInitialStarts(steps),
     record(recorder, { nodes, clients } = search.options) {

@@ -1,5 +1,5 @@
 import { getPropertyAnomaly } from "#lib/check";
-import { type Anomaly, app, type DiskImage, MisuseError, type NodeId, resolveViolation } from "#lib/sim";
+import { app, type DiskImage, type Failure, MisuseError, type NodeId, resolveViolation } from "#lib/sim";
 import type { NodeState } from "./node-state.ts";
 import type { GlobalStateView, StateInvariant } from "./options.ts";
 import type { StateSpace } from "./state-space.ts";
@@ -52,10 +52,7 @@ export class RowStateView implements GlobalStateView {
 }
 
 /** The anomaly of a violated invariant, and a message that describes it. */
-export interface InvariantViolation {
-  readonly anomaly: Anomaly;
-  readonly message: string;
-}
+export type InvariantViolation = Pick<Failure, "anomaly" | "message" | "description">;
 
 /** Returns the first violation of the given invariants in a state, or undefined if they all hold. */
 export function checkStateInvariants(

@@ -107,6 +107,8 @@ export interface Failure {
   readonly anomaly: Anomaly;
   /** A description of what happened, with actual values. */
   readonly message: string;
+  /** The message without the name of the anomaly, for a page that shows that as a heading. */
+  readonly description?: string | undefined;
   /** The keys, numbers and names involved, if the {@link Violation} listed any. */
   readonly about?: readonly string[];
   /** The indexes of earlier events involved, if the {@link Violation} listed any. */
@@ -260,7 +262,7 @@ export type FaultReason =
 export function resolveViolation(
   violation: Violation,
   defaultAnomaly: Anomaly,
-): Pick<Failure, "anomaly" | "message" | "about" | "earlier" | "operations"> & {
+): Pick<Failure, "anomaly" | "message" | "description" | "about" | "earlier" | "operations"> & {
   readonly isUndecided: boolean;
 } {
   const fields = typeof violation === "string" ? { text: violation } : violation;
@@ -268,6 +270,7 @@ export function resolveViolation(
   return {
     anomaly,
     message: isNamed || isUndecided ? text : formatAnomaly(anomaly, text),
+    description: text,
     isUndecided,
     ...details,
   };

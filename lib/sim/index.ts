@@ -87,7 +87,6 @@ export {
   type Anomaly,
   formatAnomaly,
   type MessageCitation,
-  omitAnomalyName,
   type Rule,
   type RuleClass,
   simulatorAnomalies,

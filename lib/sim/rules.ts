@@ -66,11 +66,6 @@ export function formatAnomaly({ name }: Anomaly, text: string): string {
   return name === "" ? text : `${name}: ${text}`;
 }
 
-/** Undoes {@link formatAnomaly}, for a page that shows the anomaly's name as a heading. */
-export function omitAnomalyName(name: string, message: string): string {
-  return message.startsWith(`${name}: `) ? message.slice(name.length + 2) : message;
-}
-
 function createImplicitAnomaly(name: string, id: string, statement: string): Anomaly {
   return { name, rule: { id, class: "progress", statement, isImplicit: true }, subjects: [] };
 }

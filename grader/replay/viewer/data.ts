@@ -1,8 +1,8 @@
 import type { Recording } from "#lib/trace";
-import type { FailureCause } from "../../runner/worker/journal.ts";
+import type { TestOutcome } from "../../runner/worker/journal.ts";
 
 /** The JSON-serializable input of the trace viewer: one failing run and its explanation. */
-export interface ViewerData {
+export interface ViewerData extends Pick<TestOutcome, "description" | "cause"> {
   /** The number and title of the part, such as "05.5 Live shard migration". */
   readonly part: string;
   /** The title of the test. */
@@ -13,8 +13,6 @@ export interface ViewerData {
   readonly faults: readonly string[];
   /** The numbers of the events in the failure trace that the terminal prints. */
   readonly keyEvents: readonly number[];
-  /** The line that caused the failure, if it is known. */
-  readonly cause?: FailureCause;
 }
 
 /** The viewer data that can be derived from a run alone. The grader adds the part and the test title. */

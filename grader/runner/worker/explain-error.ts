@@ -1,6 +1,6 @@
 import type { Anomaly } from "#lib/sim";
 import { commonAnomalies } from "../../course/rules.ts";
-import type { Mismatch, TestOutcome } from "./journal.ts";
+import type { TestOutcome } from "./journal.ts";
 import { toSubmissionLocation } from "./module-loader.ts";
 import { getSettings } from "./settings.ts";
 
@@ -11,9 +11,8 @@ export interface SerializedError {
   readonly stack?: string | undefined;
   /** The fields of the testkit's `AssertionFailure`. */
   readonly anomaly?: Anomaly;
-  readonly details?: {
+  readonly details?: Pick<TestOutcome, "description" | "mismatch"> & {
     readonly replay?: string | undefined;
-    readonly mismatch?: Mismatch | undefined;
     readonly thrown?: Cause | undefined;
   };
   readonly seeds?: TestOutcome["seeds"];
@@ -45,7 +44,7 @@ export function explainError(thrown: SerializedError): TestOutcome {
   const message = (thrown.message ?? String(thrown)).slice(0, maxMessageLength).trim();
   // A submission can give its own errors any name, but it can't give them an anomaly from inside a sandbox.
   const asserted = name === "AssertionFailure" && thrown.anomaly?.rule ? thrown.anomaly : undefined;
-  const { replay, mismatch, thrown: thrownInRun } = (asserted && thrown.details) ?? {};
+  const { replay, description, mismatch, thrown: thrownInRun } = (asserted && thrown.details) ?? {};
   const cause = asserted ? thrownInRun : { name, message, file: thrown.file };
   // After a stack overflow, the top frame points at the start of the function. The second points at the recursive call.
   const frames = listErrorFrames(thrown);
@@ -91,6 +90,7 @@ export function explainError(thrown: SerializedError): TestOutcome {
     ...outcome,
     ...(suiteException && { suiteException }),
     ...(outcome.where && caller && { caller }),
+    ...(description && { description: description.slice(0, maxMessageLength) }),
     ...(mismatch && message.length < maxMessageLength && { mismatch }),
     ...(replay !== undefined && { replay }),
     ...(typeof thrown.seeds?.run === "number" && { seeds: thrown.seeds }),

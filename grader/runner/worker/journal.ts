@@ -9,6 +9,8 @@ export interface TestOutcome {
   readonly status: "passed" | "failed" | "not-started" | "skipped" | "error";
   /** The failure message or, for a test that passed, its notes. */
   readonly message: string;
+  /** The message without the name of the anomaly, for a page that shows that as a heading. */
+  readonly description?: string | undefined;
   /** The name of the error that was thrown, or "Died" if a worker hung or crashed, which may depend on the machine. */
   readonly kind?: string;
   /** The rule that a failed test violated, and how. Points and hints depend on this, and never on the message. */
@@ -71,10 +73,8 @@ export interface FailureCause extends Suspect, QuotedLine {
   readonly event?: number;
 }
 
-/** The parts of a failure message of the form "subject: expected X, got Y", each formatted for display. */
+/** The parts of a failure message of the form "label: expected X, got Y", each formatted for display. */
 export interface Mismatch {
-  /** The name of the anomaly, followed by `label`. */
-  readonly subject: string;
   /** Names the value that was checked. */
   readonly label: string;
   readonly expected: string;

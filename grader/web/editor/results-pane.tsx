@@ -1,6 +1,5 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { omitAnomalyName } from "#lib/sim";
 import { formatRule, pluralize } from "#lib/trace";
 import type { PartRubric } from "../../course/rubric.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
@@ -198,7 +197,7 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
   const printed = state?.result.printed[test.id] ?? [];
   const { plot, cause } = test.outcome;
   // Shrinking changes a run, and with it the message.
-  const { message, anomaly, where, thrownAt, mismatch: compared } = report ?? test.outcome;
+  const { message, description, anomaly, where, thrownAt, mismatch: compared } = report ?? test.outcome;
   const run = report?.viewerData;
   const mismatch = report && compared;
   const title = isLoadError(test) ? "Your code couldn't be loaded" : anomaly?.name || "The test failed";
@@ -206,8 +205,7 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
   // A label that is just the call would repeat the input below it.
   const lastCall = report?.calls?.shown.at(-1);
   const isCall = !run && lastCall?.result !== undefined && lastCall.input === mismatch?.label;
-  const story = mismatch ? `${isCall ? "" : `${mismatch.subject}. `}${mismatch.note}` : message;
-  const text = omitAnomalyName(title, story);
+  const text = mismatch ? `${isCall ? "" : `${mismatch.label}. `}${mismatch.note}` : (description ?? message);
   const sharedRun = {
     texts: workspace.changedWithLayers,
     replacedLayers: listReplacedLayers(part),

@@ -1,5 +1,4 @@
 import { useRef, useState } from "preact/hooks";
-import { omitAnomalyName } from "#lib/sim";
 import { formatRule, pluralize } from "#lib/trace";
 import { toVisibleText } from "../../../stage/visible-text.ts";
 import type { ViewerData } from "../data.ts";
@@ -8,7 +7,8 @@ import type { ViewerData } from "../data.ts";
 const maxListedFaults = 2;
 
 /** Renders what happened, the rule that it violates, the injected faults and the replay command. */
-export function FailureHeader({ data: { part, test, recording, faults, cause } }: { data: ViewerData }) {
+export function FailureHeader({ data }: { data: ViewerData }) {
+  const { part, test, recording, description, faults, cause } = data;
   const { rule, anomalyName = "The test failed", message = "" } = recording.failure ?? {};
   const requirement = formatRule(rule);
   const isFaultFree = recording.events.every(
@@ -23,7 +23,7 @@ export function FailureHeader({ data: { part, test, recording, faults, cause } }
           <b>{toVisibleText(part)}</b> {toVisibleText(test)}
         </p>
         <h1 class="event-fault">✗ {toVisibleText(anomalyName)}</h1>
-        <p>{toVisibleText(omitAnomalyName(anomalyName, message))}</p>
+        <p>{toVisibleText(description ?? message)}</p>
         {requirement && (
           <p class="rule">
             <b>Rule:</b> {toVisibleText(requirement)}

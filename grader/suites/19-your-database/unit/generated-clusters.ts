@@ -64,9 +64,9 @@ export function checkGeneratedClusters(
         ([name, members]) => `${name} on ${members.join(" ")}`,
       );
       const setting = `The cluster began with ${groups.join(", ")}, and snapshotEntries was ${config.snapshotEntries}.`;
-      throw (
-        failure.error ?? AssertionFailure.fromRun({ ...failure, message: `${failure.message} ${setting}` })
-      );
+      const message = `${failure.message} ${setting}`;
+      const description = `${failure.description ?? failure.message} ${setting}`;
+      throw failure.error ?? AssertionFailure.fromRun({ ...failure, message, description });
     },
     { runs: 3 },
   );
