@@ -40,19 +40,12 @@ export async function readTestDeclarations(sources: readonly TestSource[]) {
     for (const { index, groups = {} } of text.matchAll(headingOrTest)) {
       heading = groups.heading ?? heading;
       if (groups.heading !== undefined) continue;
-      if (groups.indent !== "" || !(groups.title ?? groups.each))
-        throw invalid(
-          index,
-          'must declare its test at the top level, as test("a literal title", …) or with test.each',
-        );
-      const titles = groups.title
-        ? [groups.title.replace(/\\(.)/g, "$1")]
-        : await expandTitles({ path, text }, index);
+      const { indent, literal, each } = groups;
+      if (indent !== "" || !(literal ?? each))
+        throw invalid(index, 'must declare its test at the top level, as test("a title", …) or test.each');
+      const titles = literal ? [literal.replace(/\\(.)/g, "$1")] : await expandTitles({ path, text }, index);
       if (titles.length === 0)
-        throw invalid(
-          index,
-          "must give test.each an array of rows from this file, and use only literals in its title",
-        );
+        throw invalid(index, "must give test.each an array literal, and use only literals in its title");
       for (const title of titles) {
         if (headings.has(title)) throw invalid(index, `repeats the title "${title}". Give each test its own`);
         headings.set(title, heading);
@@ -64,7 +57,7 @@ export async function readTestDeclarations(sources: readonly TestSource[]) {
 }
 
 const headingOrTest =
-  /^\/\/ # (?<heading>.*)|^(?<indent>[ \t]*)test(?=\(|\.(?:each|for|only|skip|skipIf|runIf|todo|fails|concurrent|sequential)\b)(?:(?<each>\.each)|\(\s*(?<quote>["'])(?<title>(?:\\.|[^\\\n])*?)\k<quote>,)?/gm;
+  /^\/\/ # (?<heading>.*)|^(?<indent>[ \t]*)test(?=\(|\.(?:each|for|only|skip|skipIf|runIf|todo|fails|concurrent|sequential)\b)(?:(?<each>\.each)|\(\s*(?<quote>["'])(?<literal>(?:\\.|[^\\\n])*?)\k<quote>,)?/gm;
 
 /** Returns the titles of the `test.each` at a position, or none if they can't be known without running the file. */
 async function expandTitles({ path, text }: TestSource, position: number): Promise<string[]> {
@@ -103,10 +96,7 @@ function readLiteral(
     return node.elements.map(read);
   if (node?.type === "ObjectExpression" && node.properties.every(({ type }) => type === "Property"))
     return Object.fromEntries(node.properties.map(read) as [string, unknown][]);
-  if (node?.type === "Property")
-    return [
-      node.key.type === "Identifier" && !node.computed ? node.key.name : read(node.key),
-      read(node.value),
-    ];
-  return placeholder;
+  if (node?.type !== "Property") return placeholder;
+  const key = node.key.type === "Identifier" && !node.computed ? node.key.name : read(node.key);
+  return [key, read(node.value)];
 }

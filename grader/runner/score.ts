@@ -224,12 +224,8 @@ function scoreTest(
     missing?.message ??
     "The rubric lists this test, but the suite doesn't have it. Please report this to the course authors.";
   const status = missing && !missing.isGraderError ? "failed" : "error";
-  return {
-    name,
-    status,
-    maxPoints,
-    outcome: { status: "failed", message, suiteException: missing?.suiteException },
-  };
+  const { suiteException } = missing ?? {};
+  return { name, status, maxPoints, outcome: { status: "failed", message, suiteException } };
 }
 
 /** Combines the statuses of the tests that hold up a part's current stage. */

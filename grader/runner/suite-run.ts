@@ -156,13 +156,9 @@ export class SuiteRun {
   /** A pass in the journal stands only if the pool's result agrees and no uncaught error occurred. */
   #onCompleted({ result: { uncaughtErrors } }: AttemptRecord, result: SuiteResult | undefined): void {
     this.isUnfinished = false;
-    const [suiteError] = result?.errors ?? [];
-    if (suiteError)
-      this.giveUp(
-        `The suite of ${this.name} failed outside of its tests: ${suiteError.message}`,
-        true,
-        suiteError,
-      );
+    const [error] = result?.errors ?? [];
+    if (error)
+      this.giveUp(`The suite of ${this.name} failed outside of its tests: ${error.message}`, true, error);
     const uncaught = uncaughtErrors.find((error) => (error.suite ?? this.name) === this.name);
     for (const [name, outcome] of this.#outcomes) {
       if (outcome.status !== "passed") continue;
@@ -186,12 +182,9 @@ export class SuiteRun {
   ): void {
     const { location = -1, hotLocation = -1 } = readHeartbeat(attempt.folder, journal.pid) ?? {};
     const where = { last: attempt.locations[location], hot: attempt.locations[hotLocation] };
-    if (result?.errors.length && !kill && journal.running === undefined && this.#outcomes.size === 0) {
-      this.giveUp(
-        `The suite of ${this.name} cannot be loaded: ${result.errors[0]?.message}`,
-        true,
-        result.errors[0],
-      );
+    const [error] = result?.errors ?? [];
+    if (error && !kill && journal.running === undefined && this.#outcomes.size === 0) {
+      this.giveUp(`The suite of ${this.name} cannot be loaded: ${error.message}`, true, error);
       return;
     }
     if (journal.running === undefined) {

@@ -17,11 +17,8 @@ chai.use(vitest.JestAsymmetricMatchers);
 chai.config.truncateThreshold = 0;
 
 /** Declares a test or, as `test.each`, one for each row of a table. Options, such as a timeout, have no effect. */
-export const test = createTaskCollector((title, ...rest) =>
-  declareTest(
-    title,
-    rest.find((argument) => typeof argument === "function"),
-  ),
+export const test = createTaskCollector((title, options, run) =>
+  declareTest(title, typeof options === "function" ? options : run),
 );
 
 /** The supported matchers. The others need mocks, snapshot files or promises, none of which can reach a sandbox. */
@@ -49,28 +46,20 @@ function requireSupported(name: string, supported: readonly string[]): string {
 
 function createAssertion(actual: unknown, label = "the result", isNegated = false): object {
   const check = (matcher: string, ...args: unknown[]) => {
-    const isThrow = matcher.startsWith("toThrow");
-    const call = isThrow ? attempt(actual as () => unknown) : undefined;
+    const call = matcher.startsWith("toThrow") ? attempt(actual as () => unknown) : undefined;
     // The exception itself says more, since it has a line in the submission.
     if (call && isNegated && args.length === 0) call.repeat();
-    if (matches(call?.repeat ?? actual, isNegated, matcher, isThrow ? args.map(toErrorPattern) : args))
-      return;
-    const isEquality = !isNegated && /^to(Be|Equal)$/.test(matcher);
-    const words = matcher.replace(
-      /NaN|[A-Z]/g,
-      (start) => ` ${start === "NaN" ? start : start.toLowerCase()}`,
-    );
-    const verb = `it ${isNegated ? "not " : ""}${words}`;
-    const texts = {
-      expected: `${isEquality ? "" : verb} ${args.map(format).join(", ")}`.trim(),
-      actual: call?.description ?? format(actual),
-    };
-    failComparison(actual, isEquality ? args[0] : undefined, commonAnomalies.failedExpectation, label, texts);
+    if (matches(call?.repeat ?? actual, isNegated, matcher, call ? args.map(toErrorPattern) : args)) return;
+    const words = matcher.replace(/[A-Z]/g, " $&").toLowerCase().replace("na n", "NaN");
+    const verb = isNegated ? `it not ${words}` : /^to(Be|Equal)$/.test(matcher) ? "" : `it ${words}`;
+    const expected = `${verb} ${args.map(format).join(", ")}`.trim();
+    const texts = { expected, actual: call?.description ?? format(actual) };
+    failComparison(actual, verb ? undefined : args[0], commonAnomalies.failedExpectation, label, texts);
   };
-  const get = (_: object, name: string) =>
-    name === "not"
-      ? createAssertion(actual, label, true)
-      : check.bind(null, requireSupported(name, matchers));
+  const get = (_: object, name: string) => {
+    if (name === "not") return createAssertion(actual, label, true);
+    return check.bind(null, requireSupported(name, matchers));
+  };
   return new Proxy({}, { get });
 }
 
@@ -78,10 +67,8 @@ function matches(actual: unknown, isNegated: boolean, matcher: string, args: unk
   if (matcher === "toBe" && Object(args[0]) === args[0])
     throw new TypeError("toBe can't compare objects, because a sandbox copies them. Use toEqual");
   // Vitest would let an object with an `asymmetricMatch` method decide for itself what it equals.
-  if (
-    listObjects([actual, args]).some((value) => isAsymmetric(value) && !(value instanceof AsymmetricMatcher))
-  )
-    return false;
+  const isForged = (value: object) => isAsymmetric(value) && !(value instanceof AsymmetricMatcher);
+  if (listObjects([actual, args]).some(isForged)) return false;
   const assertion = isNegated ? chai.expect(actual).not : chai.expect(actual);
   try {
     Reflect.get(assertion, matcher === "toSatisfy" ? "satisfy" : matcher).apply(assertion, args);
@@ -110,9 +97,8 @@ function attempt(action: () => unknown): { description: string; repeat(): void }
 function toErrorPattern(expected: unknown): unknown {
   const containing = getAsymmetricMatcher("objectContaining");
   if (expected instanceof Error) return containing({ name: expected.name, message: expected.message });
-  return typeof expected === "function" && expected !== Error
-    ? containing({ name: expected.name })
-    : expected;
+  const isSubclass = typeof expected === "function" && expected !== Error;
+  return isSubclass ? containing({ name: expected.name }) : expected;
 }
 
 /** Returns the objects in a value, including itself, at any depth. */
@@ -130,7 +116,6 @@ function listObjects(value: unknown): object[] {
 function format(value: unknown): string {
   if (typeof value === "function") return value.name || "a function";
   const isPlain = (item: object) => Array.isArray(item) || Object.getPrototypeOf(item) === Object.prototype;
-  return listObjects(value).every(isPlain)
-    ? formatValue(value, 300)
-    : chai.util.inspect(value, false, 5).slice(0, 300);
+  if (listObjects(value).every(isPlain)) return formatValue(value, 300);
+  return chai.util.inspect(value, false, 5).slice(0, 300);
 }

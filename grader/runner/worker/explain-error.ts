@@ -105,22 +105,14 @@ export function describeSuiteException({ name = "Error", message, stack }: Seria
 
 /** Returns the outcome of a test whose own code is wrong. `where` is a "file:line" in the suite. */
 export function blameSuite(exception: string, where = "The test"): TestOutcome {
-  return {
-    status: "error",
-    message: `The suite has a mistake, which its author must fix. ${where} threw ${exception}`,
-  };
+  const message = `The suite has a mistake, which its author must fix. ${where} threw ${exception}`;
+  return { status: "error", message };
 }
 
 /** Returns whether code may have thrown an error on purpose, as opposed to being unwritten, unloadable or endless. */
 export function isDeliberateError({ name = "", message = "" }: SerializedError): boolean {
-  const accidents = [
-    "NotImplemented",
-    "RunawayLoop",
-    "ModuleLoadError",
-    "AssertionFailure",
-    "ReferenceError",
-  ];
-  return !accidents.includes(name) && !isStackOverflow({ name, message });
+  const accidents = /^(NotImplemented|RunawayLoop|ModuleLoadError|AssertionFailure|ReferenceError)$/;
+  return !accidents.test(name) && !isStackOverflow({ name, message });
 }
 
 function truncateSubject(subject: string): string {
@@ -132,7 +124,6 @@ function explainException(name: string, message: string, where: string | undefin
     return "Your code called process.exit, which would also terminate the grader. Return from the function instead.";
   if (/timed out in/.test(message))
     return "The test timed out while waiting for something that never happened.";
-  if (name === "AssertionError") return message.split("\n")[0] ?? message;
   if (where) return `Your code threw ${name}: ${message}`;
   return `The test could not use a value that your code returned (${message}): does every function return what protocol.ts says?`;
 }
