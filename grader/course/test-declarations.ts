@@ -61,7 +61,9 @@ const headingOrTest =
 
 /** Returns the titles of the `test.each` at a position, or none if they can't be known without running the file. */
 async function expandTitles({ path, text }: TestSource, position: number): Promise<string[]> {
-  const { body } = (await import("rolldown/parseAst")).parseAst(text, { lang: "ts" }, path);
+  const { program, errors } = (await import("rolldown/utils")).parseSync(path, text);
+  if (errors[0]) throw new Error(errors[0].codeframe ?? `${path}: ${errors[0].message}`);
+  const { body } = program;
   const { createTaskCollector } = await import("@vitest/runner");
   const statement = body.find(({ start }) => start === position);
   const call = statement?.type === "ExpressionStatement" ? statement.expression : undefined;

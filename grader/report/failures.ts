@@ -1,5 +1,6 @@
 /* Formats the failures of a part for the terminal: one in full, and the others in a line or two per reason. */
 import { formatRule, pluralize } from "#lib/trace";
+import { commonAnomalies } from "../course/rules.ts";
 import { findLeadFailure, isLoadError, type PartVerdict, type TestVerdict } from "../runner/score.ts";
 import type { TestOutcome } from "../runner/worker/journal.ts";
 import { listQuotedLines } from "./quoted-lines.ts";
@@ -26,7 +27,8 @@ function hasSameCause({ cause: a }: TestOutcome, { cause: b }: TestOutcome): boo
 /** Returns whether two failures have the same cause or, failing that, the same anomaly at the same place. */
 function hasSameReason(a: TestOutcome, b: TestOutcome): boolean {
   if (hasSameCause(a, b)) return true;
-  return a.anomaly ? a.anomaly.name === b.anomaly?.name && a.where === b.where : a.message === b.message;
+  if (!a.anomaly || a.anomaly.name === commonAnomalies.failedExpectation.name) return a.message === b.message;
+  return a.anomaly.name === b.anomaly?.name && a.where === b.where;
 }
 
 /** Formats the failure that leads a part. If one of the `earlier` parts has told the same story, it refers to that. */

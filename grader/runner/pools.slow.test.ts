@@ -86,29 +86,26 @@ ${expectations.map(([body], i) => `test("№${i}", () => ${body});`).join("\n")}
 const rows = [{ a: -4, sum: 2 * -4 }] as const;
 test.each(rows)("doubles $a", ({ a, sum }) => expect(add(a, a)).toBe(sum));`;
 
-test.for(["worker", "vitest", "sandbox"])(
-  "expect and test.each work in a %s pool",
-  async (kind, { skip }) => {
-    skip(kind === "sandbox" && checkSandboxSupport() !== undefined);
-    await withTempFolder(async (copy) => {
-      const rubric = JSON.stringify(suitePath(root, chapter, "rubric.ts"));
-      cpSync(root, copy, { recursive: true, filter: (path) => !/\.workbook$/.test(path) });
-      writeFileSync(suitePath(copy, chapter, "rubric.ts"), `export { default } from ${rubric};`);
-      for (const file of ["1-add", "3-instances"])
-        writeFileSync(suitePath(copy, chapter, `${file}.test.ts`), suite);
-      writeFileSync(join(copy, "add.ts"), submission);
-      writeFileSync(join(copy, "counter.ts"), "export {};");
-      const pool = await (kind === "vitest"
-        ? VitestPool.open(copy)
-        : WorkerPool.open(copy, kind === "sandbox" ? { sandbox: await createSandboxCommand() } : {}));
-      const other = await Grader.open({ root: copy, pool });
-      const { parts } = await other
-        .grade({ chapter, overlay: [copy, solution], parts: ["90.1"] })
-        .finally(() => other.close());
-      expect(parts[0]?.tests.map(({ status, outcome }) => `${status} ${outcome.message}`)).toEqual([
-        ...expectations.map(([, pattern]) => expect.stringMatching(pattern)),
-        "passed ",
-      ]);
-    });
-  },
-);
+test.for(["worker", "vitest", "sandbox"])("expect works in a %s pool", async (kind, { skip }) => {
+  skip(kind === "sandbox" && checkSandboxSupport() !== undefined);
+  await withTempFolder(async (copy) => {
+    const rubric = JSON.stringify(suitePath(root, chapter, "rubric.ts"));
+    cpSync(root, copy, { recursive: true, filter: (path) => !/\.workbook$/.test(path) });
+    writeFileSync(suitePath(copy, chapter, "rubric.ts"), `export { default } from ${rubric};`);
+    for (const file of ["1-add", "3-instances"])
+      writeFileSync(suitePath(copy, chapter, `${file}.test.ts`), suite);
+    writeFileSync(join(copy, "add.ts"), submission);
+    writeFileSync(join(copy, "counter.ts"), "export {};");
+    const pool = await (kind === "vitest"
+      ? VitestPool.open(copy)
+      : WorkerPool.open(copy, kind === "sandbox" ? { sandbox: await createSandboxCommand() } : {}));
+    const other = await Grader.open({ root: copy, pool });
+    const { parts } = await other
+      .grade({ chapter, overlay: [copy, solution], parts: ["90.1"] })
+      .finally(() => other.close());
+    expect(parts[0]?.tests.map(({ status, outcome }) => `${status} ${outcome.message}`)).toEqual([
+      ...expectations.map(([, pattern]) => expect.stringMatching(pattern)),
+      "passed ",
+    ]);
+  });
+});
