@@ -13,7 +13,10 @@ import { defaultRuns, defaultSeed } from "../runner/worker/settings.ts";
 export interface LayerExperimentOptions
   extends Pick<GradeOptions, "chapter" | "seed" | "seedKey" | "runs" | "cache" | "signal"> {
   readonly overlay: Overlay;
-  /** The seed key of each layer's own chapter, by slug, so that a layer fails here exactly if it fails there. */
+  /**
+   * The submitter's seed key for each layer's own chapter, by slug, so that a layer fails here exactly if it fails there.
+   * That doesn't hold if the layer's chapter had another submitter, as when teams differ by chapter.
+   */
   readonly layerSeedKeys?: { readonly [layer: string]: SeedKey } | undefined;
   /** Awaited before each experiment that isn't cached, with the part that it grades. */
   readonly onExperiment?: ((part: string) => unknown) | undefined;
@@ -49,7 +52,12 @@ export function createLayerExperiments(grader: Grader, options: LayerExperimentO
       const inputs = JSON.stringify([part, request.compiled, seed, request.seedKey, runs]);
       const key = createHash("sha256").update(inputs).digest("hex");
       if (!checks.has(key)) {
-        const { status } = await grader.probePart(part, { ...request, stopAtFirstFailure: true });
+        const probe = await grader.probePart(part, { ...request, stopAtFirstFailure: true });
+        // Only a full grade finds out whether the submission or the course caused an error.
+        const isUnclear =
+          probe.status === "error" || probe.tests.some(({ outcome }) => outcome.suiteException);
+        const verdict = isUnclear ? await grader.grade({ ...request, parts: [part] }) : undefined;
+        const { status } = verdict?.parts[0] ?? probe;
         // The grader's own failure says nothing about the layer, so it must not decide the stack.
         if (status === "error")
           throw new UsageError(

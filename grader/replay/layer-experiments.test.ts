@@ -1,0 +1,42 @@
+import { expect, test, vi } from "vitest";
+import { projectRoot, solutionPath } from "../course/paths.ts";
+import type { GradeOptions, Grader } from "../runner/grader.ts";
+import { deriveSeedKey } from "../runner/seed-key.ts";
+import { createLayerExperiments } from "./layer-experiments.ts";
+
+const [chapter, layer] = ["19-your-database", "05-partitioning"];
+const deriveKey = (slug: string) => deriveSeedKey("0".repeat(64), "ada", slug);
+
+/** Checks a layer with a grader whose probe and full grade end with the given statuses. */
+function checkLayer(probed: string, graded: string, outcome = {}) {
+  const probePart = vi.fn(async (_part: string, _options: GradeOptions) => ({
+    status: probed,
+    tests: [{ outcome }],
+  }));
+  const grade = vi.fn(async (_options: GradeOptions) => ({ parts: [{ status: graded }] }));
+  const grader = { root: projectRoot, compile: async () => ({}), probePart, grade } as unknown as Grader;
+  const { checkLayerPart } = createLayerExperiments(grader, {
+    chapter,
+    overlay: [solutionPath(projectRoot, chapter)],
+    seedKey: deriveKey(chapter),
+    layerSeedKeys: { [layer]: deriveKey(layer) },
+  });
+  return { result: checkLayerPart(layer, "05.2"), probePart, grade };
+}
+
+test("a layer is checked with the seed key of its own chapter", async () => {
+  const { result, probePart, grade } = checkLayer("passed", "error");
+  expect(await result).toBe(true);
+  expect(probePart.mock.lastCall?.[1].seedKey).toEqual(deriveKey(layer));
+  expect(grade).not.toHaveBeenCalled();
+});
+
+test("an error in a layer's check is the grader's only if a full grade says so", async () => {
+  const { result, grade } = checkLayer("error", "failed");
+  expect(await result).toBe(false);
+  expect(grade.mock.lastCall?.[0].stopAtFirstFailure).toBeUndefined();
+  await expect(checkLayer("error", "error").result).rejects.toThrow("couldn't be graded");
+  await expect(checkLayer("failed", "error", { suiteException: {} }).result).rejects.toThrow(
+    "couldn't be graded",
+  );
+});
