@@ -68,7 +68,7 @@ function matches(actual: unknown, isNegated: boolean, matcher: string, args: unk
     throw new TypeError("toBe can't compare objects, because a sandbox copies them. Use toEqual");
   // Vitest would let an object with an `asymmetricMatch` method decide for itself what it equals.
   const isForged = (value: object) => isAsymmetric(value) && !(value instanceof AsymmetricMatcher);
-  if (listObjects([actual, args]).some(isForged)) return false;
+  if (listObjects([actual, args], listAllValues).some(isForged)) return false;
   const assertion = isNegated ? chai.expect(actual).not : chai.expect(actual);
   try {
     Reflect.get(assertion, matcher === "toSatisfy" ? "satisfy" : matcher).apply(assertion, args);
@@ -87,7 +87,8 @@ function attempt(action: () => unknown): { description: string; repeat(): void }
   } catch (error) {
     if (!isDeliberateError(Object(error))) throw error;
     const repeat = () => {
-      throw error;
+      // Chai doesn't compare the message of a falsy value, which would therefore match every pattern.
+      throw error || { message: String(error) };
     };
     return { description: String(error), repeat };
   }
@@ -102,14 +103,22 @@ function toErrorPattern(expected: unknown): unknown {
 }
 
 /** Returns the objects in a value, including itself, at any depth. */
-function listObjects(value: unknown): object[] {
+function listObjects(value: unknown, listValues: (item: object) => unknown[] = Object.values): object[] {
   const found = new Set([value]);
   for (const item of found) {
     if (typeof item !== "object" || item === null) continue;
-    for (const child of item instanceof Map || item instanceof Set ? item : Object.values(item))
-      found.add(child);
+    if (item instanceof Map || item instanceof Set) for (const child of item) found.add(child);
+    for (const child of listValues(item)) found.add(child);
   }
   return [...found].filter((item) => typeof item === "object" && item !== null);
+}
+
+/** Like `Object.values`, plus inherited, non-enumerable and symbol properties. Their getters may do anything, so none is called. */
+function listAllValues(item: object): unknown[] {
+  const values = Object.values(item);
+  for (let owner = item; owner; owner = Object.getPrototypeOf(owner))
+    for (const key of Reflect.ownKeys(owner)) values.push(Object.getOwnPropertyDescriptor(owner, key)?.value);
+  return values;
 }
 
 /** Formats plain data as traces do. They have no notation for maps, patterns, errors or matchers. */
