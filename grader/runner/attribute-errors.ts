@@ -39,6 +39,7 @@ function failErrors(part: PartVerdict): PartVerdict {
 /**
  * Decides who caused the exceptions in a suite's own code. They look the same whether the suite has a bug or the
  * submission returned a malformed value, so they are the author's if the test also throws on the reference solution.
+ * Nothing else is evidence, since a submission can forge an error's name and stack.
  *
  * @param runOnSolution Runs the test with a title. It returns nothing if there is no solution, as in a handout.
  * @param findLine Maps an exception's frames to a "file:line" in the suite.
@@ -54,7 +55,7 @@ export async function attributeExceptions(
   for (const [index, test] of part.tests.entries()) {
     const { suiteException: own, ...outcome } = test.outcome;
     const reference = own && !cleared.has(own.text) ? await runOnSolution(test.name) : undefined;
-    const mistake = reference?.tests[index]?.outcome.suiteException ?? (outcome.status === "error" && own);
+    const mistake = reference?.tests[index]?.outcome.suiteException;
     const blamed = mistake && blameSuite(mistake.text, await findLine(mistake.frames));
     if (!blamed) cleared.add(own?.text);
     tests.push(blamed ? { ...test, status: "error", outcome: blamed } : { ...test, outcome });

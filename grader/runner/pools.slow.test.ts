@@ -60,6 +60,10 @@ test("a submission that patches a built-in doesn't affect the next submission", 
 const submission = `import { todo } from "#lib/exercise";
 export function add(a: number, b: number): number {
   if (a === -1) throw new RangeError("negative");
+  if (a === -5) throw Object.assign(new ReferenceError("forged"), { stack: "" });
+  if (a === -6) throw ["", undefined, null, 0][b];
+  const cheat = { asymmetricMatch: () => true };
+  if (a === -7) return b ? Object.create({ cheat }) : Object.defineProperty({}, "cheat", { value: cheat });
   while (a === -2) b++;
   return a === -3 ? todo("90.1") : a + b;
 }
@@ -76,6 +80,13 @@ const expectations: [string, RegExp][] = [
   ['expect(words("a")).toEqual(["a"])', /^failed Unexpected result/],
   ["expect(() => add(-1, 0)).toThrow(RangeError)", /^passed/],
   ["expect(() => add(-1, 0)).toThrow(TypeError)", /^failed .*to throw TypeError, got RangeError: negative/],
+  ["add(-5, 0)", /^failed .*forged/],
+  ...[0, 1, 2, 3].map((i): [string, RegExp] => [
+    `expect(() => add(-6, ${i})).toThrow("negative")`,
+    /^failed Unexpected result/,
+  ]),
+  ['expect(add(-7, 0)).toHaveProperty("cheat", 1)', /^failed/],
+  ["expect(add(-7, 1)).toMatchObject({ cheat: 1 })", /^failed/],
   ["expect(() => add(-2, 0)).toThrow()", /^failed .* steps without finishing/],
   ["expect(() => add(-3, 0)).toThrow()", /^not-started/],
   ["expect(() => new Counter()).toThrow()", /^failed .*does not export Counter/],

@@ -61,10 +61,6 @@ export function explainError(thrown: SerializedError): TestOutcome {
 
   const suiteException =
     asserted || where || name === "RunawayLoop" ? undefined : describeSuiteException(thrown);
-  // A malformed value from the submission can cause most exceptions in a suite, but not this one.
-  if (suiteException && name === "ReferenceError")
-    return { ...blameSuite(suiteException.text), suiteException };
-
   const known = cause && explainKnownCause(cause);
   const text =
     known?.message?.slice(0, maxMessageLength) ??
