@@ -12,8 +12,14 @@ import { exercisePath, folders, projectRoot, suitePath } from "../../course/path
 import { readTextFile } from "../../course/text-file.ts";
 import { hashJson } from "../gradebook/store.ts";
 
-/** The packages whose versions affect how a submission is compiled. */
-const compilerPackages = ["@swc/wasm-typescript", "magic-string", "rolldown"];
+/** The packages whose versions affect how a submission is compiled or judged. */
+const gradingPackages = [
+  "@swc/wasm-typescript",
+  "@vitest/expect",
+  "@vitest/runner",
+  "magic-string",
+  "rolldown",
+];
 
 /** Hashes `lib/` and the code that compiles, runs and scores a submission. Reports and commands aren't part of it. */
 export function hashGrader(): string {
@@ -31,10 +37,13 @@ export function hashGrader(): string {
       "grader/course/layers.ts",
       "grader/course/rubric.ts",
       "grader/course/rules.ts",
+      "grader/course/test-declarations.ts",
+      "grader/testkit/assert.ts",
+      "grader/testkit/vitest-api.ts",
     ].map((file) => join(projectRoot, file)),
     join(import.meta.dirname, "job-main.ts"),
   ];
-  return hashJson([hashSources(projectRoot, paths), compilerPackages.map((name) => dependencies[name])]);
+  return hashJson([hashSources(projectRoot, paths), gradingPackages.map((name) => dependencies[name])]);
 }
 
 /**
