@@ -52,6 +52,8 @@ test.each([
   ['test.each([1, 2])("one", run);', ":1 repeats the title"],
   ['test.each([1, ...more])("row %#", run);', ":1 must give test.each an array"],
   ['test.each([[work.add(1, 2)]])("is %i", run);', "use only literals in its title"],
+  ['test.each([{ a: f() }])("a $a.b", run);', "use only literals in its title"],
+  ['test.each([f()])("a $name", run);', "use only literals in its title"],
   ['import { test, vi } from "vitest";', ":1 may import only"],
   ['test("one", async () => {\n  fuzz(scenario, work);\n});', ":2 must await"],
 ])("a test file is rejected if its titles can't be listed: %j", async (source, message) => {

@@ -70,22 +70,26 @@ async function expandTitles({ path, text }: TestSource, position: number): Promi
   if (call?.type !== "CallExpression" || call.callee.type !== "CallExpression") return [];
   const inputs = [call.callee.arguments[0], call.arguments[0]];
   const variables = body.flatMap((node) => (node.type === "VariableDeclaration" ? node.declarations : []));
-  // A title uses a computed value if it changes with the number that stands in for such values.
-  const [first = [], second] = [1, 2].map((placeholder) => {
+  // A number has no properties, so one placeholder is an object with every path that the title names, such as "$a.b".
+  const withPaths: { [key: string]: unknown } = {};
+  for (const [path] of String(readLiteral(call.arguments[0], variables, "")).matchAll(/(?<=\$)[$\w.]+/g))
+    for (const key of path.split(".")) withPaths[key] = withPaths;
+  // A title uses a computed value if it changes with the placeholder that stands in for such values.
+  const [first = [], ...others] = [1, 2, withPaths].map((placeholder) => {
     const [rows, template] = inputs.map((node) => readLiteral(node, variables, placeholder));
     const titles: string[] = [];
     if (Array.isArray(rows))
       createTaskCollector((title) => titles.push(title)).each(rows)(String(template), () => {});
     return titles;
   });
-  return String(first) === String(second) ? first : [];
+  return others.every((titles) => String(titles) === String(first)) ? first : [];
 }
 
 /** Evaluates literals and the variables that hold them. Any other expression has the value `placeholder`. */
 function readLiteral(
   node: ESTree.Node | null | undefined,
   variables: readonly ESTree.VariableDeclarator[],
-  placeholder: number,
+  placeholder: unknown,
 ): unknown {
   const read = (child: typeof node) => readLiteral(child, variables, placeholder);
   if (node?.type === "Literal") return node.value;
