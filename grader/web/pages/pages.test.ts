@@ -9,13 +9,20 @@ import { linkDatabaseMap } from "./diagrams.ts";
 import { parseGlossary } from "./glossary.ts";
 import { createRenderer } from "./markdown.ts";
 import { BookPages } from "./pages.ts";
-import { readHeading } from "./split-pages.ts";
+import { readHeading, splitChapter } from "./split-pages.ts";
 
 const coreChapters = await listCoreChapters(projectRoot);
 const pages = new BookPages(projectRoot);
 const html = new Map<string, string>();
 for (const name of pages.listNames()) html.set(name, await pages.renderHtml(name));
 const listIds = (text: string) => new Set([...text.matchAll(/ id="([^"]+)"/g)].map(([, id]) => id));
+
+test("the quiz comes before the problems, or last in a chapter that has none", () => {
+  const listLabels = (end: string) =>
+    splitChapter("20-queues", `<h1 id="queues">Queues</h1>${end}`, true).map(({ label }) => label);
+  expect(listLabels('<h2 id="problems">Problems</h2>')).toEqual(["Intro", "Quiz", "Problems"]);
+  expect(listLabels("")).toEqual(["Intro", "Quiz"]);
+});
 
 test("the book has no broken links", () => {
   const ids = new Map([...html].map(([name, text]) => [name, listIds(text)]));

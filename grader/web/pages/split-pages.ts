@@ -28,7 +28,7 @@ export function splitChapter(name: string, html: string, hasQuiz: boolean): Chap
   const quiz = `<h2 id="quiz">Quiz</h2>
 <p>Predict what happens next in each run. Questions come back for review after a few days.</p>
 <section class="quiz" data-chapter="${name}"></section>\n`;
-  const sections = html.replace(/(?=<h2 id="problems")/, hasQuiz ? quiz : "").split(/(?=<h2 id=")/);
+  const sections = html.replace(/(?=<h2 id="problems")|$/, hasQuiz ? quiz : "").split(/(?=<h2 id=")/);
   const pages: ChapterPage[] = [];
   for (const section of sections) {
     const { id, text } = readHeading(section);
