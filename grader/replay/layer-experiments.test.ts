@@ -7,11 +7,11 @@ import { createLayerExperiments } from "./layer-experiments.ts";
 const [chapter, layer] = ["19-your-database", "05-partitioning"];
 const deriveKey = (slug: string) => deriveSeedKey("0".repeat(64), "ada", slug);
 
-/** Checks a layer with a grader whose probe and full grade end with the given statuses. */
+/** Checks a layer with a grader whose probe stops at a test with one status, and whose full grade has the other. */
 function checkLayer(probed: string, graded: string, outcome = {}) {
   const probePart = vi.fn(async (_part: string, _options: GradeOptions) => ({
-    status: probed,
-    tests: [{ outcome }],
+    status: "error",
+    tests: [probed, "error"].map((status) => ({ status, outcome })),
   }));
   const grade = vi.fn(async (_options: GradeOptions) => ({ parts: [{ status: graded }] }));
   const grader = { root: projectRoot, compile: async () => ({}), probePart, grade } as unknown as Grader;
@@ -24,9 +24,9 @@ function checkLayer(probed: string, graded: string, outcome = {}) {
   return { result: checkLayerPart(layer, "05.2"), probePart, grade };
 }
 
-test("a layer is checked with the seed key of its own chapter", async () => {
-  const { result, probePart, grade } = checkLayer("passed", "error");
-  expect(await result).toBe(true);
+test("a layer is checked with the seed key of its own chapter, up to its first failure", async () => {
+  const { result, probePart, grade } = checkLayer("failed", "error");
+  expect(await result).toBe(false);
   expect(probePart.mock.lastCall?.[1].seedKey).toEqual(deriveKey(layer));
   expect(grade).not.toHaveBeenCalled();
 });

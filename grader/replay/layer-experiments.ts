@@ -53,11 +53,12 @@ export function createLayerExperiments(grader: Grader, options: LayerExperimentO
       const key = createHash("sha256").update(inputs).digest("hex");
       if (!checks.has(key)) {
         const probe = await grader.probePart(part, { ...request, stopAtFirstFailure: true });
+        // The tests after the first failure have no outcome, so the part's own status would be "error".
+        const first = probe.tests.find(({ status }) => status !== "passed");
         // Only a full grade finds out whether the submission or the course caused an error.
-        const isUnclear =
-          probe.status === "error" || probe.tests.some(({ outcome }) => outcome.suiteException);
+        const isUnclear = first?.status === "error" || first?.outcome.suiteException;
         const verdict = isUnclear ? await grader.grade({ ...request, parts: [part] }) : undefined;
-        const { status } = verdict?.parts[0] ?? probe;
+        const { status } = verdict?.parts[0] ?? first ?? probe;
         // The grader's own failure says nothing about the layer, so it must not decide the stack.
         if (status === "error")
           throw new UsageError(
