@@ -231,7 +231,10 @@ export function* separateGroups({ driver }: Load): Task {
   yield* move(parent, "s2", "n2", "n5");
   yield* driver.sleep(200);
   const restartParent = crash(driver, ...founders);
-  crash(driver, "n4", "n5")();
+  const restartChild = crash(driver, "n4", "n5");
+  // A message that is still in flight could remind a node of its replica.
+  yield* driver.sleep(50);
+  restartChild();
   driver.stoppedRelative = "s1";
   yield* auditAfterRestart(child);
   yield* child.run(1);
