@@ -8,7 +8,7 @@ import type { DatabaseConfig } from "#protocol/19-your-database";
 import { anomalies } from "../../rules.ts";
 import type { Driver } from "../driver.ts";
 import { Account, type RunEvent } from "./account.ts";
-import { carries, describe, getCommand, joinSome, unwrap } from "./messages.ts";
+import { carries, describe, getCommand, hasType, joinSome, unwrap } from "./messages.ts";
 import { showDivergence, showSnapshot } from "./replicas.ts";
 import { listHops, showGroup, showMoves, showReply, showRetries } from "./requests.ts";
 import { showSplit } from "./splits.ts";
@@ -98,6 +98,10 @@ function explainReply(
   }
   const executions = listExecutions(account, requests);
   const operations = driver.history.operations.filter(({ id }) => failure.operations?.includes(id));
+  if (operations.some(({ input }) => [input].flat().some((step) => hasType(step, "write"))))
+    account.remarks.add(
+      "In the message above, an account's value is its ref column, which names its last writer. It is null in the opening row.",
+    );
   const cited = [
     ...operations.flatMap(({ process }) => driver.requestsByOperation.get(process) ?? []),
     ...earlier.map(({ body }) => body),

@@ -8,7 +8,8 @@ const successes: { readonly [type: string]: string } = {
   Commit: "Committed",
   Rollback: "Aborted",
 };
-const isChange = ({ body, result }: Crossing) => hasType(result, successes[String(body.type)] ?? "");
+/** Returns whether a call of a shard took effect. */
+export const isChange = ({ body, result }: Crossing) => hasType(result, successes[String(body.type)] ?? "");
 
 /** Shows the first entry whose result on `node` differs from its first result anywhere. Returns whether there is one. */
 export function showDivergence(account: Account, group: string, node?: string): boolean {

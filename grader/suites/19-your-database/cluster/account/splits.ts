@@ -1,8 +1,8 @@
 /* Shows where each split lies in its parent's log, and how the child's replicas came to be. */
-import { pluralize } from "#lib/trace";
 import type { DatabaseConfig, SplitRange } from "#protocol/19-your-database";
 import type { Account } from "./account.ts";
-import { carries, describe, isCommand, joinSome } from "./messages.ts";
+import { carries, describe, joinSome } from "./messages.ts";
+import { isChange } from "./replicas.ts";
 
 /** Returns the configuration with the requested splits added. Each child has the members in `founders`. */
 export function addSplits(config: DatabaseConfig, splits: readonly RequestedSplit[]): DatabaseConfig {
@@ -42,11 +42,24 @@ export function showSplit(account: Account, split: RequestedSplit, node?: string
   const start = starts.findLast((other) => other.node === node);
   if (!start || late.length > 0) return;
   account.show(start);
-  const replayed = start.event.crossings.filter(
-    ({ action, body }) => action === "call" && isCommand(body) && body.key === key,
+  const changes = account.crossings.filter(
+    (call) => call.action === "call" && call.body.key === key && isChange(call),
   );
-  const names = [...new Set(replayed.map(({ body }) => `${body.type} ${body.startTs}`))];
+  const replayed = changes.filter((call) => call.node === node && call.at > entry.at);
+  const earlier = new Map(
+    changes
+      .filter(({ at }) => at < entry.at)
+      .reverse()
+      .map((call) => [describe(call.body), call]),
+  );
+  const missing = [...earlier.values()]
+    .filter(({ body }) => !replayed.some((call) => carries(call.body, body)))
+    .sort((one, other) => one.at - other.at);
+  if (missing.length === 0) return;
   account.remarks.add(
-    `In the handler that started ${child}, ${node} applied ${pluralize(names.length, "command")} for ${key}${names.length > 0 ? `: ${joinSome(names, 10)}` : ""}.`,
+    `These changed ${key} before the split, but never took effect on ${node} after it: ${joinSome(
+      missing.map(({ body }) => `${body.type} ${body.startTs}`),
+      10,
+    )}.`,
   );
 }
