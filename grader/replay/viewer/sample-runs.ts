@@ -58,7 +58,8 @@ function recordViewerData(
   const { faults, events: keyEvents } = buildFailureTrace(trace, result);
   const replay = formatReplay({ scenario: scenario.name, seed, ...(injectedFaults && { injectedFaults }) });
   const recording = buildRecording(trace, { ...result, replay });
-  return { part: scenario.name.slice(0, 2), test, recording, faults, keyEvents };
+  const { description } = result.failure;
+  return { part: scenario.name.slice(0, 2), test, recording, description, faults, keyEvents };
 }
 
 /** Returns viewer data for a run of at least `eventCount` events, with a synthetic invariant violation at the end. */
