@@ -1,9 +1,8 @@
 import type { IsolationLevel } from "./levels.ts";
-import type { ListStep, RegisterStep, TransactionOperation } from "./transaction.ts";
+import type { AnyStep, ListStep, RegisterStep, TransactionOperation } from "./transaction.ts";
 
 /** Test oracles that check isolation levels directly from their definitions, for tiny histories on the keys x and y. */
 
-type AnyStep = ListStep | RegisterStep;
 type HistoryTransaction = TransactionOperation<AnyStep>;
 
 /** The kind of history that `hasSerialOrder` checks, and the constraints on the serial order. */
@@ -294,6 +293,6 @@ function subsets<T>(items: readonly T[]): T[][] {
   return subsets(others).flatMap((subset) => [subset, [first, ...subset]]);
 }
 
-function isEqual(a: unknown, b: unknown): boolean {
+export function isEqual(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }

@@ -1,3 +1,4 @@
+import { isEqual } from "./brute-force.ts";
 import type { IsolationLevel } from "./levels.ts";
 import type { AnyStep, TransactionOperation } from "./transaction.ts";
 
@@ -62,8 +63,4 @@ function execute(txn: Transaction, snapshot: Database, kind: "append" | "write")
       return undefined;
   }
   return writes;
-}
-
-function isEqual(a: unknown, b: unknown): boolean {
-  return JSON.stringify(a) === JSON.stringify(b);
 }
