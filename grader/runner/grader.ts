@@ -166,13 +166,11 @@ export class Grader {
     const { chapter, seed = defaultSeed, runs = defaultRuns, seedKey, cache, signal } = options;
     const solution = solutionPath(this.root, chapter);
     const request = { chapter, overlay: [solution], seed, runs, seedKey, cache, signal };
-    return attributeExceptions(
-      part,
-      async (onlyTest) =>
-        existsSync(solution) ? this.probePart(part.rubric.part, { ...request, onlyTest }) : undefined,
-      async (frames) =>
-        getSuiteMode(this.root, chapter) === "open" ? findSuiteLine(this.root, chapter, frames) : undefined,
-    );
+    const runOnSolution = async (onlyTest: string) =>
+      existsSync(solution) ? this.probePart(part.rubric.part, { ...request, onlyTest }) : undefined;
+    const findLine = async (frames: number[][]) =>
+      getSuiteMode(this.root, chapter) === "open" ? findSuiteLine(this.root, chapter, frames) : undefined;
+    return attributeExceptions(part, runOnSolution, findLine);
   }
 
   async #gradeAndRetry(options: GradeOptions): Promise<ChapterVerdict> {

@@ -65,15 +65,12 @@ export function explainError(thrown: SerializedError): TestOutcome {
   const text =
     known?.message?.slice(0, maxMessageLength) ??
     (asserted ? message : explainException(name, message, where));
-  const {
-    name: anomalyName,
-    rule,
-    subjects,
-  } = known?.anomaly ?? asserted ?? commonAnomalies.uncaughtException;
+  const anomaly = known?.anomaly ?? asserted ?? commonAnomalies.uncaughtException;
+  const subjects = anomaly.subjects.slice(0, maxSubjects).map((each) => each.slice(0, maxSubjectLength));
   const outcome: TestOutcome = {
     status: "failed",
     kind: name,
-    anomaly: { name: anomalyName, rule, subjects: subjects.slice(0, maxSubjects).map(truncateSubject) },
+    anomaly: { name: anomaly.name, rule: anomaly.rule, subjects },
     message: text,
     ...getLocationField(text, where),
   };
@@ -109,10 +106,6 @@ export function blameSuite(exception: string, where = "The test"): TestOutcome {
 export function isDeliberateError({ name = "", message = "" }: SerializedError): boolean {
   const accidents = /^(NotImplemented|RunawayLoop|ModuleLoadError|AssertionFailure|ReferenceError)$/;
   return !accidents.test(name) && !isStackOverflow({ name, message });
-}
-
-function truncateSubject(subject: string): string {
-  return subject.slice(0, maxSubjectLength);
 }
 
 function explainException(name: string, message: string, where: string | undefined): string {
