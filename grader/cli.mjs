@@ -6,8 +6,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { ensurePackages } from "./build/install-packages.mjs";
-import { commands, getCommandFile } from "./course/commands.mjs";
+import { ensurePackages } from "./engine/build/install-packages.mjs";
+import { commands, getCommandFile } from "./engine/course/commands.mjs";
 
 function exitWithError(message) {
   console.error(message);
@@ -38,7 +38,7 @@ async function loadCli(command) {
   const { bundled } = commands[command] ?? {};
   try {
     if (bundled) {
-      const { bundleCli } = await import("./build/bundle-cache.mjs");
+      const { bundleCli } = await import("./engine/build/bundle-cache.mjs");
       const bundle = await bundleCli(command, getCommandFile(command));
       const { main, files } = await import(pathToFileURL(bundle).href);
       return { main, load: files.command };

@@ -4,16 +4,16 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { storeIntake } from "../classroom/gradebook/build-gradebook.ts";
-import { initClassFolder, readClassFolder } from "../classroom/gradebook/class-folder.ts";
-import { projectRoot } from "../course/paths.ts";
-import { explainSubmission, type FailureExplanation } from "../replay/explain-submission.ts";
-import { replay } from "../replay/replay.ts";
-import { checkSandboxSupport } from "../runner/sandbox/launch.ts";
-import { isClusterFailure, type PartVerdict, type TestVerdict } from "../runner/score.ts";
-import { deriveSeedKey } from "../runner/seed-key.ts";
-import { parseTestName, parseTestReplay } from "../runner/test-replay.ts";
-import { buildVariantOverlay } from "../variants/variants.ts";
+import { storeIntake } from "#classroom/gradebook/build-gradebook.ts";
+import { initClassFolder, readClassFolder } from "#classroom/gradebook/class-folder.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+import { explainSubmission, type FailureExplanation } from "#engine/replay/explain-submission.ts";
+import { replay } from "#engine/replay/replay.ts";
+import { checkSandboxSupport } from "#engine/runner/sandbox/launch.ts";
+import { isClusterFailure, type PartVerdict, type TestVerdict } from "#engine/runner/score.ts";
+import { deriveSeedKey } from "#engine/runner/seed-key.ts";
+import { parseTestName, parseTestReplay } from "#engine/runner/test-replay.ts";
+import { buildVariantOverlay } from "#engine/variants/variants.ts";
 import { openGrader } from "./trust.ts";
 
 const unsupportedReason = checkSandboxSupport();

@@ -1,13 +1,14 @@
 /* What `grade:class` and `grade:merge` print. */
+
+import { listWarnings, updateGradebook } from "#classroom/gradebook/build-gradebook.ts";
+import type { ClassFolder } from "#classroom/gradebook/class-folder.ts";
+import { formatChange, formatMarksTable, listProblems } from "#classroom/gradebook/format-marks.ts";
+import type { Submitter } from "#classroom/gradebook/roster.ts";
+import type { BatchProgress } from "#classroom/grading/batch.ts";
+import { writeReports } from "#classroom/reports/write-reports.ts";
+import { displayPath } from "#engine/compiler/overlay.ts";
+import { toTerminalText } from "#engine/course/terminal-text.ts";
 import { pluralize } from "#lib/trace";
-import { listWarnings, updateGradebook } from "../classroom/gradebook/build-gradebook.ts";
-import type { ClassFolder } from "../classroom/gradebook/class-folder.ts";
-import { formatChange, formatMarksTable, listProblems } from "../classroom/gradebook/format-marks.ts";
-import type { Submitter } from "../classroom/gradebook/roster.ts";
-import type { BatchProgress } from "../classroom/grading/batch.ts";
-import { writeReports } from "../classroom/reports/write-reports.ts";
-import { displayPath } from "../compiler/overlay.ts";
-import { toTerminalText } from "../course/terminal-text.ts";
 
 /** Prints one line, parts of which can come from a submission. */
 export function printLine(line: string): void {

@@ -1,24 +1,20 @@
+import { detectEtcdVersion, EtcdCluster, etcdInstallHint } from "#cluster/compare/etcd.ts";
+import { type FailoverTrial, runFailoverTrial, TrialTimeoutError } from "#cluster/compare/failover-trial.ts";
+import { LearnerStore } from "#cluster/compare/learner-store.ts";
+import { describeTrials, trialScenarios } from "#cluster/compare/scenarios.ts";
+import { loadStoreChapters } from "#cluster/load-chapters.ts";
+import { sessionStore } from "#cluster/stores/session-store.ts";
+import type { SupervisorOptions } from "#cluster/supervisor.ts";
+import { formatJsonLines, type OperationRecord } from "#cluster/workload/generator.ts";
+import { displayPath } from "#engine/compiler/overlay.ts";
+import { chaptersRoot, statePath } from "#engine/course/paths.ts";
+import { removeLeftovers } from "#engine/real-time/temp-folders.ts";
+import { writeFileAtomic } from "#engine/report/json.ts";
+import { wrap } from "#engine/report/wrap.ts";
+import { onTerminationSignal } from "#engine/runner/on-signal.ts";
+import { checkHistoryFile } from "#history/check-file.ts";
+import { createPrinter, formatScenario, formatSummary } from "#labs/report.ts";
 import type { IsolationLevel } from "#lib/check";
-import { displayPath } from "../compiler/overlay.ts";
-import { chaptersRoot, statePath } from "../course/paths.ts";
-import { detectEtcdVersion, EtcdCluster, etcdInstallHint } from "../real/cluster/compare/etcd.ts";
-import {
-  type FailoverTrial,
-  runFailoverTrial,
-  TrialTimeoutError,
-} from "../real/cluster/compare/failover-trial.ts";
-import { LearnerStore } from "../real/cluster/compare/learner-store.ts";
-import { describeTrials, trialScenarios } from "../real/cluster/compare/scenarios.ts";
-import { loadStoreChapters } from "../real/cluster/load-chapters.ts";
-import { sessionStore } from "../real/cluster/stores/session-store.ts";
-import type { SupervisorOptions } from "../real/cluster/supervisor.ts";
-import { formatJsonLines, type OperationRecord } from "../real/cluster/workload/generator.ts";
-import { createPrinter, formatScenario, formatSummary } from "../real/lab/report.ts";
-import { removeLeftovers } from "../real/temp-folders.ts";
-import { writeFileAtomic } from "../report/json.ts";
-import { wrap } from "../report/wrap.ts";
-import { checkHistoryFile } from "./history/check-file.ts";
-import { onTerminationSignal } from "./on-signal.ts";
 
 /** The configuration of a cluster that runs the learner's code. */
 export type ClusterPlan = Omit<SupervisorOptions, "onEvent">;

@@ -10,7 +10,7 @@
  * {@link recordRun} and {@link buildRecording} return a run as a {@link Recording}, the plain JSON that drawings are
  * made from.
  *
- * This module doesn't check invariants (`lib/check`), shrink runs (`lib/nemesis`) or draw them (`grader/stage`).
+ * This module doesn't check invariants (`lib/check`), shrink runs (`lib/nemesis`) or draw them (`grader/engine/drawing`).
  *
  * ```ts example
  * import { type Context, type Node, type NodeId, Simulation } from "#lib/sim";
@@ -59,20 +59,25 @@ export {
   formatViolation,
   pluralize,
 } from "./format-value.ts";
-export { applyChanges, type JsonChange } from "./json-changes.ts";
 export { nameWrite, violationMark } from "./layout.ts";
 export { formatEffect, formatSource, listLineRows } from "./lines.ts";
 export { formatAccount, type RunAccount, type RunNarrator, toFailureTrace } from "./narrator.ts";
-export { buildRecording, type RecordingOptions, type RecordRunOptions, recordRun } from "./record.ts";
-export { listRecordedLines } from "./recorded-lines.ts";
+export { applyChanges, type JsonChange } from "./recording/json-changes.ts";
+export {
+  buildRecording,
+  type RecordingOptions,
+  type RecordRunOptions,
+  recordRun,
+} from "./recording/record.ts";
+export { listRecordedLines } from "./recording/recorded-lines.ts";
 export type {
   DiskContents,
   RecordedActor,
   RecordedEvent,
   RecordedOperation,
   Recording,
-} from "./recording.ts";
+} from "./recording/recording.ts";
+export { filterRecording, isEffect, trimRecording } from "./recording/trim-recording.ts";
 export type { StateChange } from "./states.ts";
 export { Trace, type TraceRow, traceAs } from "./trace.ts";
-export { filterRecording, isEffect, trimRecording } from "./trim-recording.ts";
 export { containsWord } from "./truncate.ts";

@@ -1,7 +1,7 @@
 import type { InjectedFault } from "#lib/nemesis";
 import type { FailureTrace } from "./failure-trace.ts";
 import { describeFaults } from "./fault-text.ts";
-import type { Recording } from "./recording.ts";
+import type { Recording } from "./recording/recording.ts";
 import type { Trace } from "./trace.ts";
 
 /** A scenario's own explanation of a failure. */

@@ -1,5 +1,5 @@
 import type { DiskImage, Json } from "#lib/sim";
-import { shareUnchanged } from "./json-changes.ts";
+import { shareUnchanged } from "./recording/json-changes.ts";
 import { inspectFields } from "./state-fields.ts";
 
 /** A change that one event made to one field of a node's memory or disk. */

@@ -1,8 +1,8 @@
+import type { ChapterTarget } from "#engine/compiler/targets.ts";
+import { findPart, loadRubric, UsageError } from "#engine/course/chapters.ts";
 import { type Random, Stream } from "#lib/random";
-import type { ChapterTarget } from "../../compiler/targets.ts";
-import { findPart, loadRubric, UsageError } from "../../course/chapters.ts";
-import { ChapterImplementations, loadTemplates } from "../../practice/quiz/chapter-variants.ts";
-import { readQuestionBank } from "../../practice/quiz/question-bank.ts";
+import { ChapterImplementations, loadTemplates } from "#quiz/chapter-variants.ts";
+import { readQuestionBank } from "#quiz/question-bank.ts";
 import type { GradingPolicy } from "../gradebook/policy.ts";
 import {
   createExamSeeds,

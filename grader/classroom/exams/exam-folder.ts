@@ -4,9 +4,9 @@
  */
 import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { displayPath } from "../../compiler/overlay.ts";
-import { UsageError } from "../../course/chapters.ts";
-import { writeFileAtomic } from "../../report/json.ts";
+import { displayPath } from "#engine/compiler/overlay.ts";
+import { UsageError } from "#engine/course/chapters.ts";
+import { writeFileAtomic } from "#engine/report/json.ts";
 import { type Exam, toLetter } from "./build-exam.ts";
 import { getExamCode, renderKey, renderPaper } from "./pages.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { drawHistory } from "../../practice/quiz/choices.ts";
+import { drawHistory } from "#quiz/choices.ts";
 import { listFingerprints } from "./fingerprint.ts";
 
 type Question = Parameters<typeof listFingerprints>[0];

@@ -7,8 +7,8 @@
  * template declares that it is what the question is about (`QuestionTemplate.substance`).
  */
 import { createHash } from "node:crypto";
-import type { GeneratedQuestion, QuestionTemplate, QuizBar } from "../../course/question.ts";
-import { splitQuestionText } from "../../practice/quiz/question-recording.ts";
+import type { GeneratedQuestion, QuestionTemplate, QuizBar } from "#engine/course/question.ts";
+import { splitQuestionText } from "#quiz/question-recording.ts";
 
 type QuestionText = Pick<GeneratedQuestion, "setting" | "run" | "bars" | "question" | "answer">;
 type Substance = NonNullable<QuestionTemplate<object>["substance"]>;

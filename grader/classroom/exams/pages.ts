@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { escapeHtml } from "#engine/course/escape-html.ts";
+import { projectRoot } from "#engine/course/paths.ts";
 import { pluralize } from "#lib/trace";
-import { escapeHtml } from "../../course/escape-html.ts";
-import { projectRoot } from "../../course/paths.ts";
-import { splitQuestionText } from "../../practice/quiz/question-recording.ts";
+import { splitQuestionText } from "#quiz/question-recording.ts";
 import { type Exam, toLetter } from "./build-exam.ts";
 import type { ExamQuestion } from "./question-pool.ts";
 
@@ -68,7 +68,7 @@ function renderDocument(exam: Exam, label: string, body: string, corner: string)
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${escapeHtml(title)}</title>
 <style>
-${read("stage/tokens.css")}
+${read("engine/drawing/tokens.css")}
 ${read("classroom/exams/exam.css")}
 @page {
   @top-left { content: ${JSON.stringify(`${title} (${getExamCode(exam)})`)}; }

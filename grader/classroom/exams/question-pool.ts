@@ -1,7 +1,7 @@
 import { createHmac } from "node:crypto";
-import type { QuestionBankEntry, QuestionTemplate, QuizQuestion } from "../../course/question.ts";
-import type { ChapterImplementations } from "../../practice/quiz/chapter-variants.ts";
-import { draftQuestion, generateQuestion, isTooFrequent } from "../../practice/quiz/generate.ts";
+import type { QuestionBankEntry, QuestionTemplate, QuizQuestion } from "#engine/course/question.ts";
+import type { ChapterImplementations } from "#quiz/chapter-variants.ts";
+import { draftQuestion, generateQuestion, isTooFrequent } from "#quiz/generate.ts";
 import { listFingerprints } from "./fingerprint.ts";
 
 /** A question on an exam. It has no ID, because that would contain its seed. */

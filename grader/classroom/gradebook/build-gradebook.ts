@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { displayPath } from "../../compiler/overlay.ts";
-import { loadRubric, UsageError } from "../../course/chapters.ts";
-import { listLayers } from "../../course/layers.ts";
-import { sum } from "../../runner/score.ts";
+import { displayPath } from "#engine/compiler/overlay.ts";
+import { loadRubric, UsageError } from "#engine/course/chapters.ts";
+import { listLayers } from "#engine/course/layers.ts";
+import { sum } from "#engine/runner/score.ts";
 import type { Intake } from "../intake/types.ts";
 import { listChapterWarnings } from "./chapter-warnings.ts";
 import { type ClassFolder, classFiles } from "./class-folder.ts";

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { projectRoot } from "../../course/paths.ts";
+import { projectRoot } from "#engine/course/paths.ts";
 import { initClassFolder, readClassFolder } from "./class-folder.ts";
 import { parsePolicy } from "./read-policy.ts";
 import { parseRoster } from "./read-roster.ts";

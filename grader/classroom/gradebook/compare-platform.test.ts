@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { projectRoot } from "../../course/paths.ts";
+import { projectRoot } from "#engine/course/paths.ts";
 import { useScratchFolder, writeFiles } from "../intake/test-exports.ts";
 import { readTimes } from "../intake/times.ts";
 import { readClassFolder } from "./class-folder.ts";

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { projectRoot } from "../../course/paths.ts";
+import { projectRoot } from "#engine/course/paths.ts";
 import { useScratchFolder, writeFiles } from "../intake/test-exports.ts";
 import { explainMark } from "../reports/marks.ts";
 import { assertPointsPossible, listWarnings, updateGradebook } from "./build-gradebook.ts";

@@ -3,7 +3,7 @@
  * always be rebuilt. Text that comes from a submission (sources, problems, messages, files) is untrusted.
  */
 
-import type { ChapterReport, PartReport } from "../../report/json.ts";
+import type { ChapterReport, PartReport } from "#engine/report/json.ts";
 import type { CandidateOrigin, IntakeRow } from "../intake/types.ts";
 import type { ClassFolder } from "./class-folder.ts";
 import type { ClassClock } from "./class-time.ts";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, inject, test } from "vitest";
-import { sum } from "../../runner/score.ts";
+import { sum } from "#engine/runner/score.ts";
 import { sampleGradebook, samplePart } from "../reports/sample-gradebook.ts";
 import { addDays, countDaysLate, getDeadlineEndMs, resolveTime, toLocalTime } from "./class-time.ts";
 import type { GradebookChapter } from "./gradebook.ts";

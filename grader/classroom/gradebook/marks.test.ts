@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { findPart, loadRubric } from "../../course/chapters.ts";
-import { projectRoot } from "../../course/paths.ts";
-import type { TestReport } from "../../report/json.ts";
+import { findPart, loadRubric } from "#engine/course/chapters.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+import type { TestReport } from "#engine/report/json.ts";
 import type { Candidate, SubmissionPlatform } from "../intake/types.ts";
 import { writeReports } from "../reports/write-reports.ts";
 import {

@@ -1,5 +1,5 @@
-import type { ChapterReport, PartReport } from "../../report/json.ts";
-import { sum } from "../../runner/score.ts";
+import type { ChapterReport, PartReport } from "#engine/report/json.ts";
+import { sum } from "#engine/runner/score.ts";
 import { countDaysLate } from "./class-time.ts";
 import type { ChapterMark, GradebookChapter, MarkedSubmission, MarkStatus } from "./gradebook.ts";
 import type { MarkBasis, SubmissionBasis } from "./history.ts";

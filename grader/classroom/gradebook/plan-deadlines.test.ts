@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { projectRoot } from "../../course/paths.ts";
+import { projectRoot } from "#engine/course/paths.ts";
 import { initClassFolder, readClassFolder } from "./class-folder.ts";
 import { planDeadlines } from "./plan-deadlines.ts";
 

@@ -1,11 +1,6 @@
-import { UsageError } from "../../course/chapters.ts";
-import { termPlans } from "../../docgen/syllabus/plans.ts";
-import {
-  buildSchedule,
-  getChapterPoints,
-  listDueChapters,
-  readOutlines,
-} from "../../docgen/syllabus/schedule.ts";
+import { termPlans } from "#book/syllabus/plans.ts";
+import { buildSchedule, getChapterPoints, listDueChapters, readOutlines } from "#book/syllabus/schedule.ts";
+import { UsageError } from "#engine/course/chapters.ts";
 import type { GradingPolicy } from "./policy.ts";
 
 /**

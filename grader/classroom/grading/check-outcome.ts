@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv, type ValidateFunction } from "ajv";
-import { folders, projectRoot } from "../../course/paths.ts";
-import { type Rubric, splitPoints } from "../../course/rubric.ts";
-import type { PartReport } from "../../report/json.ts";
-import { sum } from "../../runner/score.ts";
+import { folders, projectRoot } from "#engine/course/paths.ts";
+import { type Rubric, splitPoints } from "#engine/course/rubric.ts";
+import type { PartReport } from "#engine/report/json.ts";
+import { sum } from "#engine/runner/score.ts";
 import type { GradingJob, JobOutcome } from "./job.ts";
 
 const text = { type: "string" };
@@ -39,7 +39,7 @@ let validate: ValidateFunction<JobOutcome> | undefined;
 
 function compileSchema(): ValidateFunction<JobOutcome> {
   const report = JSON.parse(
-    readFileSync(join(projectRoot, folders.grader, "report/report.schema.json"), "utf8"),
+    readFileSync(join(projectRoot, folders.grader, "engine/report/report.schema.json"), "utf8"),
   );
   // A practice report has only the tests that ended as they did in the graded run, which may be none.
   report.definitions.practice = structuredClone(report.definitions.part);

@@ -2,20 +2,20 @@
  * The process that grades one submission, so that whatever goes wrong can't reach the rest of the class. Its working
  * directory is an empty folder, which makes the paths in messages look as they do in the student's own repository.
  */
-import type { CompiledSubmission } from "../../compiler/compile-files.ts";
-import { serializeDependencies } from "../../compiler/dependencies.ts";
-import { writeSubmission } from "../../course/chapters.ts";
-import { selectLayerFiles } from "../../course/layers.ts";
-import { blameLayers } from "../../replay/diagnosis/blame-layers.ts";
-import { createLayerExperiments } from "../../replay/layer-experiments.ts";
-import { buildPartReport } from "../../report/json.ts";
-import { Grader } from "../../runner/grader.ts";
-import { listReplacedLayers } from "../../runner/layer-findings.ts";
-import type { PartVerdict } from "../../runner/score.ts";
-import type { SeedKey } from "../../runner/seed-key.ts";
-import { settleStack } from "../../runner/settle-stack.ts";
-import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
-import { WorkerPool } from "../../runner/worker-pool.ts";
+import type { CompiledSubmission } from "#engine/compiler/compile-files.ts";
+import { serializeDependencies } from "#engine/compiler/dependencies.ts";
+import { writeSubmission } from "#engine/course/chapters.ts";
+import { selectLayerFiles } from "#engine/course/layers.ts";
+import { blameLayers } from "#engine/replay/diagnosis/blame-layers.ts";
+import { createLayerExperiments } from "#engine/replay/layer-experiments.ts";
+import { buildPartReport } from "#engine/report/json.ts";
+import { Grader } from "#engine/runner/grader.ts";
+import { listReplacedLayers } from "#engine/runner/layer-findings.ts";
+import type { PartVerdict } from "#engine/runner/score.ts";
+import type { SeedKey } from "#engine/runner/seed-key.ts";
+import { settleStack } from "#engine/runner/settle-stack.ts";
+import type { SandboxCommand } from "#engine/runner/worker/sandbox-client/sandbox-pool.ts";
+import { WorkerPool } from "#engine/runner/worker-pool.ts";
 import { hashFiles, hashJson, type StoredExplanation } from "../gradebook/store.ts";
 import type { GradingJob, JobOutcome, PartOutcome } from "./job.ts";
 import { explainWithPractice } from "./practice-runs.ts";

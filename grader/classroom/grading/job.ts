@@ -1,5 +1,5 @@
 /* The unit of grading. Jobs and outcomes are plain data, so that they can cross a process boundary or a queue. */
-import type { SeedKey } from "../../runner/seed-key.ts";
+import type { SeedKey } from "#engine/runner/seed-key.ts";
 import type { PartExplanations, StoredPart, SubmittedFiles } from "../gradebook/store.ts";
 
 /** A request to grade some parts of one submission. */

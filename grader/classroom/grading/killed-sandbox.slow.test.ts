@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { checkSandboxSupport, createSandboxCommand } from "../../runner/sandbox/launch.ts";
+import { checkSandboxSupport, createSandboxCommand } from "#engine/runner/sandbox/launch.ts";
 import { listWarnings, readGradebook, storeIntake } from "../gradebook/build-gradebook.ts";
 import { listProblems } from "../gradebook/format-marks.ts";
 import { gradeClass } from "./batch.ts";

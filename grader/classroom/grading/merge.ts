@@ -1,5 +1,5 @@
-import { displayPath } from "../../compiler/overlay.ts";
-import { UsageError } from "../../course/chapters.ts";
+import { displayPath } from "#engine/compiler/overlay.ts";
+import { UsageError } from "#engine/course/chapters.ts";
 import { type ClassFolder, readClassFolder } from "../gradebook/class-folder.ts";
 import { mergeFacts } from "../gradebook/platform-facts.ts";
 import { GradebookStore } from "../gradebook/store.ts";

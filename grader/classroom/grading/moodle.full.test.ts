@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "csv-parse/sync";
 import { expect, test } from "vitest";
-import { projectRoot } from "../../course/paths.ts";
+import { projectRoot } from "#engine/course/paths.ts";
 import { describeConfined, useScratchFolder, writeFiles } from "../intake/test-exports.ts";
 import { waitForCommand } from "./test-class.ts";
 

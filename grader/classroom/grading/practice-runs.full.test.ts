@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { deriveBaseSeed, derivePracticeKey, deriveSeedKey } from "../../runner/seed-key.ts";
+import { deriveBaseSeed, derivePracticeKey, deriveSeedKey } from "#engine/runner/seed-key.ts";
 import { readGradebook } from "../gradebook/build-gradebook.ts";
 import { describeConfined } from "../intake/test-exports.ts";
 import { sampleWork, TestClass } from "./test-class.ts";

@@ -2,11 +2,11 @@
  * Finds failures that a student may see. A mark comes from seeds that never change, so that resubmitting doesn't draw
  * new ones, and therefore those runs must stay secret. Feedback shows the same tests failing under the practice key.
  */
-import { type ExplainSubmissionOptions, explainSubmission } from "../../replay/explain-submission.ts";
-import { buildPartReport, type PartReport } from "../../report/json.ts";
-import type { Grader } from "../../runner/grader.ts";
-import { isSafetyViolation, type PartVerdict, type TestVerdict } from "../../runner/score.ts";
-import { derivePracticeKey, type SeedKey } from "../../runner/seed-key.ts";
+import { type ExplainSubmissionOptions, explainSubmission } from "#engine/replay/explain-submission.ts";
+import { buildPartReport, type PartReport } from "#engine/report/json.ts";
+import type { Grader } from "#engine/runner/grader.ts";
+import { isSafetyViolation, type PartVerdict, type TestVerdict } from "#engine/runner/score.ts";
+import { derivePracticeKey, type SeedKey } from "#engine/runner/seed-key.ts";
 import type { StoredExplanation } from "../gradebook/store.ts";
 
 /** The material for the feedback on one graded part. */

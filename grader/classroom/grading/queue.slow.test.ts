@@ -1,7 +1,7 @@
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { afterAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { describeMissingGroup } from "../../course/optional-packages.ts";
-import { deriveSeedKey } from "../../runner/seed-key.ts";
+import { describeMissingGroup } from "#engine/course/optional-packages.ts";
+import { deriveSeedKey } from "#engine/runner/seed-key.ts";
 import { findFreePort } from "./crash-drill.ts";
 import type { JobOutcome } from "./job.ts";
 import { createQueueRunner, loadBullMq, startQueueWorker } from "./queue.ts";

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { loadRubric } from "../../course/chapters.ts";
-import { projectRoot } from "../../course/paths.ts";
-import type { PartRubric } from "../../course/rubric.ts";
-import { buildPartReport } from "../../report/json.ts";
-import { scorePart } from "../../runner/score.ts";
+import { loadRubric } from "#engine/course/chapters.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+import type { PartRubric } from "#engine/course/rubric.ts";
+import { buildPartReport } from "#engine/report/json.ts";
+import { scorePart } from "#engine/runner/score.ts";
 import { checkOutcome } from "./check-outcome.ts";
 import type { GradingJob } from "./job.ts";
 import { QueueCipher } from "./queue-cipher.ts";
@@ -45,7 +45,7 @@ test("a sealed value opens only unaltered, with the same key, kind and job", () 
   expect(new Set(attempts)).toEqual(new Set([undefined]));
 });
 
-const rubric = await loadRubric(join(projectRoot, "grader/runner/fixture"), "90-counter");
+const rubric = await loadRubric(join(projectRoot, "grader/engine/runner/fixture"), "90-counter");
 const part = rubric.parts[0] as PartRubric;
 const outcomes = new Map(
   part.tests.map((name, i) => [name, { status: i ? "passed" : "failed", message: "" } as const]),

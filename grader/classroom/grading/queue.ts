@@ -4,9 +4,9 @@
  */
 import { hostname } from "node:os";
 import { setTimeout } from "node:timers/promises";
-import { loadRubric } from "../../course/chapters.ts";
-import { importOptional } from "../../course/optional-packages.ts";
-import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
+import { loadRubric } from "#engine/course/chapters.ts";
+import { importOptional } from "#engine/course/optional-packages.ts";
+import type { SandboxCommand } from "#engine/runner/worker/sandbox-client/sandbox-pool.ts";
 import { checkOutcome } from "./check-outcome.ts";
 import type { GradingJob, JobRunner } from "./job.ts";
 import { QueueCipher } from "./queue-cipher.ts";

@@ -1,12 +1,12 @@
 import { spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { bundleProgram } from "../../build/bundle-cache.mjs";
-import { statePath } from "../../course/paths.ts";
-import { getDefaultLimits } from "../../runner/limits.ts";
-import { measureSlowdown } from "../../runner/machine-speed.ts";
-import { removeFolder, removeStaleRunFolders } from "../../runner/pool.ts";
-import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
+import { bundleProgram } from "#engine/build/bundle-cache.mjs";
+import { statePath } from "#engine/course/paths.ts";
+import { getDefaultLimits } from "#engine/runner/limits.ts";
+import { measureSlowdown } from "#engine/runner/machine-speed.ts";
+import { removeFolder, removeStaleRunFolders } from "#engine/runner/pool.ts";
+import type { SandboxCommand } from "#engine/runner/worker/sandbox-client/sandbox-pool.ts";
 import type { GradingJob, JobOutcome } from "./job.ts";
 import type { JobMessage, JobRequest } from "./job-main.ts";
 

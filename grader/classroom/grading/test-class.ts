@@ -2,11 +2,11 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
-import { folders, projectRoot } from "../../course/paths.ts";
+import { folders, projectRoot } from "#engine/course/paths.ts";
 import { type ClassFolder, initClassFolder, readClassFolder } from "../gradebook/class-folder.ts";
 import type { GradingPolicy } from "../gradebook/policy.ts";
 
-const fixture = join(projectRoot, "grader/runner/fixture");
+const fixture = join(projectRoot, "grader/engine/runner/fixture");
 const readSolution = (file: string) => readFileSync(join(fixture, "solutions/90-counter", file), "utf8");
 
 /** Files to submit. `add` earns the 10 points of the first part, and `counter` the 5 of the second. */

@@ -5,11 +5,11 @@
 
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
-import { loadRubricWithTodos } from "../../compiler/stub-todos.ts";
-import { findTestFile, getSuiteMode, getSuitesScript, listChapters } from "../../course/chapters.ts";
-import { listLayerSlugs, listLayers } from "../../course/layers.ts";
-import { exercisePath, folders, projectRoot, suitePath } from "../../course/paths.ts";
-import { readTextFile } from "../../course/text-file.ts";
+import { loadRubricWithTodos } from "#engine/compiler/stub-todos.ts";
+import { findTestFile, getSuiteMode, getSuitesScript, listChapters } from "#engine/course/chapters.ts";
+import { listLayerSlugs, listLayers } from "#engine/course/layers.ts";
+import { exercisePath, folders, projectRoot, suitePath } from "#engine/course/paths.ts";
+import { readTextFile } from "#engine/course/text-file.ts";
 import { hashJson } from "../gradebook/store.ts";
 
 /** The packages whose versions affect how a submission is compiled or judged. */
@@ -25,21 +25,21 @@ const gradingPackages = [
 export function hashGrader(): string {
   const { dependencies } = JSON.parse(readTextFile(join(projectRoot, "package.json")));
   const paths = [
-    ...[folders.lib, "grader/compiler", "grader/runner"].flatMap((folder) =>
+    ...[folders.lib, "grader/engine/compiler", "grader/engine/runner"].flatMap((folder) =>
       listSources(join(projectRoot, folder)),
     ),
     ...[
-      "grader/build/bundle-cache.mjs",
-      "grader/report/json.ts",
-      "grader/replay/diagnosis/blame-layers.ts",
-      "grader/replay/layer-experiments.ts",
-      "grader/course/chapter-imports.ts",
-      "grader/course/layers.ts",
-      "grader/course/rubric.ts",
-      "grader/course/rules.ts",
-      "grader/course/test-declarations.ts",
-      "grader/testkit/assert.ts",
-      "grader/testkit/vitest-api.ts",
+      "grader/engine/build/bundle-cache.mjs",
+      "grader/engine/report/json.ts",
+      "grader/engine/replay/diagnosis/blame-layers.ts",
+      "grader/engine/replay/layer-experiments.ts",
+      "grader/engine/course/chapter-imports.ts",
+      "grader/engine/course/layers.ts",
+      "grader/engine/course/rubric.ts",
+      "grader/engine/course/rules.ts",
+      "grader/engine/course/test-declarations.ts",
+      "grader/engine/testkit/assert.ts",
+      "grader/engine/testkit/vitest-api.ts",
     ].map((file) => join(projectRoot, file)),
     join(import.meta.dirname, "job-main.ts"),
   ];

@@ -13,10 +13,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Page } from "playwright-core";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { bookArchiveFile, readArchive } from "../../course/book-archive.ts";
-import { projectRoot } from "../../course/paths.ts";
-import type { QuizQuestion } from "../../course/question.ts";
-import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
+import { bookArchiveFile, readArchive } from "#engine/course/book-archive.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+import type { QuizQuestion } from "#engine/course/question.ts";
+import { missingBrowserReason, openBrowser } from "#engine/replay/viewer/chromium.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "workbook-handout-"));
 

@@ -1,9 +1,9 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { packArchive } from "../../course/book-archive.ts";
-import { listChapters, readPristineStubs } from "../../course/chapters.ts";
-import { folders, projectRoot, statePath } from "../../course/paths.ts";
+import { packArchive } from "#engine/course/book-archive.ts";
+import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
+import { folders, projectRoot, statePath } from "#engine/course/paths.ts";
 import { formatAssignedParts, type HandoutOptions } from "./build.ts";
 import { isSolutionNote, listFiles } from "./leak-scan.ts";
 import { listOmittedLayers, readOmittedProtocols } from "./omitted-layers.ts";
@@ -28,7 +28,7 @@ export async function buildBookArchive(root: string, options: HandoutOptions): P
     }
     symlinkSync(join(projectRoot, "node_modules"), join(course, "node_modules"), "junction");
     // The copy may be of another commit, so it is built by its own code.
-    const { writeBook }: typeof import("../../web/site/write-book.ts") = await import(
+    const { writeBook }: typeof import("#book/site/write-book.ts") = await import(
       /* @vite-ignore */ pathToFileURL(join(course, folders.web, "site/write-book.ts")).href
     );
     await writeBook(course, { cacheRoot: projectRoot, onProgress: console.error });
@@ -47,7 +47,7 @@ function collectSources(root: string, chapters: readonly string[]): Map<string, 
   );
   // One chapter's scene may build on another's, and figures are computed with the solutions of a chapter's layers.
   const keptFolders = [
-    "grader/stage/scenes",
+    "grader/engine/drawing/scenes",
     folders.substitutes,
     ...listOmittedLayers(chapters).map((slug) => `${folders.solutions}/${slug}`),
   ];
@@ -63,7 +63,7 @@ function collectSources(root: string, chapters: readonly string[]): Map<string, 
     if (isNeeded) sources.set(path, readFileSync(join(root, path)));
   }
   // The book bundles every scene that this file's glob matches, so narrow that to the selected chapters.
-  const sceneFinder = "grader/stage/find-scene.ts";
+  const sceneFinder = "grader/engine/drawing/find-scene.ts";
   const narrow = (glob: string) => `[${chapters.map((slug) => glob.replace("[0-9][0-9]-*", slug))}]`;
   sources.set(sceneFinder, String(sources.get(sceneFinder)).replace(/"\S+\*\.ts"/, narrow));
   for (const slug of chapters)

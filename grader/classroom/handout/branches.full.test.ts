@@ -3,8 +3,8 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { listChapters } from "../../course/chapters.ts";
-import { projectRoot } from "../../course/paths.ts";
+import { listChapters } from "#engine/course/chapters.ts";
+import { projectRoot } from "#engine/course/paths.ts";
 import * as branches from "./branches.ts";
 
 const tempFolder = mkdtempSync(join(tmpdir(), "workbook-branches-"));

@@ -1,10 +1,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { beforeAll, describe, expect, inject, test } from "vitest";
-import { listChapters, listCoreChapters, loadRubric, type SuiteMode } from "../../course/chapters.ts";
-import { getCommandFile, listCommands } from "../../course/commands.mjs";
-import { projectRoot } from "../../course/paths.ts";
-import { withTempFolder } from "../../runner/load-in-process.ts";
+import { listChapters, listCoreChapters, loadRubric, type SuiteMode } from "#engine/course/chapters.ts";
+import { getCommandFile, listCommands } from "#engine/course/commands.mjs";
+import { projectRoot } from "#engine/course/paths.ts";
+import { withTempFolder } from "#engine/runner/load-in-process.ts";
 import { initClassFolder } from "../gradebook/class-folder.ts";
 import { buildHandout, type FileTree, selectChapters } from "./build.ts";
 import { collectGraderFiles, findImports } from "./grader-files.ts";
@@ -189,7 +189,7 @@ test("a handout of selected chapters doesn't mention the others", async () => {
   });
   // The substitutes are part of the grader, and exist to stand in for the chapters that are missing.
   const slugs = [...tree.keys()]
-    .filter((path) => !path.startsWith("grader/compiler/substitutes/"))
+    .filter((path) => !path.startsWith("grader/engine/substitutes/"))
     .flatMap((path) => /\d\d-[a-z-]+/.exec(path) ?? []);
   expect(new Set(slugs)).toEqual(new Set(["", "-handover", "-ring"].map((end) => `05-partitioning${end}`)));
   expect(String(tree.get("README.md"))).toContain("npm run grade 05");
@@ -243,11 +243,11 @@ test("the handout's grader includes every file that its code names by path", () 
     "grader/classroom/grading/job-main.ts",
     "grader/classroom/intake/reader-main.ts",
     "grader/classroom/similarity/tokenize-main.ts",
-    "grader/web/site/build-bundle.ts",
-    "grader/web/site/build-text.ts",
-    "grader/web/vite.config.ts",
+    "grader/book/site/build-bundle.ts",
+    "grader/book/site/build-text.ts",
+    "grader/book/vite.config.ts",
   ]);
-  expect(paths).toContain("grader/runner/worker/heartbeat-thread.cjs");
+  expect(paths).toContain("grader/engine/runner/worker/liveness/heartbeat-thread.cjs");
   expect([...packages]).toEqual(expect.arrayContaining(["vitest", "tsx", "magic-string"]));
 });
 

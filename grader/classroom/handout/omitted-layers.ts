@@ -1,5 +1,5 @@
-import { readPristineStubs, UsageError } from "../../course/chapters.ts";
-import { listLayers, toExercisePath } from "../../course/layers.ts";
+import { readPristineStubs, UsageError } from "#engine/course/chapters.ts";
+import { listLayers, toExercisePath } from "#engine/course/layers.ts";
 
 /**
  * Returns the slugs of the layers that a handout's chapters import, but that it leaves out. Substitutes stand in for them.

@@ -1,4 +1,4 @@
-import { folders } from "../../course/paths.ts";
+import { folders } from "#engine/course/paths.ts";
 
 /** The fields of package.json that a handout changes. */
 interface PackageJson {

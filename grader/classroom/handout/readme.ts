@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { loadRubric } from "../../course/chapters.ts";
-import { stillsFolder } from "../../course/live-figures.ts";
+import { loadRubric } from "#engine/course/chapters.ts";
+import { stillsFolder } from "#engine/course/live-figures.ts";
 import type { HandoutOptions } from "./build.ts";
 
 const gradingNotes = {

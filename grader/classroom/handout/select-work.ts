@@ -1,5 +1,5 @@
-import { findTarget } from "../../compiler/targets.ts";
-import { findPart, listChapters, loadRubric, UsageError } from "../../course/chapters.ts";
+import { findTarget } from "#engine/compiler/targets.ts";
+import { findPart, listChapters, loadRubric, UsageError } from "#engine/course/chapters.ts";
 import { assertPointsPossible } from "../gradebook/build-gradebook.ts";
 import { classFiles, readClassFolder } from "../gradebook/class-folder.ts";
 import { isAssigned } from "../gradebook/policy.ts";

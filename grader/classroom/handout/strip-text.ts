@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { replaceLiveFigures } from "../../course/live-figures.ts";
+import { replaceLiveFigures } from "#engine/course/live-figures.ts";
 import type { SecretLines } from "./leak-scan.ts";
 
 /** Removes a chapter's `work=` attributes, which name wrong answers. Without a book, a live figure keeps only its still. */

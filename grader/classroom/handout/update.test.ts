@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { handoutManifestFile } from "../../course/chapters.ts";
+import { handoutManifestFile } from "#engine/course/chapters.ts";
 import { formatManifest, readManifest } from "./manifest.ts";
 import { formatUpdateSummary, readHandout, updateHandout, writeHandout } from "./update.ts";
 
@@ -25,7 +25,7 @@ const handedOut: FileTexts = {
   "exercises/05-partitioning/range.ts": "range stub\n",
   "exercises/05-partitioning/ring.ts": "ring stub\n",
   "grader/suites/05-partitioning/suites.sealed": "sealed\n",
-  "grader/runner/grader.ts": "grader\n",
+  "grader/engine/runner/grader.ts": "grader\n",
   "grader/run/old.ts": "old\n",
   "lib/sim/kernel.ts": "kernel\n",
   "package-lock.json": "{}\n",
@@ -48,7 +48,7 @@ const learnerEdits: FileTexts = {
   "exercises/05-partitioning/ring.ts": "my ring\n",
   "exercises/05-partitioning/range.ts": "range stub\r\n",
   "exercises/05-partitioning/search.ts": "a file of my own\n",
-  "grader/runner/grader.ts": "grader with a console.log\n",
+  "grader/engine/runner/grader.ts": "grader with a console.log\n",
   "lib/sim/kernel.ts": "kernel with a console.log\n",
   ".workbook/hints.json": '{"05.2":2}\n',
 };

@@ -1,11 +1,11 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { moveFile } from "#engine/build/move-file.mjs";
+import { displayPath, isFolder } from "#engine/compiler/overlay.ts";
+import { handoutManifestFile, UsageError } from "#engine/course/chapters.ts";
+import { folders, statePath } from "#engine/course/paths.ts";
+import { writeFileAtomic } from "#engine/report/json.ts";
 import { pluralize } from "#lib/trace";
-import { moveFile } from "../../build/move-file.mjs";
-import { displayPath, isFolder } from "../../compiler/overlay.ts";
-import { handoutManifestFile, UsageError } from "../../course/chapters.ts";
-import { folders, statePath } from "../../course/paths.ts";
-import { writeFileAtomic } from "../../report/json.ts";
 import { type HandoutManifest, hashContent, readManifest } from "./manifest.ts";
 
 type Tree = ReadonlyMap<string, Buffer>;

@@ -12,7 +12,7 @@ import {
 } from "./test-exports.ts";
 import type { Intake } from "./types.ts";
 
-const root = join(import.meta.dirname, "../../runner/fixture");
+const root = join(import.meta.dirname, "../../engine/runner/fixture");
 const add = "exercises/90-counter/add.ts";
 const protocol = "exercises/90-counter/protocol.ts";
 const stub = readFileSync(join(root, add), "utf8");

@@ -16,7 +16,7 @@ import {
 } from "./test-exports.ts";
 import type { Intake } from "./types.ts";
 
-const course = { root: join(import.meta.dirname, "../../runner/fixture"), chapters: ["90-counter"] };
+const course = { root: join(import.meta.dirname, "../../engine/runner/fixture"), chapters: ["90-counter"] };
 const add = "90-counter/add.ts";
 const honest = { [add]: "work" };
 const listOwners = ({ candidates }: Intake) => candidates.map(({ submitter }) => submitter).sort();

@@ -55,7 +55,7 @@ const worksheet = (time: string) => `Identifier,Last modified (submission)\nPart
 
 function read(text: string, timeZone?: string) {
   const timesFile = join(writeFiles(folder, { times: text }), "times");
-  const root = join(import.meta.dirname, "../../runner/fixture");
+  const root = join(import.meta.dirname, "../../engine/runner/fixture");
   return readTimes({ root, exports: [], chapters: [], roster, timesFile, timeZone }, submitters);
 }
 

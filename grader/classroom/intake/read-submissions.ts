@@ -1,7 +1,7 @@
 import { lstatSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { UsageError } from "../../course/chapters.ts";
-import { checkSandboxSupport } from "../../runner/sandbox/launch.ts";
+import { UsageError } from "#engine/course/chapters.ts";
+import { checkSandboxSupport } from "#engine/runner/sandbox/launch.ts";
 import { addDays, getDeadlineEndMs } from "../gradebook/class-time.ts";
 import { listSubmitters, type Submitter } from "../gradebook/roster.ts";
 import { type IdentityContext, identifyEntry } from "./identify.ts";

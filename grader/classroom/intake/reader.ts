@@ -1,8 +1,8 @@
 /* Starts the confined reader, and validates its response. A compromised reader can misreport only its own input. */
 import { Ajv, type ValidateFunction } from "ajv";
-import { bundleSandboxProgram } from "../../build/bundle-cache.mjs";
-import { listLayerSlugs } from "../../course/layers.ts";
-import { runConfined } from "../../runner/sandbox/confined.ts";
+import { bundleSandboxProgram } from "#engine/build/bundle-cache.mjs";
+import { listLayerSlugs } from "#engine/course/layers.ts";
+import { runConfined } from "#engine/runner/sandbox/confined.ts";
 import type { ExportListing, ReaderRequest, ReaderResult } from "./reader-protocol.ts";
 import {
   maxSourceBytes,

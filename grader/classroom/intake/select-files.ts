@@ -3,10 +3,10 @@
  * reports the rest. Class grading and `npm run pack` both use it, so a student can check an archive before uploading.
  */
 import { posix } from "node:path";
-import { listChapters, readPristineStubs } from "../../course/chapters.ts";
-import { listLayerSlugs, toLayerFiles } from "../../course/layers.ts";
-import { folders } from "../../course/paths.ts";
-import { decodeText } from "../../course/text-file.ts";
+import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
+import { listLayerSlugs, toLayerFiles } from "#engine/course/layers.ts";
+import { folders } from "#engine/course/paths.ts";
+import { decodeText } from "#engine/course/text-file.ts";
 
 /** A file in a folder, an archive or a commit. Its content isn't read until `read` is called. */
 export interface UploadedFile {

@@ -3,10 +3,10 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { beforeAll, expect, test } from "vitest";
-import { compileFiles } from "../../compiler/compile-files.ts";
-import { readPristineStubs } from "../../course/chapters.ts";
-import { projectRoot, solutionPath } from "../../course/paths.ts";
-import { packTar } from "../../web/editor/tar.ts";
+import { packTar } from "#book/editor/storage/tar.ts";
+import { compileFiles } from "#engine/compiler/compile-files.ts";
+import { readPristineStubs } from "#engine/course/chapters.ts";
+import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 import type { Student } from "../gradebook/roster.ts";
 import {
   createTar,

@@ -1,8 +1,8 @@
 /* Reads the file behind `--times`. Neither Canvas's nor Moodle's export of files says when they were submitted. */
 import { existsSync } from "node:fs";
 import { parse } from "csv-parse/sync";
-import { listChapters, UsageError } from "../../course/chapters.ts";
-import { readTextFile } from "../../course/text-file.ts";
+import { listChapters, UsageError } from "#engine/course/chapters.ts";
+import { readTextFile } from "#engine/course/text-file.ts";
 import { answersTo, isSameName, type Submitter } from "../gradebook/roster.ts";
 import type { IntakeOptions } from "./types.ts";
 

@@ -3,7 +3,7 @@
  * one chapter each, and leave out the students who have no mark.
  */
 import { stringify } from "csv-stringify/sync";
-import { listLayers } from "../../course/layers.ts";
+import { listLayers } from "#engine/course/layers.ts";
 import type { Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
 import { roundPoints } from "../gradebook/marks.ts";
 import { findParticipant, getMoodleMaximum, type PlatformFacts } from "../gradebook/platform-facts.ts";

@@ -1,7 +1,7 @@
-import { commonAnomalies } from "../../course/rules.ts";
-import type { PartReport, TestReport } from "../../report/json.ts";
-import { isLayerBlamed } from "../../runner/layer-findings.ts";
-import type { Variant } from "../../variants/variants.ts";
+import { commonAnomalies } from "#engine/course/rules.ts";
+import type { PartReport, TestReport } from "#engine/report/json.ts";
+import { isLayerBlamed } from "#engine/runner/layer-findings.ts";
+import type { Variant } from "#engine/variants/variants.ts";
 import { keepOnePerSubmitter, type StudentMark } from "./marks.ts";
 import { describeKnownMistake } from "./match-known-mistake.ts";
 

@@ -3,14 +3,14 @@
  * the class secret.
  */
 import type { VNode } from "preact";
+import { formatSuspects } from "#engine/course/hints.ts";
+import { TradeoffChart } from "#engine/drawing/tradeoff-chart.tsx";
+import { toVisibleText } from "#engine/drawing/visible-text.ts";
+import type { FailureExplanation } from "#engine/replay/explain-submission.ts";
+import type { PartReport } from "#engine/report/json.ts";
+import { formatLayerAdvice, formatLayerNotices, formatSubstitutions } from "#engine/runner/layer-findings.ts";
+import { formatCap } from "#engine/runner/score.ts";
 import { pluralize } from "#lib/trace";
-import { formatSuspects } from "../../course/hints.ts";
-import type { FailureExplanation } from "../../replay/explain-submission.ts";
-import type { PartReport } from "../../report/json.ts";
-import { formatLayerAdvice, formatLayerNotices, formatSubstitutions } from "../../runner/layer-findings.ts";
-import { formatCap } from "../../runner/score.ts";
-import { TradeoffChart } from "../../stage/tradeoff-chart.tsx";
-import { toVisibleText } from "../../stage/visible-text.ts";
 import type { ChapterMark, GradebookChapter } from "../gradebook/gradebook.ts";
 import { describeStretch, explainMark, formatTime, getRequiredPoints, listChanges } from "./marks.ts";
 import { Heading, Listing, renderPage } from "./page.tsx";

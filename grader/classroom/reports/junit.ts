@@ -1,5 +1,5 @@
-import { escapeHtml } from "../../course/escape-html.ts";
-import type { PartReport } from "../../report/json.ts";
+import { escapeHtml } from "#engine/course/escape-html.ts";
+import type { PartReport } from "#engine/report/json.ts";
 import { keepOnePerSubmitter, type StudentMark } from "./marks.ts";
 
 /**

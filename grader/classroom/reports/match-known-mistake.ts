@@ -1,5 +1,5 @@
-import type { TestReport } from "../../report/json.ts";
-import type { Variant } from "../../variants/variants.ts";
+import type { TestReport } from "#engine/report/json.ts";
+import type { Variant } from "#engine/variants/variants.ts";
 
 /** An anomaly that many mistakes share gets only a few of their names, as examples. */
 const maxNames = 3;

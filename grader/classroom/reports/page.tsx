@@ -6,8 +6,8 @@ import { createRequire } from "node:module";
 import { join, posix } from "node:path";
 import type { ComponentChildren, VNode } from "preact";
 import { renderToString } from "preact-render-to-string";
-import { projectRoot } from "../../course/paths.ts";
-import { toVisibleText } from "../../stage/visible-text.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+import { toVisibleText } from "#engine/drawing/visible-text.ts";
 import type { OutputFolder } from "./output-folder.ts";
 
 const readAsset = (path: string) =>
@@ -16,10 +16,10 @@ const readAsset = (path: string) =>
     .replace(/\s+/g, " ");
 
 const sharedStyle = [
-  "stage/tokens.css",
-  "web/client/styles/base.css",
+  "engine/drawing/tokens.css",
+  "book/client/styles/base.css",
   "classroom/reports/page.css",
-  "stage/tradeoff-chart.css",
+  "engine/drawing/tradeoff-chart.css",
 ]
   .map(readAsset)
   .join("");
@@ -28,7 +28,7 @@ const scriptHash = createHash("sha256").update(script).digest("base64");
 
 /** Writes the stylesheet of the instructor's pages to `assets/`, with the book's fonts. */
 export function writeAssets(out: OutputFolder): void {
-  const fonts = readAsset("web/client/styles/fonts.css").replace(
+  const fonts = readAsset("book/client/styles/fonts.css").replace(
     /url\("(.+?)"\)/g,
     (_, specifier: string) => {
       const name = posix.basename(specifier);

@@ -1,9 +1,9 @@
 /* Builds gradebooks for the tests of the reports, without grading anything. */
 
 import { join } from "node:path";
-import { projectRoot } from "../../course/paths.ts";
-import type { PartReport } from "../../report/json.ts";
-import { sum } from "../../runner/score.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+import type { PartReport } from "#engine/report/json.ts";
+import { sum } from "#engine/runner/score.ts";
 import type { ChapterMark, Gradebook, GradebookChapter, MarkedSubmission } from "../gradebook/gradebook.ts";
 import type { Student } from "../gradebook/roster.ts";
 
@@ -86,7 +86,7 @@ export function sampleGradebook(
   });
   const folder = {
     path,
-    root: join(projectRoot, "grader/runner/fixture"),
+    root: join(projectRoot, "grader/engine/runner/fixture"),
     policy: { chapters: { 90: {} }, overrides: entries.flatMap(([, { override }]) => override ?? []) },
     roster: { students: rows.map(({ student }) => student), dropped: [] },
     platformFacts: new Map(),

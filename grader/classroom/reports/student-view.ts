@@ -1,6 +1,7 @@
 /* Removes from a mark whatever would reveal the inputs that grade a resubmission. */
+
+import type { PartReport, TestReport } from "#engine/report/json.ts";
 import { formatViolation } from "#lib/trace";
-import type { PartReport, TestReport } from "../../report/json.ts";
 import type { ChapterMark, GradebookChapter } from "../gradebook/gradebook.ts";
 
 const withheld =

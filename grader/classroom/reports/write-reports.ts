@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { listOverlayFiles } from "../../compiler/overlay.ts";
-import { listChapters } from "../../course/chapters.ts";
-import { solutionPath } from "../../course/paths.ts";
-import { listVariants } from "../../variants/variants.ts";
+import { listOverlayFiles } from "#engine/compiler/overlay.ts";
+import { listChapters } from "#engine/course/chapters.ts";
+import { solutionPath } from "#engine/course/paths.ts";
+import { listVariants } from "#engine/variants/variants.ts";
 import { classFiles } from "../gradebook/class-folder.ts";
 import type { ChapterMark, Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
 import { isSameName } from "../gradebook/roster.ts";

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
-import { bundleSuites } from "../../build/bundle-cache.mjs";
-import { findFile, listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
-import { readPristineStubs } from "../../course/chapters.ts";
-import { selectLayerFiles } from "../../course/layers.ts";
-import { folders, solutionPath } from "../../course/paths.ts";
-import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
+import { bundleSuites } from "#engine/build/bundle-cache.mjs";
+import { findFile, listOverlayFiles, type Overlay } from "#engine/compiler/overlay.ts";
+import { readPristineStubs } from "#engine/course/chapters.ts";
+import { selectLayerFiles } from "#engine/course/layers.ts";
+import { folders, solutionPath } from "#engine/course/paths.ts";
+import { buildVariantOverlay, listVariants } from "#engine/variants/variants.ts";
 import type { Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
 import { classifySuiteFile, listFiles } from "../handout/leak-scan.ts";
 import { keepOnePerSubmitter, listChapterMarks } from "../reports/marks.ts";

@@ -1,6 +1,6 @@
-import { bundleProgram } from "../../build/bundle-cache.mjs";
-import { listParserMounts } from "../../runner/sandbox/compile-confined.ts";
-import { runConfined } from "../../runner/sandbox/confined.ts";
+import { bundleProgram } from "#engine/build/bundle-cache.mjs";
+import { listParserMounts } from "#engine/runner/sandbox/compile-confined.ts";
+import { runConfined } from "#engine/runner/sandbox/confined.ts";
 import type { FileTokens } from "./tokenize.ts";
 
 /** Starting a child costs as much as parsing dozens of files, so each gets about this many characters. */

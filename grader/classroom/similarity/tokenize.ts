@@ -1,4 +1,4 @@
-import { type AstNode, getChildren, parse, unwrapExpression, walk } from "../../compiler/ast.ts";
+import { type AstNode, getChildren, parse, unwrapExpression, walk } from "#engine/compiler/ast.ts";
 
 /** The structure of a source file, without its names, literals, types, comments and layout. */
 export interface FileTokens {

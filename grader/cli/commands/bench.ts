@@ -1,4 +1,4 @@
-import { runBenchmarks } from "../../dev/benchmarks/index.ts";
+import { runBenchmarks } from "#authoring/benchmarks/index.ts";
 import { parseArguments } from "../args.ts";
 
 /** Runs the named benchmark groups, or all of them, and prints one line of JSON per result. */

@@ -1,7 +1,7 @@
+import { writeBook } from "#book/site/write-book.ts";
+import { UsageError } from "#engine/course/chapters.ts";
+import { folders, projectRoot } from "#engine/course/paths.ts";
 import { pluralize } from "#lib/trace";
-import { UsageError } from "../../course/chapters.ts";
-import { folders, projectRoot } from "../../course/paths.ts";
-import { writeBook } from "../../web/site/write-book.ts";
 import { parseArguments } from "../args.ts";
 
 const folder = `${folders.state}/book`;

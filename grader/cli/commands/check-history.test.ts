@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, expect, test, vi } from "vitest";
-import { chaptersRoot } from "../../course/paths.ts";
+import { chaptersRoot } from "#engine/course/paths.ts";
 import { command } from "./check-history.ts";
 
 const tempFolder = mkdtempSync(join(tmpdir(), "workbook-"));

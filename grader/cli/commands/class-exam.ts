@@ -1,14 +1,14 @@
 import { join } from "node:path";
+import { buildExam, type Exam, loadExamChapters } from "#classroom/exams/build-exam.ts";
+import { countRepeats, readExamFingerprints, writeExam } from "#classroom/exams/exam-folder.ts";
+import { examLimits } from "#classroom/exams/pages.ts";
+import { assertPointsPossible } from "#classroom/gradebook/build-gradebook.ts";
+import { classFiles, classFlag, readClassFolder } from "#classroom/gradebook/class-folder.ts";
+import { displayPath } from "#engine/compiler/overlay.ts";
+import { findTarget } from "#engine/compiler/targets.ts";
+import { UsageError } from "#engine/course/chapters.ts";
+import { chaptersRoot } from "#engine/course/paths.ts";
 import { pluralize } from "#lib/trace";
-import { buildExam, type Exam, loadExamChapters } from "../../classroom/exams/build-exam.ts";
-import { countRepeats, readExamFingerprints, writeExam } from "../../classroom/exams/exam-folder.ts";
-import { examLimits } from "../../classroom/exams/pages.ts";
-import { assertPointsPossible } from "../../classroom/gradebook/build-gradebook.ts";
-import { classFiles, classFlag, readClassFolder } from "../../classroom/gradebook/class-folder.ts";
-import { displayPath } from "../../compiler/overlay.ts";
-import { findTarget } from "../../compiler/targets.ts";
-import { UsageError } from "../../course/chapters.ts";
-import { chaptersRoot } from "../../course/paths.ts";
 import { parseArguments } from "../args.ts";
 
 const options = {

@@ -1,17 +1,17 @@
 import { join } from "node:path";
+import { readGradebook } from "#classroom/gradebook/build-gradebook.ts";
+import { classFiles, classFlag, readClassFolder } from "#classroom/gradebook/class-folder.ts";
+import { selectChapters } from "#classroom/handout/build.ts";
+import { getClassTitle } from "#classroom/reports/marks.ts";
+import { OutputFolder } from "#classroom/reports/output-folder.ts";
+import { writeAssets } from "#classroom/reports/page.tsx";
+import { compareChapter } from "#classroom/similarity/compare-chapter.ts";
+import { writeSimilarityPages } from "#classroom/similarity/similarity-page.tsx";
+import { displayPath } from "#engine/compiler/overlay.ts";
+import { UsageError } from "#engine/course/chapters.ts";
+import { chaptersRoot } from "#engine/course/paths.ts";
+import { checkSandboxSupport } from "#engine/runner/sandbox/launch.ts";
 import { pluralize } from "#lib/trace";
-import { readGradebook } from "../../classroom/gradebook/build-gradebook.ts";
-import { classFiles, classFlag, readClassFolder } from "../../classroom/gradebook/class-folder.ts";
-import { selectChapters } from "../../classroom/handout/build.ts";
-import { getClassTitle } from "../../classroom/reports/marks.ts";
-import { OutputFolder } from "../../classroom/reports/output-folder.ts";
-import { writeAssets } from "../../classroom/reports/page.tsx";
-import { compareChapter } from "../../classroom/similarity/compare-chapter.ts";
-import { writeSimilarityPages } from "../../classroom/similarity/similarity-page.tsx";
-import { displayPath } from "../../compiler/overlay.ts";
-import { UsageError } from "../../course/chapters.ts";
-import { chaptersRoot } from "../../course/paths.ts";
-import { checkSandboxSupport } from "../../runner/sandbox/launch.ts";
 import { parseArguments } from "../args.ts";
 
 const options = {

@@ -1,5 +1,5 @@
-import { checkSandbox } from "../../runner/sandbox/doctor.ts";
-import { checkSandboxSupport } from "../../runner/sandbox/launch.ts";
+import { checkSandbox } from "#engine/runner/sandbox/doctor.ts";
+import { checkSandboxSupport } from "#engine/runner/sandbox/launch.ts";
 import { parseArguments } from "../args.ts";
 
 /** Checks each of the sandbox's guarantees on this machine. */

@@ -1,23 +1,23 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { renderIndexes } from "#authoring/indexes.ts";
+import { createChapter } from "#authoring/scaffold/create-chapter.ts";
+import { renderSyllabusDocuments } from "#book/syllabus/render.ts";
+import { readOutlines } from "#book/syllabus/schedule.ts";
+import { buildBibliography } from "#book/text/bibliography.ts";
+import { listDocuments, regenerateSnippets } from "#book/text/snippets.ts";
+import { suggestNames } from "#engine/compiler/did-you-mean.ts";
+import { listTodoParts } from "#engine/compiler/find-todos.ts";
+import { displayPath } from "#engine/compiler/overlay.ts";
+import { findTarget } from "#engine/compiler/targets.ts";
+import { getPageName } from "#engine/course/chapter-text.ts";
+import { listChapters, loadRubric, readStubs, UsageError } from "#engine/course/chapters.ts";
+import { chapterPath, chaptersRoot, exercisePath, projectRoot, suitePath } from "#engine/course/paths.ts";
+import { formatStubFile } from "#engine/course/stub-file.ts";
+import { writeFileAtomic } from "#engine/report/json.ts";
 import { pluralize } from "#lib/trace";
-import { suggestNames } from "../../compiler/did-you-mean.ts";
-import { listTodoParts } from "../../compiler/find-todos.ts";
-import { displayPath } from "../../compiler/overlay.ts";
-import { findTarget } from "../../compiler/targets.ts";
-import { getPageName } from "../../course/chapter-text.ts";
-import { listChapters, loadRubric, readStubs, UsageError } from "../../course/chapters.ts";
-import { chapterPath, chaptersRoot, exercisePath, projectRoot, suitePath } from "../../course/paths.ts";
-import { formatStubFile } from "../../course/stub-file.ts";
-import { renderIndexes } from "../../dev/indexes.ts";
-import { createChapter } from "../../dev/scaffold/create-chapter.ts";
-import { buildBibliography } from "../../docgen/bibliography.ts";
-import { listDocuments, regenerateSnippets } from "../../docgen/snippets.ts";
-import { renderSyllabusDocuments } from "../../docgen/syllabus/render.ts";
-import { readOutlines } from "../../docgen/syllabus/schedule.ts";
-import { hasTemplates } from "../../practice/quiz/chapter-variants.ts";
-import { buildQuestionBank, questionBankPath } from "../../practice/quiz/question-bank.ts";
-import { writeFileAtomic } from "../../report/json.ts";
+import { hasTemplates } from "#quiz/chapter-variants.ts";
+import { buildQuestionBank, questionBankPath } from "#quiz/question-bank.ts";
 import { parseArguments, parseInteger } from "../args.ts";
 
 const options = {
@@ -152,7 +152,7 @@ async function generateStills({ slug, check }: GenerateRequest): Promise<number>
     server: { middlewareMode: true, hmr: false, ws: false, watch: null },
   });
   try {
-    const { updateStills } = await server.ssrLoadModule(join(projectRoot, "grader/web/stills/generate.ts"));
+    const { updateStills } = await server.ssrLoadModule(join(projectRoot, "grader/book/stills/generate.ts"));
     return (await updateStills(chaptersRoot, slug, check)).length;
   } catch (error) {
     // Vite has loaded its own copy of the class.

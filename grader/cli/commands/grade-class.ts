@@ -1,43 +1,43 @@
 import { availableParallelism } from "node:os";
-import { pluralize } from "#lib/trace";
 import {
   assertPointsPossible,
   assertTeamsUnchanged,
   describeChapter,
   storeIntake,
-} from "../../classroom/gradebook/build-gradebook.ts";
+} from "#classroom/gradebook/build-gradebook.ts";
 import {
   type ClassFolder,
   classFiles,
   classFlag,
   readClassFolder,
-} from "../../classroom/gradebook/class-folder.ts";
-import { listMismatches } from "../../classroom/gradebook/compare-platform.ts";
-import { lockClassFolder } from "../../classroom/gradebook/lock.ts";
-import { getDeadline, getSubmitterClosingTimeMs } from "../../classroom/gradebook/policy.ts";
+} from "#classroom/gradebook/class-folder.ts";
+import { listMismatches } from "#classroom/gradebook/compare-platform.ts";
+import { lockClassFolder } from "#classroom/gradebook/lock.ts";
+import { getDeadline, getSubmitterClosingTimeMs } from "#classroom/gradebook/policy.ts";
 import {
   answersTo,
   findSubmitter,
   listSubmitters,
   normalizeName,
   type Submitter,
-} from "../../classroom/gradebook/roster.ts";
-import { GradebookStore, hashJson } from "../../classroom/gradebook/store.ts";
-import { type BatchOptions, gradeClass } from "../../classroom/grading/batch.ts";
-import type { JobRunner } from "../../classroom/grading/job.ts";
-import { createQueueRunner, loadBullMq, startQueueWorker } from "../../classroom/grading/queue.ts";
-import { parseQueueAddress, type QueueAddress } from "../../classroom/grading/queue-connection.ts";
-import { runJob } from "../../classroom/grading/run-job.ts";
-import { selectChapters } from "../../classroom/handout/build.ts";
-import { readSubmissions } from "../../classroom/intake/read-submissions.ts";
-import { formatIntakeTable, toPrintable } from "../../classroom/intake/table.ts";
-import { readTimes } from "../../classroom/intake/times.ts";
-import type { Intake, IntakeRow } from "../../classroom/intake/types.ts";
-import { UsageError } from "../../course/chapters.ts";
-import { chaptersRoot } from "../../course/paths.ts";
-import { checkSandbox } from "../../runner/sandbox/doctor.ts";
-import { checkSandboxSupport, createSandboxCommand } from "../../runner/sandbox/launch.ts";
-import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
+} from "#classroom/gradebook/roster.ts";
+import { GradebookStore, hashJson } from "#classroom/gradebook/store.ts";
+import { type BatchOptions, gradeClass } from "#classroom/grading/batch.ts";
+import type { JobRunner } from "#classroom/grading/job.ts";
+import { createQueueRunner, loadBullMq, startQueueWorker } from "#classroom/grading/queue.ts";
+import { parseQueueAddress, type QueueAddress } from "#classroom/grading/queue-connection.ts";
+import { runJob } from "#classroom/grading/run-job.ts";
+import { selectChapters } from "#classroom/handout/build.ts";
+import { readSubmissions } from "#classroom/intake/read-submissions.ts";
+import { formatIntakeTable, toPrintable } from "#classroom/intake/table.ts";
+import { readTimes } from "#classroom/intake/times.ts";
+import type { Intake, IntakeRow } from "#classroom/intake/types.ts";
+import { UsageError } from "#engine/course/chapters.ts";
+import { chaptersRoot } from "#engine/course/paths.ts";
+import { checkSandbox } from "#engine/runner/sandbox/doctor.ts";
+import { checkSandboxSupport, createSandboxCommand } from "#engine/runner/sandbox/launch.ts";
+import type { SandboxCommand } from "#engine/runner/worker/sandbox-client/sandbox-pool.ts";
+import { pluralize } from "#lib/trace";
 import { type ParsedArguments, parseArguments, parseInteger } from "../args.ts";
 import { createProgressPrinter, printLine, publishMarks } from "../class-output.ts";
 

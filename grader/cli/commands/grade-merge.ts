@@ -1,10 +1,10 @@
+import { assertTeamsUnchanged } from "#classroom/gradebook/build-gradebook.ts";
+import { classFlag, readClassFolder } from "#classroom/gradebook/class-folder.ts";
+import { lockClassFolder } from "#classroom/gradebook/lock.ts";
+import { mergeShards } from "#classroom/grading/merge.ts";
+import { UsageError } from "#engine/course/chapters.ts";
+import { chaptersRoot } from "#engine/course/paths.ts";
 import { pluralize } from "#lib/trace";
-import { assertTeamsUnchanged } from "../../classroom/gradebook/build-gradebook.ts";
-import { classFlag, readClassFolder } from "../../classroom/gradebook/class-folder.ts";
-import { lockClassFolder } from "../../classroom/gradebook/lock.ts";
-import { mergeShards } from "../../classroom/grading/merge.ts";
-import { UsageError } from "../../course/chapters.ts";
-import { chaptersRoot } from "../../course/paths.ts";
 import { parseArguments } from "../args.ts";
 import { publishMarks } from "../class-output.ts";
 

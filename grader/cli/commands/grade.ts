@@ -1,14 +1,14 @@
 import { accessSync, constants } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import { type ChapterTarget, findTarget } from "../../compiler/targets.ts";
-import { findPart, getSuiteMode, listChapters, loadRubric, UsageError } from "../../course/chapters.ts";
-import { chaptersRoot } from "../../course/paths.ts";
-import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
+import { resolveOverlay } from "#engine/compiler/resolve-target.ts";
+import { type ChapterTarget, findTarget } from "#engine/compiler/targets.ts";
+import { findPart, getSuiteMode, listChapters, loadRubric, UsageError } from "#engine/course/chapters.ts";
+import { chaptersRoot } from "#engine/course/paths.ts";
+import { onTerminationSignal } from "#engine/runner/on-signal.ts";
+import { defaultRuns, defaultSeed } from "#engine/runner/worker/settings.ts";
 import { type ParsedArguments, parseArguments, parseInteger } from "../args.ts";
 import { runExamplesOnly } from "../grade/examples-only.ts";
 import { type GradeRequest, gradeAll } from "../grade/run.ts";
-import { onTerminationSignal } from "../on-signal.ts";
 import { openGrader, requireTrust, shouldSandbox, trustOption } from "../trust.ts";
 
 const options = {

@@ -1,13 +1,13 @@
 import { resolve } from "node:path";
+import { buildBookArchive } from "#classroom/handout/book.ts";
+import { buildHandout } from "#classroom/handout/build.ts";
+import { readManifest } from "#classroom/handout/manifest.ts";
+import { selectWork } from "#classroom/handout/select-work.ts";
+import { formatUpdateSummary, updateHandout, writeHandout } from "#classroom/handout/update.ts";
+import { displayPath } from "#engine/compiler/overlay.ts";
+import { type SuiteMode, UsageError } from "#engine/course/chapters.ts";
+import { projectRoot } from "#engine/course/paths.ts";
 import { pluralize } from "#lib/trace";
-import { buildBookArchive } from "../../classroom/handout/book.ts";
-import { buildHandout } from "../../classroom/handout/build.ts";
-import { readManifest } from "../../classroom/handout/manifest.ts";
-import { selectWork } from "../../classroom/handout/select-work.ts";
-import { formatUpdateSummary, updateHandout, writeHandout } from "../../classroom/handout/update.ts";
-import { displayPath } from "../../compiler/overlay.ts";
-import { type SuiteMode, UsageError } from "../../course/chapters.ts";
-import { projectRoot } from "../../course/paths.ts";
 import { parseArguments } from "../args.ts";
 import type { OptionSpecs } from "../help.ts";
 

@@ -1,11 +1,11 @@
-import { type ChapterTarget, findTarget } from "../../compiler/targets.ts";
-import { findPart, loadRubric, UsageError } from "../../course/chapters.ts";
-import { chaptersRoot } from "../../course/paths.ts";
-import type { PartRubric } from "../../course/rubric.ts";
-import { readFailures } from "../../replay/failure-store.ts";
-import { ProgressStore } from "../../report/progress-store.ts";
-import { bold, styleCode } from "../../report/style.ts";
-import { wrap } from "../../report/wrap.ts";
+import { type ChapterTarget, findTarget } from "#engine/compiler/targets.ts";
+import { findPart, loadRubric, UsageError } from "#engine/course/chapters.ts";
+import { chaptersRoot } from "#engine/course/paths.ts";
+import type { PartRubric } from "#engine/course/rubric.ts";
+import { readFailures } from "#engine/replay/failure-store.ts";
+import { ProgressStore } from "#engine/report/progress-store.ts";
+import { bold, styleCode } from "#engine/report/style.ts";
+import { wrap } from "#engine/report/wrap.ts";
 import { parseArguments } from "../args.ts";
 
 /** Reveals the next hint for a part, which defaults to the first that failed in the last verdict. */

@@ -1,22 +1,22 @@
 import { join } from "node:path";
-import { compile } from "../../compiler/compile-folder.ts";
-import { displayPath, findFile, type Overlay } from "../../compiler/overlay.ts";
-import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import { findTarget } from "../../compiler/targets.ts";
-import { UsageError } from "../../course/chapters.ts";
-import { chaptersRoot, statePath } from "../../course/paths.ts";
-import { sessionStore } from "../../real/cluster/stores/session-store.ts";
-import { type LabDefinition, labs } from "../../real/lab/registry.ts";
-import { createPrinter, formatScenario, formatSummary } from "../../real/lab/report.ts";
-import type { ScenarioResult } from "../../real/lab/result.ts";
-import { LabWorker } from "../../real/lab/worker.ts";
-import { ServerUnavailableError } from "../../real/postgres/binaries.ts";
-import { removeLeftovers } from "../../real/temp-folders.ts";
-import { writeFileAtomic } from "../../report/json.ts";
-import { wrap } from "../../report/wrap.ts";
+import { sessionStore } from "#cluster/stores/session-store.ts";
+import { compile } from "#engine/compiler/compile-folder.ts";
+import { displayPath, findFile, type Overlay } from "#engine/compiler/overlay.ts";
+import { resolveOverlay } from "#engine/compiler/resolve-target.ts";
+import { findTarget } from "#engine/compiler/targets.ts";
+import { UsageError } from "#engine/course/chapters.ts";
+import { chaptersRoot, statePath } from "#engine/course/paths.ts";
+import { removeLeftovers } from "#engine/real-time/temp-folders.ts";
+import { writeFileAtomic } from "#engine/report/json.ts";
+import { wrap } from "#engine/report/wrap.ts";
+import { onTerminationSignal } from "#engine/runner/on-signal.ts";
+import { ServerUnavailableError } from "#labs/postgres/binaries.ts";
+import { type LabDefinition, labs } from "#labs/registry.ts";
+import { createPrinter, formatScenario, formatSummary } from "#labs/report.ts";
+import type { ScenarioResult } from "#labs/result.ts";
+import { LabWorker } from "#labs/worker.ts";
 import { parseArguments } from "../args.ts";
 import { compareWithEtcd } from "../compare-with-etcd.ts";
-import { onTerminationSignal } from "../on-signal.ts";
 import { requireTrust, trustOption } from "../trust.ts";
 
 /** Runs the learner's code against real database servers. Labs give no points. */

@@ -1,8 +1,8 @@
 import { cpSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { useScratchFolder, writeFiles } from "../../classroom/intake/test-exports.ts";
-import { listArchive } from "../../classroom/intake/unpack.ts";
+import { useScratchFolder, writeFiles } from "#classroom/intake/test-exports.ts";
+import { listArchive } from "#classroom/intake/unpack.ts";
 import { packChapters } from "./pack.ts";
 
 const root = useScratchFolder();
@@ -14,7 +14,9 @@ beforeEach(() => {
   rmSync(root, { recursive: true });
   // Only these files are copied, because they are all that a handout without suites has.
   for (const path of ["exercises", "grader/suites/90-counter/stubs.json"])
-    cpSync(join(import.meta.dirname, "../../runner/fixture", path), join(root, path), { recursive: true });
+    cpSync(join(import.meta.dirname, "../../engine/runner/fixture", path), join(root, path), {
+      recursive: true,
+    });
 });
 
 test("packs the changed files and their helpers, and names what it leaves out", async () => {

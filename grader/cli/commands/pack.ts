@@ -2,27 +2,27 @@ import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { ZipFile } from "yazl";
-import { pluralize } from "#lib/trace";
 import {
   readChapterCatalog,
   type SelectedWork,
   selectFiles,
   type UploadedFile,
   ungradedFileName,
-} from "../../classroom/intake/select-files.ts";
-import { addLayers } from "../../compiler/add-layers.ts";
-import { compileFiles, type SubmissionSource } from "../../compiler/compile-files.ts";
-import { readSubmissionSource } from "../../compiler/compile-folder.ts";
-import { listTodoParts } from "../../compiler/find-todos.ts";
-import { displayPath } from "../../compiler/overlay.ts";
-import { rejectUnparsable } from "../../compiler/parser-trial.ts";
-import { findTarget } from "../../compiler/targets.ts";
-import { readSubmissionStubs, UsageError } from "../../course/chapters.ts";
-import { listLayerSlugs, selectLayerFiles, toExercisePath } from "../../course/layers.ts";
-import { chaptersRoot, exercisePath } from "../../course/paths.ts";
-import { writeFileAtomic } from "../../report/json.ts";
-import { wrapOutput } from "../../report/wrap.ts";
-import { formatLayerNotices } from "../../runner/layer-findings.ts";
+} from "#classroom/intake/select-files.ts";
+import { addLayers } from "#engine/compiler/add-layers.ts";
+import { compileFiles, type SubmissionSource } from "#engine/compiler/compile-files.ts";
+import { readSubmissionSource } from "#engine/compiler/compile-folder.ts";
+import { listTodoParts } from "#engine/compiler/find-todos.ts";
+import { displayPath } from "#engine/compiler/overlay.ts";
+import { rejectUnparsable } from "#engine/compiler/parser-trial.ts";
+import { findTarget } from "#engine/compiler/targets.ts";
+import { readSubmissionStubs, UsageError } from "#engine/course/chapters.ts";
+import { listLayerSlugs, selectLayerFiles, toExercisePath } from "#engine/course/layers.ts";
+import { chaptersRoot, exercisePath } from "#engine/course/paths.ts";
+import { writeFileAtomic } from "#engine/report/json.ts";
+import { wrapOutput } from "#engine/report/wrap.ts";
+import { formatLayerNotices } from "#engine/runner/layer-findings.ts";
+import { pluralize } from "#lib/trace";
 import { parseArguments } from "../args.ts";
 
 /** Packs the work on some chapters into an archive to hand in. */

@@ -1,14 +1,14 @@
 import { createInterface } from "node:readline";
+import { findTarget } from "#engine/compiler/targets.ts";
+import { listChapters, UsageError } from "#engine/course/chapters.ts";
+import { chaptersRoot } from "#engine/course/paths.ts";
+import type { QuizQuestion } from "#engine/course/question.ts";
 import { pluralize } from "#lib/trace";
-import { findTarget } from "../../compiler/targets.ts";
-import { listChapters, UsageError } from "../../course/chapters.ts";
-import { chaptersRoot } from "../../course/paths.ts";
-import type { QuizQuestion } from "../../course/question.ts";
-import { readPassedParts, regenerateOnSubmission } from "../../practice/quiz/on-submission.ts";
-import { QuizProgress } from "../../practice/quiz/progress-store.ts";
-import { openQuestionSource } from "../../practice/quiz/question-source.ts";
-import { chooseQuestions, countAnswers, formatDay } from "../../practice/quiz/spaced-repetition.ts";
-import { formatAnswer, formatQuestion } from "../../practice/quiz/terminal.ts";
+import { readPassedParts, regenerateOnSubmission } from "#quiz/on-submission.ts";
+import { QuizProgress } from "#quiz/progress-store.ts";
+import { openQuestionSource } from "#quiz/question-source.ts";
+import { chooseQuestions, countAnswers, formatDay } from "#quiz/spaced-repetition.ts";
+import { formatAnswer, formatQuestion } from "#quiz/terminal.ts";
 import { parseArguments, parseInteger } from "../args.ts";
 
 const options = {

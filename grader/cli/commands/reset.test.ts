@@ -10,11 +10,11 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { listTodoParts } from "../../compiler/find-todos.ts";
-import { restorePart } from "../../compiler/restore-part.ts";
-import { listChapters, readPristineStubs } from "../../course/chapters.ts";
-import { projectRoot, solutionPath } from "../../course/paths.ts";
-import { formatStubFile } from "../../course/stub-file.ts";
+import { listTodoParts } from "#engine/compiler/find-todos.ts";
+import { restorePart } from "#engine/compiler/restore-part.ts";
+import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
+import { projectRoot, solutionPath } from "#engine/course/paths.ts";
+import { formatStubFile } from "#engine/course/stub-file.ts";
 import { resetTarget } from "./reset.ts";
 
 const tempFolder = mkdtempSync(join(tmpdir(), "workbook-"));

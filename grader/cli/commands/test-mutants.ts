@@ -1,24 +1,24 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pluralize } from "#lib/trace";
-import type { Overlay } from "../../compiler/overlay.ts";
-import { type ChapterTarget, findTarget, getOnlyPart } from "../../compiler/targets.ts";
-import { typeCheck } from "../../compiler/type-check.ts";
-import { listChapters, loadRubric } from "../../course/chapters.ts";
-import { chaptersRoot, folders, solutionPath, statePath } from "../../course/paths.ts";
-import { listPartFiles, type PartRubric } from "../../course/rubric.ts";
-import { findFirstFailure } from "../../dev/check-variant.ts";
-import { Grader } from "../../runner/grader.ts";
-import { withTempFolder } from "../../runner/load-in-process.ts";
+import { findFirstFailure } from "#authoring/check-variant.ts";
+import type { Overlay } from "#engine/compiler/overlay.ts";
+import { type ChapterTarget, findTarget, getOnlyPart } from "#engine/compiler/targets.ts";
+import { typeCheck } from "#engine/compiler/type-check.ts";
+import { listChapters, loadRubric } from "#engine/course/chapters.ts";
+import { chaptersRoot, folders, solutionPath, statePath } from "#engine/course/paths.ts";
+import { listPartFiles, type PartRubric } from "#engine/course/rubric.ts";
+import { Grader } from "#engine/runner/grader.ts";
+import { withTempFolder } from "#engine/runner/load-in-process.ts";
+import { onTerminationSignal } from "#engine/runner/on-signal.ts";
 import {
   formatMutantName,
   generateMutants,
   type Mutant,
   readEquivalentMutants,
   sampleMutants,
-} from "../../variants/mutants.ts";
+} from "#engine/variants/mutants.ts";
+import { pluralize } from "#lib/trace";
 import { parseArguments, parseInteger } from "../args.ts";
-import { onTerminationSignal } from "../on-signal.ts";
 
 const options = {
   sample: {

@@ -1,12 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import colors from "picocolors";
-import { pluralize } from "#lib/trace";
-import { suggestNames } from "../../compiler/did-you-mean.ts";
-import { type ChapterTarget, findTarget } from "../../compiler/targets.ts";
-import { findPart, listChapters, loadRubric, UsageError } from "../../course/chapters.ts";
-import { chaptersRoot, folders, projectRoot, solutionPath } from "../../course/paths.ts";
-import { CachingPool } from "../../dev/caching-pool.ts";
+import { CachingPool } from "#authoring/caching-pool.ts";
 import {
   checkAlternative,
   checkFailureHints,
@@ -14,20 +9,25 @@ import {
   findFirstFailure,
   findLuckySeeds,
   type VariantResult,
-} from "../../dev/check-variant.ts";
-import { readFailingTests, writeFailingTests } from "../../dev/failing-tests.ts";
-import { Grader } from "../../runner/grader.ts";
-import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
-import { WorkerPool } from "../../runner/worker-pool.ts";
-import { mapCollectingErrors } from "../../variants/authoring-error.ts";
+} from "#authoring/check-variant.ts";
+import { readFailingTests, writeFailingTests } from "#authoring/failing-tests.ts";
+import { suggestNames } from "#engine/compiler/did-you-mean.ts";
+import { type ChapterTarget, findTarget } from "#engine/compiler/targets.ts";
+import { findPart, listChapters, loadRubric, UsageError } from "#engine/course/chapters.ts";
+import { chaptersRoot, folders, projectRoot, solutionPath } from "#engine/course/paths.ts";
+import { Grader } from "#engine/runner/grader.ts";
+import { onTerminationSignal } from "#engine/runner/on-signal.ts";
+import { defaultRuns, defaultSeed } from "#engine/runner/worker/settings.ts";
+import { WorkerPool } from "#engine/runner/worker-pool.ts";
+import { mapCollectingErrors } from "#engine/variants/authoring-error.ts";
 import {
   buildVariantOverlay,
   listVariants,
   rewriteQuotation,
   type Variant,
-} from "../../variants/variants.ts";
+} from "#engine/variants/variants.ts";
+import { pluralize } from "#lib/trace";
 import { parseArguments, parseInteger } from "../args.ts";
-import { onTerminationSignal } from "../on-signal.ts";
 import { saveWrongAnswer } from "../save-wrong-answer.ts";
 
 const options = {

@@ -1,13 +1,13 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { projectRoot } from "../../course/paths.ts";
-import { formatNextStep } from "../../report/next-step.ts";
-import { allTests, buildVerdict, context, passed, violated } from "../../report/sample-verdicts.ts";
-import { formatChapter } from "../../report/terminal.ts";
-import { withTempFolder } from "../../runner/load-in-process.ts";
-import { ResultCache } from "../../runner/result-cache.ts";
-import { mergeVerdicts } from "../../runner/score.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+import { formatNextStep } from "#engine/report/next-step.ts";
+import { allTests, buildVerdict, context, passed, violated } from "#engine/report/sample-verdicts.ts";
+import { formatChapter } from "#engine/report/terminal.ts";
+import { withTempFolder } from "#engine/runner/load-in-process.ts";
+import { ResultCache } from "#engine/runner/result-cache.ts";
+import { mergeVerdicts } from "#engine/runner/score.ts";
 import { addWarnings } from "./warnings.ts";
 
 test("trusted code that fails gets its current warnings, above the failure and for free", async () => {

@@ -1,6 +1,6 @@
 import { type FSWatcher, readdirSync, statSync, watch } from "node:fs";
 import { join } from "node:path";
-import type { Overlay } from "../../compiler/overlay.ts";
+import type { Overlay } from "#engine/compiler/overlay.ts";
 
 /** An event that triggers regrading in watch mode. */
 export interface FileChange {

@@ -1,19 +1,19 @@
 import { emitKeypressEvents } from "node:readline";
-import { getLayerOverlay } from "../../compiler/overlay.ts";
-import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import type { ChapterTarget } from "../../compiler/targets.ts";
-import { loadRubric } from "../../course/chapters.ts";
-import { listLayerSlugs } from "../../course/layers.ts";
-import { listPartFiles, type PartRubric } from "../../course/rubric.ts";
-import { explainFailures } from "../../replay/explain-failures.ts";
-import { formatNextStep } from "../../report/next-step.ts";
-import { ProgressStore } from "../../report/progress-store.ts";
-import { formatChapter } from "../../report/terminal.ts";
-import { wrap } from "../../report/wrap.ts";
-import type { Grader } from "../../runner/grader.ts";
-import { type ChapterVerdict, mergeVerdicts, scoreChapter } from "../../runner/score.ts";
+import { getLayerOverlay } from "#engine/compiler/overlay.ts";
+import { resolveOverlay } from "#engine/compiler/resolve-target.ts";
+import type { ChapterTarget } from "#engine/compiler/targets.ts";
+import { loadRubric } from "#engine/course/chapters.ts";
+import { listLayerSlugs } from "#engine/course/layers.ts";
+import { listPartFiles, type PartRubric } from "#engine/course/rubric.ts";
+import { explainFailures } from "#engine/replay/explain-failures.ts";
+import { formatNextStep } from "#engine/report/next-step.ts";
+import { ProgressStore } from "#engine/report/progress-store.ts";
+import { formatChapter } from "#engine/report/terminal.ts";
+import { wrap } from "#engine/report/wrap.ts";
+import type { Grader } from "#engine/runner/grader.ts";
+import { onTerminationSignal } from "#engine/runner/on-signal.ts";
+import { type ChapterVerdict, mergeVerdicts, scoreChapter } from "#engine/runner/score.ts";
 import { choosePart, revealNextHint } from "../commands/hint.ts";
-import { onTerminationSignal } from "../on-signal.ts";
 import { openGrader } from "../trust.ts";
 import {
   announceLayerChecks,

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { assertEqual, checkNode, createMany } from "#engine/testkit/index.ts";
 import type { Exercise, ServerMessage } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
-import { assertEqual, checkNode, createMany } from "../../testkit/index.ts";
 import { ServerModel } from "./model/server.ts";
 import { anomalies } from "./rules.ts";
 import { assertReply, crashEverywhere, ServerHarness } from "./unit/server-harness.ts";

@@ -1,7 +1,4 @@
 import { test } from "vitest";
-import { app } from "#lib/sim";
-import type { Add, ClientMessage, Done, Exercise } from "#protocol/01-first-node";
-import * as work from "#work/01-first-node";
 import {
   assertEqual,
   assertThat,
@@ -12,7 +9,10 @@ import {
   largeCount,
   maxBatchMs,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app } from "#lib/sim";
+import type { Add, ClientMessage, Done, Exercise } from "#protocol/01-first-node";
+import * as work from "#work/01-first-node";
 import { classifyOutcome } from "./cluster/outcomes.ts";
 import { ClientModel, type ClientModelOptions } from "./model/client.ts";
 import { anomalies } from "./rules.ts";

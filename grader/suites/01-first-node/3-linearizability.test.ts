@@ -1,4 +1,5 @@
 import { test } from "vitest";
+import { assertThat, checkProperty, fail, vary } from "#engine/testkit/index.ts";
 import {
   type CounterHistory,
   type Exercise,
@@ -7,7 +8,6 @@ import {
   type RecordedOperation,
 } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
-import { assertThat, checkProperty, fail, vary } from "../../testkit/index.ts";
 import { drawCandidate, drawHistory } from "./model/histories.ts";
 import { anomalies } from "./rules.ts";
 import {

@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import { assertThat, checkNode, createMany, fuzz, largeCount, maxBatchMs } from "#engine/testkit/index.ts";
 import type { Exercise, ServerMessage } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
-import type { DeclaredAnomaly } from "../../course/rules.ts";
-import { assertThat, checkNode, createMany, fuzz, largeCount, maxBatchMs } from "../../testkit/index.ts";
 import { ServerModel } from "./model/server.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";

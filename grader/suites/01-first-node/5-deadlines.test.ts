@@ -1,7 +1,4 @@
 import { test } from "vitest";
-import { NodeHarness } from "#lib/sim";
-import type { Exercise, ProxyMessage, Request, Response } from "#protocol/01-first-node";
-import * as work from "#work/01-first-node";
 import {
   assertEqual,
   assertThat,
@@ -13,7 +10,10 @@ import {
   maxBatchMs,
   receiveAndSettle,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { NodeHarness } from "#lib/sim";
+import type { Exercise, ProxyMessage, Request, Response } from "#protocol/01-first-node";
+import * as work from "#work/01-first-node";
 import { classifyOutcome } from "./cluster/outcomes.ts";
 import { classifyForward, ProxyModel, type ProxyModelOptions } from "./model/proxy.ts";
 import { anomalies } from "./rules.ts";

@@ -1,3 +1,4 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { AnyNode } from "#lib/sim";
 import type {
   ClientMessage,
@@ -6,9 +7,8 @@ import type {
   RecordedOperation,
   ServerMessage,
 } from "#protocol/01-first-node";
-import type { QuestionTemplate } from "../../course/question.ts";
-import { drawHistory, permutations } from "../../practice/quiz/choices.ts";
-import { QuestionRun } from "../../practice/quiz/question-run.ts";
+import { drawHistory, permutations } from "#quiz/choices.ts";
+import { QuestionRun } from "#quiz/question-run.ts";
 
 /** Asks whether a random history is linearizable. */
 const linearizability: QuestionTemplate<Exercise> = {

@@ -1,6 +1,4 @@
 import { test } from "vitest";
-import type { Exercise } from "#protocol/02-why-distribute";
-import * as work from "#work/02-why-distribute";
 import {
   assertEqual,
   assertInputsUnchanged,
@@ -9,7 +7,9 @@ import {
   createMany,
   largeCount,
   varyNumber,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Exercise } from "#protocol/02-why-distribute";
+import * as work from "#work/02-why-distribute";
 import { nearestRank } from "./cluster/report.ts";
 import { anomalies } from "./rules.ts";
 import { formatList, isClose } from "./unit/numbers.ts";

@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import { app, NodeHarness } from "#lib/sim";
-import { formatMessage } from "#lib/trace";
-import type { Exercise, LoadMessage } from "#protocol/02-why-distribute";
-import * as work from "#work/02-why-distribute";
 import {
   assertThat,
   checkNode,
@@ -10,7 +6,11 @@ import {
   fuzz,
   runScenario,
   varyNumber,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, NodeHarness } from "#lib/sim";
+import { formatMessage } from "#lib/trace";
+import type { Exercise, LoadMessage } from "#protocol/02-why-distribute";
+import * as work from "#work/02-why-distribute";
 import { type LoadFeatures, LoadGeneratorModel } from "./model/load-generator.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";

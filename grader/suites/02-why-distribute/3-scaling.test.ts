@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertThat, type Choices, checkProperty } from "#engine/testkit/index.ts";
 import { pluralize } from "#lib/trace";
 import { type Exercise, type Machine, machines, type UslModel } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { assertThat, type Choices, checkProperty } from "../../testkit/index.ts";
 import { anomalies } from "./rules.ts";
 import { isClose } from "./unit/numbers.ts";
 import { assertFit, assertNoisyFits, drawModel, evaluateUsl, findPeak, formatModel } from "./unit/usl.ts";

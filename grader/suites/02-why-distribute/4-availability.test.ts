@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertThat, type Choices, checkProperty, largeCount } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { Exercise, ZoneLayout } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { assertThat, type Choices, checkProperty, largeCount } from "../../testkit/index.ts";
 import { anomalies } from "./rules.ts";
 import { computeUnavailability } from "./unit/failure-states.ts";
 import { formatList, isClose } from "./unit/numbers.ts";

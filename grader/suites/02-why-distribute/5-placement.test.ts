@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertEqual, assertThat, type Choices, checkProperty } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Placement, RoundTrips, Workload } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { assertEqual, assertThat, type Choices, checkProperty } from "../../testkit/index.ts";
 import { anomalies } from "./rules.ts";
 import { isClose } from "./unit/numbers.ts";
 import { drawCase, drawRoundTrips, formatCase } from "./unit/placement-cases.ts";

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { assertThat, checkProperty } from "#engine/testkit/index.ts";
 import { type Exercise, meetsRequirements, type Stage } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { assertThat, checkProperty } from "../../testkit/index.ts";
 import { anomalies } from "./rules.ts";
 import {
   computePrice,

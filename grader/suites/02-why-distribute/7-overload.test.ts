@@ -1,6 +1,13 @@
 import { test } from "vitest";
+import {
+  assertThat,
+  checkModel,
+  checkProperty,
+  fuzz,
+  largeCount,
+  runScenario,
+} from "#engine/testkit/index.ts";
 import * as work from "#work/02-why-distribute";
-import { assertThat, checkModel, checkProperty, fuzz, largeCount, runScenario } from "../../testkit/index.ts";
 import { BudgetedClientModel, type ClientFeatures } from "./model/budgeted-client.ts";
 import { type ServerFeatures, SheddingServerModel } from "./model/shedding-server.ts";
 import { anomalies } from "./rules.ts";

@@ -1,3 +1,4 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import {
   type Exercise,
   machines,
@@ -5,7 +6,6 @@ import {
   roundTrips,
   type ZoneLayout,
 } from "#protocol/02-why-distribute";
-import type { QuestionTemplate } from "../../course/question.ts";
 
 const formatDowntime = (up: number, work: Exercise) => {
   const all = work.downtimeMinutes(up);

@@ -1,4 +1,14 @@
 import { test } from "vitest";
+import {
+  assertEqual,
+  assertInputsUnchanged,
+  assertThat,
+  type Choices,
+  checkProperty,
+  drawKeys,
+  fail,
+  vary,
+} from "#engine/testkit/index.ts";
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
@@ -11,16 +21,6 @@ import type {
   UpdateOrDelete,
 } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import {
-  assertEqual,
-  assertInputsUnchanged,
-  assertThat,
-  type Choices,
-  checkProperty,
-  drawKeys,
-  fail,
-  vary,
-} from "../../testkit/index.ts";
 import { anomalies } from "./rules.ts";
 
 const { applyBatch, isDeterministic }: Exercise = work;

@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import type { NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type { Exercise, Progress, SyncPolicy, SyncWait } from "#protocol/03-leader-follower";
-import * as work from "#work/03-leader-follower";
 import {
   assertEqual,
   assertThat,
@@ -11,7 +7,11 @@ import {
   drawNodeIds,
   fail,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Exercise, Progress, SyncPolicy, SyncWait } from "#protocol/03-leader-follower";
+import * as work from "#work/03-leader-follower";
 import { roundTripMs, timeWrites } from "./cluster/wan.ts";
 import { anomalies } from "./rules.ts";
 

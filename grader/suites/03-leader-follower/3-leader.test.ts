@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { checkNode, fuzz, runScenario } from "#engine/testkit/index.ts";
 import type { StreamMessage } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
 import { LeaderModel, type LeaderModelOptions } from "./model/leader.ts";
 import { manyCrashes, noCrashes, noFaults } from "./model/shared.ts";
 import { scenarios } from "./scenarios.ts";

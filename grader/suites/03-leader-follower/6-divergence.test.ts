@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { type Choices, checkProperty, drawNodeIds, fail, vary } from "#engine/testkit/index.ts";
 import type { Exercise, LogSummary } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { type Choices, checkProperty, drawNodeIds, fail, vary } from "../../testkit/index.ts";
 import { drawLogs, formatLog, getEpochAt, rankLog } from "./model/logs.ts";
 import { anomalies } from "./rules.ts";
 

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { checkNode, fuzz, runScenario } from "#engine/testkit/index.ts";
 import type { FailoverMessage } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
 import { FailoverModel, type FailoverModelOptions } from "./model/failover.ts";
 import { manyCrashes, noCrashes } from "./model/shared.ts";
 import { scenarios } from "./scenarios.ts";

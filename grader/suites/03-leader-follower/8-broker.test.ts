@@ -1,9 +1,4 @@
 import { test } from "vitest";
-import { type InjectedFault, run, type Scenario, type ScenarioContext } from "#lib/nemesis";
-
-import type { Trace } from "#lib/trace";
-import type { Exercise } from "#protocol/03-leader-follower";
-import * as work from "#work/03-leader-follower";
 import {
   AssertionFailure,
   assertWithinBudget,
@@ -13,7 +8,11 @@ import {
   fuzz,
   runScenario,
   selectCaseRuns,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { type InjectedFault, run, type Scenario, type ScenarioContext } from "#lib/nemesis";
+import type { Trace } from "#lib/trace";
+import type { Exercise } from "#protocol/03-leader-follower";
+import * as work from "#work/03-leader-follower";
 import { createLogCluster, type Observer, scheduleCrash } from "./cluster/broker.ts";
 import { brokers, type Operation } from "./cluster/broker-clients.ts";
 import { loadRecordCount, planLoad } from "./cluster/broker-scenarios.ts";

@@ -1,3 +1,4 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Random } from "#lib/random";
 import type {
   Exercise,
@@ -6,7 +7,6 @@ import type {
   SyncPolicy,
   UpdateOrDelete,
 } from "#protocol/03-leader-follower";
-import type { QuestionTemplate } from "../../course/question.ts";
 import { leaderLoss, session } from "./questions/runs.ts";
 
 /** Asks whether a statement is safe for statement-based replication. */

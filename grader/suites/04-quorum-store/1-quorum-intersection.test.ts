@@ -1,7 +1,4 @@
 import { test } from "vitest";
-import { pluralize } from "#lib/trace";
-import type { Exercise, QuorumConfig } from "#protocol/04-quorum-store";
-import * as work from "#work/04-quorum-store";
 import {
   assertEqual,
   assertInputsUnchanged,
@@ -9,7 +6,10 @@ import {
   type Choices,
   checkProperty,
   drawNodeIds,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { pluralize } from "#lib/trace";
+import type { Exercise, QuorumConfig } from "#protocol/04-quorum-store";
+import * as work from "#work/04-quorum-store";
 import { formatRow, formatVersion, isNewerThan, rowsEqual } from "./cluster/rows.ts";
 import { createVersionSource, drawResponses, findNewest } from "./model/inputs.ts";
 import { anomalies } from "./rules.ts";

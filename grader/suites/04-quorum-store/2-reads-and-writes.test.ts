@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertThat, fuzz, runScenario, vary, varyNumber } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { assertThat, fuzz, runScenario, vary, varyNumber } from "../../testkit/index.ts";
 import {
   baseConfig,
   formatReply,

@@ -1,6 +1,4 @@
 import { test } from "vitest";
-import type { Exercise } from "#protocol/04-quorum-store";
-import * as work from "#work/04-quorum-store";
 import {
   assertEqual,
   assertThat,
@@ -8,7 +6,9 @@ import {
   checkProperty,
   fuzz,
   runScenario,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Exercise } from "#protocol/04-quorum-store";
+import * as work from "#work/04-quorum-store";
 import { formatRow, rowsEqual } from "./cluster/rows.ts";
 import { drawResponses, findNewest, formatResponses } from "./model/inputs.ts";
 import { checkReplica } from "./model/replica.ts";

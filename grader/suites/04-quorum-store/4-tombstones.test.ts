@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { assertThat, fuzz, runScenario, vary } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { assertThat, fuzz, runScenario, vary } from "../../testkit/index.ts";
 import { baseConfig, formatEntry, formatRow, makeRow, rowsEqual } from "./cluster/rows.ts";
 import { checkReplica } from "./model/replica.ts";
 import { slackMs } from "./model/setup.ts";

@@ -1,7 +1,4 @@
 import { test } from "vitest";
-import { formatValue } from "#lib/trace";
-import type { Exercise } from "#protocol/04-quorum-store";
-import * as work from "#work/04-quorum-store";
 import {
   assertEqual,
   assertThat,
@@ -11,7 +8,10 @@ import {
   fuzz,
   runScenario,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { formatValue } from "#lib/trace";
+import type { Exercise } from "#protocol/04-quorum-store";
+import * as work from "#work/04-quorum-store";
 import { baseConfig, formatReply, formatRow, makeRow, rowsEqual, trickyKeys } from "./cluster/rows.ts";
 import { checkReplica } from "./model/replica.ts";
 import { slackMs } from "./model/setup.ts";

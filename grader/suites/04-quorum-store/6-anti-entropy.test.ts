@@ -1,9 +1,17 @@
 import { test } from "vitest";
+import {
+  assertThat,
+  checkModel,
+  checkProperty,
+  fail,
+  fuzz,
+  runScenario,
+  vary,
+} from "#engine/testkit/index.ts";
 import { canonical } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { assertThat, checkModel, checkProperty, fail, fuzz, runScenario, vary } from "../../testkit/index.ts";
 import { baseConfig, formatEntry, makeRow, rowsEqual } from "./cluster/rows.ts";
 import { checkReplica } from "./model/replica.ts";
 import { createPairModel } from "./model/replica-pair.ts";

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { assertThat, type Choices, checkProperty, fuzz, runScenario } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { assertThat, type Choices, checkProperty, fuzz, runScenario } from "../../testkit/index.ts";
 import { formatRow, rowsEqual } from "./cluster/rows.ts";
 import { drawResponses, findNewest, formatResponses } from "./model/inputs.ts";
 import { checkReplica } from "./model/replica.ts";

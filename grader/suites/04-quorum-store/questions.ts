@@ -1,9 +1,9 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
-import type { QuestionTemplate } from "../../course/question.ts";
-import { combinations } from "../../practice/quiz/choices.ts";
+import { combinations } from "#quiz/choices.ts";
 import { baseConfig, formatVersion, makeRow } from "./cluster/rows.ts";
 import { createCluster, preloadRows, type RowsByNode, readFrom, replicaIds } from "./questions/cluster.ts";
 import { newOldInversion, writeOutcome } from "./questions/runs.ts";

@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import { Stream } from "#lib/random";
-import type { NodeId } from "#lib/sim";
-import { type Exercise, type SlotTable, slotCount } from "#protocol/05-partitioning";
-import * as work from "#work/05-partitioning";
 import {
   assertEqual,
   assertInputsUnchanged,
@@ -15,7 +11,11 @@ import {
   fail,
   vary,
   varyNumber,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { Stream } from "#lib/random";
+import type { NodeId } from "#lib/sim";
+import { type Exercise, type SlotTable, slotCount } from "#protocol/05-partitioning";
+import * as work from "#work/05-partitioning";
 import { anomalies } from "./rules.ts";
 import { countByBucket, describeSkew, formatKey, isUniform, makeKeyFamilies } from "./unit/keys.ts";
 

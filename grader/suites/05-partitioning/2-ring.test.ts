@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import { resetStepBudget } from "#lib/exercise";
-import type { NodeId } from "#lib/sim";
-import type { Exercise, Ring } from "#protocol/05-partitioning";
-import * as work from "#work/05-partitioning";
 import {
   assertEqual,
   assertThat,
@@ -14,7 +10,11 @@ import {
   type StepCounter,
   stepDefinition,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { resetStepBudget } from "#lib/exercise";
+import type { NodeId } from "#lib/sim";
+import type { Exercise, Ring } from "#protocol/05-partitioning";
+import * as work from "#work/05-partitioning";
 import { RingModel } from "./model/ring.ts";
 import { anomalies } from "./rules.ts";
 import { checkTokenCollisions } from "./unit/collisions.ts";

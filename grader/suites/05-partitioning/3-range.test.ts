@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import { resetStepBudget } from "#lib/exercise";
-import { formatValue } from "#lib/trace";
-import type { Exercise, RangeShard, RangeStore, Scan } from "#protocol/05-partitioning";
-import * as work from "#work/05-partitioning";
 import {
   assertEqual,
   assertThat,
@@ -13,7 +9,11 @@ import {
   type StepCounter,
   stepDefinition,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { resetStepBudget } from "#lib/exercise";
+import { formatValue } from "#lib/trace";
+import type { Exercise, RangeShard, RangeStore, Scan } from "#protocol/05-partitioning";
+import * as work from "#work/05-partitioning";
 import { RangeStoreModel } from "./model/range-store.ts";
 import { anomalies } from "./rules.ts";
 import { drawRange, drawRangeKeys, formatKey, formatRange, isInRange } from "./unit/keys.ts";

@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertThat, checkNode, fuzz, RestartableHarness, runScenario, vary } from "#engine/testkit/index.ts";
 import type { SentMessage } from "#lib/sim";
 import type { ControllerMessage, Exercise, Request, Rows, ServerMessage } from "#protocol/05-partitioning";
 import * as work from "#work/05-partitioning";
-import { assertThat, checkNode, fuzz, RestartableHarness, runScenario, vary } from "../../testkit/index.ts";
 import { findKeysIn } from "./cluster/move.ts";
 import { ControllerModel } from "./model/controller.ts";
 import { type ServerFeatures, ServerModel } from "./model/server.ts";

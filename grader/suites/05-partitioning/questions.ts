@@ -1,7 +1,7 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { NodeId } from "#lib/sim";
 import { type Exercise, slotCount } from "#protocol/05-partitioning";
-import type { QuestionTemplate } from "../../course/question.ts";
-import { formatList } from "../../practice/quiz/choices.ts";
+import { formatList } from "#quiz/choices.ts";
 import { cached, moving, repeated } from "./questions/runs.ts";
 
 const makeNodeIds = (count: number): NodeId[] => Array.from({ length: count }, (_, i) => `n${i + 1}`);

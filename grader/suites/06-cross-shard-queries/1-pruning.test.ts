@@ -1,10 +1,10 @@
 import { test } from "vitest";
+import { type Choices, checkProperty, createMany, fail, largeCount, vary } from "#engine/testkit/index.ts";
 import { type Cell, type Condition, type Query, select, toSql } from "#lib/query";
 import type { Anomaly, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import { type Exercise, shardOf } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { type Choices, checkProperty, createMany, fail, largeCount, vary } from "../../testkit/index.ts";
 import { drawCondition, drawSchema, listAllowedShards, type Schema } from "./model/queries.ts";
 import { anomalies } from "./rules.ts";
 

@@ -1,9 +1,4 @@
 import { test } from "vitest";
-import { select } from "#lib/query";
-import { app } from "#lib/sim";
-import { pluralize } from "#lib/trace";
-import type { Exercise, RouterMessage, Select } from "#protocol/06-cross-shard-queries";
-import * as work from "#work/06-cross-shard-queries";
 import {
   assertEqual,
   checkNode,
@@ -13,7 +8,12 @@ import {
   LargeRun,
   largeCount,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { select } from "#lib/query";
+import { app } from "#lib/sim";
+import { pluralize } from "#lib/trace";
+import type { Exercise, RouterMessage, Select } from "#protocol/06-cross-shard-queries";
+import * as work from "#work/06-cross-shard-queries";
 import { drawQuery, drawTable, type QueryFeatures } from "./model/queries.ts";
 import { assertAllShapesCorrect, assertCorrectResult, assertPushedDown } from "./model/results.ts";
 import { RouterModel } from "./model/router.ts";

@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { checkNode, checkProperty, createMany, largeCount, vary } from "#engine/testkit/index.ts";
 import type { Aggregate } from "#lib/query";
 import { type Exercise, type RouterMessage, shardOf } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { checkNode, checkProperty, createMany, largeCount, vary } from "../../testkit/index.ts";
 import { bestSellers, saleRows } from "./cluster/figure-scenarios.ts";
 import { orders, shards } from "./cluster/orders.ts";
 import { allTakes, drawQuery, drawTable, placeRows, type QueryFeatures } from "./model/queries.ts";

@@ -1,7 +1,4 @@
 import { test } from "vitest";
-import { app } from "#lib/sim";
-import type { Exercise, IndexMessage } from "#protocol/06-cross-shard-queries";
-import * as work from "#work/06-cross-shard-queries";
 import {
   assertEqual,
   checkNode,
@@ -11,7 +8,10 @@ import {
   largeCount,
   maxBatchMs,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app } from "#lib/sim";
+import type { Exercise, IndexMessage } from "#protocol/06-cross-shard-queries";
+import * as work from "#work/06-cross-shard-queries";
 import { Store } from "./cluster/store.ts";
 import { type IndexerFeatures, IndexerModel } from "./model/indexer.ts";
 import { anomalies } from "./rules.ts";

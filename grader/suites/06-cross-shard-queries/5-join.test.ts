@@ -1,9 +1,4 @@
 import { test } from "vitest";
-import type { Cell, Row } from "#lib/query";
-import type { Anomaly } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type { Exercise, JoinPlan, JoinSide, Movement } from "#protocol/06-cross-shard-queries";
-import * as work from "#work/06-cross-shard-queries";
 import {
   assertEqual,
   assertThat,
@@ -17,7 +12,12 @@ import {
   runScenario,
   stepDefinition,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Cell, Row } from "#lib/query";
+import type { Anomaly } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Exercise, JoinPlan, JoinSide, Movement } from "#protocol/06-cross-shard-queries";
+import * as work from "#work/06-cross-shard-queries";
 import { nestedLoopJoin, serializeUnordered } from "./cluster/join.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";

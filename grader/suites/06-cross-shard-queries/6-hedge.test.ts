@@ -1,8 +1,16 @@
 import { test } from "vitest";
+import {
+  checkNode,
+  createMany,
+  fuzz,
+  LargeRun,
+  largeCount,
+  runScenario,
+  vary,
+} from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
 import type { Exercise, HedgerMessage } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { checkNode, createMany, fuzz, LargeRun, largeCount, runScenario, vary } from "../../testkit/index.ts";
 import { type HedgerFeatures, HedgerModel } from "./model/hedger.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";

@@ -1,9 +1,9 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import { type Aggregate, type Query, type Row, select, toSql } from "#lib/query";
 import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import { type Exercise, type JoinSide, shardOf, type Table } from "#protocol/06-cross-shard-queries";
-import type { QuestionTemplate } from "../../course/question.ts";
-import { formatList } from "../../practice/quiz/choices.ts";
+import { formatList } from "#quiz/choices.ts";
 import { halfSaved, missing } from "./questions/runs.ts";
 
 const orders: Table = { name: "orders", shardKey: "customer" };

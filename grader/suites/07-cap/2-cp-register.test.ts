@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { checkNode, fuzz, runScenario } from "#engine/testkit/index.ts";
 import type { CpMessage } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
-import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
 import { type CpFeatures, CpRegisterModel } from "./model/cp-register.ts";
 import { scenarios } from "./scenarios.ts";
 

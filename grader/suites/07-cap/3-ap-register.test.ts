@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { checkModel, fuzz, runScenario } from "#engine/testkit/index.ts";
 import * as work from "#work/07-cap";
-import { checkModel, fuzz, runScenario } from "../../testkit/index.ts";
 import { ApRegisterModel } from "./model/ap-register.ts";
 import { scenarios } from "./scenarios.ts";
 

@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertEqual, assertThat, vary, varyNumber } from "#engine/testkit/index.ts";
 import type { Json } from "#lib/sim";
 import type { Exercise } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
-import { assertEqual, assertThat, vary, varyNumber } from "../../testkit/index.ts";
 import { type CrdtSpec, type CrdtUpdate, checkCrdt, checkShortHistories, freeze } from "./model/crdt.ts";
 import { anomalies } from "./rules.ts";
 

@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertEqual, type Choices, checkProperty } from "#engine/testkit/index.ts";
 import { pluralize } from "#lib/trace";
 import type { Deployment, Exercise, Latency, RoundTrips } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
-import { assertEqual, type Choices, checkProperty } from "../../testkit/index.ts";
 import { buildRoundTrips, measureLatency, regions } from "./cluster/regions.ts";
 import { anomalies } from "./rules.ts";
 

@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertEqual, assertThat, fuzz, runScenario, varyNumber } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { TicketConfig } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
-import { assertEqual, assertThat, fuzz, runScenario, varyNumber } from "../../testkit/index.ts";
 import { type Customer, checkTicketOffices, TicketOffices } from "./model/ticket-offices.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";

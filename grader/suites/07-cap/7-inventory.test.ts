@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import { formatReplay, type InjectedFault, type RunResult, run, type Scenario } from "#lib/nemesis";
-import type { Trace } from "#lib/trace";
-import type { Exercise } from "#protocol/07-cap";
-import * as work from "#work/07-cap";
 import {
   AssertionFailure,
   assertThat,
@@ -11,7 +7,11 @@ import {
   checkTradeoff,
   fuzz,
   runScenario,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { formatReplay, type InjectedFault, type RunResult, run, type Scenario } from "#lib/nemesis";
+import type { Trace } from "#lib/trace";
+import type { Exercise } from "#protocol/07-cap";
+import * as work from "#work/07-cap";
 import { type PlannedRequest, rebootRegion, inventoryRegions as regions } from "./cluster/inventory.ts";
 import {
   countMessages,

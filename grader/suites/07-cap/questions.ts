@@ -1,8 +1,8 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Random } from "#lib/random";
 import type { Json, NodeId } from "#lib/sim";
 import type { Deployment, Exercise } from "#protocol/07-cap";
-import type { QuestionTemplate } from "../../course/question.ts";
-import { formatList } from "../../practice/quiz/choices.ts";
+import { formatList } from "#quiz/choices.ts";
 import { apRegister, cpRegister } from "./questions/runs.ts";
 
 /** Asks for the result of merging two replicas of an OR-Set. */

@@ -1,8 +1,5 @@
 import { test } from "vitest";
-import { formatValue } from "#lib/trace";
-import type { Exercise, LamportTimestamp } from "#protocol/08-clocks";
-import * as work from "#work/08-clocks";
-import type { DeclaredAnomaly } from "../../course/rules.ts";
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import {
   assertEqual,
   assertThat,
@@ -13,7 +10,10 @@ import {
   type ObjectModel,
   vary,
   varyNumber,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { formatValue } from "#lib/trace";
+import type { Exercise, LamportTimestamp } from "#protocol/08-clocks";
+import * as work from "#work/08-clocks";
 import { adaptClock } from "./cluster/execution.ts";
 import { checkLamport } from "./cluster/timestamp-checks.ts";
 import { runExecution, runShortExecutions } from "./model/execution-driver.ts";

@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import { type Anomaly, copyAndFreeze, type NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type { Exercise, Siblings, StoreMessage, Vector, Version } from "#protocol/08-clocks";
-import * as work from "#work/08-clocks";
 import {
   assertThat,
   checkNode,
@@ -14,7 +10,11 @@ import {
   fuzz,
   runScenario,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { type Anomaly, copyAndFreeze, type NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Exercise, Siblings, StoreMessage, Vector, Version } from "#protocol/08-clocks";
+import * as work from "#work/08-clocks";
 import { isSiblings } from "./cluster/store-invariants.ts";
 import {
   drawHistories,

@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import type { NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type { Exercise, HlcTime } from "#protocol/08-clocks";
-import * as work from "#work/08-clocks";
 import {
   assertEqual,
   type Choices,
@@ -10,7 +6,11 @@ import {
   checkProperty,
   fuzz,
   runScenario,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Exercise, HlcTime } from "#protocol/08-clocks";
+import * as work from "#work/08-clocks";
 import { adaptHlc } from "./cluster/execution.ts";
 import { checkHlc, epochMs } from "./cluster/timestamp-checks.ts";
 import { runExecution } from "./model/execution-driver.ts";

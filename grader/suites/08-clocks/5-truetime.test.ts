@@ -1,7 +1,4 @@
 import { test } from "vitest";
-import { pluralize } from "#lib/trace";
-import type { Committed, Transact, TransactionMessage } from "#protocol/08-clocks";
-import * as work from "#work/08-clocks";
 import {
   assertEqual,
   checkNode,
@@ -13,7 +10,10 @@ import {
   largeCount,
   runScenario,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { pluralize } from "#lib/trace";
+import type { Committed, Transact, TransactionMessage } from "#protocol/08-clocks";
+import * as work from "#work/08-clocks";
 import { type ServerFeatures, TransactionServerModel } from "./model/transaction-server.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";

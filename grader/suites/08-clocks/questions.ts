@@ -1,8 +1,8 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Random } from "#lib/random";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, TransactionMessage, Vector } from "#protocol/08-clocks";
-import type { QuestionTemplate } from "../../course/question.ts";
-import { QuestionRun } from "../../practice/quiz/question-run.ts";
+import { QuestionRun } from "#quiz/question-run.ts";
 import { lastWriter, siblings } from "./questions/runs.ts";
 
 interface QuizEvent<Time> {

@@ -1,7 +1,4 @@
 import { test } from "vitest";
-import { app } from "#lib/sim";
-import type { GatewayConfig, GatewayMessage, Guarantee } from "#protocol/09-consistency-models";
-import * as work from "#work/09-consistency-models";
 import {
   assertThat,
   type Choices,
@@ -12,7 +9,10 @@ import {
   maxBatchMs,
   runScenario,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app } from "#lib/sim";
+import type { GatewayConfig, GatewayMessage, Guarantee } from "#protocol/09-consistency-models";
+import * as work from "#work/09-consistency-models";
 import { guarantees } from "./cluster/users.ts";
 import { GatewayModel } from "./model/gateway.ts";
 import { anomalies } from "./rules.ts";

@@ -1,7 +1,4 @@
 import { test } from "vitest";
-import { app, NodeHarness } from "#lib/sim";
-import type { ReplicaMessage } from "#protocol/09-consistency-models";
-import * as work from "#work/09-consistency-models";
 import {
   assertEqual,
   assertThat,
@@ -10,7 +7,10 @@ import {
   receiveAndSettle,
   vary,
   varyNumber,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, NodeHarness } from "#lib/sim";
+import type { ReplicaMessage } from "#protocol/09-consistency-models";
+import * as work from "#work/09-consistency-models";
 import { includes } from "./model/posts.ts";
 import { type ReplicaFeatures, ReplicaModel } from "./model/replica.ts";
 import { anomalies } from "./rules.ts";

@@ -1,11 +1,4 @@
 import { test } from "vitest";
-import { linearizable, type RegisterInput, register } from "#lib/check";
-import { History, type LogRow } from "#lib/history";
-import { Stream } from "#lib/random";
-import { canonical, type Json } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type { Exercise, RegisterOperation } from "#protocol/09-consistency-models";
-import * as work from "#work/09-consistency-models";
 import {
   assertEqual,
   assertThat,
@@ -18,7 +11,14 @@ import {
   stepDefinition,
   vary,
   varyNumber,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { linearizable, type RegisterInput, register } from "#lib/check";
+import { History, type LogRow } from "#lib/history";
+import { Stream } from "#lib/random";
+import { canonical, type Json } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Exercise, RegisterOperation } from "#protocol/09-consistency-models";
+import * as work from "#work/09-consistency-models";
 import { anomalies } from "./rules.ts";
 
 const { findLinearization }: Exercise = work;

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { assertEqual, assertInputsUnchanged, type Choices, checkProperty } from "#engine/testkit/index.ts";
 import type { Delays, Exercise } from "#protocol/09-consistency-models";
 import * as work from "#work/09-consistency-models";
-import { assertEqual, assertInputsUnchanged, type Choices, checkProperty } from "../../testkit/index.ts";
 import { anomalies } from "./rules.ts";
 
 const { countStaleReads }: Exercise = work;

@@ -1,7 +1,7 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Random } from "#lib/random";
 import type { Delays, Exercise, RegisterOperation } from "#protocol/09-consistency-models";
-import type { QuestionTemplate } from "../../course/question.ts";
-import { drawHistory } from "../../practice/quiz/choices.ts";
+import { drawHistory } from "#quiz/choices.ts";
 import { deliveryQuestion, sessionQuestion } from "./questions/runs.ts";
 
 /** Generates two writes and then up to three more operations, the last of which is a read. */

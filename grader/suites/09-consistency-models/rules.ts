@@ -1,4 +1,4 @@
-import { defineRules } from "../../course/rules.ts";
+import { defineRules } from "#engine/course/rules.ts";
 
 export const { rules, anomalies } = defineRules({
   readYourWrites: {

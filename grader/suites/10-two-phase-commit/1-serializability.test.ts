@@ -1,6 +1,4 @@
 import { test } from "vitest";
-import type { CommittedTransaction, Exercise, Step, TransactionHistory } from "#protocol/10-two-phase-commit";
-import * as work from "#work/10-two-phase-commit";
 import {
   assertInputsUnchanged,
   type Choices,
@@ -8,7 +6,9 @@ import {
   drawKeys,
   fail,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { CommittedTransaction, Exercise, Step, TransactionHistory } from "#protocol/10-two-phase-commit";
+import * as work from "#work/10-two-phase-commit";
 import { anomalies } from "./rules.ts";
 
 const { findSerialOrder }: Exercise = work;

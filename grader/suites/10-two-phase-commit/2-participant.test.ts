@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { assertEqual, type Choices, type NodeDriver, vary } from "#engine/testkit/index.ts";
 import type { Action, ParticipantMessage } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
-import { assertEqual, type Choices, type NodeDriver, vary } from "../../testkit/index.ts";
 import { checkParticipant, type ParticipantModel } from "./model/participant.ts";
 import { planCrash } from "./model/shared.ts";
 import { anomalies } from "./rules.ts";

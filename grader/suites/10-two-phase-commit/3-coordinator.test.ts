@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { assertEqual, assertThat, fail } from "#engine/testkit/index.ts";
 import * as work from "#work/10-two-phase-commit";
-import { assertEqual, assertThat, fail } from "../../testkit/index.ts";
 import { checkCoordinator } from "./model/coordinator.ts";
 import {
   checkCommitPoint,

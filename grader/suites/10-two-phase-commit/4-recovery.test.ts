@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { assertThat, fuzz } from "#engine/testkit/index.ts";
 import * as work from "#work/10-two-phase-commit";
-import { assertThat, fuzz } from "../../testkit/index.ts";
 import { checkCoordinator } from "./model/coordinator.ts";
 import { checkCommitPoint, checkManyTransactions } from "./model/coordinator-scripts.ts";
 import { checkParticipant } from "./model/participant.ts";

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { runScenario } from "#engine/testkit/index.ts";
 import type { Work } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
-import { runScenario } from "../../testkit/index.ts";
 import { checkParticipant } from "./model/participant.ts";
 import { planCrash } from "./model/shared.ts";
 import { explorations, scenarios } from "./scenarios.ts";

@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import type { NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type { Action, Cost, Exercise, Outcome, Placement, ReadResult } from "#protocol/10-two-phase-commit";
-import * as work from "#work/10-two-phase-commit";
 import {
   assertEqual,
   assertThat,
@@ -14,7 +10,11 @@ import {
   runScenario,
   vary,
   varyNumber,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Action, Cost, Exercise, Outcome, Placement, ReadResult } from "#protocol/10-two-phase-commit";
+import * as work from "#work/10-two-phase-commit";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import { measureCost } from "./unit/cost.ts";

@@ -1,8 +1,8 @@
+import { formatTraceText } from "#engine/replay/trace-text.ts";
 import { explore } from "#lib/explore";
 import type { AnyNode, Context, NodeId } from "#lib/sim";
 import { formatTraceLines, recordRun, Trace } from "#lib/trace";
 import type { Exercise, ParticipantConfig } from "#protocol/10-two-phase-commit";
-import { formatTraceText } from "../../replay/trace-text.ts";
 import { figureScenarios } from "./cluster/figure-scenarios.ts";
 import { ReferenceCoordinator } from "./cluster/reference-nodes.ts";
 import { buildModel, type ModelConfig } from "./explorations.ts";

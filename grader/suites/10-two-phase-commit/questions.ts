@@ -1,8 +1,8 @@
+import type { QuestionDraw, QuestionTemplate } from "#engine/course/question.ts";
 import type { Random } from "#lib/random";
 import { type AnyNode, app, type Json, type NodeId } from "#lib/sim";
 import type { Action, Exercise } from "#protocol/10-two-phase-commit";
-import type { QuestionDraw, QuestionTemplate } from "../../course/question.ts";
-import { QuestionRun, type QuestionRunOptions } from "../../practice/quiz/question-run.ts";
+import { QuestionRun, type QuestionRunOptions } from "#quiz/question-run.ts";
 import { initialBalance, timeouts } from "./cluster/bank.ts";
 import type { Message } from "./cluster/invariants.ts";
 import { serial } from "./questions/serial.ts";

@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import { canonical, type Json, type NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type { Acceptance, Ballot, Exercise, PromiseReply } from "#protocol/11-paxos";
-import * as work from "#work/11-paxos";
 import {
   assertEqual,
   assertInputsUnchanged,
@@ -11,7 +7,11 @@ import {
   drawJson,
   drawNodeIds,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { canonical, type Json, type NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Acceptance, Ballot, Exercise, PromiseReply } from "#protocol/11-paxos";
+import * as work from "#work/11-paxos";
 import { formatBallot, isHigher } from "./cluster/invariants.ts";
 import { findHighest } from "./model/acceptors.ts";
 import { anomalies } from "./rules.ts";

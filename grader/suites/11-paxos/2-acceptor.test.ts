@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertEqual, assertThat, checkNode, receiveAndSettle, vary } from "#engine/testkit/index.ts";
 import { NodeHarness } from "#lib/sim";
 import type { AcceptorMessage, Exercise } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
-import { assertEqual, assertThat, checkNode, receiveAndSettle, vary } from "../../testkit/index.ts";
 import { AcceptorModel } from "./model/acceptor.ts";
 import { anomalies } from "./rules.ts";
 import { ballot } from "./unit/ballots.ts";

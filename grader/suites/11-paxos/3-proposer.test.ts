@@ -1,7 +1,4 @@
 import { test } from "vitest";
-import { app, NodeHarness } from "#lib/sim";
-import type { Exercise, LeaderMessage, Prepare } from "#protocol/11-paxos";
-import * as work from "#work/11-paxos";
 import {
   assertThat,
   checkNode,
@@ -11,7 +8,10 @@ import {
   runScenario,
   vary,
   varyNumber,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, NodeHarness } from "#lib/sim";
+import type { Exercise, LeaderMessage, Prepare } from "#protocol/11-paxos";
+import * as work from "#work/11-paxos";
 import { type ModelFeatures, ProposerModel } from "./model/proposer.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";

@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertEqual, assertThat, receiveAndSettle } from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
 import { noOp } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
-import { assertEqual, assertThat, receiveAndSettle } from "../../testkit/index.ts";
 import { checkLeader } from "./model/leader.ts";
 import { anomalies } from "./rules.ts";
 import { ballot } from "./unit/ballots.ts";

@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { assertThat, fuzz, receiveAndSettle } from "#engine/testkit/index.ts";
 import * as work from "#work/11-paxos";
-import { assertThat, fuzz, receiveAndSettle } from "../../testkit/index.ts";
 import { checkLeader } from "./model/leader.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { assertEqual, checkNode, checkProperty, fuzz } from "#engine/testkit/index.ts";
 import type { Exercise, LeaderMessage } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
-import { assertEqual, checkNode, checkProperty, fuzz } from "../../testkit/index.ts";
 import { checkLeader } from "./model/leader.ts";
 import { ProposerModel } from "./model/proposer.ts";
 import { anomalies } from "./rules.ts";

@@ -1,3 +1,4 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type {
   Acceptance,
@@ -7,9 +8,8 @@ import type {
   PromiseReply,
   ProposerMessage,
 } from "#protocol/11-paxos";
-import type { QuestionTemplate } from "../../course/question.ts";
-import { formatList } from "../../practice/quiz/choices.ts";
-import { QuestionRun } from "../../practice/quiz/question-run.ts";
+import { formatList } from "#quiz/choices.ts";
+import { QuestionRun } from "#quiz/question-run.ts";
 
 const createNodeIds = (count: number): NodeId[] => Array.from({ length: count }, (_, i) => `a${i + 1}`);
 const formatBallot = ({ round, proposer }: Ballot) => `${round}.${proposer}`;

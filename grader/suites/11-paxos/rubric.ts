@@ -1,4 +1,4 @@
-import { rubric, steps } from "../../course/rubric.ts";
+import { rubric, steps } from "#engine/course/rubric.ts";
 import { rules } from "./rules.ts";
 
 export default rubric({

@@ -1,6 +1,4 @@
 import { test } from "vitest";
-import { formatValue } from "#lib/trace";
-import * as work from "#work/12-raft";
 import {
   assertEqual,
   assertThat,
@@ -8,7 +6,9 @@ import {
   fuzz,
   largeCount,
   runScenario,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { formatValue } from "#lib/trace";
+import * as work from "#work/12-raft";
 import { threeServers } from "./cluster/config.ts";
 import * as situations from "./model/election-situations.ts";
 import { checkScript, checkServer, type RaftServerModel } from "./model/server.ts";

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { assertEqual, checkProperty, fuzz, runScenario } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import * as work from "#work/12-raft";
-import { assertEqual, checkProperty, fuzz, runScenario } from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
 import { inheritLongLog, leadThroughLongOutage } from "./model/large-situations.ts";
 import { checkLateReplies } from "./model/late-replies.ts";

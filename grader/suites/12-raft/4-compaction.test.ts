@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { fuzz, runScenario } from "#engine/testkit/index.ts";
 import * as work from "#work/12-raft";
-import { fuzz, runScenario } from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
 import { leadThroughLongOutage } from "./model/large-situations.ts";
 import { checkLateReplies } from "./model/late-replies.ts";

@@ -1,7 +1,4 @@
 import { test } from "vitest";
-import { formatValue } from "#lib/trace";
-import type { Entry } from "#protocol/12-raft";
-import * as work from "#work/12-raft";
 import {
   assertEqual,
   checkProperty,
@@ -10,7 +7,10 @@ import {
   fuzz,
   runScenario,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { formatValue } from "#lib/trace";
+import type { Entry } from "#protocol/12-raft";
+import * as work from "#work/12-raft";
 import { threeServers } from "./cluster/config.ts";
 import { checkNewConfigurations, checkOverwrittenConfigurations } from "./model/configurations.ts";
 import { inheritLongLog } from "./model/large-situations.ts";

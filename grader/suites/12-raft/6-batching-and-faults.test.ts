@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { assertThat, fuzz, modelCheck, runScenario } from "#engine/testkit/index.ts";
 import * as work from "#work/12-raft";
-import { assertThat, fuzz, modelCheck, runScenario } from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
 import { replicateBacklog } from "./model/large-situations.ts";
 import { checkScript, checkServer } from "./model/server.ts";

@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { fuzz, largeCount, runScenario } from "#engine/testkit/index.ts";
 import * as work from "#work/12-raft";
-import { fuzz, largeCount, runScenario } from "../../testkit/index.ts";
 import { threeServers } from "./cluster/config.ts";
 import { preVoteScenarios } from "./cluster/pre-vote-scenarios.ts";
 import { checkScript, checkServer } from "./model/server.ts";

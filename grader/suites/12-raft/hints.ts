@@ -1,4 +1,4 @@
-import { type PartRubric, steps } from "../../course/rubric.ts";
+import { type PartRubric, steps } from "#engine/course/rubric.ts";
 
 type Hints = PartRubric["hints"];
 

@@ -1,5 +1,5 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Exercise } from "#protocol/12-raft";
-import type { QuestionTemplate } from "../../course/question.ts";
 import { createVoteQuestion, rejoin, whoCanWin } from "./questions/elections.ts";
 import { committed, overwritten, survives } from "./questions/logs.ts";
 

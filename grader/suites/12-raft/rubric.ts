@@ -1,4 +1,4 @@
-import { rubric } from "../../course/rubric.ts";
+import { rubric } from "#engine/course/rubric.ts";
 import * as hints from "./hints.ts";
 import { rules } from "./rules.ts";
 

@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { runScenario } from "#engine/testkit/index.ts";
 import * as work from "#work/13-replicated-kv";
-import { runScenario } from "../../testkit/index.ts";
 import { checkServer } from "./model/server.ts";
 import { scenarios } from "./scenarios.ts";
 

@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { assertEqual, checkModel, fuzz, runScenario, vary } from "#engine/testkit/index.ts";
 import * as work from "#work/13-replicated-kv";
-import { assertEqual, checkModel, fuzz, runScenario, vary } from "../../testkit/index.ts";
 import { allFaults, checkServer } from "./model/server.ts";
 import { StoreModel } from "./model/store.ts";
 import { anomalies } from "./rules.ts";

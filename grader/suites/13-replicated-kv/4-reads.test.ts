@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { fuzz } from "#engine/testkit/index.ts";
 import * as work from "#work/13-replicated-kv";
-import { fuzz } from "../../testkit/index.ts";
 import { allFaults, checkServer } from "./model/server.ts";
 import { scenarios } from "./scenarios.ts";
 

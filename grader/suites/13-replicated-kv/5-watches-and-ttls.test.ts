@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { checkModel, fuzz } from "#engine/testkit/index.ts";
 import * as work from "#work/13-replicated-kv";
-import { checkModel, fuzz } from "../../testkit/index.ts";
 import { allFaults, checkServer } from "./model/server.ts";
 import { StoreModel } from "./model/store.ts";
 import { scenarios } from "./scenarios.ts";

@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { checkModel, fuzz, runScenario } from "#engine/testkit/index.ts";
 import * as work from "#work/13-replicated-kv";
-import { checkModel, fuzz, runScenario } from "../../testkit/index.ts";
 import { type ShardFeatures, ShardsModel } from "./model/shards.ts";
 import { scenarios } from "./scenarios.ts";
 

@@ -1,6 +1,4 @@
 import { test } from "vitest";
-import type { LockMessage } from "#protocol/13-replicated-kv";
-import * as work from "#work/13-replicated-kv";
 import {
   type Choices,
   checkNode,
@@ -11,7 +9,9 @@ import {
   type NodeDriver,
   runScenario,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { LockMessage } from "#protocol/13-replicated-kv";
+import * as work from "#work/13-replicated-kv";
 import { FencedStoreModel } from "./model/fenced-store.ts";
 import { LockServiceModel } from "./model/lock-service.ts";
 import { LockWorkerModel } from "./model/lock-worker.ts";

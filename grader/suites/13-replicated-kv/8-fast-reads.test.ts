@@ -1,6 +1,4 @@
 import { test } from "vitest";
-import { run } from "#lib/nemesis";
-import * as work from "#work/13-replicated-kv";
 import {
   AssertionFailure,
   assertWithinBudget,
@@ -9,7 +7,9 @@ import {
   fuzz,
   runScenario,
   selectCaseRuns,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { run } from "#lib/nemesis";
+import * as work from "#work/13-replicated-kv";
 import { readTradeoff } from "./cluster/read-tradeoff.ts";
 import { soleAckCaseCount } from "./cluster/region-durability.ts";
 import { partialRecoveryCaseCount } from "./cluster/region-recoveries.ts";

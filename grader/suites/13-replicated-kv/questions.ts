@@ -1,6 +1,6 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Json } from "#lib/sim";
 import type { Command, Entry, Exercise, Operation } from "#protocol/13-replicated-kv";
-import type { QuestionTemplate } from "../../course/question.ts";
 import { moves, reads, retry } from "./questions/runs.ts";
 
 const formatResult = (value: Json) => (value === null ? "nothing" : String(value));

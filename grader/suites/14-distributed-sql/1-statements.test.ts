@@ -1,10 +1,10 @@
 import { test } from "vitest";
+import { assertEqual, assertInputsUnchanged, type Choices, checkProperty } from "#engine/testkit/index.ts";
 import { canonical } from "#lib/sim";
 import { parse, type SqlRow, type Statement } from "#lib/sql";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Key, Rows } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
-import { assertEqual, assertInputsUnchanged, type Choices, checkProperty } from "../../testkit/index.ts";
 import { evaluate, SqlGenerator } from "./model/sql.ts";
 import { anomalies } from "./rules.ts";
 

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { checkModel } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
-import { checkModel } from "../../testkit/index.ts";
 import { type ShardFeatures, ShardModel } from "./model/shard.ts";
 
 const exercise: Exercise = work;

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { assertEqual, checkModel, largeCount, vary, varyNumber } from "#engine/testkit/index.ts";
 import type { Command, Exercise, Shard } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
-import { assertEqual, checkModel, largeCount, vary, varyNumber } from "../../testkit/index.ts";
 import { type ShardFeatures, ShardModel } from "./model/shard.ts";
 import { ShardContract } from "./model/shard-contract.ts";
 import { describeCommand } from "./model/store.ts";

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { runScenario } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
-import { runScenario } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
 import { checkLateConflict } from "./model/late-conflict.ts";
 import { scenarios } from "./scenarios.ts";

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { fuzz, runScenario } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
-import { fuzz, runScenario } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
 import { checkMayAbort } from "./model/wound-wait.ts";
 import { scenarios } from "./scenarios.ts";

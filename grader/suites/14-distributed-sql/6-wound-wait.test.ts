@@ -1,6 +1,4 @@
 import { test } from "vitest";
-import type { Cost, Exercise } from "#protocol/14-distributed-sql";
-import * as work from "#work/14-distributed-sql";
 import {
   assertEqual,
   assertThat,
@@ -8,7 +6,9 @@ import {
   fuzz,
   runScenario,
   varyNumber,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Cost, Exercise } from "#protocol/14-distributed-sql";
+import * as work from "#work/14-distributed-sql";
 import { checkGateway } from "./model/gateway.ts";
 import { checkMayAbort } from "./model/wound-wait.ts";
 import { anomalies } from "./rules.ts";

@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertThat, checkProperty, fuzz, runScenario, vary } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
-import { assertThat, checkProperty, fuzz, runScenario, vary } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
 import { drawHistory, findAnomaly, formatEvent } from "./model/histories.ts";
 import { checkLateConflict } from "./model/late-conflict.ts";

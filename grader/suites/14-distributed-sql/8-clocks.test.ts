@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { checkModel, checkNode, fuzz, runScenario } from "#engine/testkit/index.ts";
 import type { Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
-import { checkModel, checkNode, fuzz, runScenario } from "../../testkit/index.ts";
 import { askSlowOracle, ClockOracleModel, usesReadRestarts } from "./model/clock-oracle.ts";
 import { ShardModel } from "./model/shard.ts";
 import { scenarios } from "./scenarios.ts";

@@ -1,6 +1,6 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Random } from "#lib/random";
 import type { Anomaly, Command, Exercise, Reply, Shard } from "#protocol/14-distributed-sql";
-import type { QuestionTemplate } from "../../course/question.ts";
 import { drawHistory, findAnomaly, formatEvent } from "./model/histories.ts";
 import { abandonedLock, deadlock, lateCommands, snapshot } from "./questions/runs.ts";
 

@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import type { Cell } from "#lib/query";
-import { canonical } from "#lib/sim";
-import type { Column, Exercise } from "#protocol/15-htap";
-import * as work from "#work/15-htap";
 import {
   assertEqual,
   checkProperty,
@@ -11,7 +7,11 @@ import {
   largeCount,
   vary,
   varyNumber,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Cell } from "#lib/query";
+import { canonical } from "#lib/sim";
+import type { Column, Exercise } from "#protocol/15-htap";
+import * as work from "#work/15-htap";
 import { drawCells, expandColumn, findSmallerEncoding, formatJson, listEncodings } from "./model/cells.ts";
 import { anomalies } from "./rules.ts";
 

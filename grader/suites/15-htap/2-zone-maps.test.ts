@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import { type Cell, type Condition, compareCells, toSql } from "#lib/query";
-import { formatValue } from "#lib/trace";
-import type { Exercise, RowGroup, ZoneMap } from "#protocol/15-htap";
-import * as work from "#work/15-htap";
 import {
   assertEqual,
   type Choices,
@@ -11,7 +7,11 @@ import {
   fail,
   largeCount,
   varyNumber,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { type Cell, type Condition, compareCells, toSql } from "#lib/query";
+import { formatValue } from "#lib/trace";
+import type { Exercise, RowGroup, ZoneMap } from "#protocol/15-htap";
+import * as work from "#work/15-htap";
 import { formatJson } from "./model/cells.ts";
 import {
   drawCell,

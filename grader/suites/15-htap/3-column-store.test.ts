@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { checkProperty, fuzz, vary } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { checkProperty, fuzz, vary } from "../../testkit/index.ts";
 import { byCity } from "./cluster/accounts.ts";
 import { checkLocality } from "./model/locality.ts";
 import { checkStore } from "./model/store.ts";

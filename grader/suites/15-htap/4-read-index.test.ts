@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { checkNode, createMany, fuzz, LargeRun, largeCount, vary } from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
 import type { Exercise, ReaderMessage } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { checkNode, createMany, fuzz, LargeRun, largeCount, vary } from "../../testkit/index.ts";
 import { type ReaderFeatures, ReaderModel } from "./model/reader.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";

@@ -1,10 +1,10 @@
 import { test } from "vitest";
+import { type Choices, checkProperty, createMany, fail } from "#engine/testkit/index.ts";
 import { type Query, toSql } from "#lib/query";
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, RowGroup, Statistics } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { type Choices, checkProperty, createMany, fail } from "../../testkit/index.ts";
 import {
   drawCondition,
   drawDomains,

@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertEqual, type Choices, checkProperty, fail, fuzz } from "#engine/testkit/index.ts";
 import type { Cell, Row } from "#lib/query";
 import { bytesOf, type Exercise } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { assertEqual, type Choices, checkProperty, fail, fuzz } from "../../testkit/index.ts";
 import { expandColumn, findSmallerEncoding, formatJson, listEncodings } from "./model/cells.ts";
 import { checkLocality } from "./model/locality.ts";
 import { drawCell, drawDomains } from "./model/queries.ts";

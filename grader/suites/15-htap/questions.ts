@@ -1,8 +1,8 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import { type Cell, type Condition, type Query, toSql } from "#lib/query";
 import type { Random } from "#lib/random";
 import type { Exercise, RowGroup } from "#protocol/15-htap";
-import type { QuestionTemplate } from "../../course/question.ts";
-import { formatList } from "../../practice/quiz/choices.ts";
+import { formatList } from "#quiz/choices.ts";
 import { fresh, gaps } from "./questions/runs.ts";
 
 const encodings = {

@@ -1,7 +1,4 @@
 import { test } from "vitest";
-import { formatValue } from "#lib/trace";
-import type { Condition, Document, Exercise } from "#protocol/16-nosql-models";
-import * as work from "#work/16-nosql-models";
 import {
   assertEqual,
   assertThat,
@@ -10,7 +7,10 @@ import {
   createMany,
   largeCount,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { formatValue } from "#lib/trace";
+import type { Condition, Document, Exercise } from "#protocol/16-nosql-models";
+import * as work from "#work/16-nosql-models";
 import { DocumentGenerator, satisfies } from "./model/documents.ts";
 import { anomalies } from "./rules.ts";
 

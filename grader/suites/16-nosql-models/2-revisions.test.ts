@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import type { Anomaly } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type { Exercise, Revision } from "#protocol/16-nosql-models";
-import * as work from "#work/16-nosql-models";
 import {
   assertEqual,
   assertInputsUnchanged,
@@ -13,7 +9,11 @@ import {
   drawJson,
   largeCount,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Anomaly } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Exercise, Revision } from "#protocol/16-nosql-models";
+import * as work from "#work/16-nosql-models";
 import { findLeaves, findWinner, formatLeaves, getId } from "./model/revisions.ts";
 import { anomalies } from "./rules.ts";
 

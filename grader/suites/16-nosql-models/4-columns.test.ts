@@ -1,7 +1,4 @@
 import { test } from "vitest";
-import { formatValue } from "#lib/trace";
-import type { Cell, Exercise, Slice } from "#protocol/16-nosql-models";
-import * as work from "#work/16-nosql-models";
 import {
   assertEqual,
   assertInputsUnchanged,
@@ -13,7 +10,10 @@ import {
   fail,
   largeCount,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { formatValue } from "#lib/trace";
+import type { Cell, Exercise, Slice } from "#protocol/16-nosql-models";
+import * as work from "#work/16-nosql-models";
 import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { assertThat, type Choices, checkProperty, fuzz, largeCount, vary } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { assertThat, type Choices, checkProperty, fuzz, largeCount, vary } from "../../testkit/index.ts";
 import { sweepCrashes } from "./model/crash-sweep.ts";
 import { checkStore, type StoreSetup } from "./model/store.ts";
 import { anomalies } from "./rules.ts";

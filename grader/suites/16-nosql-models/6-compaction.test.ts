@@ -1,8 +1,4 @@
 import { test } from "vitest";
-import type { Anomaly } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type { Entry, Exercise, SSTable } from "#protocol/16-nosql-models";
-import * as work from "#work/16-nosql-models";
 import {
   assertEqual,
   assertInputsUnchanged,
@@ -14,7 +10,11 @@ import {
   fuzz,
   largeCount,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Anomaly } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Entry, Exercise, SSTable } from "#protocol/16-nosql-models";
+import * as work from "#work/16-nosql-models";
 import { sweepCrashes } from "./model/crash-sweep.ts";
 import { checkStore, type StoreSetup } from "./model/store.ts";
 import { anomalies } from "./rules.ts";

@@ -1,6 +1,4 @@
 import { test } from "vitest";
-import type { Exercise } from "#protocol/16-nosql-models";
-import * as work from "#work/16-nosql-models";
 import {
   assertEqual,
   assertThat,
@@ -10,7 +8,9 @@ import {
   fuzz,
   largeCount,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Exercise } from "#protocol/16-nosql-models";
+import * as work from "#work/16-nosql-models";
 import { sweepCrashes } from "./model/crash-sweep.ts";
 import { checkStore, type StoreSetup } from "./model/store.ts";
 import { anomalies } from "./rules.ts";

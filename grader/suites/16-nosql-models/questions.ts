@@ -1,6 +1,6 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Random } from "#lib/random";
 import type { Cell, Condition, Document, Exercise, Revision, SSTable } from "#protocol/16-nosql-models";
-import type { QuestionTemplate } from "../../course/question.ts";
 import { leaves, staleParent } from "./questions/runs.ts";
 
 function formatCondition(condition: Condition): string {

@@ -1,7 +1,4 @@
 import { test } from "vitest";
-import { formatValue } from "#lib/trace";
-import type { Exercise } from "#protocol/17-failures-and-rebalancing";
-import * as work from "#work/17-failures-and-rebalancing";
 import {
   assertEqual,
   assertInputsUnchanged,
@@ -11,7 +8,10 @@ import {
   createMany,
   largeCount,
   varyNumber,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { formatValue } from "#lib/trace";
+import type { Exercise } from "#protocol/17-failures-and-rebalancing";
+import * as work from "#work/17-failures-and-rebalancing";
 import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;

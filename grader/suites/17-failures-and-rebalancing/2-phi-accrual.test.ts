@@ -1,8 +1,15 @@
 import { test } from "vitest";
+import {
+  type Choices,
+  checkModel,
+  checkProperty,
+  drawTime,
+  fail,
+  largeCount,
+} from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import { type DetectorConfig, type Exercise, phiOf } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import { type Choices, checkModel, checkProperty, drawTime, fail, largeCount } from "../../testkit/index.ts";
 import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;

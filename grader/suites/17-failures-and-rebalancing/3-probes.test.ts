@@ -1,6 +1,4 @@
 import { test } from "vitest";
-import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalancing";
-import * as work from "#work/17-failures-and-rebalancing";
 import {
   assertThat,
   createMany,
@@ -11,7 +9,9 @@ import {
   runScenario,
   vary,
   varyNumber,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalancing";
+import * as work from "#work/17-failures-and-rebalancing";
 import { defaultConfig } from "./cluster/members.ts";
 import { checkLongOutage, checkManyProbes, checkShuffledRounds } from "./model/long-outage.ts";
 import { checkMember } from "./model/member.ts";

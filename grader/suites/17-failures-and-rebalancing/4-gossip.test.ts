@@ -1,6 +1,4 @@
 import { test } from "vitest";
-import type { Exercise } from "#protocol/17-failures-and-rebalancing";
-import * as work from "#work/17-failures-and-rebalancing";
 import {
   assertEqual,
   checkModel,
@@ -9,7 +7,9 @@ import {
   largeCount,
   runScenario,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Exercise } from "#protocol/17-failures-and-rebalancing";
+import * as work from "#work/17-failures-and-rebalancing";
 import { checkManyProbes } from "./model/long-outage.ts";
 import { checkMember } from "./model/member.ts";
 import { MembershipListModel } from "./model/membership-list.ts";

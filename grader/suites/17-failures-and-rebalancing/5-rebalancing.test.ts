@@ -1,9 +1,4 @@
 import { test } from "vitest";
-import { Stream } from "#lib/random";
-import type { NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type { ClusterState, Exercise, Placement, Transfer } from "#protocol/17-failures-and-rebalancing";
-import * as work from "#work/17-failures-and-rebalancing";
 import {
   assertEqual,
   assertInputsUnchanged,
@@ -16,7 +11,12 @@ import {
   largeCount,
   type ObjectModel,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { Stream } from "#lib/random";
+import type { NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { ClusterState, Exercise, Placement, Transfer } from "#protocol/17-failures-and-rebalancing";
+import * as work from "#work/17-failures-and-rebalancing";
 import { nodeNames } from "./cluster/members.ts";
 import { checkActions, checkTarget, countBusy, countTransfers, dealShards } from "./model/rebalancing.ts";
 import { anomalies } from "./rules.ts";

@@ -1,15 +1,15 @@
 import { test } from "vitest";
-import type { Anomaly } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type { CountsByDc, Exercise, Operation } from "#protocol/17-failures-and-rebalancing";
-import * as work from "#work/17-failures-and-rebalancing";
 import {
   assertEqual,
   assertInputsUnchanged,
   type Choices,
   checkProperty,
   vary,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Anomaly } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { CountsByDc, Exercise, Operation } from "#protocol/17-failures-and-rebalancing";
+import * as work from "#work/17-failures-and-rebalancing";
 import { anomalies } from "./rules.ts";
 
 const exercise: Exercise = work;

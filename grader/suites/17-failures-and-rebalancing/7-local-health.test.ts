@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { fuzz, runScenario } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import { fuzz, runScenario } from "../../testkit/index.ts";
 import { checkLongOutage, checkManyProbes } from "./model/long-outage.ts";
 import { checkMember } from "./model/member.ts";
 import { scenarios } from "./scenarios.ts";

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { assertWithinBudget, checkTradeoff, fuzz, runScenario } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import { assertWithinBudget, checkTradeoff, fuzz, runScenario } from "../../testkit/index.ts";
 import { type BroadcastCosts, broadcastTradeoff, createLoadScenario } from "./cluster/broadcast-costs.ts";
 import {
   checkPlans,

@@ -1,3 +1,4 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Random } from "#lib/random";
 import { pluralize } from "#lib/trace";
 import type {
@@ -6,7 +7,6 @@ import type {
   Exercise,
   Operation,
 } from "#protocol/17-failures-and-rebalancing";
-import type { QuestionTemplate } from "../../course/question.ts";
 import { gossipQuestion, indirectProbeQuestion } from "./questions/runs.ts";
 
 /** Asks about the trade-off between a timeout and its false positives. */

@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertEqual, checkProperty, createMany, vary } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { Exercise, FailureImpact, LoggedRequest } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
-import { assertEqual, checkProperty, createMany, vary } from "../../testkit/index.ts";
 import { computeImpact, computeOutage, drawIncident, drawLog, type Incident } from "./model/request-log.ts";
 import { anomalies } from "./rules.ts";
 

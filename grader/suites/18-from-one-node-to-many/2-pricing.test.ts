@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertThat, type Choices, checkProperty, fail, vary } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { Exercise, PricingPlan } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
-import { assertThat, type Choices, checkProperty, fail, vary } from "../../testkit/index.ts";
 import { anomalies } from "./rules.ts";
 
 const { cheapestPlans, monthlyCost }: Exercise = work;

@@ -1,7 +1,7 @@
 import { test } from "vitest";
+import { assertThat, fail, fuzz, largeCount, vary } from "#engine/testkit/index.ts";
 import { jsonEquals } from "#lib/check";
 import * as work from "#work/18-from-one-node-to-many";
-import { assertThat, fail, fuzz, largeCount, vary } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";

@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { fuzz } from "#engine/testkit/index.ts";
 import * as work from "#work/18-from-one-node-to-many";
-import { fuzz } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkCrashPoints, checkSlowDrain } from "./unit/gateway-harness.ts";

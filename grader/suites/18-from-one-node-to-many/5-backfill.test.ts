@@ -1,8 +1,8 @@
 import { test } from "vitest";
+import { assertEqual, assertThat, fail, fuzz, largeCount, vary, varyNumber } from "#engine/testkit/index.ts";
 import { pluralize } from "#lib/trace";
 import type { Row } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
-import { assertEqual, assertThat, fail, fuzz, largeCount, vary, varyNumber } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";

@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { assertThat, fuzz, largeCount, vary } from "#engine/testkit/index.ts";
 import * as work from "#work/18-from-one-node-to-many";
-import { assertThat, fuzz, largeCount, vary } from "../../testkit/index.ts";
 import { checkGateway } from "./model/gateway.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";

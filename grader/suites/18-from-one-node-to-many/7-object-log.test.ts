@@ -1,6 +1,4 @@
 import { test } from "vitest";
-import type { LogMessage } from "#protocol/18-from-one-node-to-many";
-import * as work from "#work/18-from-one-node-to-many";
 import {
   assertThat,
   checkNode,
@@ -10,7 +8,9 @@ import {
   maxBatchMs,
   type NodeDriver,
   runScenario,
-} from "../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { LogMessage } from "#protocol/18-from-one-node-to-many";
+import * as work from "#work/18-from-one-node-to-many";
 import { type LogModelOptions, LogWriterModel } from "./model/log-writer.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";

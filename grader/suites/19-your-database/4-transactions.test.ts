@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { fuzz } from "#engine/testkit/index.ts";
 import * as work from "#work/19-your-database";
-import { fuzz } from "../../testkit/index.ts";
 import { createBankWorkload } from "./cluster/transaction-workloads.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkGeneratedClusters } from "./unit/generated-clusters.ts";

@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { checkTradeoff, fuzz, runScenario } from "#engine/testkit/index.ts";
 import * as work from "#work/19-your-database";
-import { checkTradeoff, fuzz, runScenario } from "../../testkit/index.ts";
 import type { BenchmarkResult } from "./cluster/cost-plans.ts";
 import { createOracleWorkload } from "./cluster/oracle-workload.ts";
 import { createShardWorkload } from "./cluster/shard-workload.ts";

@@ -1,6 +1,6 @@
 import { test } from "vitest";
+import { fuzz, runScenario, selectCaseRuns } from "#engine/testkit/index.ts";
 import * as work from "#work/19-your-database";
-import { fuzz, runScenario, selectCaseRuns } from "../../testkit/index.ts";
 import { crashCaseCount } from "./cluster/split-plans.ts";
 import { scenarios } from "./scenarios.ts";
 import { runSeeds } from "./unit/run-seeds.ts";

@@ -1,5 +1,5 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Exercise } from "#protocol/19-your-database";
-import type { QuestionTemplate } from "../../course/question.ts";
 import { movedGroup, partitionedOracle, reachableGroups, restoredShard } from "./questions/groups.ts";
 import { abandonedTransfer, repeatedDeposits } from "./questions/transactions.ts";
 

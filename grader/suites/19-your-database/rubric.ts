@@ -1,4 +1,4 @@
-import { rubric, steps } from "../../course/rubric.ts";
+import { rubric, steps } from "#engine/course/rubric.ts";
 import { rules } from "./rules.ts";
 
 /** A later part often exposes a bug in an earlier one. A stall can come from anywhere, so it has no entry. */

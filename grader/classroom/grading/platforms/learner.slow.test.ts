@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { useScratchFolder, writeFiles } from "../../intake/test-exports.ts";
+import { useScratchFolder, writeFiles } from "#classroom/intake/test-exports.ts";
 
 const cwd = useScratchFolder();
 const [, script] = readFileSync(join(import.meta.dirname, "learner.yml"), "utf8").split("run: |");

@@ -1,5 +1,5 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import type { Done, Reply } from "#protocol/01-first-node";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
 import { anomalies } from "../rules.ts";
 
 type ReportedOutcome = Pick<Done, "outcome" | "value">;

@@ -1,6 +1,6 @@
+import { fail, type NodeDriver } from "#engine/testkit/index.ts";
 import { formatMessage, formatValue } from "#lib/trace";
 import type { Call, ClientMessage, Done, Reply, ServerRequest } from "#protocol/01-first-node";
-import { fail, type NodeDriver } from "../../../testkit/index.ts";
 import { classifyOutcome, toOutcome } from "../cluster/outcomes.ts";
 import { anomalies } from "../rules.ts";
 

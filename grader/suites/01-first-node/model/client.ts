@@ -1,3 +1,12 @@
+import {
+  type Choices,
+  drawKeys,
+  fail,
+  type ModelEvent,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+} from "#engine/testkit/index.ts";
 import { app, canonical, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type {
@@ -9,15 +18,6 @@ import type {
   Reply,
   ServerRequest,
 } from "#protocol/01-first-node";
-import {
-  type Choices,
-  drawKeys,
-  fail,
-  type ModelEvent,
-  maxBatchMs,
-  type NodeDriver,
-  type NodeModel,
-} from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { checkFirstIncomplete, finishCall, type TrackedCall } from "./client-calls.ts";
 

@@ -1,5 +1,5 @@
+import { type Choices, vary } from "#engine/testkit/index.ts";
 import type { CounterHistory, RecordedOperation } from "#protocol/01-first-node";
-import { type Choices, vary } from "../../../testkit/index.ts";
 
 /**
  * Draws a history by executing operations one at a time, and returns it with the order of execution. That order is

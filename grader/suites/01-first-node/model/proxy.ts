@@ -1,7 +1,4 @@
-import { canonical, type NodeId } from "#lib/sim";
-import { formatMessage } from "#lib/trace";
-import type { Exercise, ProxyConfig, ProxyMessage, Request, Response } from "#protocol/01-first-node";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import {
   type Choices,
   drawKeys,
@@ -10,7 +7,10 @@ import {
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { canonical, type NodeId } from "#lib/sim";
+import { formatMessage } from "#lib/trace";
+import type { Exercise, ProxyConfig, ProxyMessage, Request, Response } from "#protocol/01-first-node";
 import { classifyOutcome } from "../cluster/outcomes.ts";
 import { PendingRequest } from "../cluster/pending-request.ts";
 import { describeRequest } from "../cluster/proxy-invariants.ts";

@@ -1,5 +1,5 @@
+import { fail } from "#engine/testkit/index.ts";
 import type { ServerMessage } from "#protocol/01-first-node";
-import { fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { type CounterResult, CounterStates } from "./counter-states.ts";
 import type { ClientAttempt } from "./server-workload.ts";

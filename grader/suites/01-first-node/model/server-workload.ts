@@ -1,6 +1,6 @@
+import { type Choices, drawKeys, varyNumber } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Operation, ServerRequest } from "#protocol/01-first-node";
-import { type Choices, drawKeys, varyNumber } from "../../../testkit/index.ts";
 
 /** One transmission of a request. */
 export interface ClientAttempt {

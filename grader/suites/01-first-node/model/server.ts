@@ -1,6 +1,3 @@
-import type { Node, NodeId } from "#lib/sim";
-import { formatMessage } from "#lib/trace";
-import type { ServerMessage, ServerRequest } from "#protocol/01-first-node";
 import {
   type Choices,
   fail,
@@ -8,7 +5,10 @@ import {
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Node, NodeId } from "#lib/sim";
+import { formatMessage } from "#lib/trace";
+import type { ServerMessage, ServerRequest } from "#protocol/01-first-node";
 import { anomalies } from "../rules.ts";
 import type { CounterResult } from "./counter-states.ts";
 import {

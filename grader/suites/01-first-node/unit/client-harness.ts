@@ -1,6 +1,6 @@
+import { assertThat, maxBatchMs, vary } from "#engine/testkit/index.ts";
 import { app, NodeHarness } from "#lib/sim";
 import type { ClientConfig, ClientMessage, Done, Exercise, Reply } from "#protocol/01-first-node";
-import { assertThat, maxBatchMs, vary } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 /** Runs one client, with the test playing both its application and the server, s1. */

@@ -1,6 +1,3 @@
-import type { Anomaly, Effect, Node, NodeId, SentMessage } from "#lib/sim";
-import { formatMessage } from "#lib/trace";
-import type { Add, ServerMessage } from "#protocol/01-first-node";
 import {
   assertThat,
   crashPoints,
@@ -8,7 +5,10 @@ import {
   fail,
   RestartableHarness,
   vary,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Anomaly, Effect, Node, NodeId, SentMessage } from "#lib/sim";
+import { formatMessage } from "#lib/trace";
+import type { Add, ServerMessage } from "#protocol/01-first-node";
 import { formatResults, readResult } from "../model/server-results.ts";
 import { anomalies } from "../rules.ts";
 

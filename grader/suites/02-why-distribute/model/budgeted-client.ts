@@ -1,8 +1,8 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import { type Choices, drawTime, fail, NodeDriver } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { formatMessage, pluralize, type Trace } from "#lib/trace";
 import type { Exercise, OverloadMessage, RetryConfig } from "#protocol/02-why-distribute";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
-import { type Choices, drawTime, fail, NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 /** The complications that a test adds to calls that are served, rejected or left to time out. */

@@ -1,7 +1,4 @@
-import { app, type NodeId } from "#lib/sim";
-import { formatMessage, pluralize } from "#lib/trace";
-import type { Exercise, LatencyReport, LoadMessage } from "#protocol/02-why-distribute";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import {
   assertThat,
   type Choices,
@@ -11,7 +8,10 @@ import {
   ModelBase,
   type NodeDriver,
   type NodeModel,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, type NodeId } from "#lib/sim";
+import { formatMessage, pluralize } from "#lib/trace";
+import type { Exercise, LatencyReport, LoadMessage } from "#protocol/02-why-distribute";
 import { buildReport, isSameReport } from "../cluster/report.ts";
 import { anomalies } from "../rules.ts";
 import { formatList } from "../unit/numbers.ts";

@@ -1,8 +1,8 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import { assertThat, type Choices, drawTime, fail, NodeDriver } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { formatMessage, pluralize, type Trace } from "#lib/trace";
 import type { Exercise, OverloadMessage, SheddingConfig } from "#protocol/02-why-distribute";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
-import { assertThat, type Choices, drawTime, fail, NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 /** The complications that a test adds to distinct attempts that never expire. */

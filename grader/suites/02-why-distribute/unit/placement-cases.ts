@@ -1,6 +1,6 @@
+import { type Choices, vary } from "#engine/testkit/index.ts";
 import { formatValue, pluralize } from "#lib/trace";
 import { type RoundTrips, roundTrips, type Workload } from "#protocol/02-why-distribute";
-import { type Choices, vary } from "../../../testkit/index.ts";
 
 /** The arguments of one call to `placeReplicas`. */
 export interface PlacementCase {

@@ -1,3 +1,4 @@
+import { assertThat, type Choices, checkProperty } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import {
   type Exercise,
@@ -10,7 +11,6 @@ import {
   type Requirements,
   type Stage,
 } from "#protocol/02-why-distribute";
-import { assertThat, type Choices, checkProperty } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 /** The arguments of one call to `recommend`. */

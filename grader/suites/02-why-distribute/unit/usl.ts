@@ -1,7 +1,7 @@
+import { assertThat, type Choices, fail, varyNumber } from "#engine/testkit/index.ts";
 import { Stream } from "#lib/random";
 import { pluralize } from "#lib/trace";
 import type { Exercise, Measurement, UslModel } from "#protocol/02-why-distribute";
-import { assertThat, type Choices, fail, varyNumber } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 /** Returns the throughput that the USL predicts. This is the grader's reference implementation. */

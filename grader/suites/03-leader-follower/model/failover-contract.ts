@@ -1,3 +1,4 @@
+import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type {
@@ -7,7 +8,6 @@ import type {
   Fenced,
   Follow,
 } from "#protocol/03-leader-follower";
-import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { EpochAttempt, LossWarnings } from "./failover-epoch.ts";
 import { type ObservedPhase, PhaseStep } from "./failover-step.ts";

@@ -1,7 +1,7 @@
+import { fail, maxBatchMs } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { FailoverConfig, FailoverDone, LogSummary } from "#protocol/03-leader-follower";
-import { fail, maxBatchMs } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { formatLog, rankLog } from "./logs.ts";
 import { uncertainMs } from "./shared.ts";

@@ -1,6 +1,6 @@
+import type { Choices, NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { FailoverConfig, FailoverMessage, LogSummary } from "#protocol/03-leader-follower";
-import type { Choices, NodeDriver } from "../../../testkit/index.ts";
 import { drawLogs, getEnd } from "./logs.ts";
 
 interface ServerState {

@@ -1,6 +1,6 @@
+import type { NodeDriver } from "#engine/testkit/index.ts";
 import type { Anomaly, NodeId } from "#lib/sim";
 import type { FailoverMessage } from "#protocol/03-leader-follower";
-import type { NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { uncertainMs } from "./shared.ts";
 

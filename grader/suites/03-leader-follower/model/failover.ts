@@ -1,5 +1,3 @@
-import { app, type NodeId } from "#lib/sim";
-import type { Exercise, FailoverConfig, FailoverMessage } from "#protocol/03-leader-follower";
 import {
   type Choices,
   drawNodeIds,
@@ -7,7 +5,9 @@ import {
   ModelBase,
   type NodeDriver,
   type NodeModel,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, type NodeId } from "#lib/sim";
+import type { Exercise, FailoverConfig, FailoverMessage } from "#protocol/03-leader-follower";
 import { anomalies } from "../rules.ts";
 import { FailoverContract } from "./failover-contract.ts";
 import { coordinationService, FailoverPeers } from "./failover-peers.ts";

@@ -1,5 +1,5 @@
+import { type Choices, vary } from "#engine/testkit/index.ts";
 import type { Entry, Lsn, Snapshot } from "#protocol/03-leader-follower";
-import { type Choices, vary } from "../../../testkit/index.ts";
 import { buildTable } from "../cluster/reference-nodes.ts";
 
 export function createSnapshot(log: readonly Entry[], lsn: Lsn): Snapshot {

@@ -1,3 +1,12 @@
+import {
+  type Choices,
+  drawKeys,
+  fail,
+  ModelBase,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+} from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type {
@@ -9,15 +18,6 @@ import type {
   ReadReply,
   StreamMessage,
 } from "#protocol/03-leader-follower";
-import {
-  type Choices,
-  drawKeys,
-  fail,
-  ModelBase,
-  maxBatchMs,
-  type NodeDriver,
-  type NodeModel,
-} from "../../../testkit/index.ts";
 import { Watermark } from "../cluster/watermark.ts";
 import { anomalies } from "../rules.ts";
 import { appendBulkLoad, createSnapshot } from "./follower-log.ts";

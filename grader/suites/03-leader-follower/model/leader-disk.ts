@@ -1,7 +1,7 @@
+import { type Choices, fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import type { DiskImage, NodeId } from "#lib/sim";
 import { formatValue, pluralize } from "#lib/trace";
 import type { Entries, Entry, Lsn, ReadReply, Snapshot, StreamMessage } from "#protocol/03-leader-follower";
-import { type Choices, fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { buildTable } from "../cluster/reference-nodes.ts";
 import { anomalies } from "../rules.ts";
 import { drawSurvivors, formatEntry, planCrash } from "./shared.ts";

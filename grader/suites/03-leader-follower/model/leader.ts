@@ -1,3 +1,13 @@
+import {
+  type Choices,
+  drawKeys,
+  drawNodeIds,
+  fail,
+  ModelBase,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+} from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatMessage, pluralize } from "#lib/trace";
 import type {
@@ -12,16 +22,6 @@ import type {
   Write,
   WriteAck,
 } from "#protocol/03-leader-follower";
-import {
-  type Choices,
-  drawKeys,
-  drawNodeIds,
-  fail,
-  ModelBase,
-  maxBatchMs,
-  type NodeDriver,
-  type NodeModel,
-} from "../../../testkit/index.ts";
 import { Watermark } from "../cluster/watermark.ts";
 import { anomalies } from "../rules.ts";
 import {

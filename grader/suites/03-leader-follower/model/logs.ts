@@ -1,5 +1,5 @@
+import type { Choices } from "#engine/testkit/index.ts";
 import type { LogSummary, Lsn } from "#protocol/03-leader-follower";
-import type { Choices } from "../../../testkit/index.ts";
 
 export const getEnd = (log: LogSummary): Lsn => log.at(-1)?.end ?? 0;
 

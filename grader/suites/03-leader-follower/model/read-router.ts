@@ -1,3 +1,13 @@
+import {
+  type Choices,
+  drawNodeIds,
+  fail,
+  ModelBase,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+  vary,
+} from "#engine/testkit/index.ts";
 import { app, canonical, type NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type {
@@ -10,16 +20,6 @@ import type {
   Write,
   WriteAck,
 } from "#protocol/03-leader-follower";
-import {
-  type Choices,
-  drawNodeIds,
-  fail,
-  ModelBase,
-  maxBatchMs,
-  type NodeDriver,
-  type NodeModel,
-  vary,
-} from "../../../testkit/index.ts";
 import { Watermark } from "../cluster/watermark.ts";
 import { anomalies } from "../rules.ts";
 import { RouterPeers } from "./router-peers.ts";

@@ -1,6 +1,6 @@
+import { fail, type NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Entries, Lsn, Snapshot, StreamMessage } from "#protocol/03-leader-follower";
-import { fail, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { uncertainMs } from "./shared.ts";
 

@@ -1,6 +1,6 @@
+import { type Choices, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Lsn, Read, ReadReply, ReadRouterMessage } from "#protocol/03-leader-follower";
-import { type Choices, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 
 /** The servers around a read router. A key's value is a function of the LSN, so they need no tables. */
 export class RouterPeers {

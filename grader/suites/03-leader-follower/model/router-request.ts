@@ -1,6 +1,6 @@
+import { fail } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Get, Lsn, Read, Write } from "#protocol/03-leader-follower";
-import { fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 /** A request from the application. */

@@ -1,5 +1,5 @@
+import { type Choices, maxBatchMs, type NodeDriver, type NodeModel, vary } from "#engine/testkit/index.ts";
 import type { Entry } from "#protocol/03-leader-follower";
-import { type Choices, maxBatchMs, type NodeDriver, type NodeModel, vary } from "../../../testkit/index.ts";
 
 export type FaultWeights = NonNullable<NodeModel<unknown>["faultWeights"]>;
 

@@ -1,8 +1,8 @@
+import type { QuestionDraw, QuestionTemplate } from "#engine/course/question.ts";
 import type { AnyNode } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Exercise, ReadRouterMessage, StreamMessage } from "#protocol/03-leader-follower";
-import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
-import { type EventMask, QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { type EventMask, QuestionRun } from "#quiz/question-run.ts";
 
 const followers = ["n2", "n3"];
 

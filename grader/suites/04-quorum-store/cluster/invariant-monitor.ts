@@ -1,3 +1,4 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import { app, type Invariant, type NodeId, type SimEvent, type Violation } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type {
@@ -9,7 +10,6 @@ import type {
   Version,
   WriteReply,
 } from "#protocol/04-quorum-store";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
 import { anomalies } from "../rules.ts";
 import {
   formatAction,

@@ -1,6 +1,6 @@
+import { fail } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import type { MerkleRows, Message, ReplicaReadReply, Row } from "#protocol/04-quorum-store";
-import { fail } from "../../../testkit/index.ts";
 import { formatEntry, toRow, versionsEqual } from "../cluster/rows.ts";
 import { anomalies } from "../rules.ts";
 import { MessageRules } from "./coordinator-messages.ts";

@@ -1,6 +1,6 @@
+import { fail } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Hint, PurgeTombstone, ReplicaRead, Row } from "#protocol/04-quorum-store";
-import { fail } from "../../../testkit/index.ts";
 import { formatEntry, formatVersion, isOlder, quoteIfAmbiguous, versionsEqual } from "../cluster/rows.ts";
 import { anomalies } from "../rules.ts";
 import type { LocalStore } from "./local-store.ts";

@@ -1,6 +1,6 @@
+import { fail } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Row, Version } from "#protocol/04-quorum-store";
-import { fail } from "../../../testkit/index.ts";
 import { formatEntry, formatRow, isNewerThan, isOlder, versionsEqual } from "../cluster/rows.ts";
 import { anomalies } from "../rules.ts";
 import type { LocalStore } from "./local-store.ts";

@@ -1,5 +1,5 @@
+import { fail } from "#engine/testkit/index.ts";
 import type { ReadReply, Reply, Request, Row, WriteReply } from "#protocol/04-quorum-store";
-import { fail } from "../../../testkit/index.ts";
 import { formatEntry, formatReply, formatRow, formatVersion } from "../cluster/rows.ts";
 import { anomalies } from "../rules.ts";
 import type { LocalStore } from "./local-store.ts";

@@ -1,6 +1,6 @@
+import { fail } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Hint, HintAck, ReplicaWriteAck, Row } from "#protocol/04-quorum-store";
-import { fail } from "../../../testkit/index.ts";
 import { formatEntry, formatRow, isOlder, rowsEqual, versionsEqual } from "../cluster/rows.ts";
 import { anomalies } from "../rules.ts";
 import { lagMs, type RunSetup, slackMs } from "./setup.ts";

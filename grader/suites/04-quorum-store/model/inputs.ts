@@ -1,5 +1,5 @@
+import { type Choices, drawNodeIds, vary } from "#engine/testkit/index.ts";
 import type { ReadResponse, Row, Version } from "#protocol/04-quorum-store";
-import { type Choices, drawNodeIds, vary } from "../../../testkit/index.ts";
 import { formatRow, isNewerThan, versionsEqual } from "../cluster/rows.ts";
 import { drawString } from "./peers.ts";
 

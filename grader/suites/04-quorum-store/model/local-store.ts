@@ -1,8 +1,8 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import { fail } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { ReplicaRead, ReplicaReadReply, ReplicaWriteAck, Row, Version } from "#protocol/04-quorum-store";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
-import { fail } from "../../../testkit/index.ts";
 import {
   formatEntry,
   formatRow,

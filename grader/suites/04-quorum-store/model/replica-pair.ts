@@ -1,5 +1,5 @@
+import { type Choices, fail, type ObjectModel, vary } from "#engine/testkit/index.ts";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
-import { type Choices, fail, type ObjectModel, vary } from "../../../testkit/index.ts";
 import {
   formatRow,
   isNewerThan,

@@ -1,6 +1,6 @@
+import { type Choices, checkNode, type NodeDriver, type NodeModel } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, Message } from "#protocol/04-quorum-store";
-import { type Choices, checkNode, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
 import { ReplicaContract } from "./contract.ts";
 import { Peers } from "./peers.ts";
 import { drawSetup, type Features, type RunSetup, slackMs } from "./setup.ts";

@@ -1,6 +1,6 @@
+import { fail, type NodeModel, vary } from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
 import type { Message, Request, Row } from "#protocol/04-quorum-store";
-import { fail, type NodeModel, vary } from "../../../testkit/index.ts";
 import { formatEntry, formatReply, isOlder } from "../cluster/rows.ts";
 import { anomalies } from "../rules.ts";
 import type { ReplicaContract } from "./contract.ts";

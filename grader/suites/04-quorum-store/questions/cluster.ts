@@ -1,7 +1,7 @@
+import type { QuestionDraw } from "#engine/course/question.ts";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig, Row } from "#protocol/04-quorum-store";
-import type { QuestionDraw } from "../../../course/question.ts";
-import { QuestionRun, type QuestionRunOptions } from "../../../practice/quiz/question-run.ts";
+import { QuestionRun, type QuestionRunOptions } from "#quiz/question-run.ts";
 
 type QuizCluster = QuestionRun<Message>;
 

@@ -1,7 +1,7 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/04-quorum-store";
-import type { QuestionTemplate } from "../../../course/question.ts";
-import { formatList } from "../../../practice/quiz/choices.ts";
+import { formatList } from "#quiz/choices.ts";
 import { baseConfig, makeRow } from "../cluster/rows.ts";
 import { createCluster, preloadRows, readFrom, replicaIds } from "./cluster.ts";
 

@@ -1,6 +1,6 @@
+import { assertThat, vary } from "#engine/testkit/index.ts";
 import { canonical } from "#lib/sim";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
-import { assertThat, vary } from "../../../testkit/index.ts";
 import { baseConfig, makeRow, trickyKeys } from "../cluster/rows.ts";
 import { anomalies } from "../rules.ts";
 import { ReplicaHarness } from "./replica-harness.ts";

@@ -1,6 +1,6 @@
+import { assertThat, maxBatchMs, RestartableHarness } from "#engine/testkit/index.ts";
 import { app, type NodeId, type SentMessage } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig, Reply, Row } from "#protocol/04-quorum-store";
-import { assertThat, maxBatchMs, RestartableHarness } from "../../../testkit/index.ts";
 import { isOlder, toRow } from "../cluster/rows.ts";
 import { anomalies } from "../rules.ts";
 

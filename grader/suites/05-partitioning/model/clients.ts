@@ -1,3 +1,4 @@
+import { type Choices, fail, type NodeDriver, vary } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import {
   type Command,
@@ -8,7 +9,6 @@ import {
   shardOf,
   type WrongShard,
 } from "#protocol/05-partitioning";
-import { type Choices, fail, type NodeDriver, vary } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import type { ClientCall } from "./register.ts";
 import { drawFirstNumber } from "./setup.ts";

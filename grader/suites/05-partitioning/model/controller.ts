@@ -1,3 +1,11 @@
+import {
+  assertEqual,
+  assertThat,
+  drawNodeIds,
+  fail,
+  ModelBase,
+  type NodeModel,
+} from "#engine/testkit/index.ts";
 import { app, canonical, type NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type {
@@ -8,14 +16,6 @@ import type {
   Moved,
   ShardMap,
 } from "#protocol/05-partitioning";
-import {
-  assertEqual,
-  assertThat,
-  drawNodeIds,
-  fail,
-  ModelBase,
-  type NodeModel,
-} from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import {
   drawMap,

@@ -1,6 +1,6 @@
+import { fail } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Row, RowsOk, Session } from "#protocol/05-partitioning";
-import { fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { type MigrationMessage, MigrationModel, type MigrationSetting } from "./migration.ts";
 

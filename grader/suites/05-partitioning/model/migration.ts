@@ -1,6 +1,6 @@
+import { assertThat, type Choices, fail, type NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Migration, ServerConfig, ServerMessage } from "#protocol/05-partitioning";
-import { assertThat, type Choices, fail, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import type { ShardModel } from "./shard.ts";
 

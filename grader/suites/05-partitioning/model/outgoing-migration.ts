@@ -1,8 +1,8 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import { assertThat, fail } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Handover, Row, Rows, RowsOk } from "#protocol/05-partitioning";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
-import { assertThat, fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { type MigrationMessage, MigrationModel, type MigrationSetting } from "./migration.ts";
 import { maxLagMs, retrySlack } from "./setup.ts";

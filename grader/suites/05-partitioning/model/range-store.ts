@@ -1,7 +1,7 @@
+import { assertEqual, assertThat, type Choices, type ObjectModel, vary } from "#engine/testkit/index.ts";
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Range, RangeStore, ShardId } from "#protocol/05-partitioning";
-import { assertEqual, assertThat, type Choices, type ObjectModel, vary } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { drawRange, drawRangeKeys, formatKey, formatRange, isInRange } from "../unit/keys.ts";
 

@@ -2,11 +2,12 @@
  * Explains a wrong lookup by the positions of the key and the tokens. The contract leaves the hash and the tokens' labels
  * open, so this works only for a ring that mostly agrees with `hashKey` and a common label. It never affects points.
  */
+
+import { createMany, withoutProbes } from "#engine/testkit/index.ts";
 import { clearReachedTodos, takeRunaway } from "#lib/exercise";
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/05-partitioning";
-import { createMany, withoutProbes } from "../../../testkit/index.ts";
 import { type TokenLabel, tokenLabels } from "../unit/collisions.ts";
 import { formatKey } from "../unit/keys.ts";
 

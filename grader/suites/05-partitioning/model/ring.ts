@@ -1,7 +1,7 @@
+import { type Choices, drawKeys, drawNodeIds, fail, type ObjectModel } from "#engine/testkit/index.ts";
 import { type Anomaly, canonical, type NodeId } from "#lib/sim";
 import { formatValue, pluralize, type Trace } from "#lib/trace";
 import type { Exercise, Ring } from "#protocol/05-partitioning";
-import { type Choices, drawKeys, drawNodeIds, fail, type ObjectModel } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { formatKey } from "../unit/keys.ts";
 import { explainPositions, type RingLookup } from "./ring-positions.ts";

@@ -1,7 +1,7 @@
+import { type Choices, drawKeys, fail, type NodeDriver, type NodeModel } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import { type Exercise, type ServerConfig, type ServerMessage, shardOf } from "#protocol/05-partitioning";
-import { type Choices, drawKeys, fail, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
 import { findKeysIn } from "../cluster/move.ts";
 import { anomalies } from "../rules.ts";
 import { ClientPool } from "./clients.ts";

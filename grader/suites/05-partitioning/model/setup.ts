@@ -1,6 +1,6 @@
+import { type Choices, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { ShardId, ShardMap } from "#protocol/05-partitioning";
-import { type Choices, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 
 /** The longest that a node's messages may lag behind its input, if it batches both. */
 export const maxLagMs = 2 * maxBatchMs;

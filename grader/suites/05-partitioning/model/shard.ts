@@ -1,7 +1,7 @@
+import { fail, type NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Row, ServerMessage, Session, ShardId, WrongShard } from "#protocol/05-partitioning";
-import { fail, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { type ClientCall, describeCall, Register } from "./register.ts";
 

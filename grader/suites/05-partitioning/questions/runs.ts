@@ -1,3 +1,4 @@
+import type { QuestionDraw, QuestionTemplate } from "#engine/course/question.ts";
 import type { AnyNode, Context, NodeId } from "#lib/sim";
 import {
   type ControllerMessage,
@@ -7,8 +8,7 @@ import {
   type ServerMessage,
   shardOf,
 } from "#protocol/05-partitioning";
-import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
-import { type EventMask, QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { type EventMask, QuestionRun } from "#quiz/question-run.ts";
 
 const key = "k7";
 const shard = shardOf(key);

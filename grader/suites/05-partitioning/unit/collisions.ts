@@ -4,10 +4,10 @@
  * `hashKey` and `fnv1a`, whose collisions survive any finalizer. A ring with a hash of its own passes unchallenged.
  */
 
+import { assertEqual, callEach, createMany, vary } from "#engine/testkit/index.ts";
 import { clearReachedTodos, resetStepBudget, takeRunaway } from "#lib/exercise";
 import type { NodeId } from "#lib/sim";
 import { type Exercise, fnv1a, type Ring } from "#protocol/05-partitioning";
-import { assertEqual, callEach, createMany, vary } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 /** Returns the string that a ring hashes to place a node's token, by default its first. */

@@ -1,6 +1,6 @@
+import { type Choices, drawKeys, vary } from "#engine/testkit/index.ts";
 import { Stream } from "#lib/random";
 import type { Range } from "#protocol/05-partitioning";
-import { type Choices, drawKeys, vary } from "../../../testkit/index.ts";
 
 /** Keys whose order by code unit differs from their numeric, dictionary or code point order, or that sort last. */
 const unicodeKeys = ["!", "/", "0", "100", "Zebra", "Ärger", "日", "😀", "！", "\uffff", "\uffff z", "\0"];

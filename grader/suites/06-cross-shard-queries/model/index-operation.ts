@@ -1,8 +1,8 @@
+import { type DeclaredAnomaly, isMinorRule } from "#engine/course/rules.ts";
+import { fail, type NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type { Find, IndexDelete, IndexMessage, Save } from "#protocol/06-cross-shard-queries";
-import { type DeclaredAnomaly, isMinorRule } from "../../../course/rules.ts";
-import { fail, type NodeDriver } from "../../../testkit/index.ts";
 import type { Store } from "../cluster/store.ts";
 import { anomalies } from "../rules.ts";
 import { maxLagMs } from "./timing.ts";

@@ -1,3 +1,12 @@
+import {
+  type Choices,
+  drawKeys,
+  drawNodeIds,
+  fail,
+  type NodeDriver,
+  type NodeModel,
+  vary,
+} from "#engine/testkit/index.ts";
 import { app, type Node, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type {
@@ -8,15 +17,6 @@ import type {
   IndexPut,
   Write,
 } from "#protocol/06-cross-shard-queries";
-import {
-  type Choices,
-  drawKeys,
-  drawNodeIds,
-  fail,
-  type NodeDriver,
-  type NodeModel,
-  vary,
-} from "../../../testkit/index.ts";
 import { Store } from "../cluster/store.ts";
 import { anomalies } from "../rules.ts";
 import { IndexOperation } from "./index-operation.ts";

@@ -1,9 +1,9 @@
 /* Generates sharded tables, and queries to run on them. */
 
+import { type Choices, drawKeys, drawNodeIds, vary } from "#engine/testkit/index.ts";
 import type { Aggregate, Cell, Condition, Query, Row } from "#lib/query";
 import type { NodeId } from "#lib/sim";
 import { shardOf, type Table } from "#protocol/06-cross-shard-queries";
-import { type Choices, drawKeys, drawNodeIds, vary } from "../../../testkit/index.ts";
 
 /** A table's layout, and the values that its rows and queries draw from. */
 export interface Schema {

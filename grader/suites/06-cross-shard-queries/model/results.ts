@@ -1,12 +1,12 @@
 /* Judges the result of a distributed query, and the number of rows that it ships. */
 
+import { type Choices, fail, varyNumber } from "#engine/testkit/index.ts";
 import { resetStepBudget } from "#lib/exercise";
 import { compareRowsBy, type Query, type Row, select, toSql } from "#lib/query";
 import { Stream } from "#lib/random";
 import { canonical, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/06-cross-shard-queries";
-import { type Choices, fail, varyNumber } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import {
   createDenseTable,

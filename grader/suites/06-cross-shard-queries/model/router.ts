@@ -1,8 +1,8 @@
+import { type Choices, fail, type NodeDriver, type NodeModel } from "#engine/testkit/index.ts";
 import { type Query, type Row, toSql } from "#lib/query";
 import { app, canonical, type Node, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type { Exercise, QueryRequest, RouterConfig, RouterMessage } from "#protocol/06-cross-shard-queries";
-import { type Choices, fail, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { drawQuery, drawTable, listAllowedShards, type QueryFeatures, type ShardedTable } from "./queries.ts";
 import { findWrongResult, rewrite, runOnShard } from "./results.ts";

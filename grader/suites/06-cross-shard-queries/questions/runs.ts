@@ -1,8 +1,8 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import { type Query, type Row, select, toSql } from "#lib/query";
 import type { AnyNode, Context, NodeId } from "#lib/sim";
 import type { Exercise, IndexMessage, RouterMessage } from "#protocol/06-cross-shard-queries";
-import type { QuestionTemplate } from "../../../course/question.ts";
-import { QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { QuestionRun } from "#quiz/question-run.ts";
 import { shards } from "../cluster/orders.ts";
 import { Store } from "../cluster/store.ts";
 

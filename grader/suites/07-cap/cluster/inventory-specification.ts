@@ -1,7 +1,7 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import { app, type NodeId, type SimEvent, type Violation } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { InventoryAnswer, InventoryRequest } from "#protocol/07-cap";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
 import { anomalies } from "../rules.ts";
 
 interface Entry {

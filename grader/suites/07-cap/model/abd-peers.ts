@@ -1,7 +1,7 @@
+import { type Choices, drawJson, type NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import { type CpMessage, isNewer, type Versioned } from "#protocol/07-cap";
-import { type Choices, drawJson, type NodeDriver } from "../../../testkit/index.ts";
 import { type AbdRules, formatVersion, type Operation } from "./abd-rules.ts";
 
 /** The peers of n1, which are correct replicas and coordinators. */

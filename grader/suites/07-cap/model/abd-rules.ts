@@ -1,7 +1,7 @@
+import { fail, maxBatchMs } from "#engine/testkit/index.ts";
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import { isNewer, type Read, type Reply, type Version, type Versioned, type Write } from "#protocol/07-cap";
-import { fail, maxBatchMs } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 /** A request from n1's application. */

@@ -1,7 +1,7 @@
+import { type Choices, drawJson, fail, type ObjectModel } from "#engine/testkit/index.ts";
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue, type Trace } from "#lib/trace";
 import type { ApMessage, Exercise, RegisterConfig, Sibling } from "#protocol/07-cap";
-import { type Choices, drawJson, fail, type ObjectModel } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { Cluster, type Packet } from "./cluster.ts";
 

@@ -1,6 +1,6 @@
+import { type Choices, maxBatchMs, NodeDriver, type ObjectModel } from "#engine/testkit/index.ts";
 import { app, type Node, type NodeId } from "#lib/sim";
 import type { Trace } from "#lib/trace";
-import { type Choices, maxBatchMs, NodeDriver, type ObjectModel } from "../../../testkit/index.ts";
 
 /** A message between two nodes. */
 export interface Packet<Message> {

@@ -1,5 +1,3 @@
-import { app, canonical, type Json, type NodeId } from "#lib/sim";
-import { type CpMessage, type Exercise, isNewer, type RegisterConfig, type Version } from "#protocol/07-cap";
 import {
   type Choices,
   drawJson,
@@ -9,7 +7,9 @@ import {
   type NodeDriver,
   type NodeModel,
   vary,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, canonical, type Json, type NodeId } from "#lib/sim";
+import { type CpMessage, type Exercise, isNewer, type RegisterConfig, type Version } from "#protocol/07-cap";
 import { anomalies } from "../rules.ts";
 import { AbdPeers } from "./abd-peers.ts";
 import { AbdRules, describe, formatVersion, type Operation } from "./abd-rules.ts";

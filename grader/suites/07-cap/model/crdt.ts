@@ -1,5 +1,5 @@
+import { assertEqual, type Choices, checkProperty, drawNodeIds } from "#engine/testkit/index.ts";
 import { copyAndFreeze, type Json, type NodeId } from "#lib/sim";
-import { assertEqual, type Choices, checkProperty, drawNodeIds } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 /** Pairs one of the submission's CRDTs with its specification, for randomized testing. */

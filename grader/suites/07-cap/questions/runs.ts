@@ -1,8 +1,8 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { ApMessage, CpMessage, Exercise, Sibling } from "#protocol/07-cap";
-import type { QuestionTemplate } from "../../../course/question.ts";
-import { formatList } from "../../../practice/quiz/choices.ts";
-import { QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { formatList } from "#quiz/choices.ts";
+import { QuestionRun } from "#quiz/question-run.ts";
 
 /** Asks what happens when a partition interrupts a write. */
 export const cpRegister: QuestionTemplate<Exercise> = {

@@ -1,5 +1,5 @@
+import { assertThat } from "#engine/testkit/index.ts";
 import type { Exercise, System } from "#protocol/07-cap";
-import { assertThat } from "../../../testkit/index.ts";
 import { observe } from "../cluster/forecast-run.ts";
 import { anomalies } from "../rules.ts";
 

@@ -1,7 +1,7 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import type { Anomaly, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { HlcTime, Relation, Vector } from "#protocol/08-clocks";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
 import { anomalies } from "../rules.ts";
 import {
   describeEvent,

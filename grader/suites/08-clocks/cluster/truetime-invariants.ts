@@ -1,7 +1,7 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import { canonical, type Invariant, type Violation } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { Committed, Transact, TransactionMessage } from "#protocol/08-clocks";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
 import { anomalies } from "../rules.ts";
 
 interface TxnRecord {

@@ -1,6 +1,6 @@
+import { type Choices, drawNodeIds, fail } from "#engine/testkit/index.ts";
 import type { Random } from "#lib/random";
 import { copyAndFreeze, type NodeId } from "#lib/sim";
-import { type Choices, drawNodeIds, fail } from "../../../testkit/index.ts";
 import {
   type AnyClock,
   describeEvent,

@@ -1,7 +1,7 @@
+import { type Choices, fail, type ObjectModel } from "#engine/testkit/index.ts";
 import type { Anomaly } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Hlc, HlcTime } from "#protocol/08-clocks";
-import { type Choices, fail, type ObjectModel } from "../../../testkit/index.ts";
 import {
   checkRejection,
   epochMs,

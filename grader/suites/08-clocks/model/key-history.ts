@@ -1,8 +1,8 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import { fail, maxBatchMs } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Put, Siblings, Vector } from "#protocol/08-clocks";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
-import { fail, maxBatchMs } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { findSuperseded, formatDot, formatVersion, getEntry, joinVectors } from "./siblings.ts";
 

@@ -1,4 +1,4 @@
-import { type Choices, vary } from "../../../testkit/index.ts";
+import { type Choices, vary } from "#engine/testkit/index.ts";
 
 export const noCrashes = { crash: 0, crashInHandler: 0 };
 

@@ -3,10 +3,10 @@
  * a prefix too, and a second vector describes them. The live versions are those between the two vectors.
  */
 
+import { type Choices, vary } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Dot, Siblings, Vector, Version } from "#protocol/08-clocks";
-import { type Choices, vary } from "../../../testkit/index.ts";
 
 export function getEntry(vector: Vector, node: NodeId): number {
   return vector[node] ?? 0;

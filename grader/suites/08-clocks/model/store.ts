@@ -1,6 +1,3 @@
-import type { NodeId } from "#lib/sim";
-import { formatMessage, formatValue } from "#lib/trace";
-import type { Exercise, Get, Gossip, Put, Siblings, StoreMessage, Vector } from "#protocol/08-clocks";
 import {
   type Choices,
   drawNodeIds,
@@ -11,7 +8,10 @@ import {
   type NodeDriver,
   type NodeModel,
   vary,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { NodeId } from "#lib/sim";
+import { formatMessage, formatValue } from "#lib/trace";
+import type { Exercise, Get, Gossip, Put, Siblings, StoreMessage, Vector } from "#protocol/08-clocks";
 import { isWellFormed } from "../cluster/store-invariants.ts";
 import { anomalies } from "../rules.ts";
 import { KeyHistory, type KeyUpdate, type ReadBounds } from "./key-history.ts";

@@ -1,7 +1,7 @@
+import { fail, maxBatchMs } from "#engine/testkit/index.ts";
 import { canonical, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type { Committed, Transact } from "#protocol/08-clocks";
-import { fail, maxBatchMs } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { ClockHistory } from "./clock-history.ts";
 

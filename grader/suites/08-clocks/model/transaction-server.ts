@@ -1,6 +1,3 @@
-import type { NodeId } from "#lib/sim";
-import { formatMessage, formatValue } from "#lib/trace";
-import type { Exercise, TransactionMessage } from "#protocol/08-clocks";
 import {
   type Choices,
   drawTime,
@@ -10,7 +7,10 @@ import {
   type NodeDriver,
   type NodeModel,
   vary,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { NodeId } from "#lib/sim";
+import { formatMessage, formatValue } from "#lib/trace";
+import type { Exercise, TransactionMessage } from "#protocol/08-clocks";
 import { isWellFormed } from "../cluster/truetime-invariants.ts";
 import { anomalies } from "../rules.ts";
 import { drawUserKeys, noCrashes } from "./shared.ts";

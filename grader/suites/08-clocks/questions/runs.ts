@@ -1,8 +1,8 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, StoreMessage } from "#protocol/08-clocks";
-import type { QuestionTemplate } from "../../../course/question.ts";
-import { formatList } from "../../../practice/quiz/choices.ts";
-import { QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { formatList } from "#quiz/choices.ts";
+import { QuestionRun } from "#quiz/question-run.ts";
 import { byHlc, byWallClock, LwwReplica, type RegisterMessage } from "../cluster/lww-register.ts";
 
 /** Asks which siblings remain after two clients use two replicas that lose some of their gossip. */

@@ -1,3 +1,16 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  drawJson,
+  drawKeys,
+  drawNodeIds,
+  fail,
+  ModelBase,
+  type NodeDriver,
+  type NodeModel,
+} from "#engine/testkit/index.ts";
 import { app, canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
@@ -11,19 +24,6 @@ import type {
   Write,
   WriteId,
 } from "#protocol/09-consistency-models";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
-import {
-  assertEqual,
-  assertThat,
-  type Choices,
-  drawJson,
-  drawKeys,
-  drawNodeIds,
-  fail,
-  ModelBase,
-  type NodeDriver,
-  type NodeModel,
-} from "../../../testkit/index.ts";
 import { guarantees } from "../cluster/users.ts";
 import { anomalies } from "../rules.ts";
 import { assertDeps, type Session } from "../unit/sessions.ts";

@@ -1,6 +1,6 @@
+import type { Choices } from "#engine/testkit/index.ts";
 import type { Json, NodeId } from "#lib/sim";
 import type { Gossip, Post, VersionVector } from "#protocol/09-consistency-models";
-import type { Choices } from "../../../testkit/index.ts";
 import { includes, join, type Posts } from "./posts.ts";
 
 /** The other replicas. They exchange posts among themselves out of sight of the one under test. */

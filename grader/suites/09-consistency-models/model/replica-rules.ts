@@ -1,7 +1,7 @@
+import { assertEqual, fail, maxBatchMs } from "#engine/testkit/index.ts";
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Gossip, Post, VersionVector } from "#protocol/09-consistency-models";
-import { assertEqual, fail, maxBatchMs } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { findUncovered, formatId, formatPost, includes, join, type KnownPost, Posts, wins } from "./posts.ts";
 

@@ -1,12 +1,3 @@
-import { app, type Json, type NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type {
-  Exercise,
-  Gossip,
-  ReplicaConfig,
-  ReplicaMessage,
-  VersionVector,
-} from "#protocol/09-consistency-models";
 import {
   assertEqual,
   assertThat,
@@ -20,7 +11,16 @@ import {
   type NodeDriver,
   type NodeModel,
   vary,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, type Json, type NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type {
+  Exercise,
+  Gossip,
+  ReplicaConfig,
+  ReplicaMessage,
+  VersionVector,
+} from "#protocol/09-consistency-models";
 import { anomalies } from "../rules.ts";
 import { Peers } from "./peers.ts";
 import { formatId, includes } from "./posts.ts";

@@ -1,3 +1,4 @@
+import type { QuestionDraw, QuestionTemplate } from "#engine/course/question.ts";
 import type { AnyNode, Json, NodeId } from "#lib/sim";
 import type {
   Exercise,
@@ -8,9 +9,8 @@ import type {
   Reply,
   VersionVector,
 } from "#protocol/09-consistency-models";
-import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
-import { formatList } from "../../../practice/quiz/choices.ts";
-import { QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { formatList } from "#quiz/choices.ts";
+import { QuestionRun } from "#quiz/question-run.ts";
 import { LaggingReplica } from "../cluster/store.ts";
 
 const guarantees: readonly Guarantee[] = [

@@ -1,7 +1,7 @@
+import { assertThat, vary } from "#engine/testkit/index.ts";
 import { app, NodeHarness, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, ReplicaMessage, VersionVector } from "#protocol/09-consistency-models";
-import { assertThat, vary } from "../../../testkit/index.ts";
 import { findUncovered, join } from "../model/posts.ts";
 import { anomalies } from "../rules.ts";
 

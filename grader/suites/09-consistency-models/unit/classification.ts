@@ -1,5 +1,5 @@
+import { assertThat, fail } from "#engine/testkit/index.ts";
 import type { Exercise, HistoryName } from "#protocol/09-consistency-models";
-import { assertThat, fail } from "../../../testkit/index.ts";
 import { listViolations } from "../cluster/example-histories.ts";
 import { anomalies } from "../rules.ts";
 

@@ -1,3 +1,4 @@
+import { assertThat, fail, receiveAndSettle, vary } from "#engine/testkit/index.ts";
 import { type Anomaly, app, type Json, NodeHarness, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
@@ -11,7 +12,6 @@ import type {
   Write,
   WriteId,
 } from "#protocol/09-consistency-models";
-import { assertThat, fail, receiveAndSettle, vary } from "../../../testkit/index.ts";
 import { sessionAnomalies } from "../cluster/users.ts";
 import { findUncovered } from "../model/posts.ts";
 import { anomalies } from "../rules.ts";

@@ -1,3 +1,4 @@
+import { assertEqual, fail, type NodeDriver } from "#engine/testkit/index.ts";
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
@@ -7,7 +8,6 @@ import type {
   TransactionId,
   WorkResult,
 } from "#protocol/10-two-phase-commit";
-import { assertEqual, fail, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import type { ParticipantTransaction } from "./participant-state.ts";
 

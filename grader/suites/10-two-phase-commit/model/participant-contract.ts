@@ -1,3 +1,4 @@
+import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type {
@@ -7,7 +8,6 @@ import type {
   Vote,
   WorkResult,
 } from "#protocol/10-two-phase-commit";
-import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { Ledger } from "./ledger.ts";
 import type { ParticipantTransaction } from "./participant-state.ts";

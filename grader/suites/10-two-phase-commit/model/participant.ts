@@ -1,3 +1,12 @@
+import {
+  type Choices,
+  drawKeys,
+  fail,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+  vary,
+} from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type {
   Action,
@@ -7,15 +16,6 @@ import type {
   ParticipantMessage,
   Work,
 } from "#protocol/10-two-phase-commit";
-import {
-  type Choices,
-  drawKeys,
-  fail,
-  maxBatchMs,
-  type NodeDriver,
-  type NodeModel,
-  vary,
-} from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { maxRoundsWithoutPeers, ParticipantContract } from "./participant-contract.ts";
 import { ParticipantTransaction } from "./participant-state.ts";

@@ -1,8 +1,8 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import { assertThat, fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import { app, canonical, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type { Balance, SagaEvent, SagaResult, ServiceMessage } from "#protocol/10-two-phase-commit";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
-import { assertThat, fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { type BalanceRead, describeInput, type ServiceInput } from "./service-history.ts";
 

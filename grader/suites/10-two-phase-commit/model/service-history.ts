@@ -1,9 +1,9 @@
 /* The local transactions of a service, as far as its messages reveal them, and the search for their order. */
 
+import { assertThat, fail } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { SagaEvent, SagaResult, SagaStep } from "#protocol/10-two-phase-commit";
-import { assertThat, fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 /** A period in which something took effect, in ticks of a counter. An end that isn't known yet is infinite. */

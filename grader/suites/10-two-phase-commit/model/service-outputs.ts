@@ -1,6 +1,6 @@
+import { assertThat, fail } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import { assertThat, fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { describeAllowed, type ServiceContract } from "./service-contract.ts";
 import { describeInput, precedes } from "./service-history.ts";

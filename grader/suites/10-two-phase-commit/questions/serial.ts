@@ -1,5 +1,5 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Exercise, Step } from "#protocol/10-two-phase-commit";
-import type { QuestionTemplate } from "../../../course/question.ts";
 
 /** Asks whether a random interleaving is serializable. */
 export const serial: QuestionTemplate<Exercise> = {

@@ -1,8 +1,8 @@
+import { assertEqual, assertThat, vary } from "#engine/testkit/index.ts";
 import { Stream } from "#lib/random";
 import { app, type NodeId, type SentMessage } from "#lib/sim";
 import { traceAs } from "#lib/trace";
 import type { CoordinatorMessage, Exercise, TransactionId } from "#protocol/10-two-phase-commit";
-import { assertEqual, assertThat, vary } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { SyncCountingHarness } from "./sync-counting-harness.ts";
 

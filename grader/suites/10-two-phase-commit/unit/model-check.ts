@@ -1,6 +1,6 @@
+import { modelCheck } from "#engine/testkit/index.ts";
 import type { NamedExploration } from "#lib/explore";
 import type { Exercise } from "#protocol/10-two-phase-commit";
-import { modelCheck } from "../../../testkit/index.ts";
 import { checkCoordinator } from "../model/coordinator.ts";
 import { checkParticipant } from "../model/participant.ts";
 

@@ -1,5 +1,5 @@
+import { RestartableHarness } from "#engine/testkit/index.ts";
 import type { Effect, Node, NodeId } from "#lib/sim";
-import { RestartableHarness } from "../../../testkit/index.ts";
 
 /** Runs one node alone, and counts its syncs in whichever handlers they occur. */
 export class SyncCountingHarness<Message> extends RestartableHarness<Message> {

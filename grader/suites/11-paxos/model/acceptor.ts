@@ -1,3 +1,4 @@
+import { assertThat, drawJson, drawNodeIds, fail, ModelBase, type NodeModel } from "#engine/testkit/index.ts";
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
@@ -10,14 +11,6 @@ import type {
   PromiseReply,
   Proposal,
 } from "#protocol/11-paxos";
-import {
-  assertThat,
-  drawJson,
-  drawNodeIds,
-  fail,
-  ModelBase,
-  type NodeModel,
-} from "../../../testkit/index.ts";
 import { formatBallot, isHigher, isReported } from "../cluster/invariants.ts";
 import { anomalies } from "../rules.ts";
 import { type AcceptedSlots, findHighest } from "./acceptors.ts";

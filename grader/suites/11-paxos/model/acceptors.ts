@@ -1,6 +1,6 @@
+import { type Choices, drawJson, drawNodeIds } from "#engine/testkit/index.ts";
 import type { Json, NodeId } from "#lib/sim";
 import type { Accept, AcceptorMessage, Ballot, Prepare, Proposal, ProposerConfig } from "#protocol/11-paxos";
-import { type Choices, drawJson, drawNodeIds } from "../../../testkit/index.ts";
 import { formatBallot, isHigher } from "../cluster/invariants.ts";
 
 /** Draws a cluster with majority quorums or, if `isFlexible`, with any sizes that intersect. */

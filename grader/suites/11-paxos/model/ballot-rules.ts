@@ -1,7 +1,7 @@
+import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Accept, Ballot, LeaderMessage, ProposerConfig } from "#protocol/11-paxos";
-import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { formatBallot, isHigher } from "../cluster/invariants.ts";
 import { anomalies } from "../rules.ts";
 import { type AcceptedSlots, Acceptors, findHighest } from "./acceptors.ts";

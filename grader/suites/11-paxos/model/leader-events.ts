@@ -1,5 +1,3 @@
-import { app, type NodeId } from "#lib/sim";
-import type { LeaderConfig, LeaderMessage } from "#protocol/11-paxos";
 import {
   type Choices,
   drawValue,
@@ -7,7 +5,9 @@ import {
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, type NodeId } from "#lib/sim";
+import type { LeaderConfig, LeaderMessage } from "#protocol/11-paxos";
 import { formatBallot, isHigher } from "../cluster/invariants.ts";
 import { anomalies } from "../rules.ts";
 import type { BallotRules } from "./ballot-rules.ts";

@@ -1,3 +1,4 @@
+import { type Choices, checkNode, fail, type NodeDriver, type NodeModel } from "#engine/testkit/index.ts";
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import {
@@ -8,7 +9,6 @@ import {
   noOp,
   type Prepare,
 } from "#protocol/11-paxos";
-import { type Choices, checkNode, fail, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
 import { formatBallot } from "../cluster/invariants.ts";
 import { anomalies } from "../rules.ts";
 import { drawConfig } from "./acceptors.ts";

@@ -1,8 +1,8 @@
+import type { NodeDriver } from "#engine/testkit/index.ts";
+import { fail } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import { type LeaderMessage, noOp } from "#protocol/11-paxos";
-import type { NodeDriver } from "../../../testkit/index.ts";
-import { fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import type { BallotRules, ReplyEffect } from "./ballot-rules.ts";
 

@@ -1,7 +1,7 @@
+import { drawJson, fail, ModelBase, maxBatchMs, type NodeModel } from "#engine/testkit/index.ts";
 import { type Anomaly, app, canonical, type Json, type Node, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Accept, Exercise, LeaderMessage, Prepare } from "#protocol/11-paxos";
-import { drawJson, fail, ModelBase, maxBatchMs, type NodeModel } from "../../../testkit/index.ts";
 import { formatBallot } from "../cluster/invariants.ts";
 import { anomalies } from "../rules.ts";
 import { drawConfig } from "./acceptors.ts";

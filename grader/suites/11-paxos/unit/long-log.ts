@@ -1,6 +1,6 @@
+import { varyNumber } from "#engine/testkit/index.ts";
 import { type Json, NodeHarness } from "#lib/sim";
 import type { Exercise, LeaderMessage } from "#protocol/11-paxos";
-import { varyNumber } from "../../../testkit/index.ts";
 
 /** Returns the slots of a log that is longer than the usual limits on a batch or a cache. */
 export function listSlots(): number[] {

@@ -1,3 +1,4 @@
+import { assertEqual, fail } from "#engine/testkit/index.ts";
 import { type Anomaly, canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
@@ -11,7 +12,6 @@ import type {
   RemoveServer,
   Restore,
 } from "#protocol/12-raft";
-import { assertEqual, fail } from "../../../testkit/index.ts";
 import { describeEntry } from "../cluster/log-violation.ts";
 import { anomalies } from "../rules.ts";
 import type { LeaderRules } from "./leader.ts";

@@ -1,6 +1,6 @@
+import { fail, maxBatchMs } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { PreVote, PreVoteReply, RequestVote, RequestVoteReply } from "#protocol/12-raft";
-import { fail, maxBatchMs } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import {
   compareLogs,

@@ -1,7 +1,7 @@
+import { fail } from "#engine/testkit/index.ts";
 import { app, type Effect, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { RaftMessage } from "#protocol/12-raft";
-import { fail } from "../../../testkit/index.ts";
 import { readSenderTerm } from "../cluster/invariants.ts";
 import { anomalies } from "../rules.ts";
 import { ApplicationRules } from "./application.ts";

@@ -1,7 +1,7 @@
+import { fail } from "#engine/testkit/index.ts";
 import { canonical, type DiskWrite, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { AppendEntries, Entry, RaftMessage } from "#protocol/12-raft";
-import { fail } from "../../../testkit/index.ts";
 import { readSenderTerm } from "../cluster/invariants.ts";
 import { anomalies } from "../rules.ts";
 import { describeLog, describeRange, getTerm } from "./logs.ts";

@@ -1,6 +1,6 @@
+import { type Choices, drawJson, fail, type ModelEvent, type NodeDriver } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import type { RaftMessage } from "#protocol/12-raft";
-import { type Choices, drawJson, fail, type ModelEvent, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import type { RaftContract } from "./contract.ts";
 import { compareLogs, getLastEntry, getTerm } from "./logs.ts";

@@ -1,7 +1,7 @@
 /* Situations with over a thousand entries or retries. They are expensive, so a test runs each one only once. */
 
+import { createMany, largeCount, vary } from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
-import { createMany, largeCount, vary } from "../../../testkit/index.ts";
 import type { RaftServerModel } from "./server.ts";
 
 /** Has a peer lead and append many commands, after a change of membership if there are any. */

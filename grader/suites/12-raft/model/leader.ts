@@ -1,7 +1,7 @@
+import { assertEqual, fail } from "#engine/testkit/index.ts";
 import { canonical, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { AppendEntries, Entry, InstallSnapshot } from "#protocol/12-raft";
-import { assertEqual, fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import {
   describeAppend,

@@ -1,6 +1,6 @@
+import type { Choices } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { AppendEntries, Entry, LastEntry, RaftMessage, RequestVote, Rpc } from "#protocol/12-raft";
-import type { Choices } from "../../../testkit/index.ts";
 import {
   compareLogs,
   findConfiguration,

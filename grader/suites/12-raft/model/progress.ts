@@ -1,3 +1,4 @@
+import { fail, maxBatchMs } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type {
   AppendEntries,
@@ -5,7 +6,6 @@ import type {
   InstallSnapshot,
   InstallSnapshotReply,
 } from "#protocol/12-raft";
-import { fail, maxBatchMs } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { describeAppend, getEndIndex } from "./logs.ts";
 import { lagMs, self } from "./setup.ts";

@@ -1,6 +1,6 @@
+import { type Choices, drawJson } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { AppendEntries, Entry, InstallSnapshot, LastEntry, RaftMessage } from "#protocol/12-raft";
-import { type Choices, drawJson } from "../../../testkit/index.ts";
 import { compareLogs, findConfiguration, getLastEntry, getTerm } from "./logs.ts";
 import type { RivalTerm, SimulatedPeer } from "./peers.ts";
 import { self } from "./setup.ts";

@@ -5,9 +5,10 @@
  * tracks what can be known about the server from its inputs, its messages and its log. `contract.ts` checks each
  * message and disk write against the rules for a voter, a candidate, a follower, a leader and the application.
  */
+
+import { type Choices, checkNode, type NodeDriver, type NodeModel } from "#engine/testkit/index.ts";
 import { app, type Effect, type NodeId } from "#lib/sim";
 import type { Exercise, RaftMessage } from "#protocol/12-raft";
-import { type Choices, checkNode, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
 import { RaftContract } from "./contract.ts";
 import { RaftEvents } from "./events.ts";
 import { PeerCluster } from "./peers.ts";

@@ -1,6 +1,6 @@
+import { type Choices, drawJson, maxBatchMs, vary } from "#engine/testkit/index.ts";
 import type { Json, NodeId } from "#lib/sim";
 import type { RaftConfig } from "#protocol/12-raft";
-import { type Choices, drawJson, maxBatchMs, vary } from "../../../testkit/index.ts";
 
 /** The server under test. */
 export const self = "n1";

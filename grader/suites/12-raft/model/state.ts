@@ -1,6 +1,6 @@
+import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import type { Anomaly, NodeId } from "#lib/sim";
 import type { RaftConfig, RaftMessage } from "#protocol/12-raft";
-import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { readSenderTerm } from "../cluster/invariants.ts";
 import { anomalies } from "../rules.ts";
 import { findConfiguration, type IndexedConfiguration, type WholeLog } from "./logs.ts";

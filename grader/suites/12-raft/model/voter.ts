@@ -1,6 +1,6 @@
+import { fail } from "#engine/testkit/index.ts";
 import type { Anomaly, NodeId } from "#lib/sim";
 import type { PreVote, PreVoteReply, RequestVote, RequestVoteReply } from "#protocol/12-raft";
-import { fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { compareLogs, describeLastEntry, getLastEntry } from "./logs.ts";
 import { lagMs, self } from "./setup.ts";

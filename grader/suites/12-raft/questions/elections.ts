@@ -1,7 +1,7 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/12-raft";
-import type { QuestionTemplate } from "../../../course/question.ts";
-import { formatList } from "../../../practice/quiz/choices.ts";
+import { formatList } from "#quiz/choices.ts";
 import { numberedIds } from "../cluster/config.ts";
 import {
   createCluster,

@@ -1,6 +1,6 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/12-raft";
-import type { QuestionTemplate } from "../../../course/question.ts";
 import { numberedIds } from "../cluster/config.ts";
 import {
   command,

@@ -1,8 +1,8 @@
+import type { QuestionDraw } from "#engine/course/question.ts";
 import type { Random } from "#lib/random";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Entry, Exercise, RaftConfig, RaftMessage } from "#protocol/12-raft";
-import type { QuestionDraw } from "../../../course/question.ts";
-import { QuestionRun, type QuestionRunOptions } from "../../../practice/quiz/question-run.ts";
+import { QuestionRun, type QuestionRunOptions } from "#quiz/question-run.ts";
 import { config } from "../cluster/config.ts";
 
 export type RaftRun = QuestionRun<RaftMessage>;

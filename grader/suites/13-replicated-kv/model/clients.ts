@@ -1,6 +1,6 @@
+import { type Choices, drawNodeIds } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Operation, Request, ServerConfig } from "#protocol/13-replicated-kv";
-import { type Choices, drawNodeIds } from "../../../testkit/index.ts";
 import type { ModelLog } from "./log.ts";
 import { self } from "./server-view.ts";
 

@@ -1,6 +1,6 @@
+import { fail } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { Expire } from "#protocol/13-replicated-kv";
-import { fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import type { ModelLog } from "./log.ts";
 import type { Leadership, ServerView } from "./server-view.ts";

@@ -1,6 +1,3 @@
-import { canonical, type NodeId } from "#lib/sim";
-import { formatMessage, formatValue } from "#lib/trace";
-import type { Exercise, LockMessage } from "#protocol/13-replicated-kv";
 import {
   assertThat,
   type Choices,
@@ -10,7 +7,10 @@ import {
   type NodeDriver,
   type NodeModel,
   vary,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { canonical, type NodeId } from "#lib/sim";
+import { formatMessage, formatValue } from "#lib/trace";
+import type { Exercise, LockMessage } from "#protocol/13-replicated-kv";
 import { anomalies } from "../rules.ts";
 import { tearWrites } from "./torn-writes.ts";
 

@@ -1,7 +1,7 @@
+import { type Choices, drawJson, drawValue } from "#engine/testkit/index.ts";
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Change, Command, Entry, Operation } from "#protocol/13-replicated-kv";
-import { type Choices, drawJson, drawValue } from "../../../testkit/index.ts";
 
 /** The specification of a store. It keeps every change, and so can be read as of any revision. */
 export class KvState {

@@ -1,6 +1,3 @@
-import type { NodeId } from "#lib/sim";
-import { formatMessage, formatValue } from "#lib/trace";
-import type { Exercise, LockConfig, LockMessage } from "#protocol/13-replicated-kv";
 import {
   assertThat,
   type Choices,
@@ -10,7 +7,10 @@ import {
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { NodeId } from "#lib/sim";
+import { formatMessage, formatValue } from "#lib/trace";
+import type { Exercise, LockConfig, LockMessage } from "#protocol/13-replicated-kv";
 import { anomalies } from "../rules.ts";
 import { tearWrites } from "./torn-writes.ts";
 

@@ -1,6 +1,3 @@
-import { app, canonical, type NodeId } from "#lib/sim";
-import { formatMessage, formatValue } from "#lib/trace";
-import type { Exercise, LockConfig, LockMessage } from "#protocol/13-replicated-kv";
 import {
   assertThat,
   type Choices,
@@ -10,7 +7,10 @@ import {
   type NodeDriver,
   type NodeModel,
   vary,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, canonical, type NodeId } from "#lib/sim";
+import { formatMessage, formatValue } from "#lib/trace";
+import type { Exercise, LockConfig, LockMessage } from "#protocol/13-replicated-kv";
 import { anomalies } from "../rules.ts";
 
 type StoreRequest = Extract<LockMessage, { type: "Read" | "Write" }>;

@@ -1,8 +1,8 @@
+import { assertThat, type Choices, fail, maxBatchMs, receiveAndSettle } from "#engine/testkit/index.ts";
 import type { Snapshot } from "#lib/log";
 import { app, type Json, type Node, NodeHarness, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Entry, ServerMessage } from "#protocol/13-replicated-kv";
-import { assertThat, type Choices, fail, maxBatchMs, receiveAndSettle } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { KvState } from "./kv-state.ts";
 import { type Leadership, type ServerDriver, ServerView, self } from "./server-view.ts";

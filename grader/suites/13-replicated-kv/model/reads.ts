@@ -1,8 +1,8 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import { fail, maxBatchMs } from "#engine/testkit/index.ts";
 import type { Json } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Command, NotLeader, Reply, Request, ServerConfig } from "#protocol/13-replicated-kv";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
-import { fail, maxBatchMs } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { describeCommand, isEqual } from "./kv-state.ts";
 import type { ModelLog, ReadRequest } from "./log.ts";

@@ -1,7 +1,7 @@
+import { assertThat, fail } from "#engine/testkit/index.ts";
 import type { Json, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Command, NotLeader, Reply, Request, ServerConfig } from "#protocol/13-replicated-kv";
-import { assertThat, fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import type { ModelClients } from "./clients.ts";
 import { describeCommand, isEqual } from "./kv-state.ts";

@@ -1,6 +1,6 @@
+import { maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { ServerMessage } from "#protocol/13-replicated-kv";
-import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 
 export type ServerDriver = NodeDriver<ServerMessage>;
 

@@ -1,5 +1,3 @@
-import { app, type NodeId } from "#lib/sim";
-import type { Exercise, Operation, ServerConfig, ServerMessage } from "#protocol/13-replicated-kv";
 import {
   type Choices,
   checkNode,
@@ -9,7 +7,9 @@ import {
   maxBatchMs,
   type NodeModel,
   vary,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, type NodeId } from "#lib/sim";
+import type { Exercise, Operation, ServerConfig, ServerMessage } from "#protocol/13-replicated-kv";
 import { anomalies } from "../rules.ts";
 import { ModelClients } from "./clients.ts";
 import { ExpiryContract, maxLateMs } from "./expiries.ts";

@@ -1,3 +1,5 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import { fail } from "#engine/testkit/index.ts";
 import type { Json, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import {
@@ -10,8 +12,6 @@ import {
   type ShardMove,
   shardOf,
 } from "#protocol/13-replicated-kv";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
-import { fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { describeCommand, isEqual, KvState } from "./kv-state.ts";
 import type { ShardGroup } from "./shard-group.ts";

@@ -1,3 +1,4 @@
+import { assertThat, type Choices, NodeDriver, type NodeModel } from "#engine/testkit/index.ts";
 import type { Snapshot } from "#lib/log";
 import { app, type Node, type NodeId } from "#lib/sim";
 import { formatMessage, type Trace } from "#lib/trace";
@@ -9,7 +10,6 @@ import {
   type ShardEntry,
   type ShardMessage,
 } from "#protocol/13-replicated-kv";
-import { assertThat, type Choices, NodeDriver, type NodeModel } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { describeCommand, isEqual } from "./kv-state.ts";
 

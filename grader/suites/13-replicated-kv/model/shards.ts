@@ -1,3 +1,11 @@
+import {
+  assertThat,
+  type Choices,
+  drawKeys,
+  drawNodeIds,
+  type ObjectModel,
+  vary,
+} from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Trace } from "#lib/trace";
 import {
@@ -10,14 +18,6 @@ import {
   shardCount,
   shardOf,
 } from "#protocol/13-replicated-kv";
-import {
-  assertThat,
-  type Choices,
-  drawKeys,
-  drawNodeIds,
-  type ObjectModel,
-  vary,
-} from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { drawOperation } from "./kv-state.ts";
 import { describeMove, type MoveRecord, ShardContract } from "./shard-contract.ts";

@@ -1,7 +1,4 @@
-import type { Json, NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type { Command, Entry, Exercise, Operation, Store } from "#protocol/13-replicated-kv";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import {
   assertEqual,
   assertThat,
@@ -9,7 +6,10 @@ import {
   drawKeys,
   drawNodeIds,
   type ObjectModel,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Json, NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Command, Entry, Exercise, Operation, Store } from "#protocol/13-replicated-kv";
 import { anomalies } from "../rules.ts";
 import { describeCommand, drawLookalikes, drawOperation, isEqual, KvState } from "./kv-state.ts";
 

@@ -1,4 +1,4 @@
-import type { Choices, NodeDriver } from "../../../testkit/index.ts";
+import type { Choices, NodeDriver } from "#engine/testkit/index.ts";
 
 /**
  * Runs `deliver`, and crashes the node so that only some of the resulting disk writes survive. Ordinary crashes seldom

@@ -1,7 +1,7 @@
+import { assertThat, fail, maxBatchMs } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Change, Watch } from "#protocol/13-replicated-kv";
-import { assertThat, fail, maxBatchMs } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { isEqual } from "./kv-state.ts";
 import type { ModelLog } from "./log.ts";

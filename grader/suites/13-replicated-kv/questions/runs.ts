@@ -1,3 +1,4 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { AnyNode, NodeId } from "#lib/sim";
 import {
   type Exercise,
@@ -6,8 +7,7 @@ import {
   type ShardMessage,
   shardOf,
 } from "#protocol/13-replicated-kv";
-import type { QuestionTemplate } from "../../../course/question.ts";
-import { QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { QuestionRun } from "#quiz/question-run.ts";
 
 type Message = ServerMessage | ShardMessage;
 

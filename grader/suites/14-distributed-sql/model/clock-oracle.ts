@@ -1,6 +1,3 @@
-import { NodeHarness, type NodeId } from "#lib/sim";
-import { formatMessage } from "#lib/trace";
-import type { Exercise, GatewayMessage, GetTimestamp, Timestamp } from "#protocol/14-distributed-sql";
 import {
   assertThat,
   type Choices,
@@ -9,7 +6,10 @@ import {
   type NodeDriver,
   type NodeModel,
   vary,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { NodeHarness, type NodeId } from "#lib/sim";
+import { formatMessage } from "#lib/trace";
+import type { Exercise, GatewayMessage, GetTimestamp, Timestamp } from "#protocol/14-distributed-sql";
 import { anomalies } from "../rules.ts";
 
 /** Tells the two designs of 14.8 apart: only with read restarts does the shard behave differently. */

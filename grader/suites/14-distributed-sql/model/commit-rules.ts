@@ -1,7 +1,7 @@
+import { assertEqual, fail } from "#engine/testkit/index.ts";
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Commit, Executed, Prewrite, Timestamp } from "#protocol/14-distributed-sql";
-import { assertEqual, fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { type Attempt, type ClientTxn, getPriority } from "./attempt.ts";
 import type { GatewayPeers } from "./gateway-peers.ts";

@@ -1,3 +1,4 @@
+import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { parse } from "#lib/sql";
 import { formatMessage, formatValue, pluralize } from "#lib/trace";
@@ -11,7 +12,6 @@ import type {
   SerializationFailure,
   Timestamp,
 } from "#protocol/14-distributed-sql";
-import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { Attempt, type ClientTxn } from "./attempt.ts";
 import { CommitRules } from "./commit-rules.ts";

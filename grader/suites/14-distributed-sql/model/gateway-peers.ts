@@ -1,6 +1,6 @@
+import { type Choices, drawNodeIds, varyNumber } from "#engine/testkit/index.ts";
 import { parse } from "#lib/sql";
 import type { Command, GatewayConfig, Key, Reply, Timestamp } from "#protocol/14-distributed-sql";
-import { type Choices, drawNodeIds, varyNumber } from "../../../testkit/index.ts";
 import { evaluate, SqlGenerator } from "./sql.ts";
 import { ModelStore } from "./store.ts";
 

@@ -1,8 +1,8 @@
+import { type Choices, checkNode, fail, type NodeDriver, type NodeModel } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { parse } from "#lib/sql";
 import { formatMessage } from "#lib/trace";
 import type { Command, Exercise, GatewayMessage, InteractiveOptions } from "#protocol/14-distributed-sql";
-import { type Choices, checkNode, fail, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import type { ClientTxn } from "./attempt.ts";
 import { GatewayContract, tagTable } from "./gateway-contract.ts";

@@ -1,6 +1,6 @@
+import { assertEqual, assertThat, checkProperty, LargeRun, vary } from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
 import type { Command, Exercise, GatewayMessage, Timestamp } from "#protocol/14-distributed-sql";
-import { assertEqual, assertThat, checkProperty, LargeRun, vary } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { GatewayPeers } from "./gateway-peers.ts";
 

@@ -1,6 +1,6 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import type { Command, GatewayMessage, Intent, Key, Rollback, Timestamp } from "#protocol/14-distributed-sql";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
-import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { type Attempt, getPriority } from "./attempt.ts";
 import type { GatewayPeers } from "./gateway-peers.ts";

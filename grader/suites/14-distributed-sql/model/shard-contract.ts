@@ -1,7 +1,7 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import { assertEqual, fail } from "#engine/testkit/index.ts";
 import { canonical } from "#lib/sim";
 import type { Command, Get, Key, Prewrite, Reply, Timestamp } from "#protocol/14-distributed-sql";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
-import { assertEqual, fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { describeCommand, ModelStore, toIntent } from "./store.ts";
 

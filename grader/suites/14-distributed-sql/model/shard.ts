@@ -1,5 +1,5 @@
+import { type Choices, drawKeys, drawValue, type ObjectModel, vary } from "#engine/testkit/index.ts";
 import type { Command, Intent, Key, Shard, Timestamp } from "#protocol/14-distributed-sql";
-import { type Choices, drawKeys, drawValue, type ObjectModel, vary } from "../../../testkit/index.ts";
 import { ShardContract } from "./shard-contract.ts";
 
 export interface ShardFeatures {

@@ -1,7 +1,7 @@
+import { type Choices, drawKeys, vary } from "#engine/testkit/index.ts";
 import type { Json } from "#lib/sim";
 import type { SqlRow, Statement } from "#lib/sql";
 import type { Key } from "#protocol/14-distributed-sql";
-import { type Choices, drawKeys, vary } from "../../../testkit/index.ts";
 
 /** The effect of running a list of statements alone. */
 export interface Evaluation {

@@ -1,9 +1,9 @@
 /* The rules of 14.7: how a step of an interactive transaction differs from a whole transaction. */
 
+import { fail } from "#engine/testkit/index.ts";
 import type { SqlRow } from "#lib/sql";
 import { formatValue } from "#lib/trace";
 import type { Executed, Key, Reply, Timestamp } from "#protocol/14-distributed-sql";
-import { fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import type { Attempt, ClientTxn } from "./attempt.ts";
 

@@ -1,5 +1,5 @@
+import type { Choices } from "#engine/testkit/index.ts";
 import type { InteractiveOptions, Timestamp } from "#protocol/14-distributed-sql";
-import type { Choices } from "../../../testkit/index.ts";
 import type { GatewayPeers } from "./gateway-peers.ts";
 
 /**

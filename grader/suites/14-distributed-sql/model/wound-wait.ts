@@ -1,5 +1,5 @@
+import { assertEqual, checkProperty, vary } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/14-distributed-sql";
-import { assertEqual, checkProperty, vary } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 /** Tests `mayAbort` for waiters that are younger than the holder (14.5), or of any age (14.6). */

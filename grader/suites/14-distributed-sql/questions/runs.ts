@@ -1,8 +1,8 @@
+import type { QuestionDraw, QuestionTemplate } from "#engine/course/question.ts";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { SqlRow } from "#lib/sql";
 import type { Command, Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
-import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
-import { QuestionRun, type QuestionRunOptions } from "../../../practice/quiz/question-run.ts";
+import { QuestionRun, type QuestionRunOptions } from "#quiz/question-run.ts";
 import { initialRows, openingBalance, shards, storageNodes } from "../cluster/reference-nodes.ts";
 
 type BankRun = QuestionRun<GatewayMessage>;

@@ -1,6 +1,6 @@
+import { type Choices, vary, varyNumber } from "#engine/testkit/index.ts";
 import type { Cell } from "#lib/query";
 import { bytesOf, type Column } from "#protocol/15-htap";
-import { type Choices, vary, varyNumber } from "../../../testkit/index.ts";
 
 /** Draws a column that may have long runs, few distinct values, slowly changing numbers, or no pattern. */
 export function drawCells(random: Choices, kind: "numbers" | "any"): Cell[] {

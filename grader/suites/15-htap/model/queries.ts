@@ -1,6 +1,6 @@
+import { type Choices, drawKeys, vary, varyNumber } from "#engine/testkit/index.ts";
 import { type Aggregate, type Cell, type Condition, type Query, select } from "#lib/query";
 import type { RowGroup, ZoneMap } from "#protocol/15-htap";
-import { type Choices, drawKeys, vary, varyNumber } from "../../../testkit/index.ts";
 
 /** The non-null values that each column of a table can hold, in ascending order. */
 export type Domains = { readonly [column: string]: readonly Cell[] };

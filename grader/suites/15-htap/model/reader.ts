@@ -1,3 +1,16 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import {
+  assertEqual,
+  type Choices,
+  drawNodeIds,
+  fail,
+  largeCount,
+  ModelBase,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+  vary,
+} from "#engine/testkit/index.ts";
 import { app, canonical, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type {
@@ -10,19 +23,6 @@ import type {
   ReadState,
   Select,
 } from "#protocol/15-htap";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
-import {
-  assertEqual,
-  type Choices,
-  drawNodeIds,
-  fail,
-  largeCount,
-  ModelBase,
-  maxBatchMs,
-  type NodeDriver,
-  type NodeModel,
-  vary,
-} from "../../../testkit/index.ts";
 import type { PositionedRows } from "../cluster/row-store-log.ts";
 import { anomalies } from "../rules.ts";
 import { drawDomains, drawQuery } from "./queries.ts";

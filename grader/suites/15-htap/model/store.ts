@@ -1,7 +1,3 @@
-import type { Query, Row } from "#lib/query";
-import { app, type NodeId } from "#lib/sim";
-import { formatMessage } from "#lib/trace";
-import type { Change, Entry, Exercise, Rows, Select, StoreConfig, StoreMessage } from "#protocol/15-htap";
 import {
   type Choices,
   checkNode,
@@ -10,7 +6,11 @@ import {
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import type { Query, Row } from "#lib/query";
+import { app, type NodeId } from "#lib/sim";
+import { formatMessage } from "#lib/trace";
+import type { Change, Entry, Exercise, Rows, Select, StoreConfig, StoreMessage } from "#protocol/15-htap";
 import { RowStoreLog } from "../cluster/row-store-log.ts";
 import { anomalies } from "../rules.ts";
 import { breakTies, type Domains, drawCell, drawDomains, drawQuery } from "./queries.ts";

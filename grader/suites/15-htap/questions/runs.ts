@@ -1,8 +1,8 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Query } from "#lib/query";
 import type { AnyNode } from "#lib/sim";
 import type { Exercise, ReaderMessage } from "#protocol/15-htap";
-import type { QuestionTemplate } from "../../../course/question.ts";
-import { QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { QuestionRun } from "#quiz/question-run.ts";
 import { type RowMessage, RowStore } from "../cluster/row-store.ts";
 import { RowStoreLog } from "../cluster/row-store-log.ts";
 

@@ -1,5 +1,5 @@
+import { assertEqual, assertThat, type Choices, crashPoints, vary } from "#engine/testkit/index.ts";
 import type { Change, Exercise, StoreConfig } from "#protocol/15-htap";
-import { assertEqual, assertThat, type Choices, crashPoints, vary } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { account, allAccounts, deletion, StoreHarness } from "./store-harness.ts";
 

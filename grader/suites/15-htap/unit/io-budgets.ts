@@ -1,7 +1,7 @@
+import { assertThat, vary } from "#engine/testkit/index.ts";
 import { toSql } from "#lib/query";
 import type { Anomaly } from "#lib/sim";
 import { bytesOf, type Exercise, type StoreConfig } from "#protocol/15-htap";
-import { assertThat, vary } from "../../../testkit/index.ts";
 import { rowGroupSize, shopOrders, sumOfAll, sumWhere } from "../cluster/shop.ts";
 import { anomalies } from "../rules.ts";
 import { account, deletion, StoreHarness } from "./store-harness.ts";

@@ -1,5 +1,5 @@
+import { assertEqual, createMany, largeCount, maxBatchMs, vary } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/15-htap";
-import { assertEqual, createMany, largeCount, maxBatchMs, vary } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { account, allAccounts, StoreHarness } from "./store-harness.ts";
 

@@ -1,3 +1,4 @@
+import { assertThat, fail, maxBatchMs, RestartableHarness } from "#engine/testkit/index.ts";
 import { type Query, type Row, toSql } from "#lib/query";
 import type { Effect, Node } from "#lib/sim";
 import { traceAs } from "#lib/trace";
@@ -10,7 +11,6 @@ import {
   type StoreConfig,
   type StoreMessage,
 } from "#protocol/15-htap";
-import { assertThat, fail, maxBatchMs, RestartableHarness } from "../../../testkit/index.ts";
 import { RowStoreLog } from "../cluster/row-store-log.ts";
 import { anomalies } from "../rules.ts";
 

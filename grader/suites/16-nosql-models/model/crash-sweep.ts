@@ -1,7 +1,7 @@
+import { type Choices, drawKeys, fail } from "#engine/testkit/index.ts";
 import { app, DurableDisk } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Entry } from "#protocol/16-nosql-models";
-import { type Choices, drawKeys, fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { classifyBadRead, StoreHarness } from "../unit/store-harness.ts";
 import type { StoreSetup } from "./store.ts";

@@ -1,7 +1,7 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import { type Anomaly, canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Revision, RevisionId } from "#protocol/16-nosql-models";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
 import { anomalies } from "../rules.ts";
 import { descendsFrom, getId } from "./revisions.ts";
 

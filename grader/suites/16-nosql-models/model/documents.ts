@@ -1,6 +1,6 @@
+import { type Choices, vary } from "#engine/testkit/index.ts";
 import type { Json } from "#lib/sim";
 import type { Condition, Document, Scalar } from "#protocol/16-nosql-models";
-import { type Choices, vary } from "../../../testkit/index.ts";
 
 /** Returns whether `isWanted` holds for anything that the fields lead to. A final array counts as one thing. */
 function canReach(value: Json, fields: readonly string[], isWanted: (found: Json) => boolean): boolean {

@@ -1,3 +1,4 @@
+import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue, pluralize } from "#lib/trace";
 import {
@@ -7,7 +8,6 @@ import {
   type ReplicaMessage,
   type Revision,
 } from "#protocol/16-nosql-models";
-import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { DocumentBounds } from "./document-bounds.ts";
 import { ReplicaPeer } from "./replica-peer.ts";

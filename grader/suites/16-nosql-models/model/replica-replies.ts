@@ -1,5 +1,6 @@
 /* The rules for a replica's replies. Each function returns a problem, or undefined if the reply is allowed. */
 
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
@@ -11,7 +12,6 @@ import type {
   Revision,
   RevisionId,
 } from "#protocol/16-nosql-models";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
 import { anomalies } from "../rules.ts";
 import type { DocumentBounds, ReplicaProblem } from "./document-bounds.ts";
 import { descendsFrom, findWinner, formatLeaves, getId } from "./revisions.ts";

@@ -1,5 +1,3 @@
-import { app, type NodeId } from "#lib/sim";
-import type { Exercise, ReplicaMessage, Revision, RevisionId } from "#protocol/16-nosql-models";
 import {
   type Choices,
   drawJson,
@@ -9,7 +7,9 @@ import {
   type NodeDriver,
   type NodeModel,
   vary,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, type NodeId } from "#lib/sim";
+import type { Exercise, ReplicaMessage, Revision, RevisionId } from "#protocol/16-nosql-models";
 import { anomalies } from "../rules.ts";
 import { ReplicaContract } from "./replica-contract.ts";
 import type { ReplicaPeer } from "./replica-peer.ts";

@@ -1,6 +1,6 @@
+import { fail } from "#engine/testkit/index.ts";
 import type { Anomaly, DiskImage, DiskWrite, Json } from "#lib/sim";
 import type { StoreConfig } from "#protocol/16-nosql-models";
-import { fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { listMarkers } from "../unit/store-harness.ts";
 

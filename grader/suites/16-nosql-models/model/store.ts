@@ -1,6 +1,3 @@
-import { app, type Effect, type Node } from "#lib/sim";
-import { formatMessage, formatValue, pluralize } from "#lib/trace";
-import type { StoreMessage } from "#protocol/16-nosql-models";
 import {
   type Choices,
   checkNode,
@@ -8,7 +5,10 @@ import {
   fail,
   type NodeDriver,
   type NodeModel,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, type Effect, type Node } from "#lib/sim";
+import { formatMessage, formatValue, pluralize } from "#lib/trace";
+import type { StoreMessage } from "#protocol/16-nosql-models";
 import { MeteredNode } from "../cluster/metered.ts";
 import { anomalies } from "../rules.ts";
 import { classifyBadRead, makeMarker, type StoreClass } from "../unit/store-harness.ts";

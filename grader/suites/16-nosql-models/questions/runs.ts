@@ -1,8 +1,8 @@
+import type { QuestionDraw, QuestionTemplate } from "#engine/course/question.ts";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, ReplicaMessage, Revision } from "#protocol/16-nosql-models";
-import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
-import { combinations, formatList } from "../../../practice/quiz/choices.ts";
-import { QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { combinations, formatList } from "#quiz/choices.ts";
+import { QuestionRun } from "#quiz/question-run.ts";
 
 const devices = ["n1", "n2", "n3"];
 const syncMs = 100;

@@ -1,6 +1,6 @@
+import { assertEqual, createMany, vary } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { StoreConfig } from "#protocol/16-nosql-models";
-import { assertEqual, createMany, vary } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { type StoreClass, StoreHarness } from "./store-harness.ts";
 

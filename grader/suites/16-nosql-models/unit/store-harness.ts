@@ -1,8 +1,8 @@
+import { fail } from "#engine/testkit/assert.ts";
+import { maxBatchMs } from "#engine/testkit/node-model.ts";
+import { RestartableHarness } from "#engine/testkit/restartable-harness.ts";
 import { type Anomaly, app, type DiskImage, type Effect } from "#lib/sim";
 import type { Exercise, SSTable, StoreConfig, StoreMessage } from "#protocol/16-nosql-models";
-import { fail } from "../../../testkit/assert.ts";
-import { maxBatchMs } from "../../../testkit/node-model.ts";
-import { RestartableHarness } from "../../../testkit/restartable-harness.ts";
 import { MeteredNode } from "../cluster/metered.ts";
 import { anomalies } from "../rules.ts";
 

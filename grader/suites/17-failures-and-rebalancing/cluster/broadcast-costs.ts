@@ -1,6 +1,6 @@
+import { commonAnomalies } from "#engine/course/rules.ts";
 import { type Scenario, scenario } from "#lib/nemesis";
 import { app, type Invariant } from "#lib/sim";
-import { commonAnomalies } from "../../../course/rules.ts";
 import {
   BroadcastCluster,
   type BroadcastExports,

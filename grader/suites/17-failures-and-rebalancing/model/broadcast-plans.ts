@@ -1,6 +1,6 @@
+import { AssertionFailure, type Choices, checkProperty } from "#engine/testkit/index.ts";
 import { run } from "#lib/nemesis";
 import type { NodeId } from "#lib/sim";
-import { AssertionFailure, type Choices, checkProperty } from "../../../testkit/index.ts";
 import {
   type BroadcastExports,
   type BroadcastPlan,

@@ -1,5 +1,5 @@
+import { type Choices, drawNodeIds, vary } from "#engine/testkit/index.ts";
 import type { MemberConfig } from "#protocol/17-failures-and-rebalancing";
-import { type Choices, drawNodeIds, vary } from "../../../testkit/index.ts";
 
 /** The features that a test adds to a member's own probes over an unreliable network. */
 export interface MemberFeatures {

@@ -1,3 +1,4 @@
+import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type {
@@ -7,7 +8,6 @@ import type {
   MemberUpdate,
   Up,
 } from "#protocol/17-failures-and-rebalancing";
-import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { checkUpdates, formatUpdate, formatUpdates, getRank } from "./updates.ts";
 

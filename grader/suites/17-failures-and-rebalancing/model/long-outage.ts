@@ -1,6 +1,6 @@
+import { assertThat, checkNode, checkScriptedRun, largeCount } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, MemberMessage } from "#protocol/17-failures-and-rebalancing";
-import { assertThat, checkNode, checkScriptedRun, largeCount } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import type { MemberFeatures } from "./config.ts";
 import { MemberModel } from "./member.ts";

@@ -1,3 +1,12 @@
+import {
+  type Choices,
+  checkNode,
+  fail,
+  ModelBase,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+} from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type {
@@ -8,15 +17,6 @@ import type {
   MemberUpdate,
   Ping,
 } from "#protocol/17-failures-and-rebalancing";
-import {
-  type Choices,
-  checkNode,
-  fail,
-  ModelBase,
-  maxBatchMs,
-  type NodeDriver,
-  type NodeModel,
-} from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { drawConfig, type MemberFeatures } from "./config.ts";
 import { GossipRules } from "./gossip-rules.ts";

@@ -1,7 +1,7 @@
+import { type Choices, drawNodeIds, fail, type ObjectModel, vary } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Exercise, MemberConfig, MemberUpdate } from "#protocol/17-failures-and-rebalancing";
-import { type Choices, drawNodeIds, fail, type ObjectModel, vary } from "../../../testkit/index.ts";
 import { defaultConfig } from "../cluster/members.ts";
 import { anomalies } from "../rules.ts";
 import { checkUpdates, drawUpdate, formatUpdate, formatUpdates, getRank } from "./updates.ts";

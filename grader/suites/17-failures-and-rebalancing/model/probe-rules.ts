@@ -1,6 +1,6 @@
+import { assertThat, fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import type { Anomaly, NodeId } from "#lib/sim";
 import type { MemberConfig, MemberMessage, PingReq } from "#protocol/17-failures-and-rebalancing";
-import { assertThat, fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { type GossipRules, slackMs } from "./gossip-rules.ts";
 import { formatNodes } from "./updates.ts";

@@ -1,3 +1,5 @@
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
+import { fail } from "#engine/testkit/index.ts";
 import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import { formatValue, pluralize } from "#lib/trace";
@@ -8,8 +10,6 @@ import type {
   Placement,
   Transfer,
 } from "#protocol/17-failures-and-rebalancing";
-import type { DeclaredAnomaly } from "../../../course/rules.ts";
-import { fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { formatNodes } from "./updates.ts";
 

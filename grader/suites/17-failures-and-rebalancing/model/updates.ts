@@ -1,6 +1,6 @@
+import { type Choices, fail } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { MemberUpdate } from "#protocol/17-failures-and-rebalancing";
-import { type Choices, fail } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 export const statuses = ["alive", "suspect", "dead"] as const;

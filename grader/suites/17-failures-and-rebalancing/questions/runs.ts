@@ -1,7 +1,7 @@
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, MemberMessage, MemberUpdate } from "#protocol/17-failures-and-rebalancing";
-import type { QuestionTemplate } from "../../../course/question.ts";
-import { QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { QuestionRun } from "#quiz/question-run.ts";
 
 const members = ["n1", "n2", "n3", "n4"];
 const config = {

@@ -1,6 +1,6 @@
+import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { Done, GatewayMessage, Get, Put, Row, Write } from "#protocol/18-from-one-node-to-many";
-import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import type { GatewayMode } from "../cluster/operator.ts";
 import { anomalies } from "../rules.ts";
 import { describeCall, type StoreCall, type StoreCalls, type StoreName } from "./store-calls.ts";

@@ -1,3 +1,4 @@
+import { assertThat, fail, type NodeDriver } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type {
@@ -7,7 +8,6 @@ import type {
   Row,
   RpcRequest,
 } from "#protocol/18-from-one-node-to-many";
-import { assertThat, fail, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 import { ClientRequests } from "./client-requests.ts";
 import { StepRules } from "./steps.ts";

@@ -1,5 +1,3 @@
-import { app, type NodeId } from "#lib/sim";
-import type { Exercise, GatewayConfig, GatewayMessage, RpcRequest } from "#protocol/18-from-one-node-to-many";
 import {
   type Choices,
   checkNode,
@@ -11,7 +9,9 @@ import {
   type NodeDriver,
   type NodeModel,
   vary,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, type NodeId } from "#lib/sim";
+import type { Exercise, GatewayConfig, GatewayMessage, RpcRequest } from "#protocol/18-from-one-node-to-many";
 import { type GatewayMode, toMessage } from "../cluster/operator.ts";
 import { Store } from "../cluster/stores.ts";
 import { anomalies } from "../rules.ts";

@@ -1,3 +1,4 @@
+import { assertThat, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
@@ -7,7 +8,6 @@ import type {
   ObjectRequest,
   Segment,
 } from "#protocol/18-from-one-node-to-many";
-import { assertThat, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { formatKey } from "../cluster/object-store.ts";
 import { anomalies } from "../rules.ts";
 

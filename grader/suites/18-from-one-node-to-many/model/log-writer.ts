@@ -1,3 +1,12 @@
+import {
+  assertThat,
+  type Choices,
+  ModelBase,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+  vary,
+} from "#engine/testkit/index.ts";
 import { app, type Effect, type NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type {
@@ -7,15 +16,6 @@ import type {
   ObjectReply,
   Segment,
 } from "#protocol/18-from-one-node-to-many";
-import {
-  assertThat,
-  type Choices,
-  ModelBase,
-  maxBatchMs,
-  type NodeDriver,
-  type NodeModel,
-  vary,
-} from "../../../testkit/index.ts";
 import { formatKey, isObjectRequest, ObjectStore } from "../cluster/object-store.ts";
 import { anomalies } from "../rules.ts";
 import { LogContract } from "./log-contract.ts";

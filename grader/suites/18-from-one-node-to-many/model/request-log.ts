@@ -1,5 +1,5 @@
+import { type Choices, drawKeys, drawTime, vary } from "#engine/testkit/index.ts";
 import type { FailureImpact, LoggedRequest, Row } from "#protocol/18-from-one-node-to-many";
-import { type Choices, drawKeys, drawTime, vary } from "../../../testkit/index.ts";
 
 type Log = readonly LoggedRequest[];
 

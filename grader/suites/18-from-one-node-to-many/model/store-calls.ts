@@ -1,7 +1,7 @@
+import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import { canonical } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { GatewayMessage, Reply, Row, RpcRequest } from "#protocol/18-from-one-node-to-many";
-import { fail, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 export type StoreName = "old" | "new";

@@ -1,7 +1,7 @@
+import type { QuestionDraw, QuestionTemplate } from "#engine/course/question.ts";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, GatewayMessage, Phase } from "#protocol/18-from-one-node-to-many";
-import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
-import { type EventMask, QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { type EventMask, QuestionRun } from "#quiz/question-run.ts";
 import { Store } from "../cluster/stores.ts";
 
 /** `retryMs` is long enough that no retransmission happens before the question is asked. */

@@ -1,5 +1,3 @@
-import { app, type NodeId } from "#lib/sim";
-import type { Exercise, GatewayMessage, Read, Row, RpcRequest } from "#protocol/18-from-one-node-to-many";
 import {
   assertEqual,
   assertThat,
@@ -7,7 +5,9 @@ import {
   maxBatchMs,
   RestartableHarness,
   vary,
-} from "../../../testkit/index.ts";
+} from "#engine/testkit/index.ts";
+import { app, type NodeId } from "#lib/sim";
+import type { Exercise, GatewayMessage, Read, Row, RpcRequest } from "#protocol/18-from-one-node-to-many";
 import { type GatewayMode, toMessage } from "../cluster/operator.ts";
 import { Store } from "../cluster/stores.ts";
 import { anomalies } from "../rules.ts";

@@ -1,3 +1,4 @@
+import type { QuestionDraw } from "#engine/course/question.ts";
 import type { NodeId } from "#lib/sim";
 import type { SqlRow } from "#lib/sql";
 import type { Command, Executed, Reply, TimestampReply } from "#protocol/14-distributed-sql";
@@ -10,8 +11,7 @@ import type {
   Exercise,
   GroupId,
 } from "#protocol/19-your-database";
-import type { QuestionDraw } from "../../../course/question.ts";
-import { QuestionRun } from "../../../practice/quiz/question-run.ts";
+import { QuestionRun } from "#quiz/question-run.ts";
 
 type ClientMessage = DatabaseRequest | DatabaseReply | Elected;
 

@@ -1,7 +1,8 @@
 /* Questions on what a group remembers, and when it can answer. */
+
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Command, Reply } from "#protocol/14-distributed-sql";
 import type { Exercise, MoveReplica } from "#protocol/19-your-database";
-import type { QuestionTemplate } from "../../../course/question.ts";
 import { oneGroup, threeGroups, threeNodes, withSpares } from "../cluster/layouts.ts";
 import { DatabaseRun } from "./database-run.ts";
 

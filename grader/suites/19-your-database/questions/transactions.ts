@@ -1,6 +1,7 @@
 /* Questions on transactions whose gateway or client has lost track of them. */
+
+import type { QuestionTemplate } from "#engine/course/question.ts";
 import type { Exercise, Transact } from "#protocol/19-your-database";
-import type { QuestionTemplate } from "../../../course/question.ts";
 import { oneGroup, threeGroups } from "../cluster/layouts.ts";
 import { DatabaseRun } from "./database-run.ts";
 

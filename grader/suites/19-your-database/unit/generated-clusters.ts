@@ -1,6 +1,6 @@
+import { AssertionFailure, type Choices, checkProperty } from "#engine/testkit/index.ts";
 import { run } from "#lib/nemesis";
 import type { DatabaseConfig, Exercise } from "#protocol/19-your-database";
-import { AssertionFailure, type Choices, checkProperty } from "../../../testkit/index.ts";
 import { defineScenario } from "../cluster/define-scenario.ts";
 import type { Driver } from "../cluster/driver.ts";
 import { crashLeader, deposeLeader, type Plan, promoteLaggard, restartAll } from "../cluster/faults.ts";

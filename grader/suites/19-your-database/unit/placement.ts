@@ -1,6 +1,6 @@
+import { assertEqual, assertThat, checkProperty } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/19-your-database";
-import { assertEqual, assertThat, checkProperty } from "../../../testkit/index.ts";
 import { anomalies } from "../rules.ts";
 
 const listNames = (prefix: string, count: number, first = 1) =>

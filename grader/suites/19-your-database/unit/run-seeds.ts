@@ -1,6 +1,6 @@
+import { reportProgress, runScenario, scaleRuns, selectCaseRuns } from "#engine/testkit/index.ts";
 import type { Scenario } from "#lib/nemesis";
 import type { Exercise } from "#protocol/19-your-database";
-import { reportProgress, runScenario, scaleRuns, selectCaseRuns } from "../../../testkit/index.ts";
 import type { SweepScenario } from "../cluster/sweep.ts";
 
 /** Runs a scripted scenario several times, since its leaders and the timing of its faults depend on the seed. */

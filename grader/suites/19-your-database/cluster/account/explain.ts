@@ -5,7 +5,7 @@
 import type { Failure } from "#lib/sim";
 import { containsWord, formatEffect, pluralize, type Recording, type RunAccount } from "#lib/trace";
 import type { DatabaseConfig } from "#protocol/19-your-database";
-import { anomalies } from "../../rules.ts";
+import { anomalies } from "#suites/19-your-database/rules.ts";
 import type { Driver } from "../driver.ts";
 import { Account, type RunEvent } from "./account.ts";
 import { carries, describe, getCommand, hasType, joinSome, unwrap } from "./messages.ts";

@@ -1,0 +1,60 @@
+/**
+ * The benchmarks behind `npm run bench`. Each file measures one part of the project, and each result is printed as a
+ * line of JSON. A line has a `ratio` only if both sides ran on the same input in this run; see result.ts.
+ *
+ * Benchmarks never fail because of a slow result, since timings depend on the machine and its load.
+ */
+import { UsageError } from "#engine/course/chapters.ts";
+import { benchmarkBook } from "./book.ts";
+import { benchmarkHandout, benchmarkStart } from "./book-cache.ts";
+import { benchmarkDiagnosis, fitClueWeights } from "./diagnosis.ts";
+import { benchmarkModelChecker } from "./explore.ts";
+import { benchmarkGrading, benchmarkRegrading } from "./grading.ts";
+import { benchmarkLinearizability } from "./linearizability.ts";
+import { benchmarkStage } from "./player.ts";
+import { benchmarkRaft } from "./raft.ts";
+import { type BenchmarkResult, formatBenchmarkResult } from "./result.ts";
+import { benchmarkRing } from "./ring.ts";
+import { benchmarkSandbox } from "./sandbox.ts";
+import { benchmarkSimulator } from "./simulator.ts";
+import { benchmarkTransactions } from "./transactions.ts";
+import { benchmarkViewer } from "./viewer.ts";
+import { benchmarkWatchMode } from "./watch.ts";
+
+const groups: { readonly [name: string]: () => Iterable<BenchmarkResult> | AsyncIterable<BenchmarkResult> } =
+  {
+    grading: benchmarkGrading,
+    regrading: benchmarkRegrading,
+    watch: benchmarkWatchMode,
+    diagnosis: () => benchmarkDiagnosis(),
+    "diagnosis-all": () => benchmarkDiagnosis(1),
+    "diagnosis-weights": fitClueWeights,
+    sandbox: benchmarkSandbox,
+    simulator: benchmarkSimulator,
+    explore: benchmarkModelChecker,
+    raft: benchmarkRaft,
+    ring: benchmarkRing,
+    viewer: benchmarkViewer,
+    stage: benchmarkStage,
+    book: benchmarkBook,
+    start: benchmarkStart,
+    handout: benchmarkHandout,
+    linearizability: benchmarkLinearizability,
+    transactions: benchmarkTransactions,
+  };
+
+/** The groups that take too long to run unless they are named. */
+const namedOnly = ["diagnosis-all", "diagnosis-weights"];
+
+/** Runs the named groups, or the usual ones if `names` is empty, and prints each result as soon as it is available. */
+export async function runBenchmarks(names: readonly string[]): Promise<void> {
+  const unknown = names.find((name) => !Object.hasOwn(groups, name));
+  if (unknown !== undefined)
+    throw new UsageError(`Unknown benchmark "${unknown}". Choose from: ${Object.keys(groups).join(", ")}.`);
+  // Otherwise `npm run grade` would reuse its results.
+  process.env.WORKBOOK_STATELESS = "1";
+  for (const [name, runGroup] of Object.entries(groups)) {
+    if (names.length > 0 ? !names.includes(name) : namedOnly.includes(name)) continue;
+    for await (const result of runGroup()) console.log(formatBenchmarkResult(result));
+  }
+}

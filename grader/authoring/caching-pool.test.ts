@@ -1,0 +1,35 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { compile } from "#engine/compiler/compile-folder.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+import { Grader } from "#engine/runner/grader.ts";
+import { withTempFolder } from "#engine/runner/load-in-process.ts";
+import { WorkerPool } from "#engine/runner/worker-pool.ts";
+import { CachingPool } from "./caching-pool.ts";
+
+const root = join(projectRoot, "grader/engine/runner/fixture");
+const chapter = "90-counter";
+const solution = join(root, "solutions", chapter);
+
+test("a cached pass is invalidated only by changes to code that the suite reaches", async () => {
+  const pool = new CachingPool(await WorkerPool.open(root));
+  const grader = await Grader.open({ root, pool });
+  onTestFinished(() => grader.close());
+  await withTempFolder(async (folder) => {
+    const overlay = [folder, solution];
+    const passed = (seed = 0) =>
+      ["90.1", "90.2"].filter((part) => pool.hasPassed(part, compile(chapter, overlay), seed));
+    writeFileSync(join(folder, "add.ts"), 'export * from "./inner.ts";');
+    writeFileSync(join(folder, "inner.ts"), readFileSync(join(solution, "add.ts")));
+    expect(passed()).toEqual([]);
+    await grader.grade({ chapter, overlay, runs: 1 });
+    expect(passed()).toEqual(["90.1", "90.2"]);
+    expect(passed(1)).toEqual([]);
+
+    writeFileSync(join(folder, "inner.ts"), "export const add = () => 0;");
+    expect(passed()).toEqual(["90.2"]);
+    await grader.grade({ chapter, overlay, runs: 1 });
+    expect(passed()).toEqual(["90.2"]);
+  });
+});

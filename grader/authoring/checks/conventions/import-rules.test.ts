@@ -1,0 +1,76 @@
+import { expect, test } from "vitest";
+import { checkImport } from "./import-rules.ts";
+import { parseSource } from "./source-files.ts";
+import { lintSource } from "./source-rules.ts";
+
+test.each([
+  ["lib/sim/a.ts", "vitest", "lib may import only #lib"],
+  ["lib/sim/a.ts", "node:fs", "lib may import only #lib"],
+  ["lib/sim/a.ts", "../random/stream.ts", "lib may import only #lib"],
+  ["lib/sim/a.ts", "#lib/sim", "use a relative import"],
+  ["lib/sim/a.ts", "#lib/nemesis", "lib/sim may import only random, exercise"],
+  ["lib/random/a.ts", "#lib/sim", "lib/random may import no other module"],
+  ["lib/sim/a.ts", "./b", "file extension"],
+  ["exercises/05-a/b.ts", "#protocol/04-c", "exercises may import only #lib, #protocol/05-a"],
+  ["solutions/05-a/b.ts", "../04-c/d.ts", "solutions may import only"],
+  [
+    "grader/engine/compiler/a.ts",
+    "../runner/grader.ts",
+    "grader/engine/compiler must not import grader/engine/runner",
+  ],
+  ["grader/engine/compiler/a.ts", "./../runner/grader.ts", "higher layer"],
+  ["grader/engine/runner/a.test.ts", "../report/json.ts", "higher layer"],
+  ["grader/engine/runner/worker/a.ts", "../../suites/05-a/scenarios.ts", "higher layer"],
+  ["grader/suites/05-a/unit/b.ts", "../../../real/file-disk.ts", "higher layer"],
+  ["grader/cli/a.ts", "../extra/b.ts", "grader/extra is not a known package"],
+  ["grader/extra/a.ts", "../course/paths.ts", "grader/extra is not a known package"],
+  ["grader/engine/course/a.ts", "../cli.mjs", "entry point"],
+  ["grader/suites/05-a/1-b.test.ts", "#work/04-c", "only a chapter's own suite"],
+  ["grader/book/a.tsx", "#work/05-a", "only a chapter's own suite"],
+  ["grader/suites/05-a/1-b.test.ts", "../../../solutions/05-a/b.ts", "as #work/NN-slug"],
+  ["grader/engine/real-time/a.ts", "../../exercises/05-a/b.ts", "as #work/NN-slug"],
+  ["grader/suites/05-a/scenarios.ts", "node:fs", "scenarios may import only"],
+  ["grader/suites/05-a/scenarios.ts", "./unit/b.ts", "scenarios may import only"],
+  ["grader/suites/05-a/explorations.ts", "#work/05-a", "scenarios may import only"],
+  ["grader/suites/05-a/cluster/b.ts", "../../../testkit/index.ts", "scenarios may import only"],
+  ["grader/suites/05-a/cluster/b.ts", "../../04-c/cluster/d.ts", "scenarios may import only"],
+  ["grader/suites/05-a/wrong/b/c.ts", "vitest", "variants may import only"],
+  ["grader/suites/05-a/right/b/c.ts", "../../cluster/d.ts", "variants may import only"],
+  ["grader/authoring/benchmarks/a.ts", "../../../cli/main.ts", "higher layer"],
+])("%s must not import %s", (path, specifier, rule) => {
+  expect(checkImport(path, specifier)).toContain(rule);
+});
+
+test.each([
+  ["lib/nemesis/a.ts", "#lib/sim"],
+  ["lib/check/sessions/a.ts", "../graph.ts"],
+  ["lib/sim/a.test.ts", "vitest"],
+  ["exercises/05-a/b.ts", "./ring.ts"],
+  ["solutions/05-a/b.ts", "#protocol/05-a"],
+  ["grader/cli.mjs", "./cli/main.ts"],
+  ["grader/engine/runner/a.ts", "node:fs"],
+  ["grader/engine/runner/a.ts", "../compiler/ast.ts"],
+  ["grader/suites/05-a/1-b.test.ts", "#work/05-a"],
+  ["grader/suites/05-a/scenarios.ts", "./cluster/b.ts"],
+  ["grader/suites/05-a/right/b/c.ts", "./d.ts"],
+  ["grader/labs/scenarios.ts", "node:fs"],
+  ["grader/authoring/benchmarks/a.ts", "../../../solutions/05-a/index.ts"],
+])("%s may import %s", (path, specifier) => {
+  expect(checkImport(path, specifier)).toBeUndefined();
+});
+
+test.each([
+  'import { a } from "../cli/a.ts";',
+  'import "../cli/a.ts";',
+  'import type { A } from "../cli/a.ts";',
+  'export { a } from "../cli/a.ts";',
+  'export * from "../cli/a.ts";',
+  'const load = () => import("../cli/a.ts");',
+  'await import("../cli/a.ts" as string);',
+  `await import(\`../cli/\${name}.ts\`);`,
+  'type A = typeof import("../cli/a.ts");',
+])("the import rules apply to %s", (text) => {
+  expect(lintSource(parseSource("grader/engine/runner/a.ts", text))).toEqual([
+    expect.stringContaining("grader/engine/runner must not import grader/cli"),
+  ]);
+});

@@ -1,0 +1,127 @@
+import { posix } from "node:path";
+import { listChapterImports, listProtocolImports } from "#engine/course/layers.ts";
+import { isTestFile } from "./source-files.ts";
+
+/** The modules of lib/ that each module may import. A module without an entry may import none. */
+const libDependencies: { readonly [module: string]: readonly string[] } = {
+  random: [],
+  exercise: [],
+  sim: ["random", "exercise"],
+  history: ["sim", "random"],
+  log: ["sim", "random"],
+  sql: ["sim"],
+  component: ["sim"],
+  trace: ["nemesis", "history", "sim", "random"],
+  nemesis: ["history", "sim", "random", "exercise"],
+  check: ["history", "sim", "random"],
+  explore: ["check", "history", "sim", "random", "exercise"],
+};
+
+/** The packages of grader/, lowest layer first. Each may import only the packages that are listed before it. */
+export const graderPackages: readonly string[] = [
+  "build",
+  "course",
+  "compiler",
+  "variants",
+  "runner",
+  "report",
+  "testkit",
+  "stage",
+  "replay",
+  "practice",
+  "docgen",
+  "suites",
+  "real",
+  "web",
+  "classroom",
+  "dev",
+  "cli",
+];
+
+/** Returns the project path that a relative specifier refers to, or undefined if the specifier isn't relative. */
+export function resolveRelative(path: string, specifier: string): string | undefined {
+  return specifier.startsWith(".") ? posix.join(posix.dirname(path), specifier) : undefined;
+}
+
+/** Returns the rule that forbids the file at `path` to import `specifier`, or undefined if the import is allowed. */
+export function checkImport(path: string, specifier: string): string | undefined {
+  const target = resolveRelative(path, specifier);
+  if (target !== undefined && !/\.\w+(\?\w+)?$|\*$/.test(target)) {
+    return "a relative import must include the file extension, such as .ts";
+  }
+  const [top, folder = ""] = path.split("/");
+  if (top === "lib") return isTestFile(path) ? undefined : checkLibImport(folder, specifier, target);
+  if (top === "exercises" || top === "solutions") return checkChapterCodeImport(top, path, folder, specifier);
+  const [, slug, file = ""] = /^grader\/suites\/([^/]+)\/(.+)/.exec(path) ?? [];
+  // Variants are overlaid on the solution, so they follow its rules.
+  if (slug && /^(wrong|right)\//.test(file)) return checkChapterCodeImport("variants", path, slug, specifier);
+  return (
+    checkSubmissionImport(path, slug, specifier, target) ??
+    checkLayers(path, target) ??
+    (slug && isScenarioFile(path) ? checkScenarioImport(slug, specifier, target) : undefined)
+  );
+}
+
+function checkLibImport(module: string, specifier: string, target: string | undefined): string | undefined {
+  if (target?.startsWith(`lib/${module}/`)) return undefined;
+  const [prefix, imported = ""] = specifier.split("/");
+  if (prefix !== "#lib") return "lib may import only #lib/NAME and files of the same module";
+  if (imported === module) return "use a relative import within a module";
+  const allowed = libDependencies[module] ?? [];
+  return allowed.includes(imported)
+    ? undefined
+    : `lib/${module} may import ${allowed.length > 0 ? `only ${allowed.join(", ")}` : "no other module"}`;
+}
+
+function checkChapterCodeImport(
+  kind: string,
+  path: string,
+  slug: string,
+  specifier: string,
+): string | undefined {
+  if (specifier.startsWith("#lib/") || listChapterImports(slug).includes(specifier)) return undefined;
+  if (resolveRelative(path, specifier)?.startsWith(`${posix.dirname(path)}/`)) return undefined;
+  return `${kind} may import only #lib, ${listChapterImports(slug).join(", ")} and their own folder`;
+}
+
+/** The runner substitutes the submission for `#work/NN-slug`. Any other route would bypass it and its sandbox. */
+function checkSubmissionImport(
+  path: string,
+  slug: string | undefined,
+  specifier: string,
+  target = "",
+): string | undefined {
+  if (specifier.startsWith("#work/") && specifier !== `#work/${slug}`) {
+    return "only a chapter's own suite may import its #work";
+  }
+  // Benchmarks always measure the reference solutions, regardless of what is in exercises/.
+  if (path.startsWith("grader/authoring/benchmarks/")) return undefined;
+  return /^(exercises|solutions)\//.test(target) ? "import a submission as #work/NN-slug" : undefined;
+}
+
+function checkLayers(path: string, target = ""): string | undefined {
+  const [from, to] = [path, target].map((file) => /^grader\/([^/]+)\//.exec(file)?.[1]);
+  // Files directly in grader/, such as cli.mjs, are entry points: they may import anything, but nothing imports them.
+  if (from === undefined) return undefined;
+  if (to === undefined) {
+    return target.startsWith("grader/") ? "a package must not import an entry point of grader/" : undefined;
+  }
+  const unknown = [from, to].find((name) => !graderPackages.includes(name));
+  if (unknown) return `grader/${unknown} is not a known package`;
+  return graderPackages.indexOf(to) > graderPackages.indexOf(from)
+    ? `grader/${from} must not import grader/${to}, which is a higher layer`
+    : undefined;
+}
+
+function isScenarioFile(path: string): boolean {
+  return /^grader\/suites\/[^/]+\/((scenarios|explorations|rules)\.ts$|cluster\/)/.test(path);
+}
+
+/** Scenarios must run unchanged in the grader, in a replay, in the browser and in a real process. */
+function checkScenarioImport(slug: string, specifier: string, target = ""): string | undefined {
+  if (specifier.startsWith("#lib/") || listProtocolImports(slug).includes(specifier)) return undefined;
+  // This module only builds plain data, and imports nothing at run time.
+  if (target === "grader/engine/course/rules.ts") return undefined;
+  if (target.startsWith(`grader/suites/${slug}/`) && isScenarioFile(target)) return undefined;
+  return `scenarios may import only #lib, ${listProtocolImports(slug).join(", ")} and their chapter's other scenario files`;
+}

@@ -1,0 +1,29 @@
+/* A learner installs only the `dependencies`, so nothing that a learner runs may import one of the `devDependencies`. */
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { collectGraderFiles, findImports } from "#classroom/handout/grader-files.ts";
+import { listFiles } from "#classroom/handout/leak-scan.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+
+const read = (path: string) => readFileSync(join(projectRoot, path), "utf8");
+const devPackages = Object.keys(JSON.parse(read("package.json")).devDependencies);
+
+test("the learner's commands need no more packages", () => {
+  const { packages } = collectGraderFiles(projectRoot);
+  expect(devPackages.filter((name) => packages.has(name))).toEqual([]);
+});
+
+test("the book needs no more packages", () => {
+  const isShipped = (path: string) => /\.tsx?$/.test(path) && !/\.test\.ts$|\/test-[^/]*$/.test(path);
+  const problems = ["web", "stage", "docgen", "practice"]
+    .flatMap((folder) => listFiles(projectRoot, `grader/${folder}`))
+    .filter(isShipped)
+    .flatMap((path) =>
+      findImports(read(path), path.endsWith(".tsx"))
+        .filter((specifier) => devPackages.some((name) => `${specifier}/`.startsWith(`${name}/`)))
+        .map((specifier) => `${path} imports ${specifier}`),
+    );
+  expect(problems).toEqual([]);
+});

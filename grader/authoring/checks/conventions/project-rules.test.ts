@@ -1,0 +1,75 @@
+import { expect, test } from "vitest";
+import { graderPackages } from "./import-rules.ts";
+import { checkImportCycles, checkPackages, checkTypeNames } from "./project-rules.ts";
+import { parseSource } from "./source-files.ts";
+
+const parseAll = (files: { readonly [path: string]: string }) =>
+  Object.entries(files).map(([path, text]) => parseSource(path, text));
+
+test("a package without a README and an unknown folder are both reported", () => {
+  const readmes = graderPackages.map((name) => `grader/${name}/README.md`);
+  expect(checkPackages([...readmes, "grader/cli.mjs"])).toEqual([]);
+  expect(checkPackages(readmes.slice(1))).toEqual(["grader/engine/build has no README.md"]);
+  expect(checkPackages([...readmes, "grader/extra/a.json"])).toEqual([
+    expect.stringContaining("grader/extra is not a known package"),
+  ]);
+});
+
+const checkAgainstRow = (path: string, text: string) =>
+  checkTypeNames(parseAll({ "lib/sql/a.ts": "export interface Row {}", [path]: text }));
+
+test.each([
+  "export class Row {}",
+  "export interface Row {}",
+  "export type Row = 1;",
+  "type A = 1; export type { A as Row };",
+])("a duplicate type name is reported: %s", (text) => {
+  expect(checkAgainstRow("grader/book/b.tsx", text)).toEqual([
+    expect.stringContaining("Row is exported by lib/sql/a.ts and grader/book/b.tsx"),
+  ]);
+});
+
+test.each([
+  ["lib/sql/index.ts", 'export type { Row } from "./a.ts";'],
+  ["grader/book/b.ts", "type Row = 1;"],
+  ["exercises/05-a/protocol.ts", "export type Row = 1;"],
+  ["grader/suites/05-a/b.ts", "export type Row = 1;"],
+  ["grader/book/figures/chapters/b.tsx", "export type Row = 1;"],
+  ["lib/sim/fixtures.ts", "export type Row = 1;"],
+])("%s may reuse a type name: %s", (path, text) => {
+  expect(checkAgainstRow(path, text)).toEqual([]);
+});
+
+const checkPair = (folder: string, text: string) =>
+  checkImportCycles(parseAll({ [`${folder}/a.ts`]: 'import "./b.ts";', [`${folder}/b.ts`]: text }));
+
+test.each([
+  'import { a } from "./a.ts";',
+  'import { type A } from "./a.ts";',
+  'export * from "./a.ts";',
+  'await import("./a.ts");',
+])("a cycle is reported: %s", (text) => {
+  expect(checkPair("lib/x", text)).toEqual(["import cycle: lib/x/a.ts → lib/x/b.ts → lib/x/a.ts"]);
+});
+
+test("a cycle through #lib is reported", () => {
+  const modules = parseAll({ "lib/a/index.ts": 'import "#lib/b";', "lib/b/index.ts": 'import "#lib/a";' });
+  expect(checkImportCycles(modules)).toHaveLength(1);
+});
+
+test.each([
+  'import type { A } from "./a.ts";',
+  'export type { A } from "./a.ts";',
+  'type A = typeof import("./a.ts");',
+])("a type-only import doesn't form a cycle: %s", (text) => {
+  expect(checkPair("lib/x", text)).toEqual([]);
+});
+
+test.each([
+  ["solutions/12-raft", 0],
+  ["grader/suites/12-raft/right/x", 0],
+  ["grader/suites/12-raft/cluster", 1],
+  ["solutions/05-a", 1],
+])("only Raft's solutions may have cycles: %s", (folder, count) => {
+  expect(checkPair(folder, 'import "./a.ts";')).toHaveLength(count);
+});

@@ -1,0 +1,127 @@
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { parseAst } from "rolldown/parseAst";
+import {
+  type AstNode,
+  getChild,
+  getChildren,
+  getLineNumber,
+  isAstNode,
+  unwrapExpression,
+} from "#engine/compiler/ast.ts";
+import { folders, projectRoot } from "#engine/course/paths.ts";
+
+/** A static import, a dynamic import or a re-export. */
+export interface SourceImport {
+  /** The module specifier. Each placeholder of a template literal appears as `*`. */
+  readonly specifier: string;
+  readonly line: number;
+  /** Whether the import is erased at compile time. `import { type A }` is not: it still loads the module. */
+  readonly isTypeOnly: boolean;
+}
+
+/** The imports and exports of one file, which is all that the project-wide checks need. */
+export interface ModuleSummary {
+  /** The path relative to the project root, with forward slashes. */
+  readonly path: string;
+  readonly imports: readonly SourceImport[];
+  /** The classes, interfaces and type aliases that the file both declares and exports. */
+  readonly exportedTypes: readonly string[];
+}
+
+/** A parsed file. All checks share it, so that each file is parsed only once. */
+export interface ParsedSource extends ModuleSummary {
+  readonly text: string;
+  readonly tree: AstNode;
+}
+
+/** Lists the files under `folder`, relative to `root`. Skips `node_modules`, and treats a missing folder as empty. */
+export function listFiles(folder: string, root = projectRoot): string[] {
+  if (!existsSync(join(root, folder))) return [];
+  return readdirSync(join(root, folder), { withFileTypes: true })
+    .filter(({ name }) => name !== "node_modules")
+    .flatMap((entry) => {
+      const path = `${folder}/${entry.name}`;
+      return entry.isDirectory() ? listFiles(path, root) : [path];
+    })
+    .sort();
+}
+
+/** Lists the project's TypeScript and JavaScript files, except for the scaffold's template and the runner's fixture. */
+export function listSourceFiles(): string[] {
+  return [folders.chapters, folders.exercises, folders.grader, folders.lib, folders.solutions]
+    .flatMap((folder) => listFiles(folder))
+    .filter((path) => !path.includes("/scaffold/template/"))
+    .filter(
+      (path) => /\.(tsx?|mts|mjs|cjs)$/.test(path) && !path.startsWith("grader/engine/runner/fixture/"),
+    );
+}
+
+/** Returns whether a file is a test, either of the project itself or of a chapter's part. */
+export function isTestFile(path: string): boolean {
+  return /\.test\.tsx?$/.test(path);
+}
+
+/** Parses a file and collects its imports and exported types. */
+export function parseSource(path: string, text: string): ParsedSource {
+  const lang = path.endsWith(".tsx") ? "tsx" : /\.d\.m?ts$/.test(path) ? "dts" : "ts";
+  const tree = parseAst(text, { lang }, path) as unknown as AstNode;
+  return { path, text, tree, imports: findImports(text, tree), exportedTypes: findExportedTypes(tree) };
+}
+
+/** Visits every node, parents first. Unlike the compiler's `walk`, this also descends into types. */
+export function visitNodes(
+  node: AstNode,
+  visit: (node: AstNode, parent: AstNode | undefined) => void,
+  parent?: AstNode,
+): void {
+  visit(node, parent);
+  for (const field in node) {
+    const value = node[field];
+    if (typeof value !== "object") continue;
+    if (Array.isArray(value)) {
+      for (const child of value) if (isAstNode(child)) visitNodes(child, visit, node);
+    } else if (isAstNode(value)) {
+      visitNodes(value, visit, node);
+    }
+  }
+}
+
+function findImports(text: string, tree: AstNode): SourceImport[] {
+  const imports: SourceImport[] = [];
+  visitNodes(tree, (node) => {
+    // Imports, re-exports, `import()` calls and `import()` types all keep their specifier in `source`.
+    const specifier = readSpecifier(unwrapExpression(getChild(node, "source")));
+    if (specifier === undefined) return;
+    const isTypeOnly =
+      node.type === "TSImportType" || node.importKind === "type" || node.exportKind === "type";
+    imports.push({ specifier, line: getLineNumber(text, node.start), isTypeOnly });
+  });
+  return imports;
+}
+
+function readSpecifier(source: AstNode | undefined): string | undefined {
+  if (source?.type !== "TemplateLiteral") return typeof source?.value === "string" ? source.value : undefined;
+  return getChildren(source, "quasis")
+    .map(({ value }) => (value as { cooked: string }).cooked)
+    .join("*");
+}
+
+const typeDeclarations = new Set(["ClassDeclaration", "TSInterfaceDeclaration", "TSTypeAliasDeclaration"]);
+
+function findExportedTypes(tree: AstNode): string[] {
+  const readName = (node: AstNode, field: string) => String(getChild(node, field)?.name);
+  const statements = getChildren(tree, "body");
+  const localTypes = statements
+    .filter(({ type }) => typeDeclarations.has(type))
+    .map((declaration) => readName(declaration, "id"));
+  return statements
+    .filter(({ type, source }) => type === "ExportNamedDeclaration" && !source)
+    .flatMap((statement) => {
+      const declaration = getChild(statement, "declaration");
+      if (declaration) return typeDeclarations.has(declaration.type) ? [readName(declaration, "id")] : [];
+      return getChildren(statement, "specifiers")
+        .filter((specifier) => localTypes.includes(readName(specifier, "local")))
+        .map((specifier) => readName(specifier, "exported"));
+    });
+}

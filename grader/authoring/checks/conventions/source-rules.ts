@@ -1,0 +1,172 @@
+/* Rules that apply to one file at a time, and that Biome can't express. */
+
+import { homedir } from "node:os";
+import { type AstNode, getChild, getLineNumber } from "#engine/compiler/ast.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+import { checkImport } from "./import-rules.ts";
+import { checkStringCommands } from "./portable-commands.ts";
+import { isTestFile, type ParsedSource, visitNodes } from "./source-files.ts";
+
+const maxFileLines = 500;
+const maxFunctionLines = 70;
+
+/** Returns one message for each rule that a source file violates. Each message starts with the file's path. */
+export function lintSource({ path, text, tree, imports }: ParsedSource): string[] {
+  const violations = [...checkFileName(path), ...checkWording(path, text), ...checkFileLength(path, text)];
+  for (const { specifier, line } of imports) {
+    const rule = checkImport(path, specifier);
+    if (rule) violations.push(`${path}:${line} imports ${specifier}: ${rule}`);
+  }
+  const isTest = isTestFile(path);
+  // nondeterminism-traps.ts replaces the nondeterministic APIs, so it has to refer to them.
+  const mustBeDeterministic =
+    /^(lib|exercises|solutions)\//.test(path) && !isTest && path !== "lib/sim/nondeterminism-traps.ts";
+  visitNodes(tree, (node, parent) => {
+    const message =
+      checkSyntax(path, node) ??
+      (mustBeDeterministic ? checkDeterminism(node, parent) : undefined) ??
+      (isTest
+        ? undefined
+        : (checkFunctionLength(text, node) ??
+          checkStringCommands(node) ??
+          checkChapterName(path, node, parent)));
+    if (message) violations.push(`${path}:${getLineNumber(text, node.start)} ${message}`);
+  });
+  return violations;
+}
+
+function checkFileName(path: string): string[] {
+  const violations = path
+    .split("/")
+    .filter((segment) => !/^\d\d-/.test(segment) && /\b(utils?|manager|helpers?|misc|common)\b/.test(segment))
+    .map((segment) => `${path}: "${segment}" is too vague; name it after its contents`);
+  if (!/\/[a-z0-9]+(-[a-z0-9]+)*((\.slow|\.full)?\.test|\.config|\.d)?\.(tsx?|mjs|mts|cjs)$/.test(path)) {
+    violations.push(`${path}: file names must be kebab-case`);
+  }
+  return violations;
+}
+
+function containsLocalPath(line: string): boolean {
+  // The project root may be short, such as /app, so ignore longer names that merely start with it.
+  const [, ...suffixes] = line.split(projectRoot);
+  return suffixes.some((suffix) => !/^[\w-]/.test(suffix)) || homeFolders.some((home) => line.includes(home));
+}
+
+const homeFolders = [`${homedir()}/`, "C:\\Users\\"];
+const registryHosts = /registry\.npmjs\.org|registry\.yarnpkg\.com|npm\.pkg\.github\.com/;
+const developmentHistory =
+  /\bissues? #?\d+|\b(this|last|next|earlier|previous) session\b|\b(AI|LLM|coding) agents?\b|\bprompt(ed)? (the|by)\b/i;
+
+/** Checks a text file of any language for unfinished work, machine-specific details and development history. */
+export function checkWording(path: string, text: string): string[] {
+  // These two files have to spell out the forbidden phrases.
+  if (/^grader\/dev\/checks\/source-rules(\.test)?\.ts$/.test(path)) return [];
+  return text.split("\n").flatMap((line, i) => {
+    const location = `${path}:${i + 1}`;
+    if (/\b(FIXME|XXX|HACK)\b|(\/\/|\*)\s*TODO\b/.test(line)) {
+      return [`${location} marks unfinished work; finish it, or explain the limitation`];
+    }
+    if (containsLocalPath(line)) return [`${location} contains a machine-specific path`];
+    if (registryHosts.test(line)) return [`${location} hard-codes a package registry`];
+    return developmentHistory.test(line)
+      ? [`${location} refers to development history; describe the current behavior instead`]
+      : [];
+  });
+}
+
+function checkFileLength(path: string, text: string): string[] {
+  const lines = text.trimEnd().split("\n").length;
+  return lines > maxFileLines
+    ? [`${path} has ${lines} lines, but the limit is ${maxFileLines}; split it by subject`]
+    : [];
+}
+
+/** The code that is about particular chapters. All other code must learn about them from their rubrics. */
+const chapterSpecificPaths = [
+  /\/\d\d[-/]|\/chapter-imports\.ts$/,
+  // The cluster and the labs connect particular exercises to real systems.
+  /^grader\/(real|cluster|labs)\/|\/commands\/cluster\.ts$/,
+  // These are content: drawings, the plans for a term, and the examples in help messages.
+  /\/diagrams\/|\/plans\.ts$|\/(commands\.mjs|help\.ts)$/,
+  // These measure or test the project on particular chapters.
+  /\/(benchmarks|checks|scaffold)\/|\/(sample-runs|test-exports|take-screenshots)\.ts$/,
+];
+
+/** Reports a string that has a chapter's slug or is a part's ID, and a comparison with a chapter's number. */
+function checkChapterName(path: string, node: AstNode, parent: AstNode | undefined): string | undefined {
+  const text = node.type === "TemplateElement" ? (node.value as { raw: string }).raw : node.value;
+  if (typeof text !== "string") return undefined;
+  const isCompared = /^(BinaryExpression|CallExpression|Property|SwitchCase)$/.test(parent?.type ?? "");
+  const isName = /(^|\/)[01]\d-([a-z]{3}|$)|^[01]\d\.\d$/.test(text) || (isCompared && /^[01]\d$/.test(text));
+  return isName && !chapterSpecificPaths.some((pattern) => pattern.test(path))
+    ? `names a chapter in "${text}"; add a field to the rubric instead`
+    : undefined;
+}
+
+const baseSeedReaders = new Set(["vary", "varyNumber", "drawValue", "drawJson", "drawKeys"]);
+
+function checkSyntax(path: string, node: AstNode): string | undefined {
+  if (node.type === "TSAnyKeyword") return "uses any; use unknown or a specific type";
+  if (node.type === "TSEnumDeclaration") return "declares an enum; use a union of strings";
+  if (node.type === "ExportDefaultDeclaration" && !/(rubric|\.config)\.ts$/.test(path)) {
+    return "has a default export, which only rubrics and configuration files may have";
+  }
+  const imported = node.type === "ImportSpecifier" ? String(getChild(node, "imported")?.name) : "";
+  if (baseSeedReaders.has(imported) && /^grader\/suites\/[^/]+\/(cluster\/|scenarios\.ts)/.test(path)) {
+    return `imports ${imported}, which reads the base seed; a scenario's replay string has only its run's seed`;
+  }
+  return undefined;
+}
+
+/** The Math functions that are random, or whose last bit may differ between JavaScript engines. */
+const nondeterministicMath = new Set(
+  "acos acosh asin asinh atan atan2 atanh cbrt cos cosh exp expm1 hypot log log10 log1p log2 pow sin sinh tan tanh random".split(
+    " ",
+  ),
+);
+const localeMethods = new Set(
+  "localeCompare toLocaleString toLocaleLowerCase toLocaleUpperCase toLocaleDateString toLocaleTimeString".split(
+    " ",
+  ),
+);
+
+function checkDeterminism(node: AstNode, parent: AstNode | undefined): string | undefined {
+  if (node.type === "MemberExpression" && node.computed !== true) {
+    const name = String(getChild(node, "property")?.name);
+    if (getChild(node, "object")?.name === "Math" && nondeterministicMath.has(name)) {
+      return `uses Math.${name}, whose result isn't reproducible across engines`;
+    }
+    if (localeMethods.has(name)) return `uses ${name}, which depends on the machine's locale`;
+  }
+  if (node.type === "BinaryExpression" && node.operator === "**" && !isExactPower(node)) {
+    return "uses **, whose result isn't reproducible across engines; multiply instead";
+  }
+  const isHostApi = node.type === "Identifier" && (node.name === "Date" || node.name === "Intl");
+  return isHostApi && !isPropertyOrInstanceCheck(node, parent)
+    ? `uses ${node.name}, which depends on the machine's clock or locale`
+    : undefined;
+}
+
+function isPropertyOrInstanceCheck(node: AstNode, parent: AstNode | undefined): boolean {
+  if (parent?.type === "MemberExpression") return parent.property === node && parent.computed !== true;
+  return (
+    parent?.type === "Property" || (parent?.type === "BinaryExpression" && parent.operator === "instanceof")
+  );
+}
+
+/** Returns whether all engines agree on a power: either the base is 2, or both operands are integer literals. */
+function isExactPower(power: AstNode): boolean {
+  const isInteger = (node: AstNode | undefined) => Number.isSafeInteger(node?.value);
+  const base = getChild(power, "left");
+  return base?.value === 2 || (isInteger(base) && isInteger(getChild(power, "right")));
+}
+
+const functionTypes = new Set(["FunctionDeclaration", "FunctionExpression", "ArrowFunctionExpression"]);
+
+function checkFunctionLength(text: string, node: AstNode): string | undefined {
+  if (!functionTypes.has(node.type)) return undefined;
+  const lines = text.slice(node.start, node.end).split("\n").length;
+  return lines > maxFunctionLines
+    ? `starts a function of ${lines} lines, but the limit is ${maxFunctionLines}`
+    : undefined;
+}

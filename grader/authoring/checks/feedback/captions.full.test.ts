@@ -1,0 +1,36 @@
+import { afterAll, expect, test } from "vitest";
+import { measureDiagnosis } from "#authoring/measure-diagnosis.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+import { findScene } from "#engine/drawing/find-scene.ts";
+import { RunAnimation } from "#engine/drawing/player/animation.ts";
+import { Grader } from "#engine/runner/grader.ts";
+import { findChapterSlug } from "#engine/runner/load-in-process.ts";
+import { buildVariantOverlay } from "#engine/variants/variants.ts";
+
+const grader = await Grader.open();
+afterAll(() => grader.close());
+
+test.each([
+  ["03.4", "equal-lsn-is-behind", "replies that it is too far behind"],
+  ["04.4", "delete-removes-the-row", "reports no row"],
+  ["05.5", "one-shard-remembered", "sends `Done`"],
+  ["08.5", "no-commit-wait", "sends `T1"],
+  ["10.3", "missing-vote-is-yes", "sends `committed`"],
+  ["11.2", "nacks-equal-ballot", "rejects ballot"],
+  ["12.1", "denied-vote-counted", "starts to lead"],
+  ["12.2", "commits-old-terms-by-counting", "although that entry is from"],
+  ["12.2", "heartbeat-truncates", "discards its log from entry"],
+  ["13.6", "a-move-stops-all-shards", "that it isn’t serving"],
+  ["15.4", "skips-read-index", "sends `Select`"],
+  ["17.3", "fails-probe-at-ack-timeout", "reports that its probe"],
+  ["18.7", "conflict-means-fenced", "replies that it has been fenced"],
+])("in %s, the faulty step of %s is marked, and isn't justified", async (part, name, action) => {
+  const slug = findChapterSlug(part.slice(0, 2));
+  const overlay = buildVariantOverlay(projectRoot, slug, name);
+  const { diagnosis } = await measureDiagnosis(grader, { slug, part, overlay, base: overlay.slice(1) });
+  const { recording } = diagnosis!.report!.viewerData!;
+  const { steps } = new RunAnimation(recording, await findScene(slug), { isDetailed: true });
+  const marked = steps.map(({ caption }) => caption).filter((caption) => caption.includes("fails here"));
+  expect(marked).toEqual([expect.stringContaining(action)]);
+  expect(marked[0]).not.toMatch(/, so |because/);
+});

@@ -1,0 +1,31 @@
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { expect, test } from "vitest";
+import { projectRoot } from "#engine/course/paths.ts";
+import { loadInProcess, loadScenarios } from "#engine/runner/load-in-process.ts";
+import { formatReplay, run } from "#lib/nemesis";
+import { Trace } from "#lib/trace";
+
+/** Replays a run in a subprocess, and returns the trace hash that the CLI prints for a passing run. */
+async function replayInSubprocess(replayString: string): Promise<string> {
+  const args = [join(projectRoot, "grader", "cli.mjs"), "replay", replayString, "--against", "solutions"];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: projectRoot });
+  return /trace hash ([0-9a-f]{16})/.exec(stdout)?.[1] ?? `no hash in: ${stdout}`;
+}
+
+test.each([
+  ["05-partitioning", "05/move", 41],
+  ["01-first-node", "01/once", 7],
+])(
+  "%s: replaying by seed or by fault list gives the same hash in another process",
+  async (slug, name, seed) => {
+    const implementation = await loadInProcess([join(projectRoot, "solutions", slug)]);
+    const scenario = Object.values(await loadScenarios(slug)).find((candidate) => candidate.name === name);
+    if (!scenario) throw new Error(`Unknown scenario ${name}`);
+    const recorded = run(scenario, implementation, { seed, recorder: new Trace() });
+    expect(recorded.injectedFaults?.length).toBeGreaterThan(0);
+    expect(await replayInSubprocess(formatReplay({ scenario: name, seed }))).toBe(recorded.hash);
+    expect(await replayInSubprocess(formatReplay(recorded))).toBe(recorded.hash);
+  },
+);

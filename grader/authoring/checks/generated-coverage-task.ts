@@ -1,0 +1,50 @@
+import { defineTask } from "#engine/runner/task.ts";
+import { importSubmission, importTests } from "#engine/runner/worker/chapter-modules.ts";
+import { setCheckInterceptor } from "#engine/runner/worker/generated-tests.ts";
+import { setSettings } from "#engine/runner/worker/settings.ts";
+import { Choices } from "#engine/testkit/choices.ts";
+import type { GeneratedCheck } from "#engine/testkit/generated.ts";
+
+/** The gaps in a chapter's generated tests. */
+export interface CoverageGaps {
+  readonly partsWithoutTests: readonly string[];
+  readonly unusedExports: readonly string[];
+}
+
+/** Runs a few seeds of the generated tests in the given parts, and reports what they never reach. */
+export const generatedCoverageTask = defineTask<readonly string[], CoverageGaps>(
+  import.meta.filename,
+  async (parts, { chapter }) => {
+    setSettings({ seed: 0, runs: 1 });
+    const exports = Object.entries((await importSubmission(chapter)) as object);
+    const used = new Set<string>();
+    const track = (name: string, callee: () => unknown) =>
+      new Proxy(callee, {
+        apply: (...args) => used.add(name) && Reflect.apply(...args),
+        construct: (...args) => used.add(name) && (Reflect.construct(...args) as object),
+      });
+    const tracked = Object.fromEntries(
+      exports.map(([name, value]) => [name, typeof value === "function" ? track(name, value) : value]),
+    );
+    const checks: { part: string; check: GeneratedCheck }[] = [];
+    for (const part of parts) {
+      setCheckInterceptor(
+        (each) => each.kind === "generated" && checks.push({ part, check: each.check as GeneratedCheck }),
+      );
+      try {
+        for (const { run } of await importTests(chapter, part, tracked)) await run();
+      } finally {
+        setCheckInterceptor(undefined);
+      }
+    }
+    // Only calls from generated runs count, and not those from the scripted tests that ran above.
+    used.clear();
+    for (const { check } of checks) for (let seed = 1; seed <= 10; seed++) check(new Choices(seed));
+    return {
+      partsWithoutTests: parts.filter((part) => !checks.some((found) => found.part === part)),
+      unusedExports: exports.flatMap(([name, value]) =>
+        typeof value === "function" && !used.has(name) ? [name] : [],
+      ),
+    };
+  },
+);

@@ -1,0 +1,127 @@
+/* Checks that a saved result is never reused once anything that it depends on has changed. */
+import { execFile } from "node:child_process";
+import {
+  appendFileSync,
+  cpSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { loadRubric } from "#engine/course/chapters.ts";
+import { projectRoot, solutionPath, statePath } from "#engine/course/paths.ts";
+import { readReport } from "#engine/report/json.ts";
+import { type GradeOptions, Grader } from "#engine/runner/grader.ts";
+import { getDefaultLimits } from "#engine/runner/limits.ts";
+import { ResultCache } from "#engine/runner/result-cache.ts";
+import type { SeedKey } from "#engine/runner/seed-key.ts";
+
+const copy = mkdtempSync(join(tmpdir(), "workbook-cache-"));
+let grader: Grader;
+
+beforeAll(async () => {
+  const filter = (path: string) =>
+    !/node_modules|\.workbook|suites.(?!08)\d\d/.test(path.slice(projectRoot.length));
+  for (const name of ["grader", "lib", "exercises", "solutions", "package.json", "tsconfig.json"])
+    cpSync(join(projectRoot, name), join(copy, name), { recursive: true, filter });
+  symlinkSync(join(projectRoot, "node_modules"), join(copy, "node_modules"), "junction");
+  writeFileSync(solutionPath(copy, "08-clocks", "helper.ts"), "export const one = 1;");
+  appendFileSync(solutionPath(copy, "08-clocks", "lamport.ts"), 'export { one } from "./helper.ts";');
+  grader = await Grader.open({ root: projectRoot });
+});
+afterAll(async () => {
+  await grader.close();
+  rmSync(copy, { recursive: true, force: true });
+});
+
+async function grade({ chapter = "08-clocks", ...options }: Partial<GradeOptions> = {}) {
+  const defaults = { chapter, overlay: [solutionPath(copy, chapter)], parts: ["08.1"], runs: 1 };
+  return (await grader.grade({ ...defaults, cache: new ResultCache(copy), ...options })).parts[0]!;
+}
+
+let edits = 0;
+const edit = (path: string) => appendFileSync(join(copy, path), `\nexport const edit${++edits} = 0;\n`);
+
+test("a result is reused until its file, or one that it imports, changes", async () => {
+  const first = await grade();
+  edit("solutions/08-clocks/truetime.ts");
+  expect(await grade()).toEqual({ ...first, isReused: true });
+  for (const file of ["lamport.ts", "helper.ts"]) {
+    edit(`solutions/08-clocks/${file}`);
+    expect((await grade()).isReused, file).toBeUndefined();
+  }
+});
+
+test.each([{ seed: 1 }, { runs: 2 }])("a result isn't reused with %j", async (options) => {
+  await grade();
+  expect((await grade(options)).isReused).toBeUndefined();
+});
+
+test("a class's seed key bypasses the cache", async () => {
+  const seedKey = "ab".repeat(32) as SeedKey;
+  for (const options of [{}, { seedKey }]) await grade(options);
+  expect((await grade({ seedKey })).isReused).toBeUndefined();
+});
+
+test("the result of one test doesn't stand for its part", async () => {
+  await grade({ seed: 2, onlyTest: (await grade()).tests[0]!.name });
+  expect(await grade({ seed: 2 })).not.toHaveProperty("isReused");
+});
+
+test("a change to a layer invalidates a result", async () => {
+  const chapter = "19-your-database";
+  const onlyTest = (await loadRubric(projectRoot, chapter)).parts[0]!.tests[0]!;
+  const options = { chapter, parts: ["19.1"], onlyTest };
+  await grade(options);
+  expect((await grade(options)).isReused).toBe(true);
+  edit("solutions/12-raft/election.ts");
+  expect((await grade(options)).isReused).toBeUndefined();
+});
+
+test.each<[string, (text: string) => string]>([
+  ["empty", () => ""],
+  ["truncated", (text) => text.slice(0, -20)],
+  ["altered", (text) => text.replaceAll('"passed"', '"failed"')],
+])("a file that is %s is ignored, and then replaced", async (_, damage) => {
+  const { isReused: _isReused, ...expected } = await grade();
+  const path = statePath(copy, "results", "08.1");
+  writeFileSync(path, damage(readFileSync(path, "utf8")));
+  expect(await grade()).toEqual(expected);
+  expect((await grade()).isReused).toBe(true);
+});
+
+test("an outcome that the clock decided is never reused", async () => {
+  const hang = '/^(a+)+$/.test("a".repeat(60) + "b")';
+  writeFileSync(
+    solutionPath(copy, "11-paxos", "quorums.ts"),
+    `export const minPhase1Quorum = () => ${hang};`,
+  );
+  const options = { chapter: "11-paxos", parts: ["11.6"], limits: { ...getDefaultLimits(1), testMs: [300] } };
+  await grade(options);
+  expect(await grade(options)).not.toHaveProperty("isReused");
+});
+
+test("a change to a suite, a protocol or lib/ invalidates a result", async () => {
+  const gradeCopy = async () => {
+    const args = ["grader/cli.mjs", "grade", "08.1", "--against=solutions", "--runs=1"];
+    const env = { ...process.env, WORKBOOK_STATELESS: "" };
+    expect(
+      await new Promise((done) => execFile(process.execPath, args, { cwd: copy, env }, done)),
+    ).toBeNull();
+    return readReport(copy)?.chapters[0]?.parts[0]?.isReused;
+  };
+  await gradeCopy();
+  expect(await gradeCopy()).toBe(true);
+  for (const path of [
+    "grader/suites/08-clocks/1-lamport.test.ts",
+    "exercises/08-clocks/protocol.ts",
+    "lib/sim/network.ts",
+  ]) {
+    edit(path);
+    expect(await gradeCopy(), path).toBeUndefined();
+  }
+});

@@ -1,0 +1,69 @@
+/*
+ * A challenge stores the costs of its reference designs, because handouts have no solutions. These tests grade each of
+ * those designs, and check that it has the stored costs and the verdict that the plot's legend claims for it.
+ */
+
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { listCoreChapters, loadRubric } from "#engine/course/chapters.ts";
+import { projectRoot, solutionPath } from "#engine/course/paths.ts";
+import { Grader } from "#engine/runner/grader.ts";
+import type { TradeoffReference } from "#engine/runner/worker/tradeoff-plot.ts";
+import { buildVariantOverlay } from "#engine/variants/variants.ts";
+
+const rubrics = await Promise.all(
+  (await listCoreChapters(projectRoot)).map((slug) => loadRubric(projectRoot, slug)),
+);
+const challenges = rubrics.flatMap(({ chapter, parts }) =>
+  parts.filter(({ title }) => title.startsWith("Challenge:")).map(({ part }) => ({ chapter, part })),
+);
+let grader: Grader;
+
+beforeAll(async () => {
+  grader = await Grader.open({ root: projectRoot });
+});
+afterAll(() => grader.close());
+
+/** Grades one design with the default seed, and returns its plot and the kind of reference that it would be. */
+async function gradeDesign(chapter: string, part: string, variant: string) {
+  const overlay =
+    variant === "solution"
+      ? [solutionPath(projectRoot, chapter)]
+      : buildVariantOverlay(projectRoot, chapter, variant);
+  const tests = (await grader.grade({ chapter, overlay, parts: [part] })).parts.flatMap(
+    (verdict) => verdict.tests,
+  );
+  const failures = tests.filter(({ status }) => status !== "passed").map(({ outcome }) => outcome.message);
+  const [plot, ...others] = tests.flatMap(({ outcome }) => outcome.plot ?? []);
+  if (!plot || others.length > 0)
+    expect.fail(
+      `Exactly one test of ${part} must reach checkTradeoff for ${variant}.\n${failures.join("\n")}`,
+    );
+  const isCorrect = tests.every(
+    ({ status, outcome }) => status === "passed" || outcome.anomaly?.rule.class === "cost",
+  );
+  const kind: TradeoffReference["kind"] =
+    failures.length === 0 ? "correct" : isCorrect ? "over-budget" : "wrong";
+  return { plot, kind, failures };
+}
+
+test.for(challenges)(
+  "$part stores the costs that its reference designs measure",
+  async ({ chapter, part }) => {
+    const solution = await gradeDesign(chapter, part, "solution");
+    const { references } = solution.plot;
+    const actual: TradeoffReference[] = [];
+    let log = "";
+    for (const { name, variant } of references) {
+      const { plot, kind, failures } =
+        variant === "solution" ? solution : await gradeDesign(chapter, part, variant);
+      actual.push({ name, kind, variant, ...plot.measured });
+      log += failures.map((message) => `${variant}: ${message}\n`).join("");
+    }
+    const lines = actual.map((reference) => JSON.stringify(reference)).join(",\n");
+    expect(references, `${log}\nThe designs of ${part} now measure:\n${lines}\n`).toEqual(actual);
+
+    const kinds = references.map(({ kind }) => kind);
+    expect(kinds.filter((kind) => kind === "correct").length, "correct designs").toBeGreaterThanOrEqual(2);
+    expect(kinds).toEqual(expect.arrayContaining(["over-budget", "wrong"]));
+  },
+);

@@ -1,0 +1,58 @@
+import { type SeedKey, selectKeyedSeeds } from "#engine/runner/seed-key.ts";
+import { defineTask } from "#engine/runner/task.ts";
+import { importSubmission, importTests } from "#engine/runner/worker/chapter-modules.ts";
+import type { SerializedError } from "#engine/runner/worker/explain-error.ts";
+import type { TestOutcome } from "#engine/runner/worker/journal.ts";
+import { reportProgress } from "#engine/runner/worker/liveness/progress.ts";
+import { setInstanceWrapper } from "#engine/runner/worker/module-instances.ts";
+import { defaultSeed, setSettings } from "#engine/runner/worker/settings.ts";
+import { beginTest, endTest } from "#engine/runner/worker/test-outcome.ts";
+import { addBatching, type batchingStyles } from "./batching.ts";
+import { LookupTable } from "./lookup-table.ts";
+
+/** A request to run one part's tests on a wrapped version of the solution. */
+export interface WrappedRun {
+  readonly part: string;
+  readonly wrapper: keyof typeof batchingStyles | "lookup table";
+  /** The key to grade with. Without one, the default seed is used. */
+  readonly seedKey?: SeedKey;
+  readonly runs: number;
+  /** The node classes that a batching wrapper leaves alone. */
+  readonly exempt: readonly string[];
+}
+
+type Outcomes = [title: string, outcome: TestOutcome][];
+
+/** Runs a part's tests on a wrapped solution. A lookup table is first recorded with the default seed. */
+export const wrappedSolutionTask = defineTask<WrappedRun, Outcomes>(
+  import.meta.filename,
+  async ({ part, wrapper, seedKey, runs, exempt }, { chapter }) => {
+    const solution = (await importSubmission(chapter)) as object;
+    const runTests = async (wrap: (submission: object) => object, key?: SeedKey) => {
+      setInstanceWrapper(wrap);
+      const settings = { seed: defaultSeed, seedKey: key, runs };
+      setSettings(settings);
+      selectKeyedSeeds(settings, part);
+      const outcomes: Outcomes = [];
+      for (const { name, run } of await importTests(chapter, part, wrap(solution))) {
+        reportProgress(`"${name}" was running`);
+        const errors: SerializedError[] = [];
+        selectKeyedSeeds(settings, part, name);
+        beginTest();
+        try {
+          await run();
+        } catch (error) {
+          errors.push(error as SerializedError);
+        }
+        outcomes.push([name, endTest(errors).outcome]);
+      }
+      return outcomes;
+    };
+    if (wrapper !== "lookup table")
+      return await runTests((exports) => addBatching(exports, wrapper, exempt), seedKey);
+    const table = new LookupTable();
+    await runTests((exports) => table.wrap(exports));
+    table.isRecording = false;
+    return await runTests((exports) => table.wrap(exports), seedKey);
+  },
+);

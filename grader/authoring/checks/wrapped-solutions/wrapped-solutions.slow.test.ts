@@ -1,0 +1,52 @@
+/*
+ * Two properties of every suite that no hand-written variant can establish: it accepts batching in every node, and it
+ * can't be passed from memory. `npm test` checks one chapter, and the full run checks them all.
+ */
+
+import { afterAll, beforeAll, expect, inject, test } from "vitest";
+import { listCoreChapters } from "#engine/course/chapters.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+import { Grader } from "#engine/runner/grader.ts";
+import { formatTestMessage } from "#engine/runner/score.ts";
+import { deriveSeedKey } from "#engine/runner/seed-key.ts";
+import { fixedTableParts } from "./exceptions.ts";
+import { gradeWrapped } from "./grade-wrapped.ts";
+
+const chapters = inject("tier") === "full" ? await listCoreChapters(projectRoot) : ["11-paxos"];
+let grader: Grader;
+
+beforeAll(async () => {
+  grader = await Grader.open({ root: projectRoot });
+});
+afterAll(() => grader.close());
+
+test.for(chapters)("the suites of %s accept nodes that batch their input or their output", async (slug) => {
+  for (const wrapper of ["group commit", "queued input"] as const) {
+    const parts = await gradeWrapped(grader, slug, { wrapper, runs: 20 });
+    const failures = parts.flatMap(({ tests }) =>
+      tests.map(formatTestMessage).filter((message) => message !== ""),
+    );
+    expect(failures, wrapper).toEqual([]);
+  }
+});
+
+test.for(chapters)(
+  "a lookup table for %s earns under a fifth of each part under a seed key",
+  async (slug) => {
+    const seedKey = deriveSeedKey("a class secret", "ada", slug);
+    const parts = await gradeWrapped(grader, slug, { wrapper: "lookup table", seedKey, runs: 4 });
+    const passable = parts
+      .filter(({ points, maxPoints }) => points * 5 >= maxPoints)
+      .map(({ rubric }) => rubric.part);
+    expect(passable).toEqual(
+      Object.keys(fixedTableParts).filter((part) => slug.startsWith(part.slice(0, 2))),
+    );
+  },
+);
+
+// Without this, a broken table would pass the test above.
+test("a lookup table earns full marks with the seed that it was recorded with", async () => {
+  const options = { wrapper: "lookup table", runs: 4, parts: ["11.1", "11.2"] } as const;
+  const parts = await gradeWrapped(grader, "11-paxos", options);
+  expect(parts.map(({ status }) => status)).toEqual(["passed", "passed"]);
+});

@@ -1,0 +1,97 @@
+/* Follows a scaffolded chapter from its creation to a student's mark, in a copy of the project. The tests run in order. */
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { gradeCode } from "#book/server/test-checkout.ts";
+import { exercisePath, projectRoot, solutionPath } from "#engine/course/paths.ts";
+import { missingBrowserReason, openBrowser } from "#engine/replay/viewer/chromium.ts";
+
+const slug = "77-id-manager";
+const folder = mkdtempSync(join(tmpdir(), "workbook-scaffold-"));
+const [course, handout] = [join(folder, "course"), join(folder, "handout")];
+const linkPackages = (root: string) =>
+  symlinkSync(join(projectRoot, "node_modules"), join(root, "node_modules"), "junction");
+
+/** Runs a script with its arguments, checks its exit status, and returns its output on one line. */
+function runNode(cwd: string, line: string, expectedStatus = 0): string {
+  const { status, stdout, stderr } = spawnSync(process.execPath, line.split(" "), { cwd, encoding: "utf8" });
+  expect(status, `${line}\n${stdout}${stderr}`).toBe(expectedStatus);
+  return (stdout + stderr).replace(/\s+/g, " ");
+}
+
+const run = (cwd: string, line: string, status = 0) => runNode(cwd, `grader/cli.mjs ${line}`, status);
+
+beforeAll(() => {
+  const filter = (path: string) => !/(node_modules|\.git|\.workbook)$/.test(path);
+  cpSync(projectRoot, course, { recursive: true, filter });
+  linkPackages(course);
+  run(course, `generate chapter ${slug}`);
+  return () => rmSync(folder, { recursive: true, force: true });
+});
+
+test("stubs without a rubric are reported", () => {
+  mkdirSync(exercisePath(course, "78-by-hand"));
+  onTestFinished(() => rmSync(exercisePath(course, "78-by-hand"), { recursive: true }));
+  expect(run(course, "generate stubs", 2)).toContain("78-by-hand/rubric.ts first");
+});
+
+test.each([
+  ["generate chapter 77-other", 2, "already has that number"],
+  ["generate chapter ../up", 2, "Expected a name"],
+  ["generate 77 --check", 0, "Everything is up to date"],
+  ["grade 77", 1, "not started"],
+  ["grade 77 --against=solutions", 0, "10 of 10"],
+  ["replay 77/faults:1 --against=solutions", 0, "Reply"],
+  ["hint 77.1", 0, "that 7 is taken"],
+  ["test:variants 77", 0, "as expected"],
+  ["quiz 77", 2, "has no quiz"],
+  ["cluster 77", 2, "can't run as a cluster"],
+])("%s exits with status %i", (line, status, text) => {
+  expect(run(course, line, status)).toContain(text);
+});
+
+test("it passes the linter, the type checker and the checks that read every chapter", () => {
+  runNode(course, `node_modules/@biomejs/biome/bin/biome check exercises solutions grader/suites/${slug}`);
+  runNode(course, "node_modules/typescript/bin/tsc -p grader");
+  const vitest = "node_modules/vitest/vitest.mjs run --config grader/vitest.config.ts --maxWorkers=1";
+  const files = "chapter-consistency contracts solution-notes source-rules lint-chapter syllabus";
+  runNode(course, `${vitest} ${files} bibliography diagrams.test pages.test stills.test`);
+  runNode(course, `${vitest} stubs-and-solutions wrong-answers -t ${slug}`);
+});
+
+test("a sealed handout grades it", () => {
+  run(course, "handout --out=../handout --chapters=77 --suites=sealed");
+  linkPackages(handout);
+  cpSync(solutionPath(course, slug), exercisePath(handout, slug), { recursive: true });
+  expect(run(handout, "grade 77")).toContain("10 of 10");
+});
+
+test("a class grades it, and has no exam on it", () => {
+  run(handout, "pack 77");
+  cpSync(join(handout, "submission-77.zip"), join(folder, "uploads/ada.zip"));
+  run(course, "class:init ../class");
+  writeFileSync(join(folder, "class/roster.csv"), "login,name\nada,Ada\n");
+  writeFileSync(join(folder, "class/class.json"), JSON.stringify({ chapters: { 77: {} } }));
+  run(course, "grade:class ../uploads --class=../class");
+  expect(readFileSync(join(folder, "class/reports/gradebook.csv"), "utf8")).toMatch(/^ada,.*,10,10,/m);
+  expect(run(course, "class:exam --class=../class --name=final", 2)).toContain("has no quiz questions");
+});
+
+test.skipIf(missingBrowserReason !== undefined && !process.env.CI)("the book grades it", async () => {
+  const server = spawn(process.execPath, ["grader/cli.mjs", "start"], { cwd: handout });
+  onTestFinished(() => void server.kill());
+  const [address] = /http:\S+/.exec(String(await once(server.stdout, "data"))) ?? [];
+  const browser = await openBrowser();
+  onTestFinished(() => browser.close());
+  const page = await browser.newPage();
+  page.setDefaultTimeout(300_000);
+  await page.goto(`${address}/${slug}.html?editor#771-the-server`);
+  const solution = readFileSync(solutionPath(course, slug, "server.ts"), "utf8");
+  await gradeCode(page, solution.replace("ctx.disk.sync();", ""));
+  await page.locator("#workspace").getByText("Reused ID").first().waitFor();
+  await gradeCode(page, solution);
+  await page.locator(".summary-bar").getByText("10 of 10 points").waitFor();
+});

@@ -1,0 +1,150 @@
+import { execFile, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer, type Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { projectRoot } from "#engine/course/paths.ts";
+
+/** The oldest supported release line. Its npm, 10.8, is the one that loses `--` in PowerShell. */
+const nodeVersion = "20";
+/** A browser gives a second download of the course a name like this, with spaces and parentheses. */
+const courseName = "My Workbook (1)";
+const installTimeoutMs = 300_000;
+
+/**
+ * The arguments of `setarch` that run Wine without address randomization. Debian's Wine has no preloader to reserve
+ * Windows' fixed addresses, so a process fails to start whenever Linux happens to put its heap on one of them.
+ */
+const wineCommand = ["--addr-no-randomize", "wine"];
+
+const missingPrograms = ["micromamba", "setarch", "wine", "x86_64-w64-mingw32-ld"].filter(
+  (program) => spawnSync(program, ["--version"]).error,
+);
+
+/** A message explaining why the Windows tests can't run, or undefined if they can. */
+export const missingWineReason: string | undefined =
+  missingPrograms.length === 0
+    ? undefined
+    : `missing ${missingPrograms.join(", ")}: install micromamba, and run .ci/run windows`;
+
+/** A command line that is running in cmd.exe. */
+export interface WindowsProcess {
+  /** Everything that it has printed so far, on stdout and stderr. */
+  readonly output: string;
+  /** The exit status, once it has exited and its output is complete. */
+  readonly status: number | undefined;
+  /** Writes lines to its standard input. */
+  type(...lines: string[]): void;
+}
+
+/** A temporary Wine installation that has Node for Windows, and a copy of the working tree on drive C. */
+export class WineMachine {
+  readonly #folder = mkdtempSync(join(tmpdir(), "workbook-wine-"));
+  readonly #drive = join(this.#folder, "drive_c");
+  readonly #env = {
+    // The variables that an enclosing `npm run` or vitest has set would change how the commands behave.
+    ...Object.fromEntries(
+      Object.entries(process.env).filter(([name]) => !/^(npm_|VITEST|NODE_|INIT_CWD$|GITHUB_)/.test(name)),
+    ),
+    WINEPREFIX: this.#folder,
+    WINEPATH: "C:\\node",
+    WINEDEBUG: "-all",
+    // Keep Wine from offering to download .NET and a browser engine, and from adding to the desktop's menus.
+    WINEDLLOVERRIDES: "mscoree,mshtml,winemenubuilder.exe=",
+    BROWSER: "none",
+    NO_COLOR: "1",
+    npm_config_update_notifier: "false",
+  };
+
+  /** Returns the Linux path of a file in the copy of the course. */
+  coursePath(...segments: string[]): string {
+    return join(this.#drive, courseName, ...segments);
+  }
+
+  /** Sets up Wine, Node and the course's packages. */
+  async install(): Promise<void> {
+    mkdirSync(this.coursePath(), { recursive: true });
+    const target = ["--platform", "win-64", "--prefix", join(this.#drive, "node")];
+    const source = ["--channel", "conda-forge", `nodejs=${nodeVersion}`];
+    await Promise.all([
+      this.#installWine(),
+      this.#installCourse(),
+      this.#exec("micromamba", ["create", "--quiet", "--yes", ...target, ...source]),
+    ]);
+  }
+
+  /** Starts a command line in cmd.exe, in the course's folder. */
+  async start(line: string): Promise<WindowsProcess> {
+    const server = createServer().listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const port = String((server.address() as AddressInfo).port);
+    const relay = spawn(
+      "setarch",
+      [...wineCommand, "C:\\node\\node.exe", "grader/authoring/windows/relay.cjs", port],
+      {
+        cwd: this.coursePath(),
+        env: { ...this.#env, COMMAND_LINE: line },
+        stdio: "ignore",
+      },
+    );
+    const exited = once(relay, "exit");
+    const connected = once(server, "connection", { signal: AbortSignal.timeout(60_000) });
+    const [socket] = (await connected
+      .finally(() => server.close())
+      .catch(() => {
+        const state = relay.exitCode ?? relay.signalCode ?? "still running";
+        throw new Error(`Wine didn't start "${line}". Its exit status: ${state}.`);
+      })) as [Socket];
+    const running = {
+      output: "",
+      status: undefined as number | undefined,
+      type: (...lines: string[]) => void socket.write(lines.map((text) => `${text}\r\n`).join("")),
+    };
+    socket.setEncoding("utf8").on("error", () => {});
+    socket.on("data", (text) => {
+      running.output += text;
+    });
+    socket.on("close", async () => {
+      [running.status] = await exited;
+    });
+    return running;
+  }
+
+  /** Kills every Windows process of this installation. */
+  stopProcesses(): void {
+    for (const flag of ["--kill", "--wait"])
+      spawnSync("wineserver", [flag], { env: this.#env, timeout: 30_000 });
+  }
+
+  remove(): void {
+    this.stopProcesses();
+    rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
+  }
+
+  async #installWine(): Promise<void> {
+    await this.#exec("setarch", [...wineCommand, "winecfg", "-v", "win10"]);
+    // Packages written in Rust need ProcessPrng, which Wine 8 lacks. This library forwards it to an older equivalent.
+    const library = join(this.#drive, "windows/system32/bcryptprimitives.dll");
+    if (existsSync(library)) return;
+    const definition = "LIBRARY bcryptprimitives\nEXPORTS\nProcessPrng = advapi32.SystemFunction036\n";
+    writeFileSync(join(this.#folder, "prng.def"), definition);
+    await this.#exec("x86_64-w64-mingw32-as", ["/dev/null", "-o", "empty.o"]);
+    await this.#exec("x86_64-w64-mingw32-ld", ["--shared", "-e", "0", "-o", library, "empty.o", "prng.def"]);
+  }
+
+  async #installCourse(): Promise<void> {
+    const list = ["-C", projectRoot, "ls-files", "-z", "--cached", "--others", "--exclude-standard"];
+    for (const file of (await this.#exec("git", list)).split("\0").filter(Boolean)) {
+      if (existsSync(join(projectRoot, file))) cpSync(join(projectRoot, file), this.coursePath(file));
+    }
+    const target = ["--prefix", this.coursePath(), "--os=win32", "--cpu=x64", "--ignore-scripts"];
+    await this.#exec("npm", ["ci", ...target, "--prefer-offline", "--no-audit", "--no-fund"], process.env);
+  }
+
+  async #exec(program: string, args: string[], env: NodeJS.ProcessEnv = this.#env): Promise<string> {
+    const options = { cwd: this.#folder, env, timeout: installTimeoutMs };
+    return (await promisify(execFile)(program, args, options)).stdout;
+  }
+}

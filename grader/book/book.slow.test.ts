@@ -1,0 +1,335 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Browser, Page } from "playwright-core";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { missingBrowserReason, openBrowser } from "#engine/replay/viewer/chromium.ts";
+import { compilerPath } from "./editor/language/project-files.ts";
+import {
+  type BookServer,
+  builtBookFolder as book,
+  buildBook,
+  gradePart,
+  languageWorkerUrl,
+  serveBook,
+} from "./test-server.ts";
+
+const root = join(import.meta.dirname, "../..");
+const files = () =>
+  readdirSync(book, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name));
+
+let server: BookServer;
+
+beforeAll(async () => {
+  expect(await buildBook()).toMatch(
+    /^The book is in \.workbook\/book: \d+ pages, [\d.]+ MB\. Any web server can host it\.\n$/,
+  );
+  server = await serveBook(book);
+});
+afterAll(() => server?.close());
+
+test("the built book contains no identifier that appears only in the solutions", () => {
+  const findLongWords = (text: string) => text.match(/[A-Za-z]\w{9,}/g) ?? [];
+  const readSources = (folder: string) =>
+    readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
+      .filter(
+        (name) =>
+          /\.(ts|json|md)$/.test(name) && !/(^|\/)(wrong|right|problems|node_modules)(\/|$)/.test(name),
+      )
+      .map((name) => readFileSync(join(root, folder, name), "utf8"));
+  const known = new Set(
+    ["exercises", "lib", "grader", "chapters"].flatMap(readSources).flatMap(findLongWords),
+  );
+  const secret = new Set(
+    readSources("solutions")
+      .flatMap(findLongWords)
+      .filter((word) => !known.has(word)),
+  );
+  expect(secret.size).toBeGreaterThan(20);
+  const scripts = files().filter((path) => path.endsWith(".js"));
+  // One script includes the TypeScript compiler, which happens to share a few names with the solutions.
+  const compilerWords = new Set(findLongWords(readFileSync(compilerPath, "utf8")));
+  const leaked = scripts.flatMap((path) =>
+    findLongWords(readFileSync(path, "utf8")).filter(
+      (word) => secret.has(word) && !(path.includes("language-worker") && compilerWords.has(word)),
+    ),
+  );
+  expect(leaked).toEqual([]);
+});
+
+test("the built book has no compiled solution, and no chapter saves the SQL engine unasked", () => {
+  expect(readdirSync(book)).not.toContain("compiled");
+  const { sizes, ...saved } = JSON.parse(readFileSync(join(book, "offline.json"), "utf8"));
+  expect(JSON.stringify(sizes)).toContain("pglite");
+  expect(JSON.stringify(saved)).not.toMatch(/pglite|libpg|postgres-worker/);
+});
+
+test("the built book contains no solution notes", () => {
+  const heading = "Marking guide";
+  expect(readFileSync(join(root, "solutions/problems/01-first-node.md"), "utf8")).toContain(heading);
+  expect(files().filter((path) => readFileSync(path).includes(heading))).toEqual([]);
+});
+
+test("the built book has link previews, and the licenses of its fonts", () => {
+  const html = readFileSync(join(book, "12-raft.html"), "utf8");
+  expect(html).toContain('property="og:url" content="https://example.com/course/12-raft.html"');
+  expect(html).toContain('property="og:image" content="https://example.com/course/preview.png"');
+  expect(files()).toContain(join(book, "preview.png"));
+  expect(readFileSync(join(book, "font-licenses.txt"), "utf8").match(/^PREAMBLE/gm)).toHaveLength(3);
+});
+
+if (missingBrowserReason !== undefined) {
+  if (!process.env.CI) console.log(`skipped: ${missingBrowserReason}`);
+  test.skipIf(!process.env.CI)(`the book in a browser (${missingBrowserReason})`, () => {
+    throw new Error(missingBrowserReason);
+  });
+}
+
+describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () => {
+  let browser: Browser;
+  let problems: string[] = [];
+
+  beforeAll(async () => {
+    browser = await openBrowser();
+  });
+  afterAll(() => browser.close());
+
+  async function open(path: string, options: Parameters<Browser["newPage"]>[0] = {}): Promise<Page> {
+    const page = await browser.newPage({
+      viewport: { width: 1280, height: 900 },
+      reducedMotion: "reduce",
+      serviceWorkers: "block",
+      ...options,
+    });
+    problems = [];
+    page.on("console", (message) => message.type() === "error" && problems.push(message.text()));
+    page.on("pageerror", (error) => problems.push(error.message));
+    page.on("request", (request) => {
+      if (!/^(data|blob):/.test(request.url()) && !request.url().startsWith(server.base))
+        problems.push(request.url());
+    });
+    await page.goto(server.base + path, { waitUntil: "load" });
+    return page;
+  }
+  afterEach(() => {
+    server.isDown = false;
+  });
+  const closePage = async (page: Page) => {
+    await page.close();
+    expect(problems).toEqual([]);
+  };
+
+  test("turns pages, follows links to other pages and back, and tracks reading progress", async () => {
+    const page = await open("01-first-node.html");
+    const heading = page.locator(".page:not([hidden]) :is(h1, h2)").first();
+    await page.getByRole("link", { name: /^Next/ }).click();
+    expect([await heading.innerText(), await page.evaluate("scrollY")]).toEqual([
+      expect.stringMatching(/^01\.1 /),
+      0,
+    ]);
+    expect(await page.title()).toMatch(/^01\.1 /);
+    const link = page.getByRole("link", { name: "invariants", exact: true }).first();
+    await link.click();
+    expect(await heading.innerText()).toBe("Invariants");
+    await page.goBack();
+    await expect.poll(async () => (await link.boundingBox())?.y).toBeLessThan(900);
+    await page.goto(`${server.base}05-partitioning.html#recap`);
+    expect((await page.getByRole("heading", { name: "Recap" }).boundingBox())?.y).toBeLessThan(900);
+    expect(await page.locator("#page-tabs [aria-current]").innerText()).toBe("Wrap-up");
+    await page.waitForFunction("localStorage.getItem('reading')?.includes('recap')");
+    await page.goto(`${server.base}index.html`);
+    await page
+      .getByText(/^\d+ of \d+ sections read$/)
+      .first()
+      .waitFor();
+    await closePage(page);
+  });
+
+  test("a Predict box reveals its answer only after the reader's, and remembers that", async () => {
+    const page = await open("10-two-phase-commit.html?all");
+    const [typed, chosen] = [page.locator(".predict").nth(0), page.locator(".predict").nth(1)];
+    await typed.getByRole("button").click();
+    expect(await page.locator(".explanation:not(:empty)").count()).toBe(0);
+    await typed.getByRole("textbox").fill("Wait <forever>");
+    await typed.getByRole("button").click();
+    await chosen.getByRole("button", { name: "Yes" }).press("Enter");
+    await chosen.getByRole("button", { name: "No" }).press("Enter");
+    await page.reload();
+    expect(await typed.innerText()).toMatch(
+      /Your answer: Wait <forever>\s+Our answer: Waiting loses no money/,
+    );
+    expect(await chosen.innerText()).toMatch(
+      /Yes\s+Your answer\s+✓\s+No\s+Not quite.*In either serial order/s,
+    );
+    await closePage(page);
+  });
+
+  test("keeps what has been read for offline use, and the whole book on request", async () => {
+    const page = await open("01-first-node.html", { serviceWorkers: "allow" });
+    const figure = page.locator(".opening .is-live .figure-card:not(:has(.waiting, .retry-notice))");
+    await figure.waitFor();
+    const countUnsaved = `Promise.all([location, ...performance.getEntriesByType("resource")]
+      .map((entry) => caches.match(entry.href ?? entry.name))).then((saved) => saved.filter((file) => !file).length)`;
+    await expect.poll(() => page.evaluate(countUnsaved), { timeout: 120_000 }).toBe(0);
+    await page.waitForFunction("navigator.serviceWorker.controller");
+    server.isDown = true;
+    await page.reload();
+    await figure.waitFor();
+    await page.goto(`${server.base}12-raft.html`);
+    await page.getByText("this chapter isn't saved on this device").waitFor();
+    server.isDown = false;
+    await page.goto(server.base);
+    await page.getByRole("button", { name: "Contents" }).click();
+    await page.getByText(/It takes [\d.]+ MB/).waitFor();
+    await page.getByRole("button", { name: "Download the book" }).click();
+    await page.getByText("The whole book is saved").waitFor({ timeout: 300_000 });
+    server.isDown = true;
+    await page.goto(`${server.base}05-partitioning.html`);
+    await gradePart(page, "05.1");
+    await page
+      .getByText(/Next: write \w+, at hash\.ts/)
+      .first()
+      .waitFor({ timeout: 300_000 });
+    await page.close();
+  });
+
+  test("searches the chapters", async () => {
+    const page = await open("01-first-node.html");
+    await page.keyboard.press("/");
+    await page.keyboard.type("sql console");
+    const first = page.locator("#search-dialog li a").first();
+    expect(await first.getAttribute("href")).toMatch(/^19-/);
+    expect(await first.locator("mark").allInnerTexts()).toEqual(["SQL", "console"]);
+    await page.getByRole("searchbox").fill("tombstone");
+    await page.keyboard.press("ArrowDown");
+    await page.keyboard.press("Enter");
+    await page.waitForURL(/\.html#/);
+    expect(await page.locator(".page:not([hidden])").innerText()).toMatch(/tombstone/i);
+    await closePage(page);
+  });
+
+  test("defines a term at its first mention", async () => {
+    const page = await open("05-partitioning.html");
+    const term = page.locator("a.term").first();
+    await term.hover();
+    const card = page.getByRole("tooltip");
+    await card.waitFor();
+    expect((await card.innerText()).length).toBeGreaterThan(20);
+    await page.keyboard.press("Escape");
+    await card.waitFor({ state: "hidden" });
+    await closePage(page);
+  });
+
+  test("grades code from the editor and remembers the points", async () => {
+    const page = await open("05-partitioning.html#051-hash-partitioning");
+    await page.route(languageWorkerUrl, () => {});
+    await page.getByRole("button", { name: "exercises/05-partitioning/hash.ts" }).click();
+    await page.getByRole("button", { name: "Hide the text" }).click();
+    await page.locator(".cm-content").click();
+    await page.keyboard.press("Control+a");
+    await page.keyboard.insertText(readFileSync(join(root, "solutions/05-partitioning/hash.ts"), "utf8"));
+    await page.keyboard.press("Control+Enter");
+    await page.getByText("14 of 14 points").first().waitFor({ timeout: 300_000 });
+    expect(await page.locator(".checklist").getByRole("img", { name: "Passed" }).count()).toBe(9);
+    await page.locator(".passing-run .call-view").waitFor();
+    await page
+      .locator(".next-step")
+      .getByRole("button", { name: /^Next: 05\.2/ })
+      .click();
+    await page.getByRole("tab", { name: "ring", selected: true }).waitFor();
+    expect(page.url()).toContain("#052-");
+    await page.locator(".next-step").waitFor({ state: "detached" });
+    await page.goto(`${server.base}index.html`);
+    await page.getByText("Continue with 05.2").waitFor();
+    expect(await page.locator(".hero .course-total").innerText()).toMatch(/1 of \d+ parts · 14 of/);
+    expect(await page.locator(".cover .score", { hasText: "14" }).count()).toBe(1);
+    await closePage(page);
+  });
+
+  test("fills in the map of the database with the parts that have passed, and links to them", async () => {
+    const page = await open("preface.html");
+    const findLink = (name: RegExp) => page.locator(".database-map").getByRole("link", { name });
+    const passed = page.locator(".database-map .for-page .passed");
+    await findLink(/Raft: your code.* 0 of 6$/).waitFor();
+    expect(await passed.count()).toBe(0);
+    const points = JSON.stringify({ "01.1": 100, "05.2": 100, "12.1": 100, "12.2": 1 });
+    await page.evaluate(`localStorage.setItem("points/page", '${points}')`);
+    await page.goto(`${server.base}index.html`);
+    await findLink(/Raft: your code.* 1 of 6$/).waitFor();
+    await findLink(/^01 .* 1 of 5$/).waitFor();
+    expect(
+      await passed.evaluateAll((all) =>
+        all.map(({ dataset }) => dataset.mapPart ?? `block ${dataset.target}`),
+      ),
+    ).toEqual(["block 05.2", "05.2", "12.1"]);
+    await findLink(/Hash ring/).press("Enter");
+    await page.getByRole("heading", { name: /Consistent hashing/, level: 2 }).waitFor();
+    await closePage(page);
+  });
+
+  test("offers a hint about the failure, and keeps it and the verdict across a reload", async () => {
+    const page = await open("01-first-node.html#012-timeouts-retries-and-backoff");
+    await page.route(languageWorkerUrl, () => {});
+    await page.getByRole("button", { name: "exercises/01-first-node/client.ts" }).click();
+    await page.getByRole("button", { name: "Hide the text" }).click();
+    await page.locator(".cm-content").click();
+    await page.keyboard.press("Control+a");
+    const solution = readFileSync(join(root, "solutions/01-first-node/client.ts"), "utf8");
+    await page.keyboard.insertText(solution.replace("ctx.disk.sync();", ""));
+    const grade = async () => {
+      await page.getByRole("button", { name: /^Grade 01\.2/ }).click();
+      await page.locator(".stale").waitFor({ state: "detached" });
+      await page
+        .getByText(/^[\d.]+ s$/)
+        .and(page.locator(".time"))
+        .waitFor({ timeout: 300_000 });
+    };
+    await grade();
+    await page.getByRole("button", { name: "Show a hint (4 left)" }).click();
+    const hint = page.locator(".hint");
+    expect(await hint.innerText()).toMatch(/^About this failure.*this ID is taken/s);
+    expect(await hint.locator("code").innerText()).toBe("onStart");
+    expect(await hint.getByRole("link").getAttribute("href")).toBe("#ids-that-survive-a-restart");
+    await page.reload();
+    await hint.waitFor();
+    expect(await page.locator(".verdict").innerText()).toContain("Reused request ID");
+    expect(await page.locator(".stale").count()).toBe(0);
+    await page.locator(".cm-content").press("Enter");
+    await page.getByText("Your code has changed since these results").waitFor();
+    await grade();
+    expect(await hint.count()).toBe(1);
+    await closePage(page);
+  });
+
+  test("follows the system color scheme until the reader overrides it", async () => {
+    const page = await open("index.html", { colorScheme: "dark" });
+    const brightness = async () => {
+      const color = (await page.evaluate("getComputedStyle(document.body).backgroundColor")) as string;
+      return Number(/\d+/.exec(color)?.[0]);
+    };
+    expect(await brightness()).toBeLessThan(60);
+    await page.getByRole("button", { name: "Toggle dark mode" }).click();
+    expect(await brightness()).toBeGreaterThan(200);
+    await page.reload();
+    expect(await brightness()).toBeGreaterThan(200);
+    await closePage(page);
+  });
+
+  test("can be used with only the keyboard", async () => {
+    const page = await open("index.html");
+    const focused = () => page.evaluate("document.activeElement.textContent.trim()") as Promise<string>;
+    await page.keyboard.press("Tab");
+    expect(await focused()).toBe("Skip to content");
+    await page.keyboard.press("Enter");
+    while ((await focused()) !== "Write your first server") await page.keyboard.press("Tab");
+    await page.keyboard.press("Enter");
+    await page.waitForURL(/01-/);
+    await page.locator(".cm-content:focus").waitFor();
+    // Tab indents inside the editor, unless it follows Escape.
+    await page.keyboard.press("Escape");
+    await page.keyboard.press("Tab");
+    await page.locator(".cm-content:not(:focus)").waitFor();
+    await closePage(page);
+  });
+});

@@ -1,0 +1,199 @@
+import type { QuizQuestion } from "#engine/course/question.ts";
+import {
+  chooseQuestions,
+  countAnswers,
+  formatDay,
+  nextReview,
+  type ReviewState,
+} from "#quiz/spaced-repetition.ts";
+import { markChoices } from "./answer-choices.ts";
+import { isLocalServer } from "./local-api.ts";
+import { hasFullMarks } from "./progress.ts";
+import { readStoredJson, writeStored } from "./storage.ts";
+
+type Reviews = { [id: string]: ReviewState };
+
+/** Loads quiz progress. The local server shares it with `npm run quiz`; otherwise it is kept in localStorage. */
+async function loadReviews(): Promise<Reviews> {
+  if (isLocalServer) return await (await fetch("./quiz-progress.json")).json();
+  return readStoredJson("quiz-progress") ?? {};
+}
+
+async function recordAnswer(reviews: Reviews, id: string, isRight: boolean): Promise<void> {
+  reviews[id] = nextReview(reviews[id], isRight, formatDay(new Date()));
+  if (isLocalServer)
+    await fetch("./quiz-progress.json", { method: "POST", body: JSON.stringify({ id, isRight }) });
+  else writeStored("quiz-progress", reviews);
+}
+
+/** Shows each chapter's quiz score in the table of contents. */
+export async function showQuizProgress(): Promise<void> {
+  const elements = document.querySelectorAll<HTMLElement>(".quiz-score[data-chapter]");
+  if (elements.length === 0) return;
+  const reviews = await loadReviews();
+  for (const element of elements) {
+    const { answered: asked, correct: foreseen } = countAnswers(
+      reviews,
+      (element.dataset.chapter ?? "").slice(0, 2),
+    );
+    element.textContent = asked === 0 ? "" : `${foreseen} of ${asked} correct`;
+  }
+}
+
+const roundLength = 5;
+
+/** Runs a chapter's quiz inside the element, in rounds, one question at a time. */
+export async function startQuiz(element: HTMLElement): Promise<void> {
+  const chapter = element.dataset.chapter ?? "";
+  const [{ renderQuizText }, questions, reviews] = await Promise.all([
+    import("./runs.tsx"),
+    fetch(`./questions/${chapter}.json`).then((response) => response.json() as Promise<QuizQuestion[]>),
+    loadReviews(),
+  ]);
+  const box = element.appendChild(document.createElement("div"));
+  box.tabIndex = -1;
+  const chooseRound = () => chooseQuestions(questions, reviews, formatDay(new Date()), roundLength);
+  let [round, asked, rightCount] = [chooseRound(), 0, 0];
+  const next = async () => {
+    const question = round[asked++];
+    if (!question) {
+      const remaining = chooseRound();
+      const score = round.length > 0 ? `You got ${rightCount} of ${round.length} right. ` : "";
+      const outlook = "No more questions are due today. Come back in a few days to review them.";
+      box.replaceChildren(createParagraph(score + (remaining.length > 0 ? "" : outlook)));
+      [round, asked, rightCount] = [remaining, 0, 0];
+      if (remaining.length > 0) box.append(createNextButton("Another round", box, next));
+      return;
+    }
+    let own: QuizQuestion | null = null;
+    if (isLocalServer && hasFullMarks(chapter, question.part)) {
+      const waiting = createParagraph("Running your code…");
+      waiting.className = "running";
+      box.replaceChildren(waiting);
+      own = await fetchOwnQuestion(chapter, question);
+    }
+    const onAnswer = (isRight: boolean) => {
+      if (isRight) rightCount++;
+      return recordAnswer(reviews, question.id, isRight);
+    };
+    showQuestion(
+      box,
+      own ?? question,
+      renderQuizText,
+      onAnswer,
+      createNextButton(asked < round.length ? "Next question" : "See your score", box, next),
+    );
+    if (own)
+      box.prepend(
+        createParagraph(`Your ${own.part} has full marks, so this question is about your own code.`),
+      );
+    box.prepend(
+      Object.assign(createParagraph(`Question ${asked} of ${round.length}`), { className: "eyebrow" }),
+    );
+  };
+  await next();
+}
+
+const ownQuestionTimeoutMs = 5_000;
+
+/**
+ * Asks the server to regenerate the question from a run of the reader's code. Returns null if that code no longer
+ * works, or if the server is slow or unreachable.
+ */
+async function fetchOwnQuestion(chapter: string, question: QuizQuestion): Promise<QuizQuestion | null> {
+  try {
+    const response = await fetch(`./own-question/${chapter}.json`, {
+      method: "POST",
+      body: JSON.stringify(question),
+      signal: AbortSignal.timeout(ownQuestionTimeoutMs),
+    });
+    return response.ok ? await response.json() : null;
+  } catch {
+    return null;
+  }
+}
+
+/** Shows a question. Once the reader picks a choice, reveals the rest of the run and the explanation. */
+function showQuestion(
+  box: HTMLElement,
+  question: QuizQuestion,
+  renderText: typeof import("./runs.tsx").renderQuizText,
+  onAnswer: (isRight: boolean) => Promise<void>,
+  nextButton: HTMLElement,
+): void {
+  const choices = Object.assign(document.createElement("ol"), { className: "answer-choices" });
+  const feedback = document.createElement("div");
+  feedback.role = "status";
+  const buttons = question.choices.map((choice, i) => {
+    const button = createButton("", () => {
+      if (feedback.hasChildNodes()) return;
+      const isRight = i === question.answer;
+      markChoices(buttons, i, question.answer);
+      const verdict = createParagraph(
+        isRight ? "✓ That's right." : `✗ The answer is: ${question.choices[question.answer]}`,
+      );
+      feedback.append(
+        verdict,
+        renderText(question.next, question.nextRecording, { chapter: question.part }),
+        renderExplanation(question),
+        nextButton,
+      );
+      nextButton.focus({ preventScroll: true });
+      verdict.scrollIntoView({ block: "center" });
+      onAnswer(isRight);
+    });
+    button.append(
+      Object.assign(document.createElement("i"), {
+        textContent: String.fromCharCode(65 + i),
+        ariaHidden: "true",
+      }),
+      Object.assign(document.createElement("span"), { textContent: choice }),
+    );
+    const item = document.createElement("li");
+    item.append(button);
+    choices.append(item);
+    return button;
+  });
+  const prompt = createParagraph(question.question);
+  prompt.className = "prompt";
+  const [run, ask] = [document.createElement("div"), document.createElement("div")];
+  run.append(renderText(question.run, question.runRecording, { bars: question.bars }));
+  ask.append(prompt, choices);
+  const columns = Object.assign(document.createElement("div"), { className: "quiz-columns" });
+  columns.append(run, ask);
+  box.replaceChildren(createParagraph(question.setting), columns, feedback);
+}
+
+/** Renders the explanation of the answer, with a link to the relevant section of the chapter. */
+function renderExplanation({ explanation, part }: QuizQuestion): HTMLElement {
+  const link = document.createElement("a");
+  link.href = `#${document.querySelector(`h2[id^="${part.replace(".", "")}-"]`)?.id ?? ""}`;
+  link.textContent = part;
+  const element = createParagraph(`${explanation} Read more in `);
+  element.append(link, ".");
+  return element;
+}
+
+function createParagraph(text: string): HTMLElement {
+  const element = document.createElement("p");
+  element.textContent = text;
+  return element;
+}
+
+function createNextButton(text: string, box: HTMLElement, next: () => void): HTMLElement {
+  const button = createButton(text, () => {
+    next();
+    box.focus({ preventScroll: true });
+    box.scrollIntoView();
+  });
+  button.className = "button";
+  return button;
+}
+
+function createButton(text: string, onClick: () => void): HTMLButtonElement {
+  const element = document.createElement("button");
+  element.type = "button";
+  element.textContent = text;
+  element.addEventListener("click", onClick);
+  return element;
+}

@@ -1,0 +1,56 @@
+/*
+ * The static diagrams. Each is a function from a width to shapes, and is rendered to the SVG file of the same name
+ * wherever a document shows that file as an image.
+ */
+
+import { renderSvgFile } from "../text/svg-file.ts";
+import { consensusDiagrams } from "./consensus.tsx";
+import { mapDiagrams } from "./database-map.tsx";
+import { historyDiagrams } from "./histories.ts";
+import { replicationDiagrams } from "./replication.tsx";
+import { repositoryDiagrams } from "./repository.ts";
+import { type DiagramContext, type DiagramSet, move } from "./shapes.tsx";
+import { shardingDiagrams } from "./sharding.tsx";
+import { storageDiagrams } from "./storage.ts";
+import { transactionDiagrams } from "./transactions.tsx";
+
+/** Every diagram. A chapter's diagrams start with its slug, which is how handouts find them. */
+export const diagrams: DiagramSet = {
+  ...historyDiagrams,
+  ...replicationDiagrams,
+  ...shardingDiagrams,
+  ...consensusDiagrams,
+  ...transactionDiagrams,
+  ...storageDiagrams,
+  ...mapDiagrams,
+  ...repositoryDiagrams,
+};
+
+async function drawLayout(name: string, isWide: boolean, measure: DiagramContext["measure"]) {
+  const [inner, padding] = isWide ? [600, 20] : [324, 12];
+  const layout = await diagrams[name]!({ width: inner, isWide, measure });
+  const [width, height] = [inner + 2 * padding, layout.height + 2 * padding + 4];
+  const content = (
+    // biome-ignore lint/a11y/noSvgWithoutTitle: the image's alternative text in the document labels it.
+    <svg
+      class={`drawing diagram ${isWide ? "for-page" : "for-phone"}`}
+      viewBox={`0 0 ${width} ${height}`}
+      style={isWide ? undefined : "display:none"}
+    >
+      {layout.description && <desc>{layout.description}</desc>}
+      {move(padding, padding + 2, layout.content)}
+    </svg>
+  );
+  return { width, height, content };
+}
+
+/**
+ * Renders a diagram's file. As an image, it shows the wide layout. A chapter's diagram also contains a hidden layout
+ * for phones, and the book inlines both.
+ */
+export async function renderDiagram(name: string, measure: DiagramContext["measure"]): Promise<string> {
+  const wide = await drawLayout(name, true, measure);
+  const narrow = name in repositoryDiagrams ? undefined : await drawLayout(name, false, measure);
+  const stylesheets = ["grader/book/diagrams/diagram.css"];
+  return renderSvgFile({ ...wide, content: [wide.content, narrow?.content], stylesheets });
+}

@@ -1,0 +1,56 @@
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { folders, projectRoot } from "#engine/course/paths.ts";
+import { arrow, bar, box, type DiagramSet, label, layOut } from "./shapes.tsx";
+
+/** The packages of the grader, highest layer first. A test compares them with the table in ARCHITECTURE.md. */
+export const packageGroups = {
+  Commands: ["cli", "dev"],
+  Products: ["classroom", "web", "real"],
+  Content: ["suites", "docgen", "practice"],
+  Feedback: ["replay", "stage", "testkit", "report"],
+  Execution: ["runner", "variants", "compiler"],
+  Foundations: ["course", "build"],
+};
+
+function drawRow(names: readonly string[], left: number, right: number, y: number) {
+  const pitch = (right - left + 6) / names.length;
+  return names.map((name, i) => bar(left + i * pitch, left + (i + 1) * pitch - 6, y, name));
+}
+
+/** The diagram of ARCHITECTURE.md, which isn't part of the book and so has only a wide layout. */
+export const repositoryDiagrams: DiagramSet = {
+  architecture({ width }) {
+    const modules = readdirSync(join(projectRoot, folders.lib), { withFileTypes: true })
+      .flatMap((entry) => (entry.isDirectory() ? [entry.name] : []))
+      .sort();
+    const half = Math.ceil(modules.length / 2);
+    return layOut(
+      474,
+      [box([0, 0], 430, 236), label([14, 20], "grader/", "heading start")],
+      Object.entries(packageGroups).map(([group, names], i) => [
+        label([14, 52 + 32 * i], group, "aside start"),
+        drawRow(names, 110, 416, 52 + 32 * i),
+      ]),
+      [
+        box([504, 0], 96, 236, "shaded"),
+        label([552, 20], "chapters/", "heading"),
+        label([552, 54], "Markdown\nand images", "aside"),
+      ],
+      [arrow([434, 84], [500, 84]), label([467, 72], "renders", "aside")],
+      [arrow([434, 116], [500, 116]), label([467, 104], "fills in", "aside")],
+      [arrow([270, 240], [270, 278]), label([280, 258], "compiles and runs", "aside start")],
+      [
+        box([130, 282], width - 130, 44, "shaded"),
+        label([144, 304], "exercises/ and solutions/", "heading start"),
+      ],
+      label([width - 14, 304], "one folder per chapter", "aside end"),
+      [arrow([270, 330], [270, 368]), label([280, 348], "import", "aside start")],
+      [arrow([50, 240], [50, 368]), label([60, 304], "imports", "aside start")],
+      [box([0, 372], width, 102), label([14, 392], "lib/", "heading start")],
+      [modules.slice(0, half), modules.slice(half)].map((names, i) =>
+        drawRow(names, 14, width - 14, 420 + 30 * i),
+      ),
+    );
+  },
+};

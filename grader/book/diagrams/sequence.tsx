@@ -1,0 +1,129 @@
+import { Person } from "#engine/drawing/cast.tsx";
+import type { Tone } from "#engine/drawing/chip.ts";
+import { clamp } from "#engine/drawing/geometry.ts";
+import type { RecordedEvent } from "#lib/trace";
+import {
+  arrow,
+  box,
+  cell,
+  type DiagramContext,
+  type DiagramShapes,
+  host,
+  label,
+  labelCharWidth,
+  layOut,
+  lineHeight,
+  move,
+  rule,
+  spread,
+  wrapLabel,
+} from "./shapes.tsx";
+
+/** A participant. One without a `role` is a client, and the role "leader" wears a crown. */
+type SequenceLane = readonly [name: string, role?: string];
+
+/** A message between two lanes, or something that happens in one. Lanes are given by their index. */
+type SequenceStep =
+  | { from: number; to: number; text: string; detail?: string; look?: Tone | "dashed" }
+  | { at: number; text: string; entry?: string };
+
+/** Draws a sequence diagram, in which time runs down. The steps in a nested list share a row. */
+export function drawSequence(
+  context: DiagramContext,
+  lanes: readonly SequenceLane[],
+  steps: readonly (SequenceStep | readonly SequenceStep[])[],
+): DiagramShapes {
+  const { width, isWide } = context;
+  const margin = lanes.length === 2 ? width / 5 : isWide ? 72 : lanes.length === 3 ? 40 : 30;
+  const xs = spread(lanes.length, margin, width - margin);
+  const top = lanes.some(([, role]) => role === "leader") ? 46 : 30;
+  const heads = lanes.map(([name, role], i) =>
+    role === undefined ? (
+      <Person name={name} x={xs[i]!} y={top + 5} />
+    ) : (
+      [host([xs[i]!, top], name, { crown: role === "leader" }), label([xs[i]!, top + 41], role, "aside")]
+    ),
+  );
+  let y = top + 62;
+  const rows = steps.map((row) => {
+    const drawn = [row].flat().map((step) => drawStep(context, xs, step));
+    const height = Math.max(...drawn.map((shapes) => shapes.height));
+    y += height;
+    return drawn.map(({ content }) => move(0, y - height, content));
+  });
+  return layOut(
+    y + 4,
+    xs.map((x) => rule(x, top + 54, y + 4)),
+    heads,
+    rows,
+  );
+}
+
+/**
+ * Draws a fault-free run as a sequence diagram, with an arrow for each message between two lanes. The chapter's
+ * `measurements.ts` supplies the recorded events as JSON, under the name "round".
+ *
+ * @param notes Text by message type. It labels the sync that handling such a message causes, or the sending of such
+ * a message to an application.
+ */
+export async function drawRecordedRound(
+  context: DiagramContext,
+  lanes: readonly SequenceLane[],
+  notes: { readonly [type: string]: string },
+): Promise<DiagramShapes> {
+  const events: RecordedEvent[] = JSON.parse(await context.measure("round"));
+  const findLane = (id?: string) => lanes.findIndex(([name]) => name === id);
+  const findType = (event?: RecordedEvent): string =>
+    event ? ((event.payload as { type?: string })?.type ?? findType(events[event.cause ?? -1])) : "";
+  const toStep = (event: RecordedEvent): SequenceStep | undefined => {
+    const [from, to, type] = [findLane(event.actor), findLane(event.peer), findType(event)];
+    if (from < 0 || (event.kind !== "send" && event.kind !== "sync")) return undefined;
+    if (to >= 0) return { from, to, text: type };
+    return notes[type] === undefined ? undefined : { at: from, text: notes[type] };
+  };
+  // Nodes that act at the same time do so in parallel, so the steps are grouped by what they do.
+  const groups = new Map<string, SequenceStep[]>();
+  for (const event of events) {
+    const step = toStep(event);
+    const key = `${event.ms} ${step?.text}`;
+    if (step) groups.set(key, [...(groups.get(key) ?? []), step]);
+  }
+  // Arrows can share a row only if each stays between two neighboring lanes.
+  const isShort = (step: SequenceStep) => "at" in step || Math.abs(step.to - step.from) === 1;
+  const rows = [...groups.values()].flatMap((group) =>
+    group.every(isShort) ? [group] : group.map((step) => [step]),
+  );
+  return drawSequence(context, lanes, rows);
+}
+
+function drawStep(
+  { width, isWide }: DiagramContext,
+  xs: readonly number[],
+  step: SequenceStep,
+): DiagramShapes {
+  const spacing = xs[1]! - xs[0]!;
+  if ("at" in step) {
+    const isOuter = step.at === 0 || step.at === xs.length - 1;
+    const lines = wrapLabel(step.text, isOuter ? xs[0]! + spacing - 28 : 2 * spacing - 28);
+    const boxWidth = Math.max(...lines.map(({ length }) => length)) * labelCharWidth + 14;
+    const x = clamp(xs[step.at]!, boxWidth / 2, width - boxWidth / 2);
+    const [entryHeight, textHeight] = [step.entry ? 30 : 0, lines.length * lineHeight + 8];
+    return layOut(
+      entryHeight + textHeight + 10,
+      box([x - boxWidth / 2, 4], boxWidth, entryHeight + textHeight, "shaded"),
+      step.entry && cell([x, 22], step.entry, "v1"),
+      label([x, 4 + entryHeight + textHeight / 2], lines.join("\n")),
+    );
+  }
+  const { text, detail, look = "ink" } = step;
+  const [from, to] = [xs[step.from]!, xs[step.to]!];
+  const direction = Math.sign(to - from);
+  // On a phone, a pill would hide its arrow, so the name goes above the arrow instead.
+  const [x, y] = isWide ? [from + (direction * spacing) / 2, 16] : [(from + to) / 2, 24];
+  return layOut(
+    (detail ? 50 : 33) + (isWide ? 0 : 2),
+    !isWide && label([x, 12], text, `data halo ${look}`),
+    arrow([from, y], [to - 2 * direction, y], look, isWide ? text : "", spacing / 2 / Math.abs(to - from)),
+    detail && label([x, 38], detail, "aside"),
+  );
+}

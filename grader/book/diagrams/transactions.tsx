@@ -1,0 +1,226 @@
+import { Cross, Person, Server } from "#engine/drawing/cast.tsx";
+import { drawRecordedRound, drawSequence } from "./sequence.tsx";
+import {
+  arrow,
+  bar,
+  box,
+  bracket,
+  cell,
+  type DiagramSet,
+  dot,
+  host,
+  label,
+  layOut,
+  line,
+  pair,
+  rule,
+  spread,
+} from "./shapes.tsx";
+
+/** The diagrams of chapters 10 and 14, and chapter 18's timeline of an outage. */
+export const transactionDiagrams: DiagramSet = {
+  "10-two-phase-commit-round": (context) =>
+    drawRecordedRound(
+      context,
+      [
+        ["p1", "participant"],
+        ["c", "coordinator"],
+        ["p2", "participant"],
+      ],
+      {
+        Prepare: "locks, syncs a\nprepare record",
+        Vote: "syncs a commit record:\nthe commit point",
+        SubmitResult: "tells its application",
+        Commit: "syncs the new\nbalance, unlocks",
+      },
+    ),
+
+  "14-distributed-sql-architecture"({ width, isWide }) {
+    const [client, gateway, oracle] = isWide ? [60, 300, 540] : [38, 124, 286];
+    const shards = [[["catalog"], ["A"]], [["B", "C"]], [["D", "E", "F"]]];
+    const size = { width: 92, memory: 0, disk: 72 };
+    const connect = (from: number, to: number, text: string) => [
+      arrow([from, 32], [to, 32], "", isWide ? text : ""),
+      !isWide && label([(from + to) / 2, 18], text, "data"),
+    ];
+    return layOut(
+      284,
+      [<Person name="application" x={client} y={30} />, connect(client + 24, gateway - 34, "SQL")],
+      [host([gateway, 26], "g1", {}, false), label([gateway, 66], "gateway", "aside")],
+      [connect(gateway + 32, oracle - 34, "GetTimestamp"), host([oracle, 26], "")],
+      label([oracle, isWide ? 66 : 74], "timestamp oracle", "aside", isWide ? 120 : 70),
+      spread(3, isWide ? 110 : 48, width - (isWide ? 122 : 58)).map((x, i) => [
+        arrow([gateway + 14 * (i - 1), 80], [x + 6, 132]),
+        [2, 1].map((depth) => <Server name="" size={size} x={x + 5 * depth} y={202 - 6 * depth} />),
+        <Server
+          name={`s${i + 1}`}
+          size={size}
+          x={x}
+          y={202}
+          face={{
+            disk: shards[i]!.map((row) =>
+              row.map((text) => ({ text, tone: text === "catalog" ? "ink" : "v1" })),
+            ),
+          }}
+        />,
+      ]),
+      label([gateway + (isWide ? 0 : 14), 102], "commands", "halo"),
+      label([width / 2, 277], "shards, each replicated three ways", "aside"),
+    );
+  },
+
+  "14-distributed-sql-versions"({ width }) {
+    const toX = (timestamp: number) => 22 + ((width - 30) * (timestamp - 1)) / 8;
+    const audits = [
+      [3, "100 + 100", "v1"],
+      [7, "0 + 200", "v2"],
+    ] as const;
+    return layOut(
+      172,
+      label([toX(5), 7], "timestamp", "aside"),
+      spread(9, 1, 9).map((timestamp) =>
+        label([toX(timestamp), 27], String(timestamp), timestamp === 5 ? "heading v2" : "aside"),
+      ),
+      audits.map(([timestamp, sum, tone]) => [
+        rule(toX(timestamp), 38, 132, ""),
+        cell([toX(timestamp), 134], `audit at ${timestamp}`, "ink pill"),
+        label([toX(timestamp), 162], `sees ${sum}`, `data ${tone}`),
+      ]),
+      [
+        ["A", "0"],
+        ["B", "200"],
+      ].map(([name = "", balance = ""], i) => [
+        label([0, 60 + 34 * i], name, "data start"),
+        bar(toX(1), toX(5) - 1, 60 + 34 * i, "100", "v1"),
+        bar(toX(5) + 1, toX(9), 60 + 34 * i, balance, "v2"),
+      ]),
+    );
+  },
+
+  "14-distributed-sql-late-prewrite"({ width, isWide }) {
+    const [gateway, shard] = isWide ? [60, 340] : [30, 200];
+    const suffix = isWide ? " B" : "";
+    return layOut(
+      246,
+      [
+        rule(gateway, 56, 246),
+        host([gateway, 26], "g1", {}, false),
+        rule(shard, 56, 246),
+        host([shard, 26], "s2"),
+      ],
+      arrow([gateway, 68], [shard - 14, 212], "v1", `Prewrite${suffix}`, 0.7),
+      arrow([gateway, 100], [shard - 2, 112], "", `Rollback${suffix}`, 0.66),
+      label([shard + 18, 112], "finds nothing to roll back", "start", width - shard - 18),
+      <Cross x={shard} y={218} />,
+      label([shard + 18, 218], "locks B for an aborted transaction", "start fault", width - shard - 18),
+    );
+  },
+
+  "14-distributed-sql-cycles": (context) =>
+    pair(context, 108, [true, false], (isSingle, width) => [
+      label([width / 2, 8], isSingle ? "Read skew: G-single" : "Write skew: G2-item", "heading"),
+      [cell([22, 70], "T1", "v1", 40), cell([width - 22, 70], "T2", "v2", 40)],
+      label([width / 2, 44], "T1 misses T2's write to A"),
+      arrow([48, 61], [width - 48, 61], "dashed"),
+      arrow([width - 48, 79], [48, 79], isSingle ? "" : "dashed"),
+      label([width / 2, 97], isSingle ? "T1 sees T2's write to B" : "T2 misses T1's write to B"),
+    ]),
+
+  "14-distributed-sql-commit-wait"({ width, isWide }) {
+    const left = isWide ? 230 : 128;
+    const toX = (ms: number) => left + ((width - left) * (ms - 62)) / 178;
+    const readings = [
+      ["k1 at 70 ms", "picks latest: 150.1", 70, 70, "v1"],
+      ["k1 at 151 ms", "earliest > 150.1, so it replies", 151, 151, "v1"],
+      ["k2 at 180 ms", "picks latest: Bob gets 180.2", 180, 100, "v2"],
+    ] as const;
+    return layOut(
+      248,
+      [rule(toX(150.1), 24, 202, "dashed v1"), cell([toX(150.1), 12], "150.1", "v1")],
+      readings.map(([title, note, now, earliest, tone], i) => {
+        const y = 52 + 60 * i;
+        return [
+          label([0, y - (isWide ? 9 : 18)], title, "heading start"),
+          label([0, y + 9], note, "aside start", isWide ? 260 : 126),
+          bar(toX(earliest), toX(earliest + 80), y, `${earliest}–${earliest + 80}`, `${tone} open`),
+          dot([toX(now), y]),
+        ];
+      }),
+      arrow([left, 202], [width, 202], "faint"),
+      [70, 150, 230].map((ms) => label([toX(ms), 215], String(ms), "aside")),
+      [dot([left + 8, 240]), label([left + 20, 240], "true time, in ms", "aside start")],
+    );
+  },
+
+  "18-from-one-node-to-many-outage"({ width }) {
+    const toX = (percent: number) => 24 + ((width - 24) * percent) / 100;
+    return layOut(
+      116,
+      box([toX(36), 0], toX(100) - toX(36), 82, "wash fault"),
+      [24, 58].map((y, i) => [label([0, y], `c${i + 1}`, "data start"), line(`M24 ${y}H${width}`, "faint")]),
+      [bar(toX(0), toX(18), 24, "✓ ok", "ink"), bar(toX(76), toX(100), 24, "✓ ok", "ink")],
+      bar(toX(36), toX(60), 58, "✗ fails", "fault"),
+      [bracket(toX(18), toX(35), 88, "idle"), bracket(toX(36), toX(100), 88, "outage", "fault")],
+    );
+  },
+
+  "19-your-database-call": (context) =>
+    drawSequence(
+      context,
+      [["client"], ["n1", "Database"], ["n1", "Replica"], ["n1", "Raft"]],
+      [
+        { from: 0, to: 1, text: "Call", look: "v1" },
+        { from: 1, to: 2, text: "Request", look: "v1" },
+        { from: 2, to: 3, text: "Propose", look: "v1" },
+        { at: 3, text: "commits it with n2 or n3" },
+        { from: 3, to: 2, text: "Apply", look: "v2" },
+        { at: 2, text: "runs it on ShardState,\nas n2 and n3 will" },
+        { from: 2, to: 1, text: "Response", look: "v2" },
+        { from: 1, to: 0, text: "CallResult", look: "v2" },
+      ],
+    ),
+
+  "19-your-database-architecture"({ width, isWide }) {
+    const center = width / 2;
+    const steps = [
+      ["sessions", "19.5"],
+      ["gateway", "chapter 14"],
+      ["router", "19.2"],
+    ] as const;
+    const nodeWidth = isWide ? 100 : 58;
+    const columns = spread(5, nodeWidth / 2 + 1, width - nodeWidth / 2 - 1);
+    const cellWidth = nodeWidth - (isWide ? 36 : 16);
+    return layOut(
+      446,
+      [label([center, 8], "application"), arrow([center, 20], [center, 70], "", "Transact", 0.42)],
+      [box([center - 150, 72], 300, 132), label([center - 138, 94], "any node", "heading start")],
+      steps.map(([name, source], i) => [
+        cell([center, 94 + 44 * i], name, "neutral", 100),
+        label([center + 62, 94 + 44 * i], source, "aside start"),
+        i > 0 && arrow([center, 63 + 44 * i], [center, 80 + 44 * i]),
+      ]),
+      columns.map((x, i) => [
+        box([x - nodeWidth / 2, 256], nodeWidth, 132),
+        label([x, 272], `n${i + 1}`, "heading"),
+      ]),
+      ["s1", "s2", "tso"].map((group, i) => {
+        const [y, tone] = [302 + 32 * i, group === "tso" ? "v4" : `v${i + 1}`];
+        return [
+          arrow([center + 30 * (i - 1), 206], [columns[2 * i]!, 253], tone),
+          columns
+            .slice(i, i + 3)
+            .map((x, j) => [
+              j > 0 && line(`M${columns[i + j - 1]! + cellWidth / 2} ${y}H${x - cellWidth / 2}`, tone),
+              cell([x, y], group, j === i ? `pill ${tone}` : tone, cellWidth),
+            ]),
+        ];
+      }),
+      label(
+        [center, 418],
+        "Each row is a Raft group (chapter 12), placed by the ring (chapter 5). Requests go to its leader.",
+        "aside",
+        Math.min(width, 380),
+      ),
+    );
+  },
+};

@@ -1,0 +1,180 @@
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import {
+  buildChecklist,
+  formatEffort,
+  listStages,
+  type PartRubric,
+  type Rubric,
+} from "#engine/course/rubric.ts";
+import { formatCap, formatPoints, type PartVerdict, type TestVerdict } from "#engine/runner/score.ts";
+import { hasFullMarks } from "../client/progress.ts";
+import type { GradingState } from "./hooks.ts";
+import { findPartHeading } from "./layout.ts";
+import { Hints } from "./results/hints.tsx";
+import { hasRun, LinkedText } from "./results/test-lists.tsx";
+import { type ContractSelection, listVerdicts } from "./selection.ts";
+
+interface ContractPaneProps {
+  readonly rubric: Rubric;
+  readonly selection: ContractSelection;
+  readonly state: GradingState;
+  /** The text of the chapter's index.ts, which tells the names of functions from ordinary words. */
+  readonly index: string;
+  onSelectTest(title: string): void;
+  onSelectPart(part: PartRubric): void;
+  onGoTo(where: string): void;
+}
+
+/** Renders a part's contract as a checklist with one item per test, and the chapter's other parts below it. */
+export function ContractPane(props: ContractPaneProps) {
+  const { selection, state, onGoTo } = props;
+  const { part, verdict } = selection;
+  const cap = verdict && formatCap(verdict);
+  const pane = useRef<HTMLElement>(null);
+  const [, rerender] = useState({});
+  useLayoutEffect(() => addEventListener("workbook:progress", () => rerender({})), []);
+  useLayoutEffect(() => void pane.current?.scrollTo(0, 0), [part]);
+  return (
+    <section ref={pane} id="contract" aria-label="Contract" tabindex={-1}>
+      <p class="eyebrow">
+        Part {part.part}
+        {part.stretch && " · stretch"}
+      </p>
+      <h2>{part.title}</h2>
+      <p class="part-summary">
+        <span>{formatScore(verdict) ?? `${part.points} points`}</span>
+        {part.effort && <span>{formatEffort(part.effort)}</span>}
+        <a href={`#${findPartHeading(part.part)?.id ?? ""}`}>Read the text</a>
+      </p>
+      {cap && (
+        <p class="cap">
+          <LinkedText text={cap} onGoTo={onGoTo} />
+        </p>
+      )}
+      {buildChecklist(part).map(({ heading, tests }) => (
+        <div key={`${part.part} ${heading}`}>
+          <h3 class="eyebrow">{heading}</h3>
+          <ul class="checklist">
+            {tests.map((title) => (
+              <ChecklistItem key={title} {...props} title={title} />
+            ))}
+          </ul>
+        </div>
+      ))}
+      <h3 class="eyebrow parts-heading">All parts</h3>
+      <ul class="part-list">
+        {props.rubric.parts.map((other) => {
+          const graded = listVerdicts(state).find(({ rubric }) => rubric.part === other.part);
+          const status = graded?.status ?? (hasFullMarks(props.rubric.chapter, other.part) ? "passed" : "");
+          return (
+            <li key={other.part}>
+              <button type="button" aria-current={other === part} onClick={() => props.onSelectPart(other)}>
+                <StatusMark status={status} />
+                <span>
+                  {other.part} {other.title}
+                </span>
+              </button>
+            </li>
+          );
+        })}
+      </ul>
+    </section>
+  );
+}
+
+/** Formats a part's points, unless it is unstarted or still being graded. */
+export function formatScore(verdict: PartVerdict | undefined): string | undefined {
+  if (!verdict || verdict.isPartial || verdict.status === "not-started") return undefined;
+  return `${formatPoints(verdict.points)} of ${formatPoints(verdict.maxPoints)} points`;
+}
+
+function ChecklistItem({
+  title,
+  rubric: { chapter },
+  selection,
+  state,
+  index,
+  onSelectTest,
+}: ContractPaneProps & { title: string }) {
+  const { part, verdict, test } = selection;
+  const progress =
+    state.kind === "running" ? state.parts.find(({ rubric }) => rubric.part === part.part) : undefined;
+  const result = verdict?.tests.find(({ name }) => name === title);
+  const outcome = result?.outcome ?? progress?.outcomes.get(title);
+  const isSkipped = outcome && result?.status !== "error" && !hasRun(outcome);
+  const isRunning = state.kind === "running" && !state.isStopped && progress?.running === title;
+  const liveStatus = isRunning ? "running" : (result ?? outcome)?.status;
+  // Until the part has a verdict, any failure may turn out to be beyond the current stage.
+  const isDeferred = result ? result.isDeferred : liveStatus === "failed" && listStages(part).length > 0;
+  // The part may have passed in the terminal, or in another tab.
+  const savedStatus = !verdict && !progress && hasFullMarks(chapter, part.part) ? "passed" : undefined;
+  const status =
+    liveStatus === "running"
+      ? liveStatus
+      : isDeferred
+        ? ""
+        : isSkipped
+          ? "not-run"
+          : (liveStatus ?? savedStatus);
+  const content = (
+    <>
+      <StatusMark status={status ?? ""} />
+      <ItemText title={title} index={index} />
+    </>
+  );
+  if (!result || isSkipped || isDeferred || !hasFailed(result))
+    return (
+      <li>
+        <div>{content}</div>
+      </li>
+    );
+  const isSelected = result === test;
+  return (
+    <li class={isSelected ? "failed selected" : "failed"}>
+      <button type="button" aria-current={isSelected} onClick={() => onSelectTest(title)}>
+        {content}
+      </button>
+      {isSelected && verdict && <Hints part={verdict} test={result} />}
+    </li>
+  );
+}
+
+const hasFailed = ({ status }: TestVerdict) => status === "failed" || status === "error";
+
+/** Renders a title as a sentence. Its citation of a paper is left to a tooltip. */
+function ItemText({ title, index }: { title: string; index: string }) {
+  const [, rule = title, citation] = /^(.*) \(((?:§|thesis|Figure)[^)]*)\)$/.exec(title) ?? [];
+  const [first = ""] = rule.split(/\W/);
+  const isFunction = /^[a-z]+$/.test(first) && new RegExp(`[{,]\\s+${first}\\s*[,}]`).test(index);
+  const marked = isFunction ? `\`${first}\`${rule.slice(first.length)}` : rule;
+  const pieces = `${marked}.`.split(/(`[^`]+`|\b[a-z]+[A-Z]\w*|\b\w+\(\))/).map((piece, i) => {
+    if (i % 2 === 1) return <code>{piece.replaceAll("`", "")}</code>;
+    return i === 0 ? piece.charAt(0).toUpperCase() + piece.slice(1) : piece;
+  });
+  return <span title={citation}>{pieces}</span>;
+}
+
+const statusLabels: { readonly [status: string]: string } = {
+  passed: "Passed:",
+  failed: "Failed:",
+  error: "Couldn't be graded:",
+  "in-progress": "In progress:",
+  running: "Running:",
+  "not-run": "Not run:",
+};
+
+function StatusMark({ status }: { status: string }) {
+  return (
+    <svg
+      class={`status-mark ${status}`}
+      viewBox="-11 -11 22 22"
+      role="img"
+      aria-label={statusLabels[status] ?? "To do:"}
+    >
+      <circle r={10} />
+      {status === "in-progress" && <path d="M0-10A10 10 0 0 0 0 10z" />}
+      {status === "passed" && <path d="M-4.5 0-1.5 3.5 4.5-3.5" />}
+      {(status === "failed" || status === "error") && <path d="M-3.5-3.5 3.5 3.5M3.5-3.5-3.5 3.5" />}
+    </svg>
+  );
+}

@@ -1,0 +1,221 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Browser, Page } from "playwright-core";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { projectRoot } from "#engine/course/paths.ts";
+import { missingBrowserReason, openBrowser } from "#engine/replay/viewer/chromium.ts";
+import { type BookServer, buildAndServeBook, gradePart, languageWorkerUrl } from "../test-server.ts";
+
+let browser: Browser;
+let book: BookServer;
+let page: Page;
+
+const getButton = (name: string | RegExp) => page.getByRole("button", { name }).first();
+const readSolution = (path: string) => readFileSync(join(projectRoot, "solutions", path), "utf8");
+
+async function openChapter(slug: string, texts: { readonly [file: string]: string } = {}): Promise<void> {
+  const entries = Object.entries(texts).map(([file, text]) => [
+    `work/${slug}/${file}`,
+    JSON.stringify({ text }),
+  ]);
+  await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(Object.fromEntries(entries))})`);
+  await page.goto(`${book.base}${slug}.html`);
+}
+
+async function grade(part: string): Promise<void> {
+  await gradePart(page, part);
+  await page.locator(".time", { hasText: /^[\d.]+ s$/ }).waitFor({ state: "attached" });
+}
+
+// Skipping is safe: in CI, ../book.slow.test.ts fails if there is no browser.
+if (missingBrowserReason !== undefined) console.log(`skipped: ${missingBrowserReason}`);
+
+describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () => {
+  beforeAll(async () => {
+    [browser, book] = await Promise.all([openBrowser(), buildAndServeBook()]);
+  });
+  afterAll(async () => {
+    await browser.close();
+    book.close();
+  });
+  beforeEach(async () => {
+    page = await browser.newPage({ serviceWorkers: "block", viewport: { width: 1280, height: 900 } });
+    page.setDefaultTimeout(120_000);
+    await page.route(languageWorkerUrl, () => {});
+  });
+  afterEach(() => page.close());
+
+  test("the last failure and the current stage are reported first, and grading can be stopped", async () => {
+    const solution = readSolution("12-raft/election.ts");
+    const open = (name: string, code: string, text = solution) =>
+      text.replace(new RegExp(`function ${name}\\(.*\\{`), `$& ${code};`);
+    const files = readdirSync(join(projectRoot, "solutions/12-raft"));
+    const texts = Object.fromEntries(files.map((file) => [file, readSolution(`12-raft/${file}`)]));
+    await openChapter("12-raft", { ...texts, "election.ts": open("isUpToDate", "return true") });
+    await grade("12.1");
+    // The first stage still fails, and the later ones would take a long time to give up on this.
+    const hang = '/^(a+)+$/.test("a".repeat(60) + "b")';
+    await page.locator(".cm-content").press("ControlOrMeta+a");
+    await page.keyboard.insertText(open("resetElectionTimer", hang, open("isUpToDate", "return true")));
+    await getButton("Whole chapter").click();
+    await page.locator(".recheck", { hasText: "still fails" }).waitFor();
+    await page.locator("#results:has(.grading-progress) article.failed").waitFor();
+    await getButton("Stop").click();
+    await page.getByText(/Stopped with \d of 7 parts graded/).waitFor();
+  });
+
+  test("an editor that fails to load says so, and one that was left open waits to be used", async () => {
+    const editorUrl = /\/assets\/workspace-[\w-]{8}\.js/;
+    await page.route(editorUrl, (route) => route.abort());
+    await openChapter("01-first-node");
+    await page.keyboard.press("e");
+    await page.getByRole("alert").getByText("The editor couldn't be loaded").waitFor();
+    await page.unroute(editorUrl);
+    await Promise.all([page.waitForEvent("load"), getButton("Reload the page").click()]);
+    await page.keyboard.press("e");
+    await page.locator(".cm-content:focus").waitFor();
+
+    await page.addInitScript(`window.workers = [];
+      Worker = class extends Worker { constructor(url, options) { super(url, options); workers.push(String(url)); } };`);
+    await page.goto(`${book.base}12-raft.html`);
+    await page.locator(".cm-line", { hasText: "isQuorum" }).waitFor();
+    expect(await page.evaluate("document.activeElement.tagName")).toBe("BODY");
+    expect(await page.evaluate("workers.join()")).not.toMatch(languageWorkerUrl);
+    await page.locator(".cm-content").click();
+    expect(await page.evaluate("workers.join()")).toMatch(languageWorkerUrl);
+
+    for (const dismiss of [() => page.keyboard.press("Escape"), () => page.locator("main h1").click()]) {
+      await page.getByLabel("More").click();
+      await getButton(/^Reset/).waitFor();
+      await dismiss();
+      await getButton(/^Reset/).waitFor({ state: "hidden" });
+    }
+
+    await page.setViewportSize({ width: 390, height: 800 });
+    await page.goto(`${book.base}02-why-distribute.html`, { waitUntil: "networkidle" });
+    expect(await page.locator("main h1").isVisible()).toBe(true);
+  });
+
+  test("a failure shows the output of its own run, links to its invariant, and isn't in localStorage", async () => {
+    const server = readSolution("01-first-node/server.ts")
+      .replace("ctx.disk.sync();", "")
+      .replace(/onMessage\(.*\{$/m, '$& console.log("handling a request");');
+    await openChapter("01-first-node", { "server.ts": server });
+    await grade("01.1");
+    // Both the scripted test and the shrunk run have one request before the crash, and one after it.
+    for (const name of [/An acknowledged write survives/, /despite crashes/]) {
+      await getButton(name).click();
+      await page.locator(".selected").getByRole("button", { name }).waitFor();
+      expect(await page.locator("#results .printed pre").innerText()).toBe(
+        "handling a request\nhandling a request",
+      );
+    }
+    await page.getByText("Every event, and the state of each node").click();
+    await page.getByRole("option", { name: /Add/ }).first().click();
+    await page
+      .locator(".inspector")
+      .getByText(/^server\.ts:\d+$/)
+      .first()
+      .waitFor();
+    expect(await page.locator(".inspector .event-output").innerText()).toBe("s1 » handling a request");
+    await page.locator('.run [data-actor="s1"] .target').click();
+    const state = await page.locator(".run-side .node-state", { hasText: "s1" }).first().boundingBox();
+    const stage = await page.locator(".run .stage", { hasText: "Failing run" }).boundingBox();
+    expect(state?.x).toBeGreaterThanOrEqual(Number(stage?.x) + Number(stage?.width));
+    await getButton("Back to the code").click();
+    await page.locator("#results").getByRole("link", { name: "invariant 2" }).first().click();
+    expect(await page.locator(":target").innerText()).toMatch(/^Durability/);
+    // A verdict must never take the room that the reader's code needs.
+    expect(await page.evaluate("JSON.stringify(sessionStorage)")).toContain("Lost write");
+    expect(await page.evaluate("JSON.stringify(localStorage)")).not.toContain("c1 added");
+    expect(await page.evaluate(`localStorage.getItem("failure/01.1").length`)).toBeLessThan(500);
+
+    // The run is remembered beyond this tab, and through code that doesn't load.
+    await page.evaluate("sessionStorage.clear()");
+    await page.reload();
+    for (const text of ["function broken(a {", readSolution("01-first-node/server.ts")]) {
+      await page.getByRole("tab", { name: /^server/ }).dispatchEvent("click");
+      await page.locator(".cm-content").press("Control+a");
+      await page.keyboard.insertText(text);
+      await page.keyboard.press("Control+Enter");
+      await page
+        .getByText(/^(No test ran|All \d+ tests pass)$/)
+        .first()
+        .waitFor();
+    }
+    await getButton("See the run").click();
+    await page.getByRole("heading", { name: "The run that failed now passes" }).waitFor();
+    // The run is playing, so the value may be in several places at once.
+    await page.locator(".passing-run .stage").getByRole("img").getByText("seats = 5").first().waitFor();
+    await page.getByText("4 parts left in chapter 01").waitFor();
+  });
+
+  test("a failure is explained even if the model checker needs a part that isn't written yet", async () => {
+    const files = readdirSync(join(projectRoot, "solutions/12-raft"));
+    const texts = Object.fromEntries(files.map((file) => [file, readSolution(`12-raft/${file}`)]));
+    await openChapter("12-raft", {
+      ...texts,
+      // The earlier stages test only n1, so this bug first shows in a cluster, where the model checker is consulted.
+      "election.ts": readSolution("12-raft/election.ts").replace(
+        "const canVote = ",
+        '$& ctx.self !== "n1" || ',
+      ),
+      "storage.ts": `import { todo } from "#lib/exercise";
+        ${readSolution("12-raft/storage.ts").replace(/function recover.*/, '$& todo("12.3");')}`,
+    });
+    await grade("12.1");
+    expect(await page.locator("#results").getByRole("alert").allInnerTexts()).toEqual([]);
+    await getButton(/no term has two leaders/).click();
+    await page.locator("#results .stage").waitFor();
+  });
+
+  test("a failure of a pure function shows its input and both values, also on a phone", async () => {
+    await page.setViewportSize({ width: 390, height: 800 });
+    const queueing = readSolution("02-why-distribute/queueing.ts").replace("Math.ceil", "Math.floor");
+    await openChapter("02-why-distribute", { "queueing.ts": queueing });
+    await grade("02.1");
+    expect(await page.locator(".call-view").innerText()).toMatch(
+      /^Input\npercentile\(.*\nExpected\n.+\nActual\n.+/,
+    );
+    await getButton("Contract").press("Enter");
+    await getButton(/^Show a hint/).press("Enter");
+    await page.locator(".hint").waitFor();
+    expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(390);
+    await page.getByRole("link", { name: "Read the text" }).click();
+    await page.getByRole("heading", { name: /^02\.1/ }).waitFor();
+  });
+
+  test("a part that continues in another file links to it, and is still graded from there", async () => {
+    await openChapter("12-raft");
+    await grade("12.1");
+    await getButton(/^replication\.ts:\d+$/).click();
+    await page.locator(".cm-activeLine", { hasText: 'todo("12.1")' }).waitFor();
+    await getButton(/^Grade 12\.1 (?!and)/).waitFor();
+
+    // A syntax error belongs to no test in particular.
+    await page.keyboard.insertText("function broken(a { ");
+    await page.keyboard.press("Control+Enter");
+    const failure = page.locator("#results article.failed").first();
+    await failure.getByRole("heading", { name: "Your code couldn't be loaded" }).waitFor();
+    expect(await failure.locator("code").allInnerTexts()).toContain("{");
+    expect(await failure.innerText()).not.toContain("`");
+    expect(await page.locator(".hints").count()).toBe(0);
+    expect(await page.locator(".checklist .status-mark.failed").count()).toBe(0);
+  });
+
+  test("the code has 80 columns, protocol.ts is in view, and the button follows the page", async () => {
+    await openChapter("10-two-phase-commit");
+    await grade("10.3");
+    expect(await page.locator("#page-tabs [aria-current]").innerText()).toMatch(/^10\.3\s+\w/);
+    await page.getByRole("tab", { name: "protocol.ts" }).click();
+    await page.locator('.cm-content[aria-label="protocol.ts"]').waitFor();
+    await page.getByRole("tab", { name: "coordinator.ts" }).click();
+    await getButton(/^Grade 10\.3 (?!and)/).waitFor();
+    await page.locator(".tabs .arrow").first().waitFor();
+    await page.locator('.cm-content[aria-label="coordinator.ts"]').press("Control+End");
+    await page.keyboard.insertText(`${"\n".repeat(100)}// ${"wide ".repeat(15)}80`);
+    expect((await page.locator(".cm-activeLine").boundingBox())?.height).toBeLessThan(30);
+    await page.locator("#page-tabs a", { hasText: "10.4" }).click();
+    await getButton(/^Grade 10\.3 and 10\.4/).waitFor();
+  });
+});

@@ -1,0 +1,343 @@
+import { replaceLayers } from "#engine/compiler/add-layers.ts";
+import type { SubmissionSource } from "#engine/compiler/compile-files.ts";
+import { listTestsByStage, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
+import { planShrinking } from "#engine/replay/diagnosis/request.ts";
+import type { FailureReport } from "#engine/replay/failure-report.ts";
+import { isLayerBlamed, listReplacedLayers } from "#engine/runner/layer-findings.ts";
+import {
+  type ChapterVerdict,
+  formatRecheck,
+  type PartResults,
+  type PartVerdict,
+  scoreChapter,
+  scoreCurrentStage,
+  scorePart,
+} from "#engine/runner/score.ts";
+import { type LayerExperiments, settleStack } from "#engine/runner/settle-stack.ts";
+import type { TestOutcome } from "#engine/runner/worker/journal.ts";
+import { defaultRuns } from "#engine/runner/worker/settings.ts";
+import { recordRunningTests } from "./crash-marker.ts";
+import { explainVerdict, type GradingResult } from "./explain-verdict.ts";
+import { createLayerExperiments, type LayerSources } from "./layer-experiments.ts";
+import type { LeadFailure } from "./saved-verdict.ts";
+import { testTimeoutsMs, WorkerClient, WorkerFailure } from "./worker-client.ts";
+
+/** A part's results so far, while grading is in progress. */
+export interface PartProgress {
+  readonly rubric: PartRubric;
+  readonly outcomes: ReadonlyMap<string, TestOutcome>;
+  readonly running: string | undefined;
+  /** Set as soon as a stage of this part fails or the part finishes, even if other tests are still running. */
+  readonly verdict?: PartVerdict | undefined;
+}
+
+/** The code and the parts to grade, with callbacks for intermediate results. */
+export interface GradingRequest {
+  readonly source: SubmissionSource;
+  readonly layerSources?: LayerSources;
+  /** Applies to the reruns of failures. */
+  readonly lineTracking: SubmissionSource["lineTracking"];
+  readonly rubric: Rubric;
+  readonly parts: readonly PartRubric[];
+  readonly seed?: number;
+  readonly runs?: number;
+  /** The title of the only test to run. */
+  readonly onlyTest?: string;
+  /** The part that the reader is working on, which runs first. */
+  readonly current?: PartRubric | undefined;
+  /** A failure of one of the parts, to rerun before anything else. `onRecheck` gets a sentence about its outcome. */
+  readonly lastFailure?: LeadFailure | undefined;
+  onRecheck?(text: string): void;
+  onProgress?(parts: readonly PartProgress[]): void;
+  /** Called with the verdict as soon as it is known, and again after each failure has been explained. */
+  onResult?(result: GradingResult): void;
+  /** Called if a worker fails. If that happens while failing runs are being shrunk, the verdict still stands. */
+  onFailure(message: string): void;
+}
+
+/** Starts a worker that has loaded the given code, for use outside grading. The caller must terminate it. */
+export function startReplayWorker(source: SubmissionSource): WorkerClient {
+  const worker = new WorkerClient();
+  worker.send({ type: "load", source, settings: { seed: 0, runs: defaultRuns, unloadableFiles: {} } });
+  return worker;
+}
+
+/**
+ * Replays and shrinks a failing run of the given code. Resolves to undefined if the run doesn't fail or times out, and
+ * rejects if the worker fails.
+ */
+export async function explainRun(
+  source: SubmissionSource,
+  replay: string,
+): Promise<FailureReport | undefined> {
+  const worker = startReplayWorker(source);
+  return (await worker.diagnose(planShrinking(source.slug, replay)).finally(() => worker.terminate()))
+    ?.report;
+}
+
+/** A worker started in advance, so that grading doesn't have to wait for one to load. */
+let spareWorker: WorkerClient | undefined;
+
+/** Starts a spare worker if there isn't one. */
+export function warmUp(): void {
+  if (!spareWorker || spareWorker.hasFailed) spareWorker = new WorkerClient();
+}
+
+let currentSession: GradingSession | undefined;
+
+/**
+ * Grades a submission in Web Workers, canceling any grading in progress. Resolves to undefined if it is canceled in
+ * turn, or if a worker fails before there is a verdict.
+ */
+export async function grade(request: GradingRequest): Promise<GradingResult | undefined> {
+  currentSession?.terminate();
+  const session = new GradingSession(request);
+  currentSession = session;
+  const result = await session.run().finally(() => session.terminate());
+  warmUp();
+  return result;
+}
+
+/** Cancels the grading in progress, if any. */
+export function stopGrading(): void {
+  currentSession?.terminate();
+  warmUp();
+}
+
+function formatTimeout(subject: string, ms: number): string {
+  return `${subject} timed out after ${ms / 1000} s. Is a regular expression or a built-in function running forever?`;
+}
+
+interface PartState {
+  readonly rubric: PartRubric;
+  readonly outcomes: Map<string, TestOutcome>;
+  readonly output: string[];
+  omittedLines: number;
+  running: string | undefined;
+  missing?: NonNullable<PartResults["missing"]>;
+  verdict?: PartVerdict | undefined;
+}
+
+function createPartState(rubric: PartRubric): PartState {
+  return { rubric, outcomes: new Map(), output: [], omittedLines: 0, running: undefined };
+}
+
+class GradingSession {
+  readonly #request: GradingRequest;
+  readonly #workers = new Set<WorkerClient>();
+  readonly #parts: PartState[];
+  readonly #unloadableFiles: { [file: string]: string } = {};
+  #experiment: GradingSession | undefined;
+  #compiled: Pick<PartResults, "todos" | "layers"> = { todos: [] };
+  #isTerminated = false;
+  #result: GradingResult | undefined;
+
+  constructor(request: GradingRequest) {
+    this.#request = request;
+    this.#parts = request.parts.map(createPartState);
+  }
+
+  terminate(): void {
+    this.#isTerminated = true;
+    this.#experiment?.terminate();
+    recordRunningTests([]);
+    for (const worker of this.#workers) worker.terminate();
+  }
+
+  async run(): Promise<GradingResult | undefined> {
+    const isCurrent = ({ rubric }: PartState) => Number(rubric === this.#request.current);
+    const queue = this.#parts.toSorted((a, b) => isCurrent(b) - isCurrent(a));
+    const workerCount = Math.min(2, navigator.hardwareConcurrency || 1, queue.length);
+    const { rubric, onFailure } = this.#request;
+    try {
+      await this.#recheck();
+      await Promise.all(Array.from({ length: workerCount }, () => this.#drainQueue(queue)));
+      const experiments = this.#createExperiments();
+      const parts: PartVerdict[] = [];
+      for (const part of this.#parts) parts.push(await settleStack(this.#score(part), experiments));
+      if (this.#isTerminated) return undefined;
+      const verdict = scoreChapter(rubric, parts, []);
+      this.#publish({ verdict, reports: {}, printed: {} });
+      await this.#explainFailures(verdict, experiments);
+    } catch (error) {
+      if (!(error instanceof WorkerFailure)) throw error;
+      const outcome = this.#result
+        ? "couldn't shrink the failing runs"
+        : "didn't finish, so your points are unchanged";
+      onFailure(`The grader ${outcome}. ${error.message}`);
+    }
+    return this.#isTerminated ? undefined : this.#result;
+  }
+
+  /** Reruns the last failure, if there is one. It gets a worker of its own, so that it can't affect the verdict. */
+  async #recheck(): Promise<void> {
+    const { parts, lastFailure: last, onRecheck } = this.#request;
+    const rubric = parts.find(({ part }) => part === last?.part);
+    if (!last || !rubric) return;
+    const [worker, part] = [this.#startWorker("", undefined, last.replacedLayers), createPartState(rubric)];
+    warmUp();
+    await this.#runPart(worker, part, Math.min(...testTimeoutsMs), last.test);
+    worker.terminate();
+    const outcome = part.outcomes.get(last.test);
+    const text = outcome && formatRecheck(last.test, outcome, last.anomalyName);
+    if (text) onRecheck?.(text);
+  }
+
+  #getResults(part: PartState): PartResults {
+    return { ...part, typeErrors: [], todos: this.#compiled.todos, layers: this.#compiled.layers };
+  }
+
+  readonly #score = (part: PartState): PartVerdict => scorePart(part.rubric, this.#getResults(part));
+
+  #startWorker(
+    name = "",
+    lineTracking?: SubmissionSource["lineTracking"],
+    replacedLayers?: readonly string[],
+  ): WorkerClient {
+    const worker = name === "" && spareWorker?.hasFailed === false ? spareWorker : new WorkerClient(name);
+    if (worker === spareWorker) spareWorker = undefined;
+    this.#workers.add(worker);
+    const { source, parts, seed = 0, runs = defaultRuns } = this.#request;
+    const testOrder = Object.fromEntries(parts.map((part) => [part.part, listTestsByStage(part)]));
+    worker.send({
+      type: "load",
+      source: { ...(replacedLayers ? replaceLayers(source, replacedLayers) : source), lineTracking },
+      settings: { seed, runs, testOrder, unloadableFiles: { ...this.#unloadableFiles } },
+    });
+    return worker;
+  }
+
+  /** Grades parts from the queue one at a time, replacing the worker whenever it hangs. */
+  async #drainQueue(queue: PartState[]): Promise<void> {
+    let worker = this.#startWorker();
+    for (let part = queue.shift(); part && !this.#isTerminated; part = queue.shift()) {
+      for (let hangs = 0; !(await this.#runPart(worker, part, testTimeoutsMs[hangs] ?? 0)); ) {
+        worker.terminate();
+        const test = part.running;
+        if (test !== undefined) {
+          await this.#locateHang(part, test, testTimeoutsMs[hangs] ?? 0);
+          if (part.outcomes.get(test)?.status !== "passed") hangs++;
+        }
+        if (this.#isTerminated) return;
+        worker = this.#startWorker();
+        if (hangs < testTimeoutsMs.length) continue;
+        part.missing = { message: "Not run, because earlier tests timed out.", isGraderError: false };
+        break;
+      }
+      part.verdict = this.#score(part);
+      this.#request.onProgress?.(this.#parts);
+    }
+    worker.stopTimer();
+  }
+
+  /** Runs the part's remaining tests. Resolves to false if the worker hangs. */
+  #runPart(
+    worker: WorkerClient,
+    part: PartState,
+    timeoutMs: number,
+    onlyTest = this.#request.onlyTest,
+  ): Promise<boolean> {
+    return worker.waitFor((resolve) => {
+      let loading: string | undefined;
+      worker.onTimeout = () => {
+        if (loading !== undefined)
+          this.#unloadableFiles[loading] = formatTimeout(`Loading ${loading}`, timeoutMs);
+        // No submission code is running, so the delay isn't its fault. The suite may still be downloading.
+        else if (part.running === undefined) return;
+        resolve(false);
+      };
+      worker.onEvent = (event) => {
+        if (event.event === "compiled") this.#compiled = event;
+        else if (event.event === "loading") loading = event.file;
+        else if (event.event === "start") part.running = event.test;
+        else if (event.event === "end") {
+          part.outcomes.set(event.test, event.outcome);
+          part.running = undefined;
+          part.verdict = scoreCurrentStage(part.rubric, this.#getResults(part)) ?? part.verdict;
+        } else if (event.event === "output") part.output.push(event.line);
+        else if (event.event === "more-output") part.omittedLines += event.count;
+        if (event.event === "start" || event.event === "end") {
+          recordRunningTests([...new Set([part, ...this.#parts])].flatMap(({ running }) => running ?? []));
+          this.#request.onProgress?.(this.#parts);
+        }
+        if (event.event === "done") resolve(true);
+      };
+      worker.timeoutMs = timeoutMs;
+      const skipped = part.rubric.tests.filter((name) => name !== (onlyTest ?? name));
+      worker.send({ type: "grade", part: part.rubric.part, finished: [...part.outcomes.keys(), ...skipped] });
+    });
+  }
+
+  /**
+   * Reruns a test that timed out, to find where it hangs (see runtime/last-location.ts). If the test finishes this
+   * time, the machine was merely busy, and its outcome counts.
+   */
+  async #locateHang(part: PartState, test: string, timeoutMs: number): Promise<void> {
+    const finished = part.rubric.tests.filter((name) => name !== test);
+    let locations: readonly string[] = [];
+    let last = { index: -1, count: 0 };
+    for (const name of ["trace", "trace:"]) {
+      const worker = this.#startWorker(name === "trace" ? name : name + last.count);
+      const outcome = await worker.waitFor<TestOutcome | undefined>((resolve) => {
+        let isRunning = false;
+        worker.timeoutMs = Math.min(...testTimeoutsMs);
+        worker.onTimeout = () => isRunning && resolve(undefined);
+        worker.onEvent = (event) => {
+          if (event.event === "location") last = event;
+          else if (event.event === "loaded") locations = event.locations;
+          else if (event.event === "start") isRunning = true;
+          else if (event.event === "end") resolve(event.outcome);
+        };
+        worker.send({ type: "grade", part: part.rubric.part, finished });
+      });
+      worker.terminate();
+      if (this.#isTerminated) return;
+      if (outcome) {
+        part.outcomes.set(test, outcome);
+        part.running = undefined;
+        return;
+      }
+    }
+    const location = locations[last.index];
+    const detail = location === undefined ? "" : ` The last line that ran was ${location}.`;
+    part.outcomes.set(test, {
+      status: "failed",
+      kind: "Died",
+      message: formatTimeout("The test", timeoutMs) + detail,
+    });
+    part.running = undefined;
+  }
+
+  #createExperiments(): LayerExperiments {
+    return createLayerExperiments(this.#request, async (part, changes) => {
+      if (this.#isTerminated) return undefined;
+      const session = new GradingSession({ ...this.#request, ...changes, parts: [part], onProgress() {} });
+      this.#experiment = session;
+      await session.#drainQueue([...session.#parts]).finally(() => session.terminate());
+      return this.#isTerminated ? undefined : session.#parts[0]?.verdict;
+    });
+  }
+
+  /** Explains the failures in a worker of their own, since tracking lines would slow down the tests. */
+  async #explainFailures(verdict: ChapterVerdict, experiments: LayerExperiments): Promise<void> {
+    const workers = new Map<string, WorkerClient>();
+    const getWorker = (part: PartVerdict) => {
+      const [tracksLines, replaced] = [!isLayerBlamed(part), listReplacedLayers(part)];
+      const key = `${tracksLines} ${replaced}`;
+      let worker = workers.get(key);
+      if (!worker || worker.hasFailed)
+        worker = this.#startWorker("", tracksLines ? this.#request.lineTracking : undefined, replaced);
+      workers.set(key, worker);
+      return worker;
+    };
+    for await (const result of explainVerdict(verdict, this.#request.seed ?? 0, getWorker, experiments)) {
+      if (this.#isTerminated) return;
+      this.#publish(result);
+    }
+  }
+
+  #publish(result: GradingResult): void {
+    this.#result = result;
+    this.#request.onResult?.(result);
+  }
+}

@@ -1,0 +1,103 @@
+/*
+ * Keeps a chapter's last verdict across reloads. It is in sessionStorage, whose quota is separate from localStorage's,
+ * so that a large trace can never take the room that the reader's code needs. Only the few bytes that repeat a part's
+ * last failure are in localStorage, because the fix may come days later.
+ */
+
+import { readStoredJson, removeStored, writeStored } from "#book/client/storage.ts";
+import type { PartRubric, Rubric } from "#engine/course/rubric.ts";
+import { canRerun } from "#engine/replay/diagnosis/request.ts";
+import type { LastFailure } from "#engine/replay/failure-store.ts";
+import { describePastFailure, type PastFailure } from "#engine/replay/past-failure.ts";
+import { listReplacedLayers } from "#engine/runner/layer-findings.ts";
+import { findLeadFailure, isLoadError, type PartVerdict } from "#engine/runner/score.ts";
+import type { FinishedGrading, GradingState } from "../hooks.ts";
+import type { FileContents } from "../storage/file-storage.ts";
+import type { WorkspaceFiles } from "../storage/workspace-files.ts";
+import type { GradingResult } from "./explain-verdict.ts";
+
+/** Returns the code that would be graded. */
+export function snapshotCode(workspace: WorkspaceFiles): FileContents {
+  return Object.fromEntries(workspace.toSource().files.map(({ file, text }) => [file, text]));
+}
+
+/** Returns whether the code has changed since it was graded. */
+export function isStale({ texts }: FinishedGrading, workspace: WorkspaceFiles): boolean {
+  const current = snapshotCode(workspace);
+  return Object.keys({ ...texts, ...current }).some((file) => texts[file] !== current[file]);
+}
+
+/** Saves a final verdict. If its runs don't all fit, it is saved with the first one, or with none. */
+export function saveVerdict(state: GradingState): void {
+  if (state.kind !== "done" || !state.isFinal) return;
+  const entries = Object.entries(state.result.reports);
+  const key = `verdict/${state.result.verdict.rubric.chapter}`;
+  for (const [attempt, count] of [entries.length, 1, 0].entries()) {
+    const reports = Object.fromEntries(entries.slice(0, count));
+    try {
+      sessionStorage.removeItem(key);
+      const passingRuns = attempt === 2 ? {} : state.passingRuns;
+      sessionStorage.setItem(
+        key,
+        JSON.stringify({ ...state, passingRuns, result: { ...state.result, reports } }),
+      );
+      return;
+    } catch {
+      // Storage is full or disabled. Grading again brings the verdict back.
+    }
+  }
+}
+
+/** Returns the saved verdict, unless there is none or it comes from an edition with another rubric. */
+export function loadVerdict(rubric: Rubric): GradingState {
+  try {
+    const state: FinishedGrading = JSON.parse(sessionStorage.getItem(`verdict/${rubric.chapter}`) ?? "");
+    return JSON.stringify(state.result.verdict.rubric) === JSON.stringify(rubric) ? state : { kind: "idle" };
+  } catch {
+    return { kind: "idle" };
+  }
+}
+
+/** The length of JSON beyond which a shrunk run isn't saved. The entry of the run that it came from then remains. */
+const maxFailureLength = 3000;
+
+/** Saves each part's leading failure. Code that doesn't load or that hangs has no run, so it leaves the previous one. */
+export function rememberFailures({ verdict, reports }: GradingResult): void {
+  for (const part of verdict.parts) {
+    const test = findLeadFailure(part);
+    const past = test && canRerun(test) && describePastFailure(test, reports[test.id]);
+    if (past && JSON.stringify(past).length <= maxFailureLength)
+      writeStored(`failure/${part.rubric.part}`, past);
+  }
+}
+
+/** Returns the last failure that a part had in this browser. */
+export function readPastFailure(part: string): PastFailure | undefined {
+  const past = readStoredJson<PastFailure>(`failure/${part}`);
+  return typeof past?.replay === "string" ? past : undefined;
+}
+
+/** The test that led a part's latest verdict. Unlike a `PastFailure`, it is forgotten once it has been fixed. */
+export type LeadFailure = Pick<LastFailure, "part" | "test" | "anomalyName" | "replacedLayers">;
+
+/** Saves the failure that the part's next grading reruns first. Code that doesn't load leaves the previous one. */
+export function rememberLead(verdict: PartVerdict): void {
+  if (verdict.tests.some(isLoadError)) return;
+  const [{ part }, lead] = [verdict.rubric, findLeadFailure(verdict)];
+  if (!lead || !canRerun(lead)) removeStored(`lead/${part}`);
+  else
+    writeStored(`lead/${part}`, {
+      part,
+      test: lead.name,
+      anomalyName: lead.outcome.anomaly?.name,
+      ...(verdict.layers && { replacedLayers: listReplacedLayers(verdict) }),
+    } satisfies LeadFailure);
+}
+
+/** Returns the saved failure of the first of these parts that has one. */
+export function findLead(parts: readonly PartRubric[]): LeadFailure | undefined {
+  return parts.flatMap(({ part, tests }) => {
+    const lead = readStoredJson<LeadFailure>(`lead/${part}`);
+    return lead && tests.includes(lead.test) ? lead : [];
+  })[0];
+}

@@ -1,0 +1,149 @@
+import { describeWorkerError, maxSilenceMs, silenceMessage } from "#book/client/worker-failure.ts";
+import type { FailureToRerun } from "#book/runtime/failure-output.ts";
+import type { BrowserWorkerEvent, BrowserWorkerRequest } from "#book/runtime/worker.ts";
+import type { Diagnosis, DiagnosisRequest } from "#engine/replay/diagnosis/request.ts";
+import type { PassingRun, PassingRunRequest } from "#engine/replay/passing-run.ts";
+import { measureSlowdown } from "#engine/runner/machine-speed.ts";
+
+/**
+ * The time a worker may stay silent during a test, in ms: initially, and after one test has hung. A slow or busy machine
+ * gets more. A page can't measure CPU time, so a test fails only if it also times out when rerun.
+ * See `#locateHang` in runner.ts.
+ */
+export const testTimeoutsMs = [8000, 4000];
+const explainTimeoutMs = 60_000;
+
+/** Reports that a worker couldn't be loaded or has crashed. The submission's own errors are test outcomes instead. */
+export class WorkerFailure extends Error {}
+
+/** The page's handle on a grading worker, with a watchdog timer that restarts on every message. */
+export class WorkerClient {
+  readonly #worker: Worker;
+  /** Requests held back until the worker is ready. It would miss messages sent while it is loading WebAssembly. */
+  #queued: BrowserWorkerRequest[] | undefined = [];
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #timeoutMs = testTimeoutsMs[0] as number;
+  onEvent: (event: BrowserWorkerEvent) => void = () => {};
+  /** Called when the worker has been silent for longer than the timeout. */
+  onTimeout: () => void = () => {};
+  #silenceTimer: ReturnType<typeof setTimeout> | undefined;
+  #failure: WorkerFailure | undefined;
+  #reject: (failure: WorkerFailure) => void = () => {};
+
+  constructor(name = "") {
+    this.#worker = new Worker(new URL("../../runtime/worker.ts", import.meta.url), {
+      type: "module",
+      name,
+    });
+    this.#worker.onmessage = ({ data }: { data: BrowserWorkerEvent }) => {
+      for (const request of this.#queued ?? []) this.#worker.postMessage(request);
+      this.#queued = undefined;
+      if (data.event === "ready") return;
+      this.#restartSilenceTimer();
+      // A loop that is being traced posts locations for as long as it runs, which isn't progress.
+      if (data.event !== "location") this.#restartTimer();
+      this.onEvent(data);
+    };
+    this.#worker.onerror = (event) => this.#fail(describeWorkerError(event));
+  }
+
+  get hasFailed(): boolean {
+    return this.#failure !== undefined;
+  }
+
+  /** Creates a promise that `start` resolves. It rejects with a `WorkerFailure` if the worker fails, or already has. */
+  waitFor<Value>(start: (resolve: (value: Value) => void) => void): Promise<Value> {
+    if (this.#failure) return Promise.reject(this.#failure);
+    this.#restartSilenceTimer();
+    return new Promise<Value>((resolve, reject) => {
+      this.#reject = reject;
+      start(resolve);
+    }).finally(() => clearTimeout(this.#silenceTimer));
+  }
+
+  #restartSilenceTimer(): void {
+    clearTimeout(this.#silenceTimer);
+    this.#silenceTimer = setTimeout(() => this.#fail(silenceMessage), maxSilenceMs);
+  }
+
+  #fail(reason: string): void {
+    this.terminate();
+    this.#failure = new WorkerFailure(reason);
+    this.#reject(this.#failure);
+  }
+
+  /** Settles a request that took too long, and stops the worker, whose late answer would be taken for the next request's. */
+  #abandon(settle: () => void): void {
+    settle();
+    this.#fail(silenceMessage);
+  }
+
+  send(request: BrowserWorkerRequest): void {
+    if (this.#queued) {
+      this.#queued.push(request);
+      return;
+    }
+    this.#worker.postMessage(request);
+    this.#restartTimer();
+  }
+
+  /** Sets the timeout and restarts the watchdog. */
+  set timeoutMs(ms: number) {
+    this.#timeoutMs = ms;
+    this.#restartTimer();
+  }
+
+  #restartTimer(): void {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => {
+      const extraMs = (measureSlowdown(() => performance.now()) - 1) * this.#timeoutMs;
+      // The timeout must come before the worker is given up as silent.
+      this.#timer = setTimeout(() => this.onTimeout(), Math.min(extraMs, maxSilenceMs / 4));
+    }, this.#timeoutMs);
+  }
+
+  /** Diagnoses a failure. The timeout is generous, because its run is already known to terminate. */
+  diagnose(request: DiagnosisRequest): Promise<Diagnosis | undefined> {
+    return this.waitFor((resolve) => {
+      this.#timeoutMs = explainTimeoutMs;
+      // If a later stage takes too long, the shrunk run is still worth showing.
+      let latest: Diagnosis | undefined;
+      this.onTimeout = () => this.#abandon(() => resolve(latest));
+      this.onEvent = (event) => {
+        if (event.event === "diagnosis") latest = event.diagnosis;
+        else if (event.event === "diagnosed") resolve(latest);
+      };
+      this.send({ type: "diagnose", request });
+    });
+  }
+
+  /** Reruns a failure that is known to terminate, and returns what the submission printed. */
+  captureOutput(failure: FailureToRerun): Promise<readonly string[]> {
+    return this.waitFor((resolve) => {
+      this.#timeoutMs = explainTimeoutMs;
+      this.onTimeout = () => this.#abandon(() => resolve([]));
+      this.onEvent = (event) => event.event === "captured" && resolve(event.lines);
+      this.send({ type: "capture", failure });
+    });
+  }
+
+  /** Records a run of a part that passes. Resolves to undefined if there is none, or if it takes too long. */
+  findPassingRun(request: PassingRunRequest): Promise<PassingRun | undefined> {
+    return this.waitFor((resolve) => {
+      this.#timeoutMs = explainTimeoutMs;
+      this.onTimeout = () => this.#abandon(() => resolve(undefined));
+      this.onEvent = (event) => event.event === "passing-run" && resolve(event.run);
+      this.send({ type: "find-passing-run", request });
+    });
+  }
+
+  stopTimer(): void {
+    clearTimeout(this.#timer);
+  }
+
+  terminate(): void {
+    this.stopTimer();
+    clearTimeout(this.#silenceTimer);
+    this.#worker.terminate();
+  }
+}

@@ -1,0 +1,226 @@
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { getFileLayer, toExercisePath } from "#engine/course/layers.ts";
+import type { PartRubric, Rubric } from "#engine/course/rubric.ts";
+import type { PassingRun } from "#engine/replay/passing-run.ts";
+import { summarizePart } from "#engine/report/part-summary.ts";
+import type { PartVerdict } from "#engine/runner/score.ts";
+import { recordProgress } from "../client/progress.ts";
+import { writeStored } from "../client/storage.ts";
+import { CodeEditor } from "./code-mirror.ts";
+import type { GradingResult } from "./grading/explain-verdict.ts";
+import { rememberLayerPart } from "./grading/layer-experiments.ts";
+import { grade, type PartProgress, stopGrading, warmUp } from "./grading/runner.ts";
+import {
+  findLead,
+  loadVerdict,
+  rememberFailures,
+  rememberLead,
+  saveVerdict,
+  snapshotCode,
+} from "./grading/saved-verdict.ts";
+import { LanguageClient, type LanguageStatus } from "./language/client.ts";
+import type { EditorTypeError } from "./language/service.ts";
+import type { EditorNavigation } from "./navigation.ts";
+import type { FileContents } from "./storage/file-storage.ts";
+import type { WorkspaceFiles } from "./storage/workspace-files.ts";
+
+/** The file that defines a chapter's types. The editor shows it read-only. */
+export const protocolFile = "protocol.ts";
+
+/** A grading that has a verdict. `isFinal` is false while failures are still being explained. */
+export interface FinishedGrading {
+  readonly kind: "done";
+  readonly result: GradingResult;
+  readonly ms: number;
+  readonly isFinal: boolean;
+  /** The code that was graded. */
+  readonly texts: FileContents;
+  /** The run to show for each part that passes, once it has been looked for. It is null if there is none. */
+  readonly passingRuns?: { readonly [part: string]: PassingRun | null };
+}
+
+/** The state of grading in the workbench. */
+export type GradingState =
+  | { readonly kind: "idle" }
+  | { readonly kind: "running"; readonly parts: readonly PartProgress[]; readonly isStopped?: true }
+  | FinishedGrading;
+
+/** A grading that a worker couldn't finish, which is no fault of the submission. */
+export interface GradingFailure {
+  readonly message: string;
+  retry(): void;
+}
+
+/** Returns the state of grading, the last grading's failure, if any, and the functions that change them. */
+export function useGrading(
+  workspace: WorkspaceFiles,
+  rubric: Rubric,
+  onStart: (parts: readonly PartRubric[]) => void,
+  /** Whether the code comes from a shared link, in which case the reader's own saved verdict is left alone. */
+  isShared: boolean,
+) {
+  const [recheck, setRecheck] = useState<string>();
+  const [failure, setFailure] = useState<GradingFailure>();
+  const [state, setState] = useState<GradingState>(() => (isShared ? { kind: "idle" } : loadVerdict(rubric)));
+  useLayoutEffect(() => {
+    if (!isShared) saveVerdict(state);
+  }, [state]);
+  const gradeParts = async (parts: readonly PartRubric[], current = parts[0] as PartRubric) => {
+    const start = performance.now();
+    const texts = snapshotCode(workspace);
+    const source = workspace.toSource();
+    let ms: number | undefined;
+    setState({ kind: "running", parts: [] });
+    setFailure(undefined);
+    setRecheck(undefined);
+    const record = isShared ? () => {} : createRecorder();
+    onStart(parts);
+    const result = await grade({
+      source,
+      layerSources: workspace.layerSources,
+      lineTracking: workspace.lineTracking,
+      rubric,
+      parts,
+      current,
+      lastFailure: isShared ? undefined : findLead([current, ...parts]),
+      onRecheck: setRecheck,
+      onProgress: (progress) => {
+        record(progress.flatMap(({ verdict }) => verdict ?? []));
+        setState({ kind: "running", parts: progress.map((part) => ({ ...part })) });
+      },
+      onResult: (result) => {
+        record(result.verdict.parts);
+        ms ??= performance.now() - start;
+        if (!isShared) rememberFailures(result);
+        const done = { kind: "done", result, ms, texts, isFinal: false } as const;
+        setState((current) => (current.kind === "done" ? { ...current, ...done } : done));
+      },
+      onFailure: (message) => {
+        setFailure({ message, retry: () => gradeParts(parts, current) });
+        setState((current) => (current.kind === "done" ? current : { kind: "idle" }));
+      },
+    });
+    if (!result) return;
+    if (!isShared) for (const part of result.verdict.parts) rememberLayerPart(source, part);
+    // The page listens for this event to rerun its figures.
+    dispatchEvent(new CustomEvent("graded", { detail: result.verdict }));
+    setState((current) => (current.kind === "done" ? { ...current, isFinal: true } : current));
+  };
+  const addPassingRun = (part: string, run: PassingRun | null) =>
+    setState((current) =>
+      current.kind === "done"
+        ? { ...current, passingRuns: { ...current.passingRuns, [part]: run } }
+        : current,
+    );
+  const stop = () => {
+    stopGrading();
+    setState((old) => (old.kind === "running" ? { ...old, isStopped: true } : old));
+  };
+  return { grading: state, failure, recheck, gradeParts, stop, addPassingRun };
+}
+
+/** Returns a function that saves whatever is new in some verdicts. It doesn't wait for the run to end, since it may be stopped. */
+function createRecorder(): (verdicts: readonly PartVerdict[]) => void {
+  const recorded = new Set<string>();
+  return (verdicts) => {
+    verdicts.forEach(rememberLead);
+    const summaries = verdicts
+      .filter(({ isPartial }) => !isPartial)
+      .map(summarizePart)
+      .filter((summary) => !recorded.has(JSON.stringify(summary)));
+    for (const summary of summaries) recorded.add(JSON.stringify(summary));
+    if (summaries.length > 0) recordProgress(summaries);
+  };
+}
+
+/** Returns the client of the chapter's language service, and rerenders the component when its status changes. */
+export function useLanguageClient(workspace: WorkspaceFiles): LanguageClient {
+  const [, setStatus] = useState<LanguageStatus>();
+  const readFiles = () =>
+    Object.fromEntries([
+      ...[...workspace.files, protocolFile, "index.ts"].map((file) => [file, workspace.text(file)]),
+      // The substitute of an absent layer goes where the layer would be, so that `#work/…` resolves.
+      ...workspace
+        .toSource()
+        .files.filter(({ file }) => getFileLayer(file))
+        .map(({ file, text }) => [toExercisePath(workspace.slug, file), text]),
+    ]);
+  return useState(() => new LanguageClient(workspace.slug, readFiles, setStatus))[0];
+}
+
+/** Mounts a code editor in the element that `container` is attached to, and keeps it in sync with the workspace. */
+export function useCodeEditor(
+  workspace: WorkspaceFiles,
+  navigation: EditorNavigation,
+  language: LanguageClient,
+  onSubmit: (wholeChapter: boolean) => void,
+  /** Whether the editor reopened automatically, in which case it leaves the focus in the text. */
+  isRestored: boolean,
+) {
+  const container = useRef<HTMLDivElement>(null);
+  const editor = useRef<CodeEditor>(undefined);
+  const [fileErrors, onTypeErrors] = useState<readonly EditorTypeError[]>();
+  const [initialPlace] = useState(navigation.place);
+  const [, setVersion] = useState(0);
+  const rerender = () => setVersion((version) => version + 1);
+  // The listeners below are registered once, so they read the current arguments through a ref.
+  const latest = useRef({ navigation, onSubmit });
+  latest.current = { navigation, onSubmit };
+
+  const showOpenFile = () => {
+    const { place, references } = latest.current.navigation;
+    const text = references[place.file] ?? workspace.text(place.file);
+    editor.current?.show(place.file, text, !workspace.files.includes(place.file));
+  };
+  const reload = () => {
+    rerender();
+    showOpenFile();
+    // The change may be in a file that the open one imports.
+    editor.current?.checkTypes();
+  };
+  useEffect(() => {
+    const onChange = (name: string, text: string) => {
+      if (workspace.files.includes(name)) workspace.write(name, text);
+      // Any edit can change the dot on the file's tab, and whether the results are stale.
+      rerender();
+    };
+    const submit = (wholeChapter: boolean) => latest.current.onSubmit(wholeChapter);
+    editor.current = new CodeEditor(container.current as HTMLElement, {
+      language,
+      onChange,
+      onTypeErrors,
+      onGrade: submit,
+      onBack: () => latest.current.navigation.back(),
+      onDefinition: (definition, origin) => latest.current.navigation.jump(definition, origin),
+    });
+    workspace.onExternalChange(reload);
+    // The compilers are large downloads, which someone who is only reading doesn't need.
+    const startWorkers = () => {
+      warmUp();
+      language.start();
+      editor.current?.checkTypes();
+    };
+    container.current?.addEventListener("focusin", startWorkers, { once: true });
+    listenForShortcut(submit);
+  }, []);
+  useEffect(() => {
+    const { file, cursor, followedLine, isBackground } = navigation.place;
+    // Keys that were meant for one file must not end up in another.
+    const isLeaving = file !== editor.current?.file && container.current?.matches(":focus-within");
+    if (followedLine !== undefined && isLeaving) document.getElementById("results")?.focus();
+    showOpenFile();
+    if (followedLine !== undefined) return editor.current?.reveal(followedLine);
+    if (cursor) editor.current?.goTo(cursor);
+    if (!isBackground && (!isRestored || navigation.place !== initialPlace)) editor.current?.focus();
+    if (!(file in navigation.references)) writeStored(`file/${workspace.slug}`, file);
+  }, [navigation.place]);
+  return { container, editor, fileErrors };
+}
+
+/** Makes the grading shortcut work while the focus is outside the editor, as long as the workbench is open. */
+function listenForShortcut(submit: (wholeChapter: boolean) => void): void {
+  addEventListener("keydown", (event) => {
+    if (event.defaultPrevented || event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
+    if (document.body.matches(".writing")) submit(event.shiftKey);
+  });
+}

@@ -1,0 +1,59 @@
+import MarkdownIt from "markdown-it";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { readStoredJson, writeStored } from "#book/client/storage.ts";
+import { listHints } from "#engine/course/hints.ts";
+import { summarizeFailure } from "#engine/report/part-summary.ts";
+import type { PartVerdict, TestVerdict } from "#engine/runner/score.ts";
+
+const markdown = new MarkdownIt();
+
+/** Renders the hints that the reader has revealed for a part and one of its failures, and a button for the next one. */
+export function Hints({ part, test }: { part: PartVerdict; test: TestVerdict }) {
+  const key = `hints/${part.rubric.part}`;
+  const readRevealed = () => Object.values(readStoredJson<string[]>(key) ?? []);
+  const [revealed, setRevealed] = useState(readRevealed);
+  const hints = listHints(part.rubric, summarizeFailure(part, test), revealed);
+  const [next, ...later] = hints.filter(({ isRevealed }) => !isRevealed);
+  const reveal = (hintKey: string) => {
+    // Another tab may have revealed hints in the meantime.
+    const hintKeys = [...readRevealed(), hintKey];
+    writeStored(key, hintKeys);
+    setRevealed(hintKeys);
+  };
+  // In a long checklist, the failed test or its newest hint may be out of sight.
+  const box = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    const [item, pane] = [box.current?.closest("li"), box.current?.closest("#contract")];
+    if (!item || !pane) return;
+    const [inner, outer] = [item.getBoundingClientRect(), pane.getBoundingClientRect()];
+    // Scroll only the pane. `scrollIntoView` would also move the chapter's text.
+    pane.scrollTop += Math.min(inner.top - outer.top, Math.max(0, inner.bottom - outer.bottom));
+  }, [revealed]);
+  return (
+    <div class="hints" ref={box}>
+      {hints
+        .filter(({ isRevealed }) => isRevealed)
+        .map(({ label, text, key: hintKey }) => (
+          <details class="hint" key={hintKey} open={hintKey === revealed.at(-1)}>
+            <summary>{label}</summary>
+            <div dangerouslySetInnerHTML={{ __html: markdown.render(linkSections(text)) }} />
+          </details>
+        ))}
+      {next && (
+        <button type="button" class="plain" onClick={() => reveal(next.key)}>
+          {later.length + 1 === hints.length ? "Show a hint" : "Show the next hint"} ({later.length + 1} left)
+        </button>
+      )}
+    </div>
+  );
+}
+
+/** Turns each quoted section title into a link to that section of the chapter. A part's number may be left out. */
+function linkSections(text: string): string {
+  const headings = [...document.querySelectorAll("article :is(h2, h3)[id]")];
+  return text.replace(/“([^”]+)”/g, (quoted, title: string) => {
+    const slug = (name: string) => name.toLowerCase().replace(/[^a-z]/g, "");
+    const heading = headings.find(({ textContent }) => slug(textContent ?? "") === slug(title));
+    return heading ? `[${quoted}](#${heading.id})` : quoted;
+  });
+}

@@ -1,0 +1,126 @@
+import { useEffect, useState } from "preact/hooks";
+import { RetryNotice } from "#book/client/retry-notice.tsx";
+import { replaceLayers } from "#engine/compiler/add-layers.ts";
+import type { PartRubric } from "#engine/course/rubric.ts";
+import { Stage } from "#engine/drawing/player/player.tsx";
+import type { PassingRun, RunRelation } from "#engine/replay/passing-run.ts";
+import type { PastFailure } from "#engine/replay/past-failure.ts";
+import { listReplacedLayers } from "#engine/runner/layer-findings.ts";
+import { startReplayWorker } from "../grading/runner.ts";
+import { readPastFailure } from "../grading/saved-verdict.ts";
+import type { FinishedGrading } from "../hooks.ts";
+import type { WorkspaceFiles } from "../storage/workspace-files.ts";
+import { useScene } from "./run-view.tsx";
+
+interface PassingRunViewProps {
+  readonly state: FinishedGrading;
+  readonly part: PartRubric;
+  readonly workspace: WorkspaceFiles;
+  onFound(part: string, run: PassingRun | null): void;
+}
+
+const titles: { readonly [relation in RunRelation]: string } = {
+  same: "The run that failed now passes",
+  adapted: "The run that failed, replayed",
+  "same-test": "The test that failed now passes",
+  "still-fails": "An earlier run still fails",
+  unrelated: "Your code at work",
+};
+
+/** Plays the graded code on the run that it last failed, or else on a typical one. It leaves the editor alone. */
+export function PassingRunView({ state, part, workspace, onFound }: PassingRunViewProps) {
+  const run = state.passingRuns?.[part.part];
+  const past = readPastFailure(part.part);
+  const loaded = useScene(workspace.slug);
+  const [error, setError] = useState<string>();
+  useEffect(() => {
+    if (run !== undefined || error !== undefined) return;
+    const verdict = state.result.verdict.parts.find(({ rubric }) => rubric.part === part.part);
+    const worker = startReplayWorker({
+      ...replaceLayers(workspace.toSource(state.texts), listReplacedLayers(verdict)),
+      lineTracking: workspace.lineTracking,
+    });
+    worker
+      .findPassingRun({ slug: workspace.slug, part, past })
+      .then(
+        (found) => onFound(part.part, found ?? null),
+        ({ message }) => setError(message),
+      )
+      .finally(() => worker.terminate());
+    return () => worker.terminate();
+  }, [error]);
+  if (error !== undefined)
+    return (
+      <RetryNotice message={`The run couldn't be recorded. ${error}`} onRetry={() => setError(undefined)} />
+    );
+  if (run === null) return null;
+  if (!run || !loaded) return <p class="failure-details">Recording a run of your code…</p>;
+  const { recording, relation } = run;
+  return (
+    <div class="passing-run" data-relation={relation}>
+      <div class="failure-details">
+        <h4>{titles[relation]}</h4>
+        <p>{describeRun(run, past)}</p>
+        {run.calls && <CallList run={run} past={past} />}
+      </div>
+      {recording && (
+        <Stage
+          title={titles[relation]}
+          recording={recording}
+          scene={loaded.scene}
+          poster={-1}
+          autoplay
+          isDetailed={recording.actors.filter(({ kind }) => kind === "server").length === 1}
+        />
+      )}
+    </div>
+  );
+}
+
+function describeRun(
+  { relation, test, recording, isTruncated }: PassingRun,
+  past: PastFailure | undefined,
+): string {
+  const source = `From the test “${test.replaceAll("`", "")}”.`;
+  const before = past?.anomalyName === undefined ? "" : `Last time: ${past.anomalyName}.`;
+  const notes: { readonly [relation in RunRelation]: string } = {
+    same: before,
+    adapted: `${before} Your code acts differently now, so not all of the same events and faults may occur.`,
+    "same-test": `${before} This may be another of the test's cases.`,
+    "still-fails": "The tests don't include this simplified run, so you keep your points, but a bug remains.",
+    unrelated: past ? "The run that last failed can't be repeated with this code, so here is another." : "",
+  };
+  const length =
+    isTruncated && relation !== "same" ? `These are the first ${Math.round(recording?.endMs ?? 0)} ms.` : "";
+  return [source, notes[relation], length].join(" ");
+}
+
+function CallList({
+  run: { calls = [], relation },
+  past,
+}: {
+  run: PassingRun;
+  past: PastFailure | undefined;
+}) {
+  const [old, last] = [past?.call, calls.at(-1)];
+  const isFixed =
+    relation === "same" && old?.isStateless && old.input === last?.input && old.result !== last?.result;
+  return (
+    <dl class="call-view">
+      <dt class="visually-hidden">Calls of your code</dt>
+      <dd>
+        {calls.map(({ text, input, result }) =>
+          result === undefined ? (
+            <div>{text}</div>
+          ) : (
+            <div>
+              {input} = <b>{result}</b>
+            </div>
+          ),
+        )}
+      </dd>
+      {isFixed &&
+        old.result !== undefined && [<dt>It used to return</dt>, <dd class="actual">{old.result}</dd>]}
+    </dl>
+  );
+}

@@ -1,0 +1,180 @@
+import type { ComponentChildren } from "preact";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { EventList } from "#engine/drawing/event-list.tsx";
+import { findScene } from "#engine/drawing/find-scene.ts";
+import { EventOutput, Inspector } from "#engine/drawing/inspector.tsx";
+import { Stage } from "#engine/drawing/player/player.tsx";
+import type { Scene } from "#engine/drawing/scene.ts";
+import type { RunViewerData } from "#engine/replay/viewer/data.ts";
+import type { FailureCause } from "#engine/runner/worker/journal.ts";
+import { isEffect, listRecordedLines, pluralize, type RecordedEvent } from "#lib/trace";
+import type { PaneName } from "../controls.tsx";
+import { hasRoomForBoth, setLayout, showText } from "../layout.ts";
+import type { LineMark } from "../step-marks.ts";
+import type { FileContents } from "../storage/file-storage.ts";
+import type { WorkspaceFiles } from "../storage/workspace-files.ts";
+import type { ShownStep } from "../use-step-marks.ts";
+
+/** The connection between a failing run and the editor. */
+export interface RunLink {
+  readonly workspace: WorkspaceFiles;
+  /** The line that the current step is about. */
+  readonly mark: LineMark | undefined;
+  /** With "Run", the run takes the place of the other panes. */
+  readonly pane: PaneName;
+  showPane(pane: PaneName): void;
+  onStep(step: ShownStep | undefined): void;
+  onGoTo(where: string): void;
+}
+
+interface RunViewProps {
+  readonly run: RunViewerData;
+  /** The code that produced the run. */
+  readonly texts: FileContents;
+  readonly link: RunLink;
+  readonly cause?: FailureCause | undefined;
+}
+
+/** Loads a chapter's scene, and returns undefined until that has finished. */
+export function useScene(slug: string): { readonly scene: Scene | undefined } | undefined {
+  const [loaded, setLoaded] = useState<{ readonly scene: Scene | undefined }>();
+  useEffect(() => {
+    // If the scene can't be downloaded, the generic one will do.
+    findScene(slug)
+      .catch(() => undefined)
+      .then((scene) => setLoaded({ scene }));
+  }, []);
+  return loaded;
+}
+
+/** Plays a failing run on the chapter's scene, and reports each step to the editor. It never starts automatically. */
+export function RunView({ run, texts, link, cause }: RunViewProps) {
+  const { recording } = run;
+  const loaded = useScene(link.workspace.slug);
+  const [requested, request] = useState(run.cause?.event);
+  const [current, setCurrent] = useState(0);
+  const [handlers, setHandlers] = useState<readonly RecordedEvent[]>([]);
+  const { isWide, pinned, side, onInspect } = useInspection(link);
+  const selected = useRef(-1);
+  const isInitial = useRef(true);
+  useEffect(() => () => link.onStep(undefined), []);
+  const onStep = (events: readonly RecordedEvent[], lead: RecordedEvent | undefined) => {
+    link.onStep({ recording, lead, events, texts, cause, isInitial: isInitial.current });
+    isInitial.current = false;
+    const toHandler = (event: RecordedEvent) =>
+      (isEffect(event) && recording.events[event.cause ?? -1]) || event;
+    // A send has the number of its arrival, but the state to show is the one in which it was sent.
+    const shown = events.find(({ number }) => number === selected.current) ?? (lead && toHandler(lead));
+    setCurrent((previous) => shown?.number ?? lead?.number ?? previous);
+    setHandlers([...new Set(events.map(toHandler))]);
+    request(undefined);
+  };
+  const select = (number: number) => {
+    selected.current = number;
+    setCurrent(number);
+    request(number);
+  };
+  if (!loaded) return null;
+  const inspector = <Inspector {...{ recording, current, pinned }} onSelect={select} />;
+  const isAside = isWide || pinned !== undefined;
+  return (
+    <div class="run">
+      <div class="run-main">
+        <div class="run-bar">
+          <CurrentCode link={link} />
+          <button type="button" class="widen" onClick={() => link.showPane(isWide ? "Summary" : "Run")}>
+            {isWide ? "Back to the code" : "Full width"}
+          </button>
+        </div>
+        <Stage
+          title="Failing run"
+          {...{ recording, onStep, onInspect }}
+          scene={loaded.scene}
+          event={requested}
+          autoplay={false}
+          isDetailed
+        >
+          <EventOutput events={handlers} />
+        </Stage>
+        <RunDetails {...{ run, current, isWide }} onSelect={select} inspector={!isAside && inspector} />
+      </div>
+      {isAside && (
+        <section class="run-side" aria-label="State" tabindex={0} ref={side}>
+          {inspector}
+        </section>
+      )}
+    </div>
+  );
+}
+
+/** Shows a clicked actor's state beside the stage, for which the run takes the whole window, or on a phone below it. */
+function useInspection({ pane, showPane }: RunLink) {
+  const [clicked, setClicked] = useState<{ readonly id: string }>();
+  const side = useRef<HTMLElement>(null);
+  const isWide = pane === "Run";
+  useEffect(
+    () => side.current?.querySelector(".node-state")?.scrollIntoView({ block: "nearest" }),
+    [clicked],
+  );
+  useEffect(() => {
+    if (!isWide || !document.body.matches(".split-view")) return;
+    setLayout("full");
+    return () => document.body.matches(".writing") && showText();
+  }, [isWide]);
+  const onInspect = (id: string) => {
+    setClicked({ id });
+    if (hasRoomForBoth()) showPane("Run");
+  };
+  return { isWide, pinned: clicked?.id, side, onInspect };
+}
+
+interface RunDetailsProps {
+  readonly run: RunViewerData;
+  readonly current: number;
+  readonly isWide: boolean;
+  readonly inspector: ComponentChildren;
+  onSelect(event: number): void;
+}
+
+function RunDetails({ run, current, isWide, inspector, onSelect }: RunDetailsProps) {
+  const [isOpen, setOpen] = useState(false);
+  useEffect(() => setOpen(isWide), [isWide]);
+  const [lines, keyEvents] = useMemo(
+    () => [isOpen ? listRecordedLines(run.recording) : [], new Set(run.keyEvents)] as const,
+    [run, isOpen],
+  );
+  return (
+    <>
+      <details
+        class="run-details"
+        open={isOpen}
+        onToggle={({ currentTarget }) => setOpen(currentTarget.open)}
+      >
+        <summary>Every event{inspector && ", and the state of each node"}</summary>
+        {isOpen && <EventList {...{ lines, current, keyEvents, onSelect }} />}
+        {isOpen && inspector}
+      </details>
+      {run.faults.length > 0 && (
+        <details class="run-details">
+          <summary>{pluralize(run.faults.length, "injected fault")}</summary>
+          <ol>
+            {run.faults.map((text) => (
+              <li>{text}</li>
+            ))}
+          </ol>
+        </details>
+      )}
+    </>
+  );
+}
+
+/** Quotes the current step's line, since the code may be out of sight. */
+function CurrentCode({ link: { mark, workspace, onGoTo } }: { link: RunLink }) {
+  const location = mark && `${mark.file}:${mark.line}`;
+  return (
+    <button type="button" class="current-code" disabled={!mark} onClick={() => location && onGoTo(location)}>
+      {mark ? `${location} · ${mark.label}` : "Step through the run, or click a node."}
+      {mark && <code>{workspace.text(mark.file).split("\n")[mark.line - 1]?.trim()}</code>}
+    </button>
+  );
+}

@@ -1,0 +1,329 @@
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Browser, Page } from "playwright-core";
+import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from "vitest";
+import { findFile, listOverlayFiles, type Overlay } from "#engine/compiler/overlay.ts";
+import { listCoreChapters, writeSubmission } from "#engine/course/chapters.ts";
+import { listLayerSlugs, listLayers, selectLayerFiles, toLayerFiles } from "#engine/course/layers.ts";
+import { projectRoot, solutionPath } from "#engine/course/paths.ts";
+import { explainFailures } from "#engine/replay/explain-failures.ts";
+import { missingBrowserReason, openBrowser } from "#engine/replay/viewer/chromium.ts";
+import { Grader } from "#engine/runner/grader.ts";
+import type { ChapterVerdict } from "#engine/runner/score.ts";
+import { buildVariantOverlay, listVariants } from "#engine/variants/variants.ts";
+import { type BookServer, buildAndServeBook, gradePart, languageWorkerUrl } from "../test-server.ts";
+
+const coreChapters = await listCoreChapters(projectRoot);
+type FileContents = { readonly [file: string]: string };
+
+/** One wrong answer per chapter, each of which first fails in a stage whose tests run a node. */
+const wrongAnswers: { readonly [chapter: string]: string } = {
+  "01": "reply-before-sync",
+  "02": "closed-loop",
+  "03": "acknowledged-before-sync",
+  "04": "acks-before-sync",
+  "05": "reply-before-sync",
+  "06": "hedges-immediately",
+  "07": "acks-before-sync",
+  "08": "no-commit-wait",
+  "09": "log-not-synced",
+  "10": "announced-before-logged",
+  "11": "promise-not-synced",
+  "12": "votes-for-several",
+  "13": "answers-when-proposed",
+  "14": "acknowledges-before-commit-point",
+  "15": "skips-read-index",
+  "16": "stored-before-the-sync",
+  "17": "fails-probe-at-ack-timeout",
+  "18": "done-before-the-store",
+  "19": "snapshot-omits-locks",
+};
+
+/** Further checks that the marks are on the right lines, for each kind of test. */
+const exactChecks: { readonly [chapter: string]: (page: Page) => Promise<void> } = {
+  "01": checkScriptedFailure,
+  "07": checkClusterFailure,
+  "10": checkModelFailure,
+};
+
+const poll = <Value>(read: () => Promise<Value>) => expect.poll(read, { timeout: 60_000 });
+/** Returns the text of each line that has a kind of mark, followed by the mark's label. */
+const readLines = (page: Page, kind: string) =>
+  page.evaluate<string[]>(
+    `[...document.querySelectorAll(".cm-line.${kind}-line")].map((line) => line.textContent + (line.dataset.label ?? ""))`,
+  );
+
+async function selectFailure(page: Page, title: RegExp): Promise<void> {
+  await page.locator(".checklist").getByRole("button", { name: title }).click();
+  await page.locator(".selected").getByRole("button", { name: title }).waitFor();
+  await page.locator("#results .stage").waitFor();
+}
+
+async function checkScriptedFailure(page: Page): Promise<void> {
+  await selectFailure(page, /A write is durable before it is acknowledged/);
+  await poll(() => readLines(page, "cause")).toEqual([
+    expect.stringMatching(/ctx\.send\(from.*Ok is sent before the sync$/),
+  ]);
+  expect(await readLines(page, "skipped")).toEqual([
+    expect.stringMatching(/ctx\.disk\.set\(.*never ran/),
+    expect.stringMatching(/ctx\.disk\.sync\(\);.*never ran/),
+  ]);
+  expect(await page.locator(".crash-mark").getAttribute("data-crash-after")).toMatch(
+    /^s1 crashed here, after sending Ok/,
+  );
+}
+
+async function checkModelFailure(page: Page): Promise<void> {
+  await selectFailure(page, /A commit that anyone has learned of/);
+  const announcement = [
+    expect.stringMatching(/^ *this\.#sendCommits\(ctx, id\);Commit is sent before the sync$/),
+  ];
+  await poll(() => readLines(page, "cause")).toEqual(announcement);
+  expect((await readLines(page, "skipped")).join()).toMatch(/ctx\.disk\.set\(commitKey.*ctx\.disk\.sync/s);
+  // The marks follow their lines through an edit, and disappear if the marked line itself changes.
+  await page.locator(".cause-line").click({ position: { x: 100, y: 10 } });
+  await page.keyboard.press("Home");
+  await page.keyboard.type("// A new line.\n");
+  await page.locator(".stale").waitFor();
+  await poll(() => readLines(page, "cause")).toEqual(announcement);
+  await page.keyboard.type("void ");
+  await poll(() => page.locator(".cause-line, .current-line, .skipped-line, .crash-mark").count()).toBe(0);
+}
+
+/** Steps back through a run by keyboard, until it has seen a send and a write, each on a line that does just that. */
+async function checkClusterFailure(page: Page): Promise<void> {
+  await selectFailure(page, /under random faults/);
+  const position = page.locator("#results .stage-transport b");
+  const unseen = new Map([
+    ["sends", /\.send\(/],
+    ["writes", /\.disk\.set\(/],
+  ]);
+  for (let step = Number(await position.innerText()); unseen.size > 0; step--) {
+    expect(step, `steps that ${[...unseen.keys()].join(" or ")}`).toBeGreaterThan(1);
+    await page.getByRole("button", { name: "Previous step" }).press("Enter");
+    await poll(() => position.innerText()).toBe(String(step - 1));
+    for (const text of await readLines(page, "current")) {
+      const verb = /n\d (sends|writes) /.exec(text)?.[1] ?? "";
+      expect(text).toMatch(unseen.get(verb) ?? /./);
+      unseen.delete(verb);
+    }
+  }
+}
+
+function readFiles(overlay: Overlay): FileContents {
+  const names = listOverlayFiles(overlay).filter((name) => name !== "index.ts" && name !== "protocol.ts");
+  return Object.fromEntries(
+    names.map((name) => [name, readFileSync(findFile(overlay, name) as string, "utf8")]),
+  );
+}
+
+/** Returns the solutions of the layers that have no substitute. */
+function readPrerequisites(slug: string): FileContents {
+  const layers = listLayers(slug).filter(({ substituteExports }) => !substituteExports);
+  return Object.assign(
+    {},
+    ...layers.map((layer) => toLayerFiles(layer.slug, readFiles([solutionPath(projectRoot, layer.slug)]))),
+  );
+}
+
+/** Returns everything in a verdict except the path of the trace viewer, which only the CLI writes. */
+function summarizeVerdict({ points, parts }: ChapterVerdict): unknown[] {
+  const tests = parts.flatMap((part) =>
+    part.tests.map(({ name, status, outcome: { viewer, ...outcome } }) => [name, status, outcome]),
+  );
+  return [
+    points,
+    ...parts.map((part) => [part.rubric.part, part.status, part.points, part.output, part.layers ?? []]),
+    ...tests,
+  ];
+}
+
+// Skipping is safe: in CI, ../book.slow.test.ts fails if there is no browser.
+if (missingBrowserReason !== undefined) console.log(`skipped: ${missingBrowserReason}`);
+
+describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI give the same verdict", () => {
+  let browser: Browser;
+  let book: BookServer;
+  let grader: Grader;
+  const tempFolder = mkdtempSync(join(tmpdir(), "workbook-"));
+
+  beforeAll(async () => {
+    [browser, book, grader] = await Promise.all([
+      openBrowser(),
+      buildAndServeBook(),
+      Grader.open({ root: projectRoot }),
+    ]);
+  });
+  afterAll(async () => {
+    await Promise.all([browser.close(), grader.close()]);
+    book.close();
+    rmSync(tempFolder, { recursive: true });
+  });
+
+  /** Grades a part in the browser, as if the reader had typed these files into the editor. */
+  async function gradeInPage(slug: string, part: string, texts: FileContents): Promise<Page> {
+    // Block the service worker, which would save the chapter for offline use.
+    const viewport = { width: 1440, height: 900 };
+    const page = await browser.newPage({ serviceWorkers: "block", viewport, reducedMotion: "reduce" });
+    onTestFinished(() => page.close());
+    await page.route(languageWorkerUrl, () => {});
+    const storage = Object.fromEntries(
+      [undefined, ...listLayerSlugs(slug)].map((layer) => [
+        `work/${layer ?? slug}`,
+        JSON.stringify(selectLayerFiles(texts, layer)),
+      ]),
+    );
+    await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(storage)});
+      addEventListener("graded", ({ detail }) => { window.verdict = detail; });`);
+    await page.goto(`${book.base}${slug}.html`);
+    await gradePart(page, part);
+    await page.waitForFunction("window.verdict", undefined, { timeout: 300_000, polling: 100 });
+    return page;
+  }
+
+  async function gradeInTerminal(slug: string, part: string, texts: FileContents): Promise<unknown[]> {
+    rmSync(join(tempFolder, "exercises"), { recursive: true, force: true });
+    const overlay = [writeSubmission(projectRoot, slug, texts, tempFolder)];
+    const verdict = await explainFailures(
+      grader,
+      await grader.grade({ chapter: slug, overlay, parts: [part] }),
+      overlay,
+    );
+    return JSON.parse(JSON.stringify(summarizeVerdict(verdict)).replaceAll(`${tempFolder}/`, ""));
+  }
+
+  const expectSameVerdict = async (slug: string, part: string, texts: FileContents) => {
+    const [page, expected] = await Promise.all([
+      gradeInPage(slug, part, texts),
+      gradeInTerminal(slug, part, texts),
+    ]);
+    const summary = summarizeVerdict(await page.evaluate("window.verdict"));
+    expect(summary).toEqual(expected);
+    return { page, text: JSON.stringify(summary) };
+  };
+
+  test.runIf(inject("tier") === "full")("a broken database on a broken Raft, which is replaced", async () => {
+    const slug = "19-your-database";
+    const { page } = await expectSameVerdict(slug, "19.1", {
+      ...readFiles(buildVariantOverlay(projectRoot, slug, "snapshot-omits-locks")),
+      ...readPrerequisites(slug),
+      ...toLayerFiles(
+        "12-raft",
+        readFiles(buildVariantOverlay(projectRoot, "12-raft", "applies-only-the-last")),
+      ),
+    });
+    const notices = await page.locator(".layer-notice").allInnerTexts();
+    expect(notices.join()).toMatch(/chapter 05.*12\.2, so we graded 19\.1 on the built-in/);
+    await page.locator("#results .stage").waitFor();
+  });
+
+  const sample = ["01-first-node", "05-partitioning", "12-raft"];
+  test.each(inject("tier") === "full" ? coreChapters : sample)(
+    "%s: a wrong answer, whose run marks a line of its code",
+    async (slug) => {
+      const name = wrongAnswers[slug.slice(0, 2)] ?? expect.fail(`Choose a wrong answer of ${slug}.`);
+      const part =
+        listVariants(projectRoot, slug).find((variant) => variant.name === name)?.expect?.part ?? "";
+      const texts = {
+        ...readFiles(buildVariantOverlay(projectRoot, slug, name)),
+        ...readPrerequisites(slug),
+      };
+      const { page, text } = await expectSameVerdict(slug, part, texts);
+      expect(text).toContain('"failed"');
+      const checkExactly = exactChecks[slug.slice(0, 2)];
+      if (checkExactly) return await checkExactly(page);
+      // The first failure may be that of a pure function.
+      for (const item of await page.locator(".checklist .failed > button").all()) {
+        await item.click();
+        await page.locator("#results :is(.stage, .call-view)").waitFor();
+        if (await page.locator("#results .stage").isVisible()) break;
+      }
+      // A run opens with no mark but that of its cause. Stepping through it marks the line of each event.
+      const current = page.locator(".cm-line.current-line");
+      expect(await current.count()).toBe(0);
+      await poll(async () => {
+        await page.getByRole("button", { name: "Previous step" }).press("Enter");
+        return await page.locator(".cm-line:is(.current-line, .cause-line)").count();
+      }).toBeGreaterThan(0);
+      const file = await page.getByRole("tab", { selected: true }).innerText();
+      expect(Object.keys(texts)).toContain(file);
+    },
+  );
+
+  test.each([
+    ["01-first-node", "01.1", "server.ts", /ctx\.disk\.set\(counter, value\);/],
+    ["10-two-phase-commit", "10.3", "coordinator.ts", /ctx\.disk\.set\(commitKey\(id\), participants\);/],
+  ])("%s: a missing sync opens on the crash, with the lost write marked", async (slug, part, file, write) => {
+    const texts = readFiles([solutionPath(projectRoot, slug)]);
+    const edited =
+      texts[file]?.replace(new RegExp(`(${write.source})\\s+ctx\\.disk\\.sync\\(\\);.*`), "$1") ?? "";
+    const { page } = await expectSameVerdict(slug, part, { ...texts, [file]: edited });
+    await poll(() => readLines(page, "cause")).toEqual([expect.stringMatching(write)]);
+    expect(await readLines(page, "current")).toEqual([]);
+    expect(await page.locator("#results .stage").innerText()).toMatch(/crashes/);
+    expect(await page.locator("#results .cause").innerText()).toContain(
+      "With a sync after it, the run passes.",
+    );
+  });
+
+  test.each([
+    ["a syntax error", "export function hashKey(key: string { return 1; }\n", "does not parse"],
+    ["an endless loop", "export function hashKey(key: string): number { for (;;); }\n", "hash.ts:1"],
+    ["a crash", 'export function hashKey() { throw new Error("oh"); }\n', "oh"],
+  ])("%s", async (_, text, message) => {
+    expect((await expectSameVerdict("05-partitioning", "05.1", { "hash.ts": text })).text).toContain(message);
+  });
+
+  test.runIf(inject("tier") === "full")(
+    "a regular expression that backtracks forever is stopped and located",
+    async () => {
+      const texts = readFiles([solutionPath(projectRoot, "02-why-distribute")]);
+      const hang = '/^(a+)+$/.test("a".repeat(60) + "b"); $&';
+      const queueing = texts["queueing.ts"]?.replace("return (requestsPerS * serviceMs)", hang) ?? "";
+      const page = await gradeInPage("02-why-distribute", "02.1", { "queueing.ts": queueing });
+      const { parts } = await page.evaluate<ChapterVerdict>("window.verdict");
+      expect(parts[0]?.tests.filter(({ status }) => status !== "passed")).toMatchObject([
+        { outcome: { kind: "Died", message: expect.stringMatching(/timed out.*queueing\.ts:\d+/) } },
+      ]);
+    },
+  );
+
+  test("a cost test counts the same steps, including those of built-ins", async () => {
+    const checker = `export function findLinearization(operations: readonly unknown[]) {
+      const numbers = Array.from({ length: operations.length === 11 ? 2000 : 0 }, (_, i) => (i * 7919) % 2003);
+      for (const number of [...numbers].sort((a, b) => a - b)) numbers.indexOf(-number);
+      return null;
+    }`;
+    const { text } = await expectSameVerdict("09-consistency-models", "09.4", { "checker.ts": checker });
+    expect(text).toMatch(/Search too slow.*got 1\d{6}\./);
+  });
+
+  test("a shared link shows the failing run without touching the recipient's code", async () => {
+    const slug = "01-first-node";
+    const texts = readFiles(buildVariantOverlay(projectRoot, slug, "reply-before-sync"));
+    const context = await browser.newContext({ permissions: ["clipboard-read", "clipboard-write"] });
+    const page = await context.newPage();
+    const storage = {
+      [`work/${slug}`]: JSON.stringify(texts),
+      [`file/${slug}`]: "server.ts",
+      workspace: "open",
+    };
+    await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(storage)})`);
+    await page.goto(`${book.base}${slug}.html`);
+    await page.getByRole("button", { name: /^Grade 01\.1/ }).click();
+    await page.getByRole("button", { name: "Copy a link" }).first().click({ timeout: 300_000 });
+    await page.getByRole("button", { name: "Copied" }).waitFor();
+    const link = (await page.evaluate("navigator.clipboard.readText()")) as string;
+    await context.close();
+
+    const other = await browser.newPage();
+    await other.addInitScript(`localStorage.setItem("work/${slug}/server.ts", '{"text":"// mine"}')`);
+    await other.goto(link);
+    await other.getByRole("button", { name: "Play the run" }).click();
+    await other.locator("#results").getByText("Lost write").first().waitFor();
+    await other.locator(".crash-mark").waitFor();
+    expect(await other.evaluate(`localStorage.getItem("work/${slug}/server.ts")`)).toBe('{"text":"// mine"}');
+    await other.close();
+  });
+});

@@ -1,0 +1,130 @@
+import { onFileSaved } from "#book/client/local-api.ts";
+import { listStoredKeys, readStoredJson, removeStored } from "#book/client/storage.ts";
+import { addBackup } from "./backups.ts";
+
+/** The text of each file, keyed by file name. */
+export type FileContents = { readonly [file: string]: string };
+
+/** A store for a chapter's files. Other tabs and programs may write to it at any time. */
+export interface FileStorage {
+  /** The time to wait for further keystrokes before saving. If it is 0, every edit is saved at once. */
+  readonly saveDelayMs: number;
+  read(): Promise<FileContents>;
+  /**
+   * Performs a compare-and-set: it saves `text` only if the store still holds `expected`, and returns the text that the
+   * store holds afterward. If the store can't be written, it rejects with a message for the reader.
+   */
+  write(file: string, text: string, expected: string): Promise<string>;
+  /** Calls the listener when another tab or program may have changed a file. */
+  onChange(listener: () => void): void;
+  /** Returns the stub that the saved file started from, if the store knows it. */
+  getOriginalStub?(file: string): string | undefined;
+  /** Records that the saved file is now based on this edition's stub. */
+  adoptStub?(file: string): void;
+}
+
+/** Creates a read-only store for code that arrived in a shared link, and must never replace the reader's own. */
+export function createSharedStorage(texts: FileContents): FileStorage {
+  const message = "This code came from a shared link, so your changes to it can't be saved.";
+  return {
+    saveDelayMs: 0,
+    read: async () => texts,
+    write: () => Promise.reject(new Error(message)),
+    onChange: () => {},
+  };
+}
+
+/** The localStorage entry of an edited file. It includes the stub, because a later edition may have a different one. */
+interface SavedFile {
+  readonly text: string;
+  readonly stub: string | undefined;
+}
+
+/** Creates a store backed by localStorage, for a book on a static web server. Each file has its own key. */
+export function createBrowserStorage(slug: string, stubs: FileContents): FileStorage {
+  const prefix = `work/${slug}/`;
+  const readFile = (file: string) => readStoredJson<SavedFile>(prefix + file);
+  const unmigrated = migrateChapterEntry(slug, stubs);
+  const readText = (file: string) => readFile(file)?.text ?? unmigrated[file] ?? stubs[file] ?? "";
+  let hasRequestedPersistence = false;
+  return {
+    saveDelayMs: 0,
+    read: async () => {
+      const saved = listStoredKeys(prefix).map((key) => key.slice(prefix.length));
+      const files = [...Object.keys({ ...stubs, ...unmigrated }), ...saved];
+      return Object.fromEntries(files.map((file) => [file, readText(file)]));
+    },
+    write: async (file, text, expected) => {
+      if (readText(file) !== expected) return readText(file);
+      if (text === (stubs[file] ?? "") && !(file in unmigrated)) removeStored(prefix + file);
+      else saveFile(prefix + file, { text, stub: readFile(file)?.stub ?? stubs[file] });
+      // Browsers may evict a site's storage unless it is marked as persistent.
+      if (!hasRequestedPersistence) navigator.storage?.persist?.().catch(() => {});
+      hasRequestedPersistence = true;
+      return text;
+    },
+    onChange: (listener) => addEventListener("storage", ({ key }) => key?.startsWith(prefix) && listener()),
+    getOriginalStub: (file) => readFile(file)?.stub,
+    adoptStub: (file) => {
+      if (readFile(file)) saveFile(prefix + file, { text: readText(file), stub: stubs[file] });
+    },
+  };
+}
+
+/** Writes an entry to localStorage, and throws a message for the reader if that fails. */
+function saveFile(key: string, entry: SavedFile): void {
+  try {
+    // biome-ignore lint/style/noRestrictedGlobals: `writeStored` would fall back on memory, which other tabs can't see.
+    localStorage.setItem(key, JSON.stringify(entry));
+  } catch (cause) {
+    const isFull = cause instanceof DOMException && cause.name === "QuotaExceededError";
+    const problem = isFull ? "storage for this site is full" : "settings don't let this site store data";
+    throw new Error(`Your browser's ${problem}.`, { cause });
+  }
+}
+
+/**
+ * Splits the single entry in which earlier editions kept a whole chapter. Returns the files that there was no room for,
+ * in which case the old entry is kept.
+ */
+function migrateChapterEntry(slug: string, stubs: FileContents): FileContents {
+  const unmigrated: { [file: string]: string } = {};
+  for (const [file, text] of Object.entries(readStoredJson<FileContents>(`work/${slug}`) ?? {})) {
+    const key = `work/${slug}/${file}`;
+    const saved = readStoredJson<SavedFile>(key);
+    try {
+      if (!saved) saveFile(key, { text, stub: stubs[file] });
+      else if (saved.text !== text && !addBackup(slug, file, text, "from an earlier edition of the book"))
+        unmigrated[file] = text;
+    } catch {
+      unmigrated[file] = text;
+    }
+  }
+  if (Object.keys(unmigrated).length === 0) removeStored(`work/${slug}`);
+  return unmigrated;
+}
+
+/** Browsers refuse `keepalive` requests above 64 KiB, and a character takes up to three bytes. */
+const maxKeepaliveLength = 21_000;
+
+/** Creates a store backed by exercises/ through the local server, so the page and an external editor share files. */
+export function createFolderStorage(slug: string): FileStorage {
+  const request = async <T>(path: string, options?: RequestInit): Promise<T> => {
+    const response = await fetch(`./exercises/${path}`, options).catch((cause) => {
+      throw new Error("The book's server isn't responding. Run npm start again.", { cause });
+    });
+    if (response.ok) return (await response.json()) as T;
+    throw new Error(`The book's server can't access exercises/${slug}. See the terminal for the reason.`);
+  };
+  return {
+    // Every save reruns the page's figures, so saving on each keystroke would be wasteful.
+    saveDelayMs: 400,
+    read: () => request(`${slug}.json`),
+    write: (file, text, expected) => {
+      const body = JSON.stringify({ text, expected });
+      // With `keepalive`, the request completes even if the page closes.
+      return request(`${slug}/${file}`, { method: "PUT", body, keepalive: body.length < maxKeepaliveLength });
+    },
+    onChange: (listener) => void onFileSaved((file) => file.startsWith(`exercises/${slug}/`) && listener()),
+  };
+}

@@ -1,0 +1,109 @@
+import { diffComm, merge } from "node-diff3";
+import { useLayoutEffect, useState } from "preact/hooks";
+import { exportFiles } from "../menu.tsx";
+import { listBackups } from "./backups.ts";
+import type { StubUpdate, WorkspaceFiles } from "./workspace-files.ts";
+
+interface NoticeProps {
+  readonly workspace: WorkspaceFiles;
+  readonly file: string;
+}
+
+/** Renders the warnings about the reader's files: failed saves, conflicts, and stubs that a new edition has changed. */
+export function StorageNotices({ workspace }: { readonly workspace: WorkspaceFiles }) {
+  const [, setVersion] = useState(0);
+  const rerender = () => setVersion((version) => version + 1);
+  useLayoutEffect(() => workspace.onStatusChange(rerender), []);
+  return (
+    <div class="notices">
+      {workspace.saveFailure && (
+        <div role="alert" class="failed">
+          <p>
+            <b>Not saved.</b> {workspace.saveFailure} Keep this tab open, or download your work.
+          </p>
+          <button type="button" onClick={() => exportFiles(workspace)}>
+            Download
+          </button>
+        </div>
+      )}
+      {[...workspace.conflicts].map((file) => (
+        <ConflictNotice key={file} workspace={workspace} file={file} onResolved={rerender} />
+      ))}
+      {workspace.files.map((file) => {
+        const update = workspace.findStubUpdate(file);
+        return update && <StubUpdateNotice key={file} workspace={workspace} file={file} update={update} />;
+      })}
+    </div>
+  );
+}
+
+function ConflictNotice({ workspace, file, onResolved }: NoticeProps & { onResolved(): void }) {
+  const [ours] = listBackups(workspace.slug, file);
+  const resolve = (text: string) => {
+    workspace.conflicts.delete(file);
+    workspace.replace(file, text, "from another tab or program");
+    onResolved();
+  };
+  return (
+    <div role="alert">
+      <p>
+        <b>{file} was changed elsewhere</b> before your edit was saved, and the editor now shows that version.
+        Whichever you choose, the other stays in the ⋯ menu.
+      </p>
+      <button type="button" onClick={() => resolve(ours?.text ?? workspace.text(file))}>
+        Restore my edit
+      </button>
+      <button type="button" onClick={() => resolve(workspace.text(file))}>
+        Keep this version
+      </button>
+    </div>
+  );
+}
+
+function StubUpdateNotice({ workspace, file, update }: NoticeProps & { readonly update: StubUpdate }) {
+  const [oldLines, newLines] = [update.oldStub.split("\n"), update.newStub.split("\n")];
+  const mergeStub = () => merge(workspace.text(file).split("\n"), oldLines, newLines);
+  const apply = () => {
+    const { conflict, result } = mergeStub();
+    // The reader may have edited the changed lines since the button was rendered.
+    if (conflict)
+      return alert(`You have edited the same lines of ${file}, so please apply the changes by hand.`);
+    workspace.replace(file, result.join("\n"), "before the new edition's changes");
+    workspace.adoptStub(file);
+  };
+  const isRemoved = update.newStub === "";
+  const canMerge = !isRemoved && !mergeStub().conflict;
+  return (
+    <div role="status">
+      {isRemoved ? (
+        <p>
+          <b>This edition of the book has no {file}.</b> Your code is still in its tab, so that you can move
+          it.
+        </p>
+      ) : (
+        <details>
+          <summary>
+            <b>This edition of the book changes the stub of {file}.</b>{" "}
+            {canMerge
+              ? "Your code is unchanged."
+              : "You have edited the same lines, so apply the changes by hand."}
+          </summary>
+          <pre tabIndex={0}>
+            {diffComm(oldLines, newLines).flatMap(({ buffer1 = [], buffer2 = [] }) => [
+              ...buffer1.map((line) => <del>{`- ${line}\n`}</del>),
+              ...buffer2.map((line) => <ins>{`+ ${line}\n`}</ins>),
+            ])}
+          </pre>
+        </details>
+      )}
+      {canMerge && (
+        <button type="button" onClick={apply}>
+          Apply the changes
+        </button>
+      )}
+      <button type="button" onClick={() => workspace.adoptStub(file)}>
+        Dismiss
+      </button>
+    </div>
+  );
+}

@@ -1,0 +1,232 @@
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Browser, BrowserContext, Page } from "playwright-core";
+import { createServer, type ViteDevServer } from "vite";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { createServerConfig } from "#book/server/pages.ts";
+import { type BookServer, buildAndServeBook, builtBookFolder, languageWorkerUrl } from "#book/test-server.ts";
+import { readPristineStubs } from "#engine/course/chapters.ts";
+import { exercisePath, projectRoot } from "#engine/course/paths.ts";
+import { missingBrowserReason, openBrowser } from "#engine/replay/viewer/chromium.ts";
+import { unpackTar } from "./tar.ts";
+
+const slug = "01-first-node";
+const stubs = readPristineStubs(projectRoot, slug);
+const stub = stubs["server.ts"] as string;
+const pollOptions = { timeout: 60_000 };
+
+let browser: Browser;
+let book: BookServer;
+let context: BrowserContext;
+let pageErrors: string[];
+
+async function openEditor(base = book.base): Promise<Page> {
+  const page = await context.newPage();
+  page.on("pageerror", ({ message }) => pageErrors.push(message));
+  await page.goto(`${base}${slug}.html`);
+  await page.evaluate("document.querySelector('#write').click()");
+  await selectFile(page, "server");
+  return page;
+}
+
+async function selectFile(page: Page, name: string): Promise<void> {
+  await page.getByRole("tab", { name: new RegExp(`^${name}`) }).click();
+  await page.locator(`.cm-content[aria-label="${name}.ts"]`).waitFor();
+}
+
+async function replaceCode(page: Page, text: string): Promise<void> {
+  await page.locator(".cm-content").focus();
+  await page.keyboard.press("ControlOrMeta+a");
+  await page.keyboard.insertText(text);
+}
+
+const expectCode = (page: Page, text: string) =>
+  expect.poll(() => page.locator(".cm-content").innerText(), pollOptions).toContain(text);
+
+async function chooseFromMenu(page: Page, name: RegExp): Promise<void> {
+  await page.getByLabel("More").click();
+  await page.getByRole("button", { name }).click();
+}
+
+/** Fills localStorage until not even a short entry fits. */
+const fillStorage = `for (let size = 1 << 22, i = 0; size >= 1; )
+  try { localStorage.setItem("filler" + i++, "x".repeat(size)); } catch { size >>= 1; }`;
+
+// Skipping is safe: in CI, ../../book.slow.test.ts fails if there is no browser.
+if (missingBrowserReason !== undefined) console.log(`skipped: ${missingBrowserReason}`);
+
+describe.skipIf(missingBrowserReason !== undefined)("the editor never loses work", () => {
+  beforeAll(async () => {
+    [browser, book] = await Promise.all([openBrowser(), buildAndServeBook()]);
+  });
+  afterAll(async () => {
+    await browser.close();
+    book.close();
+  });
+  beforeEach(async () => {
+    pageErrors = [];
+    context = await browser.newContext({ serviceWorkers: "block", viewport: { width: 1280, height: 800 } });
+    await context.route(languageWorkerUrl, () => {});
+  });
+  afterEach(async () => {
+    await context.close();
+    expect(pageErrors).toEqual([]);
+  });
+
+  test("two tabs follow each other, and typing in one keeps what the other saved", async () => {
+    const [first, second] = [await openEditor(), await openEditor()];
+    await replaceCode(first, "// my server");
+    await expectCode(second, "// my server");
+    await selectFile(second, "client");
+    await replaceCode(second, "// my client");
+    await first.reload();
+    await selectFile(first, "server");
+    await expectCode(first, "// my server");
+    await selectFile(first, "client");
+    await expectCode(first, "// my client");
+  });
+
+  test("a tab that missed a change doesn't overwrite it, and either version can be restored", async () => {
+    const page = await openEditor();
+    // A page gets no storage event for its own writes, so this acts like a change that arrived while it was suspended.
+    await page.evaluate(`localStorage.setItem("work/${slug}/server.ts", '{"text":"// theirs"}')`);
+    await replaceCode(page, "// ours");
+    await page.getByText("server.ts was changed elsewhere").waitFor();
+    await expectCode(page, "// theirs");
+    await page.getByRole("button", { name: "Restore my edit" }).click();
+    await expectCode(page, "// ours");
+    await page.reload();
+    await chooseFromMenu(page, /from another tab or program/);
+    await expectCode(page, "// theirs");
+  });
+
+  test("a reset and an import can be undone, and an import names the files that it skips", async () => {
+    const page = await openEditor();
+    await replaceCode(page, "// before the reset");
+    await chooseFromMenu(page, /^Reset server.ts/);
+    await expectCode(page, "import");
+    await chooseFromMenu(page, /before the reset/);
+    await expectCode(page, "// before the reset");
+    const alerts: string[] = [];
+    page.on("dialog", (dialog) => dialog.accept().then(() => alerts.push(dialog.message())));
+    const upload = (name: string) => ({ name, mimeType: "text/plain", buffer: Buffer.from("// imported") });
+    await page.locator("input[type=file]").setInputFiles([upload("server.ts"), upload("sever.ts")]);
+    await expectCode(page, "// imported");
+    await expect.poll(() => alerts.join(), pollOptions).toContain("Not imported: sever.ts.");
+    await chooseFromMenu(page, /before the import/);
+    await expectCode(page, "// before the reset");
+  });
+
+  test("with full storage, the editor warns, guards the tab, and saves as soon as there is room", async () => {
+    const page = await openEditor();
+    await page.evaluate(fillStorage);
+    await replaceCode(page, "// no room");
+    await page.getByText("storage for this site is full").waitFor();
+    const isUnloadBlocked = "!dispatchEvent(new Event('beforeunload', { cancelable: true }))";
+    expect(await page.evaluate(isUnloadBlocked)).toBe(true);
+    await page.evaluate("localStorage.removeItem('filler0')");
+    await page.getByText("Not saved.").waitFor({ state: "hidden" });
+    expect(await page.evaluate(isUnloadBlocked)).toBe(false);
+    await expectCode(await openEditor(), "// no room");
+  });
+
+  test("with storage blocked, the book still grades, and the work can be downloaded", async () => {
+    await context.addInitScript(`Object.defineProperty(window, "localStorage", {
+      get() { throw new DOMException("Access is denied", "SecurityError"); } })`);
+    const page = await openEditor();
+    const solution = readFileSync(join(projectRoot, "solutions", slug, "server.ts"), "utf8");
+    await replaceCode(page, solution);
+    await page.getByText("settings don't let this site store data").waitFor();
+    await page.keyboard.press("ControlOrMeta+Enter");
+    await page.locator(".summary-bar").getByText("9 of 9 points").waitFor({ timeout: 300_000 });
+    const download = page.waitForEvent("download");
+    await page.getByRole("button", { name: "Download" }).click();
+    const files = unpackTar(new Uint8Array(readFileSync(await (await download).path())));
+    expect(files[`exercises/${slug}/server.ts`]).toBe(solution);
+  });
+
+  test("a new edition keeps old work, offers its changes to the stubs, and survives corrupt entries", async () => {
+    const oldStub = `// An instruction that was removed.\n${stub}`;
+    const entries = {
+      [`work/${slug}`]: JSON.stringify({ "client.ts": "// in the old format" }),
+      [`work/${slug}/server.ts`]: JSON.stringify({ text: `${oldStub}// mine\n`, stub: oldStub }),
+      [`work/${slug}/renamed.ts`]: JSON.stringify({ text: "// in a file that is gone", stub: "// stub" }),
+      "points/page": "{",
+      reading: "null",
+    };
+    const seeder = await context.newPage();
+    await seeder.goto(`${book.base}search.json`);
+    await seeder.evaluate(`Object.assign(localStorage, ${JSON.stringify(entries)}) && 0`);
+    const page = await openEditor();
+    await page.getByText("changes the stub of server.ts").click();
+    await page.getByText("- // An instruction that was removed.").waitFor();
+    await page.getByRole("button", { name: "Apply the changes" }).click();
+    const readSaved = () => page.evaluate(`JSON.parse(localStorage["work/${slug}/server.ts"])`);
+    await expect.poll(readSaved, pollOptions).toEqual({ text: `${stub}// mine\n`, stub });
+    await page.getByText("has no renamed.ts").waitFor();
+    await selectFile(page, "renamed");
+    await expectCode(page, "// in a file that is gone");
+    await page.reload();
+    await selectFile(page, "client");
+    await expectCode(page, "// in the old format");
+  });
+
+  describe("under npm start", () => {
+    let root: string;
+    let server: ViteDevServer;
+    const openLocalEditor = () => openEditor(server.resolvedUrls?.local[0]);
+    const getPath = () => exercisePath(root, slug, "server.ts");
+    const expectOnDisk = (text: string) =>
+      expect.poll(() => readFileSync(getPath(), "utf8"), pollOptions).toBe(text);
+
+    beforeAll(async () => {
+      root = mkdtempSync(join(tmpdir(), "workbook-"));
+      cpSync(exercisePath(projectRoot, slug), exercisePath(root, slug), { recursive: true });
+      symlinkSync(join(projectRoot, "node_modules"), join(root, "node_modules"), "junction");
+      const config = createServerConfig(root, (path) =>
+        readFile(join(builtBookFolder, path)).catch(() => undefined),
+      );
+      const options = { server: { ...config.server, port: 0 }, cacheDir: join(root, "cache") };
+      server = await (await createServer({ ...config, ...options, logLevel: "silent" })).listen();
+    });
+    afterAll(async () => {
+      await server.close();
+      rmSync(root, { recursive: true });
+    });
+    beforeEach(() => writeFileSync(getPath(), stub));
+
+    test("edits made while the server is down survive closing the tab", async () => {
+      const page = await openLocalEditor();
+      await page.route("**/exercises/**", (route) => route.abort());
+      await replaceCode(page, "// while the server was down");
+      await page.getByText("Run npm start again").waitFor();
+      await page.close();
+      await expectCode(await openLocalEditor(), "// while the server was down");
+      await expectOnDisk("// while the server was down");
+    });
+
+    test("an edit survives an immediate reload, and a long file is saved", async () => {
+      const page = await openLocalEditor();
+      const text = `// ${"long ".repeat(15_000)}`;
+      await replaceCode(page, text);
+      await page.reload();
+      await expectOnDisk(text);
+    });
+
+    test("a delayed save doesn't overwrite what another editor wrote in the meantime", async () => {
+      const page = await openLocalEditor();
+      await page.route("**/exercises/*/*.ts", (route) => route.abort());
+      await replaceCode(page, "// from the book");
+      await page.getByText("Not saved.").waitFor();
+      writeFileSync(getPath(), "// from another editor");
+      await page.unrouteAll();
+      await page.getByText("server.ts was changed elsewhere").waitFor();
+      await expectCode(page, "// from another editor");
+      await expectOnDisk("// from another editor");
+      await page.getByRole("button", { name: "Restore my edit" }).click();
+      await expectOnDisk("// from the book");
+    });
+  });
+});

@@ -1,0 +1,226 @@
+import { isLocalServer } from "#book/client/local-api.ts";
+import { addLayers, type LayerReader } from "#engine/compiler/add-layers.ts";
+import type { SourceFile, SubmissionSource } from "#engine/compiler/compile-files.ts";
+import {
+  getFileLayer,
+  listLayerSlugs,
+  selectLayerFiles,
+  toExercisePath,
+  toLayerFiles,
+} from "#engine/course/layers.ts";
+import { joinStubLines, type StubLines } from "#engine/course/stub-file.ts";
+import type { LayerSources } from "../grading/layer-experiments.ts";
+import { addBackup } from "./backups.ts";
+import { FileSaver } from "./file-saver.ts";
+import {
+  createBrowserStorage,
+  createFolderStorage,
+  createSharedStorage,
+  type FileContents,
+  type FileStorage,
+} from "./file-storage.ts";
+
+const stubs = import.meta.glob<StubLines>("../../../suites/[0-9][0-9]-*/stubs.json", { import: "default" });
+const substitutes = import.meta.glob<string>(["../../../engine/substitutes/*/*.ts", "!**/*.test.ts"], {
+  query: "?raw",
+  import: "default",
+});
+const libraries = Object.keys(import.meta.glob("../../../../lib/*/index.ts")).map(
+  (path) => path.split("/").at(-2) ?? "",
+);
+
+/** The reader's own files of each chapter. The editor and the figures share them, unsaved edits included. */
+const openChapters = new Map<string, Promise<WorkspaceFiles>>();
+
+async function fetchSubstitute(layer: string): Promise<SourceFile[]> {
+  const entries = Object.entries(substitutes).filter(([path]) => path.split("/").at(-2) === layer);
+  return await Promise.all(
+    entries.map(async ([path, load]) => ({
+      file: path.split("/").at(-1) ?? "",
+      path: path.replace("../../..", "grader"),
+      text: await load(),
+    })),
+  );
+}
+
+/** The changes that this edition of the book makes to the stub of a file that the reader has already edited. */
+export interface StubUpdate {
+  readonly oldStub: string;
+  readonly newStub: string;
+}
+
+/** A chapter's files as the editor sees them: the stubs, overlaid with the reader's edits. */
+export class WorkspaceFiles {
+  readonly slug: string;
+  /** The files whose edits conflicted with an external change, until the reader has decided which version to keep. */
+  readonly conflicts = new Set<string>();
+  readonly #stubs: FileContents;
+  readonly #storage: FileStorage;
+  readonly #saver: FileSaver;
+  readonly #layers = new Map<string, { own: WorkspaceFiles; substitute: readonly SourceFile[] }>();
+  readonly #changeListeners: ((file: string) => void)[] = [];
+  readonly #statusListeners: (() => void)[] = [];
+
+  private constructor(slug: string, stubs: FileContents, storage: FileStorage) {
+    this.slug = slug;
+    this.#stubs = stubs;
+    this.#storage = storage;
+    this.#saver = new FileSaver(slug, storage, {
+      onExternalChange: (file) => this.#notify(file),
+      onConflict: (file) => {
+        this.conflicts.add(file);
+        this.#notify(file);
+      },
+      onStatusChange: () => this.#notify(),
+    });
+  }
+
+  /** Opens the reader's own files or, if `shared` is given, the files from a shared link. */
+  static open(slug: string, shared?: FileContents): Promise<WorkspaceFiles> {
+    if (shared) return WorkspaceFiles.#load(slug, shared);
+    const files = openChapters.get(slug) ?? WorkspaceFiles.#load(slug);
+    openChapters.set(slug, files);
+    files.catch(() => openChapters.delete(slug));
+    return files;
+  }
+
+  static async #load(slug: string, shared?: FileContents): Promise<WorkspaceFiles> {
+    const stubLines = await stubs[`../../../suites/${slug}/stubs.json`]?.();
+    // A handout may omit a chapter that is a layer of another.
+    const texts = joinStubLines(stubLines ?? {});
+    const openStorage = () => (isLocalServer ? createFolderStorage(slug) : createBrowserStorage(slug, texts));
+    const files = new WorkspaceFiles(
+      slug,
+      texts,
+      shared ? createSharedStorage(selectLayerFiles(shared)) : openStorage(),
+    );
+    const openLayer = async (layer: string) => {
+      const [own, substitute] = await Promise.all([
+        WorkspaceFiles.open(layer, shared && selectLayerFiles(shared, layer)),
+        fetchSubstitute(layer),
+      ]);
+      own.onExternalChange((file) => files.#notify(`${layer}/${file}`));
+      files.#layers.set(layer, { own, substitute });
+    };
+    await Promise.all([files.#saver.start(), ...listLayerSlugs(slug).map(openLayer)]);
+    return files;
+  }
+
+  /** Calls the listener with the name of each file that changes by other means than `write`. */
+  onExternalChange(listener: (file: string) => void): void {
+    this.#changeListeners.push(listener);
+  }
+
+  /** Calls the listener whenever `saveFailure`, `conflicts`, a stub update or the backups may have changed. */
+  onStatusChange(listener: () => void): void {
+    this.#statusListeners.push(listener);
+  }
+
+  #notify(changedFile?: string): void {
+    if (changedFile) for (const listener of this.#changeListeners) listener(changedFile);
+    for (const listener of this.#statusListeners) listener();
+  }
+
+  /** The reason why edits aren't being saved, or undefined if they are. */
+  get saveFailure(): string | undefined {
+    return this.#saver.failure;
+  }
+
+  /** The files that differ from the stubs. */
+  get changed(): FileContents {
+    return Object.fromEntries(Object.entries(this.#saver.texts).filter(([file]) => this.isChanged(file)));
+  }
+
+  /** Like `changed`, but with the files of the layers too. Someone else needs all of them to run the same code. */
+  get changedWithLayers(): FileContents {
+    return Object.assign(
+      {},
+      this.changed,
+      ...[...this.#layers].map(([layer, { own }]) => toLayerFiles(layer, own.changed)),
+    );
+  }
+
+  /** The names of the editable files. Release 1.0 may have left a properties.ts, which is no part of the exercise. */
+  get files(): string[] {
+    return Object.keys({ ...this.#stubs, ...this.changed }).filter(
+      (file) => !["index.ts", "protocol.ts", "properties.ts"].includes(file),
+    );
+  }
+
+  /** Returns the text of one of the chapter's files, or of a layer's, such as "12-raft/log.ts". */
+  text(file: string): string {
+    const layer = this.#layers.get(getFileLayer(file) ?? "")?.own;
+    if (layer) return layer.text(file.slice(layer.slug.length + 1));
+    return this.#saver.texts[file] ?? this.#stubs[file] ?? "";
+  }
+
+  /** Returns the text that a file had before the reader edited it. */
+  stub(file: string): string {
+    return this.#stubs[file] ?? "";
+  }
+
+  isChanged(file: string): boolean {
+    return this.text(file) !== (this.#stubs[file] ?? "");
+  }
+
+  /** Saves what the reader has typed. */
+  write(file: string, text: string): void {
+    this.#saver.write(file, text);
+  }
+
+  /** Replaces a file's whole text, after backing it up. `reason` labels the backup, as in "before the import". */
+  replace(file: string, text: string, reason: string): void {
+    if (text === this.text(file)) return;
+    const isBackedUp = !this.isChanged(file) || addBackup(this.slug, file, this.text(file), reason);
+    if (!isBackedUp && !confirm(`Your browser can't store a backup of ${file}. Replace the file anyway?`))
+      return;
+    this.write(file, text);
+    this.#notify(file);
+  }
+
+  reset(file: string): void {
+    this.replace(file, this.#stubs[file] ?? "", "before the reset");
+  }
+
+  /** Returns how a file's stub has changed since the reader started editing it. A removed file's new stub is empty. */
+  findStubUpdate(file: string): StubUpdate | undefined {
+    const [oldStub, newStub] = [this.#storage.getOriginalStub?.(file), this.#stubs[file] ?? ""];
+    return oldStub === undefined || oldStub === newStub ? undefined : { oldStub, newStub };
+  }
+
+  /** Marks a file's stub update as handled. */
+  adoptStub(file: string): void {
+    this.#storage.adoptStub?.(file);
+    this.#notify();
+  }
+
+  /** The compiler's option for a replay, in which effects record their lines. */
+  get lineTracking(): SubmissionSource["lineTracking"] {
+    return { stubs: this.#stubs };
+  }
+
+  /** Returns the files in the form that the compiler takes, with their current text unless `texts` has another. */
+  toSource(texts: FileContents = {}): SubmissionSource {
+    const files = this.#listSourceFiles(this.files, texts);
+    const readLayer: LayerReader = (layer, isSubstitute) => {
+      const { own, substitute = [] } = this.#layers.get(layer) ?? {};
+      if (isSubstitute) return substitute;
+      return own?.text("index.ts")
+        ? own.#listSourceFiles([...own.files, "index.ts"], selectLayerFiles(texts, layer))
+        : [];
+    };
+    const indexes = [...new Set([this.#stubs["index.ts"] ?? "", this.text("index.ts")])];
+    return addLayers({ slug: this.slug, files, indexes, libraries }, readLayer);
+  }
+
+  /** The submissions with which to find out whether a layer is at fault. */
+  get layerSources(): LayerSources {
+    return new Map([...this.#layers].map(([layer, { own }]) => [layer, own.toSource()]));
+  }
+
+  #listSourceFiles(names: readonly string[], texts: FileContents): SourceFile[] {
+    return names
+      .toSorted()
+      .map((file) => ({ file, path: toExercisePath(this.slug, file), text: texts[file] ?? this.text(file) }));
+  }
+}

@@ -1,0 +1,54 @@
+import { diffIndices } from "node-diff3";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { listPartFiles, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
+import type { CodeEditor } from "./code-mirror.ts";
+import { findPartHeading } from "./layout.ts";
+import type { EditorNavigation } from "./navigation.ts";
+import type { WorkspaceFiles } from "./storage/workspace-files.ts";
+
+/** Returns the number that a line of the stub has now, or undefined if the reader has changed that line. */
+function followLine(stub: string[], lines: string[], line: number): number | undefined {
+  let shift = 0;
+  for (const { buffer1, buffer2 } of diffIndices(stub, lines)) {
+    const [start, length] = buffer1;
+    if (line <= start) break;
+    if (line <= start + length) return undefined;
+    shift += buffer2[1] - length;
+  }
+  return line + shift;
+}
+
+/** Opens a part's file when the reader turns to its page, and starts each part with the cursor on its first `todo`. */
+export function usePartStart(
+  workspace: WorkspaceFiles,
+  rubric: Rubric,
+  part: PartRubric,
+  navigation: EditorNavigation,
+  editor: { readonly current: CodeEditor | undefined },
+): void {
+  const [started] = useState(() => new Set<string>());
+  const lastPlace = useRef(navigation.place);
+  useEffect(() => {
+    addEventListener("popstate", () => {
+      const next = rubric.parts.find((each) => `#${findPartHeading(each.part)?.id}` === location.hash);
+      if (next && !listPartFiles(next).includes(lastPlace.current.file))
+        navigation.openInBackground(next.file);
+    });
+  }, []);
+  useEffect(() => {
+    const { file, cursor, followedLine } = navigation.place;
+    const hasOwnTarget = navigation.place !== lastPlace.current && (cursor ?? followedLine) !== undefined;
+    lastPlace.current = navigation.place;
+    const call = part.todos?.find((each) => each.file === file);
+    // From then on, the cursor stays where the reader leaves it.
+    const key = `${part.part} ${file}`;
+    if (!call || started.has(key)) return;
+    started.add(key);
+    if (hasOwnTarget) return;
+    // Work on an earlier part may have moved the call.
+    const lines = workspace.text(file).split(/\r?\n/);
+    const line = followLine(workspace.stub(file).split("\n"), lines, call.line);
+    // Typing should replace the call, but not a condition on the same line.
+    if (line) editor.current?.startAt(line, lines[line - 1]?.split("(").length === 2);
+  }, [navigation.place, part]);
+}

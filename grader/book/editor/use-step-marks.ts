@@ -1,0 +1,65 @@
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { selectLayerFiles } from "#engine/course/layers.ts";
+import type { FailureCause } from "#engine/runner/worker/journal.ts";
+import type { RecordedEvent, Recording } from "#lib/trace";
+import type { CodeEditor } from "./code-mirror.ts";
+import type { EditorNavigation } from "./navigation.ts";
+import { followLine, type LineMark, listStepMarks } from "./step-marks.ts";
+import type { FileContents } from "./storage/file-storage.ts";
+import type { WorkspaceFiles } from "./storage/workspace-files.ts";
+
+/** The step of a failing run that is on the stage. */
+export interface ShownStep {
+  readonly recording: Recording;
+  /** The event that the step is about, if any, and all that happen with it. */
+  readonly lead: RecordedEvent | undefined;
+  readonly events: readonly RecordedEvent[];
+  /** The code that produced the run. */
+  readonly texts: FileContents;
+  /** Whether the run has only just appeared, so that the reader didn't ask for this step. */
+  readonly isInitial: boolean;
+  readonly cause: FailureCause | undefined;
+}
+
+/** A mark that the reader didn't ask for reads as an accusation, so a run opens with none unless its cause is known. */
+function listMarks({ recording, lead, events, isInitial, cause }: ShownStep): LineMark[] {
+  const ofStep = lead ? listStepMarks(recording, lead, events) : [];
+  if (!cause) return isInitial ? [] : ofStep;
+  const { file, line, label } = cause;
+  const ofCause: LineMark = { file, line, label, kind: "cause" };
+  const isRule = ({ kind }: LineMark) => kind.startsWith("crash");
+  const others = ofStep.filter((mark) => isRule(mark) || mark.file !== file || mark.line !== line);
+  if (isInitial) return [ofCause, ...others.filter((mark) => isRule(mark) || mark.kind === "skipped")];
+  return others[0] === ofStep[0] ? [...others, ofCause] : [ofCause, ...others];
+}
+
+/** Marks the lines of the current step in the editor, and brings them into view whenever the step changes. */
+export function useStepMarks(
+  workspace: WorkspaceFiles,
+  navigation: EditorNavigation,
+  editor: { readonly current: CodeEditor | undefined },
+) {
+  const [step, showStep] = useState<ShownStep>();
+  const follow = (mark: LineMark) => {
+    const line = followLine(step?.texts[mark.file] ?? "", workspace.text(mark.file), mark.line);
+    return line === undefined ? undefined : { ...mark, line };
+  };
+  const followed = step ? listMarks(step).map(follow) : [];
+  const [main] = followed;
+  // The other marks make no sense without the main one.
+  const marks = main ? followed.filter((mark) => mark !== undefined) : [];
+  const latest = useRef(marks);
+  latest.current = marks;
+  useLayoutEffect(() => {
+    if (!step || !main) return;
+    // A reader who has gone back to editing must not be taken elsewhere.
+    const hasEdited = Object.entries(selectLayerFiles(step.texts)).some(
+      ([file, text]) => text !== workspace.text(file),
+    );
+    if (!step.isInitial || !hasEdited) navigation.follow(main);
+  }, [step]);
+  useEffect(() => {
+    editor.current?.setLineMarks(latest.current);
+  });
+  return { mainMark: marks.find(({ label }) => label !== "") ?? main, showStep };
+}

@@ -1,0 +1,264 @@
+import { render } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { listLayerSlugs, toExercisePath } from "#engine/course/layers.ts";
+import { listPartFiles, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
+import { RetryNotice } from "../client/retry-notice.tsx";
+import { readStored } from "../client/storage.ts";
+import { ContractPane } from "./contract-pane.tsx";
+import { CloseButton, FileTabs, GradeBar, type PaneName, PaneSwitcher, SummaryBar } from "./controls.tsx";
+import { fetchRubric } from "./grading/layer-experiments.ts";
+import { choosePart, findFileParts, findOpenPart, usePartsToGrade } from "./grading/parts-to-grade.ts";
+import { protocolFile, useCodeEditor, useGrading, useLanguageClient } from "./hooks.ts";
+import {
+  hasRoomForBoth,
+  isReloaded,
+  preserveScroll,
+  setLayout,
+  showText,
+  showTextOnLinks,
+  showWorkbench,
+  turnToPart,
+} from "./layout.ts";
+import { FileMenu } from "./menu.tsx";
+import { useNavigation } from "./navigation.ts";
+import { listTestDiagnostics, ResultsPane } from "./results/results-pane.tsx";
+import { useSelection } from "./selection.ts";
+import { readSharedRun, type SharedRun } from "./share-link.ts";
+import { SharedRunPrompt } from "./shared-run.tsx";
+import { Splitter } from "./splitter.tsx";
+import { StatusBar } from "./status-bar.tsx";
+import { StorageNotices } from "./storage/storage-notices.tsx";
+import { WorkspaceFiles } from "./storage/workspace-files.ts";
+import { TypeErrorList, useTypeErrors, WarningList } from "./type-errors.tsx";
+import { usePartStart } from "./use-part-start.ts";
+import { useStepMarks } from "./use-step-marks.ts";
+import "./workspace.css";
+import "./contract.css";
+import "./results/results.css";
+import "./code-mirror.css";
+
+/** Navigates the mounted workspace to a target. It is undefined until the workspace has been opened once. */
+let showTarget: ((target: string | undefined) => void) | undefined;
+
+/**
+ * Opens the workbench. The optional target is a file to show ("hash.ts") or a part to grade ("05.1").
+ * `isRestored` says that the reader didn't ask for the editor, but had left it open on an earlier page.
+ */
+export async function openWorkspace(
+  container: HTMLElement,
+  slug: string,
+  target?: string,
+  isRestored = false,
+): Promise<void> {
+  if (!showTarget) {
+    const shared = await readSharedRun();
+    const [workspace, rubric] = await Promise.all([
+      WorkspaceFiles.open(slug, shared?.texts),
+      fetchRubric(slug),
+    ]);
+    if (!rubric) return;
+    const initialTarget = target ?? Object.keys(shared?.texts ?? {})[0];
+    showTextOnLinks();
+    render(<Workspace {...{ workspace, rubric, initialTarget, shared, isRestored }} />, container);
+    if (shared) setLayout("full");
+  } else showTarget(target);
+  showWorkbench(isRestored);
+}
+
+interface ParsedTarget {
+  readonly file: string | undefined;
+  readonly partToGrade?: PartRubric;
+}
+
+function parseTarget(rubric: Rubric, target: string | undefined): ParsedTarget {
+  const partToGrade = rubric.parts.find(({ part }) => part === target);
+  return partToGrade ? { file: listPartFiles(partToGrade)[0], partToGrade } : { file: target };
+}
+
+/** Returns the file of the part that is being read. After a reload, or on another page, returns the last one shown. */
+function findInitialFile(rubric: Rubric): string | undefined {
+  return (isReloaded() ? undefined : findOpenPart(rubric)?.file) ?? readStored(`file/${rubric.chapter}`);
+}
+
+/** Finds the tab for "path:line". A layer's file gets a read-only one, which is named by its path as in the language service. */
+function resolveLocation(workspace: WorkspaceFiles, location: string, openFile: string) {
+  const [, folder = "", file = openFile, line = "1"] =
+    /(?:([\w-]+)\/)?([\w-]+\.ts):(\d+)$/.exec(location) ?? [];
+  const isLayer = listLayerSlugs(workspace.slug).includes(folder);
+  const text = workspace.text(isLayer ? `${folder}/${file}` : file);
+  return { name: isLayer ? toExercisePath(folder, file) : file, line: Number(line), text };
+}
+
+interface WorkspaceProps {
+  readonly workspace: WorkspaceFiles;
+  readonly rubric: Rubric;
+  readonly initialTarget: string | undefined;
+  readonly shared: SharedRun | undefined;
+  readonly isRestored: boolean;
+}
+
+/** Holds the workspace's state, and connects the editor to grading. */
+function useWorkspace({ workspace, rubric, initialTarget, shared, isRestored }: WorkspaceProps) {
+  const files = [...new Set([...rubric.parts.flatMap(listPartFiles), ...workspace.files, protocolFile])];
+  const initial = parseTarget(rubric, initialTarget);
+  const navigation = useNavigation(initial.file ?? findInitialFile(rubric) ?? files[0] ?? "", files);
+  const { file, followedLine } = navigation.place;
+  const [pane, showPane] = useState<PaneName>(shared ? "Result" : "Code");
+  const language = useLanguageClient(workspace);
+  const [typeErrors, checkTypes] = useTypeErrors(workspace, rubric, language);
+  const { gradeParts, ...graded } = useGrading(workspace, rubric, checkTypes, shared !== undefined);
+  const { grading } = graded;
+  // A failing run may lead into the file of another part, but the reader is still working on the same one.
+  const { partsToGrade, setCurrentPart } = usePartsToGrade(rubric, followedLine === undefined ? file : "");
+  const selection = useSelection(partsToGrade, grading);
+
+  const submit = (wholeChapter: boolean, parts = partsToGrade) => {
+    showPane(hasRoomForBoth() ? "Summary" : "Result");
+    const [during, all] = [parts.at(-1), wholeChapter ? rubric.parts : parts];
+    const shownFirst = all.toSorted((a, b) => Number(b === during) - Number(a === during));
+    selection.choose((old) => ({ ...old, during, parts: shownFirst }));
+    gradeParts(all, during);
+  };
+  const codeEditor = useCodeEditor(workspace, navigation, language, submit, isRestored);
+  usePartStart(workspace, rubric, selection.current, navigation, codeEditor.editor);
+  const marks = useStepMarks(workspace, navigation, codeEditor.editor);
+
+  const goTo = (location: string) => {
+    const { name, line, text } = resolveLocation(workspace, location, file);
+    showPane("Code");
+    navigation.open(name, { line }, text);
+  };
+  const openFile = (name: string | undefined, part: PartRubric | undefined) => {
+    showPane("Code");
+    setCurrentPart(part);
+    if (part) selection.choose({ during: part, parts: [part] });
+    navigation.open(name);
+  };
+  showTarget = (target) => {
+    const parsed = parseTarget(rubric, target);
+    openFile(parsed.file, parsed.partToGrade ?? findOpenPart(rubric));
+    if (parsed.partToGrade) submit(false, [parsed.partToGrade]);
+  };
+  useEffect(() => {
+    if (initialTarget !== undefined && !shared) showTarget?.(initialTarget);
+  }, []);
+  useEffect(() => {
+    codeEditor.editor.current?.setDiagnostics(listTestDiagnostics(grading, workspace, file));
+  }, [grading, file]);
+
+  const state = { files, file, navigation, pane, language, ...graded, typeErrors };
+  const actions = { openFile, showPane, submit, goTo };
+  return { ...state, ...codeEditor, ...marks, ...actions, selection, partsToGrade };
+}
+
+type PaneProps = WorkspaceProps & { readonly model: ReturnType<typeof useWorkspace> };
+
+function Workspace(props: WorkspaceProps) {
+  const { workspace, rubric } = props;
+  const model = useWorkspace(props);
+  const { file, pane, grading, selection, partsToGrade, showPane, openFile } = model;
+  const findParts = (name: string) => findFileParts(rubric, name);
+  const selectFile = (name: string) => {
+    const part = choosePart(rubric, name, selection.current);
+    if (part !== findOpenPart(rubric)) turnToPart(part?.part);
+    openFile(name, part === selection.current ? undefined : part);
+  };
+  const selectPart = (part: PartRubric) => {
+    turnToPart(part.part);
+    openFile(part.file, part);
+  };
+  const selectTest = (test: string) => {
+    selection.choose({ during: selection.current, parts: [selection.part], test });
+    showPane("Result");
+  };
+  return (
+    <>
+      <h1 class="visually-hidden">Exercises of chapter {rubric.chapter.slice(0, 2)}</h1>
+      <Splitter label="Width of the editor" pane="workspace" around={preserveScroll} />
+      <div class="panes" data-pane={pane}>
+        <PaneSwitcher pane={pane} onSelect={showPane} />
+        <ContractPane
+          {...{ rubric, selection }}
+          state={grading}
+          index={workspace.text("index.ts")}
+          onSelectTest={selectTest}
+          onSelectPart={selectPart}
+          onGoTo={model.goTo}
+        />
+        <section id="code" aria-label="Code">
+          <div class="bar">
+            <FileTabs
+              {...{ workspace, findParts }}
+              files={[...model.files, ...Object.keys(model.navigation.references)]}
+              selected={file}
+              onSelect={selectFile}
+            />
+            <FileMenu workspace={workspace} file={file} />
+            <CloseButton />
+          </div>
+          <StorageNotices workspace={workspace} />
+          <div class="editor" ref={model.container} />
+          <StatusBar {...model} isReadOnly={!workspace.files.includes(file)} />
+        </section>
+        <GradeBar
+          parts={partsToGrade}
+          state={grading}
+          verdict={selection.verdict}
+          onGrade={model.submit}
+          onStop={model.stop}
+        />
+        <Splitter label="Width of the results" pane="results" />
+        <SummaryBar verdict={selection.verdict} onSelect={showPane} />
+        <section id="results" aria-label="Result" tabindex={0}>
+          <Results {...props} model={model} onSelectPart={selectPart} />
+        </section>
+      </div>
+    </>
+  );
+}
+
+function Results(props: PaneProps & { onSelectPart(part: PartRubric): void }) {
+  const { workspace, shared, model } = props;
+  const { grading, failure, goTo: onGoTo } = model;
+  const link = {
+    workspace,
+    onGoTo,
+    mark: model.mainMark,
+    onStep: model.showStep,
+    pane: model.pane,
+    showPane: model.showPane,
+  };
+  const moveOn = (part: PartRubric) => {
+    // A hidden page can't be scrolled to its heading, so uncover the text first.
+    showText();
+    props.onSelectPart(part);
+  };
+  return (
+    <>
+      {failure && <RetryNotice message={failure.message} onRetry={failure.retry} />}
+      {model.recheck && (grading.kind === "running" || model.selection.verdict) && (
+        <p class="recheck" role="status">
+          {model.recheck}
+        </p>
+      )}
+      <WarningList
+        rubric={props.rubric}
+        verdict={model.selection.verdict}
+        language={model.language}
+        onGoTo={onGoTo}
+      />
+      <TypeErrorList errors={model.typeErrors} onGoTo={onGoTo} />
+      {shared && grading.kind === "idle" ? (
+        <SharedRunPrompt run={shared} link={link} />
+      ) : (
+        <ResultsPane
+          state={grading}
+          selection={model.selection}
+          link={link}
+          onMoveOn={moveOn}
+          onPassingRun={model.addPassingRun}
+        />
+      )}
+    </>
+  );
+}

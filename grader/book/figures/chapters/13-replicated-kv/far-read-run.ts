@@ -1,0 +1,60 @@
+import { findStrings, summarizeRun } from "#book/figures/summarize-run.ts";
+import type { TimedRun } from "#book/figures/timed-run.ts";
+import type { ActorState, SceneEvent } from "#engine/drawing/scene.ts";
+import type { Exercise } from "#protocol/13-replicated-kv";
+import { regionScenarios } from "#suites/13-replicated-kv/cluster/region-scenarios.ts";
+
+/** A read or a write of x. It has a latency once it has been answered, and a read has no value until then. */
+export interface RegionOperation {
+  readonly sentMs: number;
+  readonly value?: string;
+  readonly latencyMs?: number;
+}
+
+/** The value of x in each region, and the latest operations of the writer at r1 and the reader at r3. */
+export interface FarReadState {
+  readonly stored: { readonly [region: string]: string | undefined };
+  readonly network: "intact" | "partitioned" | "healed";
+  /** The newest value whose write has been acknowledged. */
+  readonly acknowledged: string;
+  readonly write?: RegionOperation;
+  /** `expected` is the value that had been acknowledged when the read began. */
+  readonly read?: RegionOperation & { readonly expected: string };
+}
+
+/** The values are written in alphabetical order. */
+const findNewest = (data: unknown) => findStrings(data, ["a", "b"]).sort().at(-1);
+const findStored = ({ disk, log }: ActorState) => findNewest([disk, log]);
+
+function reduce(state: FarReadState, { kind, actor, message, now, ms }: SceneEvent): FarReadState {
+  if (kind === "cut" || kind === "heal")
+    return { ...state, network: kind === "cut" ? "partitioned" : "healed" };
+  if (kind === "sync") return { ...state, stored: { ...state.stored, [actor]: findStored(now) } };
+  if (kind !== "send" && kind !== "message") return state;
+  if (now.kind !== "client") return state;
+  const { write, read, acknowledged } = state;
+  const value = String(message.value);
+  if (message.type === "Write") return { ...state, write: { sentMs: ms, value } };
+  if (message.type === "Read") return { ...state, read: { sentMs: ms, expected: acknowledged } };
+  if (message.type === "WriteOk" && write)
+    return { ...state, acknowledged: write.value ?? "", write: { ...write, latencyMs: ms - write.sentMs } };
+  return message.type === "ReadOk" && read
+    ? { ...state, read: { ...read, value, latencyMs: ms - read.sentMs } }
+    : state;
+}
+
+/** Runs the scenario in which r1 writes x twice, and r3 reads it after each write. */
+export function traceFarRead(work: Exercise, replay: string): TimedRun<FarReadState> {
+  return summarizeRun<Exercise, FarReadState>(regionScenarios.farRead, work, {
+    replay,
+    untilMs: 3_000,
+    initial: { stored: {}, network: "intact", acknowledged: "" },
+    reduce,
+    // Showing only the messages that bring a region a new value keeps the design a secret.
+    findValue({ message, now, peer = "", getState }) {
+      const [value, receiver] = [findNewest(message), getState(peer)];
+      if (now.kind !== "server" || receiver.kind !== "server") return undefined;
+      return value !== undefined && value > (findStored(receiver) ?? "") ? value : undefined;
+    },
+  });
+}

@@ -1,0 +1,374 @@
+/* Interactions with figures. That every figure renders, fits a phone and is accessible is checked in pages/. */
+
+import { execFile } from "node:child_process";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import type { Browser, Locator, Page } from "playwright-core";
+import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from "vitest";
+import { compile } from "#engine/compiler/compile-folder.ts";
+import { missingBrowserReason, openBrowser } from "#engine/replay/viewer/chromium.ts";
+import { buildVariantOverlay } from "#engine/variants/variants.ts";
+import type { Recording } from "#lib/trace";
+import { getContentType } from "../server/pages.ts";
+import { copyBookCache, copyProject, startBook } from "../server/test-checkout.ts";
+import { addDatabaseSolution } from "../site/write-book.ts";
+import { buildAndServeBook } from "../test-server.ts";
+import { computeResult } from "./compute.ts";
+import { instantiate } from "./load-code.ts";
+import type { FigureRequest } from "./worker-protocol.ts";
+
+const root = join(import.meta.dirname, "../../..");
+
+if (missingBrowserReason !== undefined) {
+  if (!process.env.CI) console.log(`skipped: ${missingBrowserReason}`);
+  test.skipIf(!process.env.CI)(`the figures in a browser (${missingBrowserReason})`, () => {
+    throw new Error(missingBrowserReason);
+  });
+}
+
+const waitForCaption = (container: Locator, text: string) =>
+  container.locator(".card-caption", { hasText: text }).waitFor();
+
+describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", () => {
+  /** The tests write to exercises/, so they run in a copy of the project. */
+  const copy = mkdtempSync(join(tmpdir(), "workbook-figures-"));
+  let server: Awaited<ReturnType<typeof startBook>>;
+  let browser: Browser;
+  let page: Page;
+  let base = "";
+  let problems: string[] = [];
+
+  beforeAll(async () => {
+    copyProject(copy);
+    copyBookCache(copy);
+    server = await startBook(copy);
+    base = server.base;
+    browser = await openBrowser();
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await server?.stop();
+    rmSync(copy, { recursive: true, force: true });
+  });
+
+  async function open(
+    slug: string,
+    options: Parameters<Browser["newPage"]>[0] = {},
+    site = base,
+  ): Promise<void> {
+    page = await browser.newPage({
+      viewport: { width: 1280, height: 900 },
+      reducedMotion: "reduce",
+      ...options,
+    });
+    problems = [];
+    page.on("console", (message) => message.type() === "error" && problems.push(message.text()));
+    page.on("pageerror", (error) => problems.push(error.message));
+    await page.goto(`${site}${slug}.html?all`, { waitUntil: "load" });
+  }
+  /** Scrolls to a figure and waits for its first result. */
+  async function figure(name: string): Promise<Locator> {
+    const container = page.locator(`[data-live="${name}"]`);
+    await container.scrollIntoViewIfNeeded();
+    await container.and(page.locator(".is-live")).waitFor({ timeout: 120_000 });
+    return container;
+  }
+  async function closePage(): Promise<void> {
+    await page.close();
+    expect(problems).toEqual([]);
+  }
+
+  test("a run opens on its poster, plays on request, and can be stepped through with the keyboard", async () => {
+    await open("10-two-phase-commit", { reducedMotion: "no-preference" });
+    const container = await figure("10/crash");
+    await waitForCaption(container, "crashes in the middle of the transfer");
+    await container.getByRole("button", { name: "Play" }).click();
+    await waitForCaption(container, "The coordinator restarts");
+    await container.getByRole("button", { name: "Pause" }).click();
+    const timeline = container.getByRole("slider", { name: "Timeline" });
+    await timeline.press("Home");
+    await waitForCaption(container, "Ann and Cat have");
+    for (let i = 0; i < 3; i++) await timeline.press("ArrowRight");
+    await waitForCaption(container, "locks its account");
+    await closePage();
+  });
+
+  test("a caption follows the playhead", async () => {
+    await open("01-first-node", { reducedMotion: "no-preference" });
+    const container = await figure("01/lost-message");
+    await waitForCaption(container, "the server sells 4 seats");
+    await container.getByRole("button", { name: "Play", exact: true }).click();
+    await container.locator(".figure-card", { hasText: /10 seats left.*The client asks for/ }).waitFor();
+    await container.locator(".figure-card", { hasText: /6 seats left.*sells 4 seats/ }).waitFor();
+    await closePage();
+  });
+
+  test.each([
+    ["index", 1440],
+    ["01-first-node", 390],
+    ["12-raft", 1280],
+  ])("the static page %s has its first frame without scripts, at %i pixels", async (slug, width) => {
+    const book = await buildAndServeBook();
+    onTestFinished(() => book.close());
+    const frames = [];
+    for (const javaScriptEnabled of [false, true]) {
+      const viewport = { width, height: 720 };
+      await open(
+        slug,
+        { javaScriptEnabled, viewport, reducedMotion: "no-preference", serviceWorkers: "block" },
+        book.base,
+      );
+      const container = page.locator("[data-live]").first();
+      if (javaScriptEnabled) await container.and(page.locator(".is-live")).waitFor();
+      await expect.poll(() => page.evaluate("document.fonts.status")).toBe("loaded");
+      const card = container.locator(".figure-card:visible");
+      frames.push([await card.boundingBox(), await card.locator(".card-caption").textContent()]);
+      await closePage();
+    }
+    expect(frames[0]).toEqual(frames[1]);
+  });
+
+  test("dropping a reply with the keyboard causes a duplicate booking", async () => {
+    await open("01-first-node");
+    const container = await figure("01/lost-message");
+    await container.getByRole("button", { name: "Replay with no loss" }).click();
+    await container.getByText("Nothing is lost, and the server sells 2 seats").waitFor();
+    await container.getByRole("button", { name: "Drop the reply of attempt 1" }).press("Enter");
+    await container.getByText("the server sells 4 seats").waitFor();
+    await closePage();
+  });
+
+  test("faults can be combined and undone, and the terminal replays the result", async () => {
+    await open("10-two-phase-commit");
+    const container = await figure("10/crash");
+    await container.getByRole("button", { name: "Next step" }).click();
+    await waitForCaption(container, "A participant in doubt");
+    await container.getByRole("button", { name: "Inject a fault" }).press("Enter");
+    await container.getByRole("button", { name: "Drop Inquire from p1 to c" }).press("Enter");
+    await waitForCaption(container, "Outcome? from p1 to c is lost");
+    await container.locator('[data-edit="Crash p2"]').click();
+    await waitForCaption(container, "p2 crashes");
+    const replay = "10/transfer:1:crash.c.3=3+down.c.0=300+drop.p1-to-c.1+stop.p2.217=300";
+    const command = (await container.locator(".code-source").getAttribute("title")) ?? "";
+    const shown = /npm run replay (\S+)/.exec(command)?.[1] ?? "";
+    expect(shown.split(/[:+]/).sort()).toEqual(replay.split(/[:+]/).sort());
+    const args = ["grader/cli.mjs", "replay", shown, "--against", "solutions"];
+    const replayed = await promisify(execFile)("node", args, { cwd: copy });
+    expect(replayed.stdout).toMatch(/p2 is down for\s+300 ms/);
+    await container.getByRole("button", { name: "Undo" }).click();
+    await container.getByTitle(/drop.p1-to-c.1$/).waitFor();
+    await closePage();
+  });
+
+  test("the static book downloads an edited run only when the reader asks for it", async () => {
+    const book = await buildAndServeBook();
+    onTestFinished(() => book.close());
+    const listFollowUps = () => book.served.filter((path) => /figures.10.crash.\w+\.json$/.test(path));
+    await open("10-two-phase-commit", { serviceWorkers: "block" }, book.base);
+    const container = await figure("10/crash");
+    expect(listFollowUps()).toEqual([]);
+    await container.getByRole("button", { name: "Crash the coordinator" }).click();
+    await waitForCaption(container, "and so is the unsynced record");
+    expect(listFollowUps()).toHaveLength(1);
+    await container.getByRole("button", { name: "Undo" }).click();
+    await waitForCaption(container, "The fsync returns");
+    const timeline = container.getByRole("slider", { name: "Timeline" });
+    for (const key of ["Home", "ArrowRight", "ArrowRight"]) await timeline.press(key);
+    await container.locator('[data-edit="Drop Prepare from c to p2"]').click();
+    await waitForCaption(container, "from c to p2 is lost");
+    await container.locator('[data-edit="Cut the link between c and p1"]').dispatchEvent("click");
+    await waitForCaption(container, "The link between c and p1 is cut");
+    await closePage();
+  });
+
+  test("typed keys land in the LSM tree, and can be read back", async () => {
+    await open("16-nosql-models", { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" });
+    const container = await figure("16/lsm");
+    await container.getByRole("button", { name: "Write" }).click();
+    await container.getByRole("button", { name: "ann" }).click();
+    await page.keyboard.type("c");
+    await container.getByText("compaction merges").waitFor();
+    await container.getByRole("button", { name: "Read" }).click();
+    await container.getByRole("button", { name: "cat" }).press("Enter");
+    await container.getByText(/first hit, version\s3/).waitFor();
+    await closePage();
+  });
+
+  async function openConsole(site?: string) {
+    await open("19-your-database", { serviceWorkers: "block" }, site);
+    page.setDefaultTimeout(240_000);
+    const container = await figure("19/console");
+    return {
+      container,
+      click: (name: string) => container.getByRole("button", { name, exact: true }).click(),
+      waitForReply: (text: string | RegExp) =>
+        container.locator(".entry:last-child", { hasText: text }).waitFor(),
+      async type(sql: string) {
+        await container.getByRole("textbox", { name: "SQL" }).fill(sql);
+        await page.keyboard.press("Enter");
+      },
+    };
+  }
+
+  test("the console loads PostgreSQL on demand, and a transfer survives its leader", async () => {
+    const { container, click, type, waitForReply } = await openConsole();
+    expect(page.workers().filter((worker) => worker.url().includes("postgres"))).toEqual([]);
+    await click("Kill a leader");
+    for (const reply of ["will be killed", "is killed"]) {
+      await click("Run");
+      await waitForReply(reply);
+    }
+    await type("SELECT min(balance), sum(balance) FROM accounts");
+    await waitForReply("400 | 1000");
+    await container.getByText("Running our solution").waitFor();
+    await closePage();
+  });
+
+  test.runIf(inject("tier") === "full")("the console survives runaway queries and broken code", async () => {
+    const { container, click, type, waitForReply } = await openConsole();
+    const endless = "WITH RECURSIVE t AS (SELECT 1 UNION ALL TABLE t) SELECT count(*) FROM t";
+    await type("DELETE FROM accounts WHERE id = 'A'");
+    await type(endless);
+    await waitForReply("ran for more than 10 s");
+    await type(endless);
+    await click("Stop");
+    await waitForReply("due to user request");
+    await type("TABLE accounts");
+    await waitForReply("(1 row)");
+    // Chapters 05 and 12 are left to their substitutes.
+    for (const slug of ["14-distributed-sql", "19-your-database"]) {
+      const folder = join(copy, "exercises", slug);
+      cpSync(join(root, "solutions", slug), folder, { recursive: true });
+      onTestFinished(() => cpSync(join(root, "exercises", slug), folder, { recursive: true }));
+    }
+    await type(endless);
+    await click("Start over");
+    await type("TABLE accounts");
+    await waitForReply("(2 rows)");
+    await container.getByText("Running your code").waitFor();
+    for (const [body, problem] of [
+      ['throw new Error("no route");', "on n1 threw Error: no route"],
+      ["for (;;);", "loop"],
+      ["", "timed out"],
+    ] as const) {
+      writeFileSync(
+        join(copy, "exercises/19-your-database/database.ts"),
+        `export class Database { onMessage() { ${body} } }`,
+      );
+      await click("Start over");
+      await container.getByRole("alert").getByText(problem).waitFor();
+    }
+    await closePage();
+  });
+
+  test.runIf(inject("tier") === "full")(
+    "the static book's console is live only with --with-solution",
+    async () => {
+      const book = await buildAndServeBook();
+      onTestFinished(() => book.close());
+      const { container, click, type, waitForReply } = await openConsole(book.base);
+      await click("Lose a majority");
+      await click("Run");
+      await waitForReply("is killed");
+      await type("SELECT 6 * 7");
+      await container.getByRole("alert").getByText("doesn’t include our solution").waitFor();
+      expect(book.served.filter((path) => path.includes("postgres-"))).toEqual([]);
+      const files = new Map([["19-your-database.html", await (await fetch(page.url())).text()]]);
+      await addDatabaseSolution(root, files);
+      for (const [path, body] of files)
+        await page.route(`**/${path}*`, (route) =>
+          route.fulfill({ body, contentType: getContentType(path) }),
+        );
+      await page.goto(book.base);
+      await page.getByRole("link", { name: "Try the finished database" }).first().click();
+      await type("SELECT 6 * 7");
+      await waitForReply("42");
+      await closePage();
+    },
+  );
+
+  test("the cover plays our solution and fits a laptop, while the chapter shows the reader's bug", async () => {
+    const folder = join(copy, "exercises/10-two-phase-commit");
+    for (const layer of buildVariantOverlay(root, "10-two-phase-commit", "decision-not-synced").toReversed())
+      cpSync(layer, folder, { recursive: true });
+    onTestFinished(() => cpSync(join(root, "exercises/10-two-phase-commit"), folder, { recursive: true }));
+    await open("index", { viewport: { width: 1280, height: 720 } });
+    const cover = await figure("10/crash");
+    await waitForCaption(cover, "its decision is on disk");
+    for (const selector of [".card-title", ".gauge", ".stage-timeline", ".card-footer"]) {
+      const box = await cover.locator(selector).boundingBox();
+      expect(box && box.y + box.height + (await page.evaluate(() => scrollY)), selector).toBeLessThan(720);
+    }
+    await page.goto(`${base}10-two-phase-commit.html`);
+    const opener = await figure("10/crash");
+    await waitForCaption(opener, "Invariant");
+    expect(await opener.innerText()).not.toContain("✓");
+    await closePage();
+  });
+
+  test("a figure reruns when its exercise is saved", async () => {
+    // Release 1.0 may have left this file. The book must not compile it.
+    writeFileSync(join(copy, "exercises/01-first-node/properties.ts"), "export const properties = (");
+    await open("01-first-node");
+    const container = await figure("01/lost-message");
+    await container.getByTitle("your 01.1 is not implemented yet").waitFor();
+    const exercise = join(copy, "exercises/01-first-node/server.ts");
+    const solution = readFileSync(join(root, "solutions/01-first-node/server.ts"), "utf8");
+    writeFileSync(exercise, solution);
+    await container.getByText("Running your code").waitFor();
+    const endless = solution.replace(
+      "    const value = readCounter",
+      "    for (;;) {}\n    const value = readCounter",
+    );
+    const line = endless.split("\n").indexOf("    for (;;) {}") + 1;
+    writeFileSync(exercise, endless);
+    await container.getByText(`exercises/01-first-node/server.ts:${line}`).waitFor();
+    writeFileSync(exercise, solution.replace("+ amount", "+ Math.max(amount, -1)"));
+    await container.getByText("8 seats left").waitFor();
+    await closePage();
+  });
+
+  test("the quiz can be taken with the keyboard", async () => {
+    await open("15-htap");
+    const container = page.locator(".quiz");
+    await container.scrollIntoViewIfNeeded();
+    await container.locator("li > button").first().press("Enter");
+    expect(await container.getByRole("status").getByRole("link").getAttribute("href")).toMatch(/^#15\d-/);
+    await page.keyboard.press("Enter");
+    await container.locator("li > button:not([aria-disabled])").first().waitFor();
+    await closePage();
+  });
+
+  test("ten runs are the same in a browser and in Node", async () => {
+    const runs: readonly (readonly [slug: string, replay: string])[] = [
+      ["01-first-node", "01/once:1"],
+      ["01-first-node", "01/chain:2"],
+      ["04-quorum-store", "04/quorum:1"],
+      ["04-quorum-store", "04/everything:2"],
+      ["05-partitioning", "05/move:1"],
+      ["08-clocks", "08/store:1"],
+      ["08-clocks", "08/transactions:2"],
+      ["10-two-phase-commit", "10/bank:1"],
+      ["12-raft", "12/five:1"],
+      ["12-raft", "12/figure-8:1"],
+    ];
+    await open("01-first-node");
+    await figure("01/lost-message");
+    for (const [slug, replay] of runs) {
+      const request: FigureRequest = { slug, figure: "", name: "record", input: { replay, untilMs: 4_000 } };
+      const submission = await instantiate(compile(slug, [join(root, "solutions", slug)]));
+      const inNode = (await computeResult(submission, request)) as Recording;
+      const message = { ...request, id: 1, baseUrl: base, isLocalServer: true };
+      const script = `new Promise((resolve, reject) => {
+        window.worker ??= new Worker("${page.workers()[0]?.url()}", { type: "module" });
+        worker.onmessage = ({ data }) => data.result ? resolve(JSON.stringify(data.result.value)) : data.error && reject(data.error);
+        worker.postMessage(${JSON.stringify(message)});
+      })`;
+      expect(JSON.parse((await page.evaluate(script)) as string), replay).toEqual(inNode);
+      expect(inNode.events.length).toBeGreaterThan(50);
+    }
+    await closePage();
+  });
+});

@@ -1,0 +1,48 @@
+/* The static book has no solution to run, so it can offer only the faults whose results the build has precomputed. */
+
+import type { RunAnimation } from "#engine/drawing/player/animation.ts";
+import { type FaultEdit, type FaultEditOptions, listFaultEdits } from "#engine/drawing/player/fault-edits.ts";
+
+/** Identifies the run that an edit leads to. */
+export const toEditKey = ({ faults }: Pick<FaultEdit, "faults">) =>
+  String(faults.map(({ kind, entity, count, value }) => `${kind}.${entity}.${count}=${value}`).sort());
+
+/**
+ * Returns the edits to precompute for each step of an animation. If there would be more than `maxCount`, steps share the
+ * crashes and cuts of an earlier step. Every message can still be dropped.
+ */
+export function prepareEdits(
+  animation: RunAnimation,
+  options: FaultEditOptions,
+  maxCount: number,
+): FaultEdit[][] {
+  const all = animation.steps.map((_, i) => listFaultEdits(animation, i, options));
+  for (let stride = 1; ; stride++) {
+    const thinned = all.map((edits, i) => [
+      ...(all[i - (i % stride)] ?? []).filter(({ kind }) => kind !== "drop"),
+      ...edits.filter(({ kind }) => kind === "drop"),
+    ]);
+    if (stride >= all.length || new Set(thinned.flat().map(toEditKey)).size <= maxCount) return thinned;
+  }
+}
+
+/**
+ * Returns the prepared edits to offer at a step of `animation`, which may itself be an edited run. They all start over from
+ * `preset`, at the step that is closest in time.
+ */
+export function findPreparedEdits(
+  prepared: readonly FaultEdit[][],
+  preset: RunAnimation,
+  animation: RunAnimation,
+  stepIndex: number,
+): FaultEdit[] {
+  const ms = animation.steps[stepIndex]?.moment.ms ?? 0;
+  const index =
+    preset.steps[stepIndex]?.moment.ms === ms
+      ? stepIndex
+      : preset.steps.findLastIndex(({ moment }) => moment.ms <= ms);
+  const isSameSend = (send: number) =>
+    JSON.stringify(animation.recording.events[send]?.payload) ===
+    JSON.stringify(preset.recording.events[send]?.payload);
+  return (prepared[index] ?? []).filter(({ send }) => send === undefined || isSameSend(send));
+}

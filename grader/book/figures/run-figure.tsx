@@ -1,0 +1,191 @@
+import type { ComponentChildren } from "preact";
+import { useContext, useMemo, useRef, useState } from "preact/hooks";
+import { Card } from "#engine/drawing/card.tsx";
+import { InitialWidth } from "#engine/drawing/hooks.ts";
+import { RunAnimation } from "#engine/drawing/player/animation.ts";
+import type { StageEditing } from "#engine/drawing/player/fault-controls.tsx";
+import { type FaultEdit, type FaultEditOptions, listFaultEdits } from "#engine/drawing/player/fault-edits.ts";
+import { Stage, type StepSelector } from "#engine/drawing/player/player.tsx";
+import type { ActorState, Scene } from "#engine/drawing/scene.ts";
+import { formatReplay, type InjectedFault, parseReplay } from "#lib/nemesis";
+import type { Recording, RecordRunOptions } from "#lib/trace";
+import { RetryNotice } from "../client/retry-notice.tsx";
+import { CodeSource, type Figure, FigureFrame, type FigureProps } from "./frame.tsx";
+import { findPreparedEdits, prepareEdits, toEditKey } from "./prepared-edits.ts";
+import { retryFigures, useFigureResult } from "./worker-client.ts";
+import type { FigureQuery } from "./worker-protocol.ts";
+
+/** One run of a figure. */
+export interface FigureRun {
+  /** A replay string that lists its faults, or ends in `no-faults`. */
+  readonly replay: string;
+  /** The name of a wrong answer to run instead of the reader's code. */
+  readonly wrong?: string;
+  /** What sets this run apart, if the figure shows two. */
+  readonly title?: string;
+  /** Overrides the figure's poster. */
+  readonly poster?: StepSelector;
+}
+
+/** The definition of a figure that plays simulated runs on the stage. */
+export interface StageFigureOptions {
+  /** The question that the figure answers, or the claim that it demonstrates. */
+  readonly title: string;
+  /** One run, or two to compare side by side. The reader's faults apply to both. */
+  readonly runs: readonly [FigureRun] | readonly [FigureRun, FigureRun];
+  /** The virtual time at which the runs stop, in ms. */
+  readonly untilMs: number;
+  readonly scene?: Scene;
+  /** The step that makes the point, on which the figure opens. @default the last */
+  readonly poster?: StepSelector;
+  /** The faults that the reader can inject. The scenario accepts them only until its `faultsMs`. */
+  readonly faults?: FaultEditOptions;
+  /** The fault that gets a button. If the current step doesn't offer one that matches, the nearest step that does is used. */
+  readonly action?: {
+    readonly label: string;
+    matches(edit: FaultEdit, getState: (id: string) => ActorState): boolean;
+  };
+  /** The number of edits to precompute for the static book. @default 40 */
+  readonly maxFollowUps?: number;
+}
+
+type Faults = readonly InjectedFault[];
+
+/** Creates a figure that plays one or two runs of the reader's code, into which the reader can inject faults. */
+export function createRunFigure(options: StageFigureOptions): Figure {
+  const { runs, scene } = options;
+  return {
+    queries: runs.map((run) => toQuery(options, run)),
+    listFollowUps(_query, recording) {
+      if (!options.faults) return [];
+      const edits = [
+        ...prepare(new RunAnimation(recording as Recording, scene), options).flat(),
+        { faults: [] },
+      ];
+      return edits.flatMap(({ faults }) => runs.map((run) => toQuery(options, run, faults)));
+    },
+    View: (props) => <RunFigureView options={options} {...props} />,
+  };
+}
+
+function prepare(
+  animation: RunAnimation,
+  { faults = { kinds: [] }, maxFollowUps = 40 }: StageFigureOptions,
+): FaultEdit[][] {
+  return prepareEdits(animation, faults, maxFollowUps);
+}
+
+function toQuery(
+  { untilMs }: StageFigureOptions,
+  { replay, wrong }: FigureRun,
+  faults?: Faults,
+): FigureQuery {
+  const edited = faults ? formatReplay({ ...parseReplay(replay), injectedFaults: faults }) : replay;
+  return { name: "record", input: { replay: edited, untilMs } satisfies RecordRunOptions, wrong };
+}
+
+function RunFigureView({ options, slug, figure }: FigureProps & { options: StageFigureOptions }) {
+  const { title, runs, scene } = options;
+  /** The faults after each of the reader's edits. */
+  const [history, setHistory] = useState<readonly Faults[]>([]);
+  // Calling a hook in a loop is safe here, because a figure always has the same number of runs.
+  const replies = runs.map((run) =>
+    useFigureResult<Recording>({ slug, figure, ...toQuery(options, run, history.at(-1)) }),
+  );
+  /** The unedited recordings of the runs that are precomputed. */
+  const presets = useRef<(Recording | undefined)[]>([]);
+  presets.current = replies.map(({ result }, i) =>
+    result?.source === "recording" ? (presets.current[i] ?? result.value) : undefined,
+  );
+  const editings = useMemo(() => {
+    const controls = {
+      onEdit: ({ faults }: Pick<FaultEdit, "faults">) => setHistory([...history, faults]),
+      onUndo: history.length > 0 ? () => setHistory(history.slice(0, -1)) : undefined,
+    };
+    return runs.map((_, i) =>
+      createEditing(options, presets.current[i] ?? presets.current.find(Boolean), controls),
+    );
+  }, [history, ...presets.current]);
+  // A figure's captions tell the story of its own runs, and the reader's code may fail in any other way.
+  const silentScene = useMemo(() => ({ ...scene, say: () => undefined }), []);
+  const error = replies.find((reply) => reply.error)?.error ?? "";
+  if (replies.some(({ result }) => !result))
+    return (
+      <FigureFrame title={title} result={undefined} error={error}>
+        {null}
+      </FigureFrame>
+    );
+  const stages = replies.map(({ result }, i) => {
+    const run = runs[i] as FigureRun;
+    const hasBug = result?.source === "yours" && result.value.failure !== undefined;
+    return (
+      result && (
+        <Stage
+          key={i}
+          recording={result.value}
+          scene={hasBug ? silentScene : scene}
+          title={run.title ?? title}
+          header={
+            <CodeSource
+              result={result}
+              isWrongAnswer={run.wrong !== undefined}
+              replay={result.value.replay}
+            />
+          }
+          poster={hasBug ? -1 : (run.poster ?? options.poster ?? -1)}
+          editing={editings[i]}
+        />
+      )
+    );
+  });
+  return (
+    <>
+      {stages.length === 1 ? (
+        stages
+      ) : (
+        <Card title={title}>
+          <StagePair>{stages}</StagePair>
+        </Card>
+      )}
+      {error && <RetryNotice message={error} onRetry={retryFigures} />}
+    </>
+  );
+}
+
+/** Puts two stages next to each other if stage.css has room for both, and tells them what width to expect. */
+function StagePair({ children }: { children: ComponentChildren }) {
+  const width = useContext(InitialWidth);
+  return (
+    <InitialWidth.Provider value={width > 880 ? Math.floor(width / 2) : width}>
+      <div class="stage-pair">{children}</div>
+    </InitialWidth.Provider>
+  );
+}
+
+/** Offers every fault if the runs are live, and only the precomputed ones if there is a `preset` to start over from. */
+function createEditing(
+  options: StageFigureOptions,
+  preset: Recording | undefined,
+  controls: Pick<StageEditing, "onEdit" | "onUndo">,
+): StageEditing | undefined {
+  const { faults, action, scene } = options;
+  if (!faults) return undefined;
+  const presetAnimation = preset && new RunAnimation(preset, scene);
+  const prepared = presetAnimation ? prepare(presetAnimation, options) : [];
+  const listEdits = (animation: RunAnimation, stepIndex: number) => {
+    const edits = presetAnimation
+      ? findPreparedEdits(prepared, presetAnimation, animation, stepIndex)
+      : listFaultEdits(animation, stepIndex, faults);
+    return edits.filter((edit) => toEditKey(edit) !== toEditKey(animation.recording));
+  };
+  const findEdit = (animation: RunAnimation, stepIndex: number) => {
+    const indexes = [...animation.steps.keys()];
+    for (const index of [...indexes.slice(0, stepIndex + 1).reverse(), ...indexes.slice(stepIndex + 1)]) {
+      const getState = (id: string) => animation.getState(id, animation.steps[index]?.rest ?? 0);
+      const edit = listEdits(animation, index).find((candidate) => action?.matches(candidate, getState));
+      if (edit) return edit;
+    }
+    return undefined;
+  };
+  return { ...controls, listEdits, action: action && { label: action.label, findEdit } };
+}

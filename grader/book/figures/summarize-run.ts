@@ -1,0 +1,85 @@
+/* Reduces a run to what a figure draws. The reader's code chooses its own disk layout, so nothing here assumes one. */
+
+import { replayEvents } from "#engine/drawing/player/actor-states.ts";
+import type { SceneEvent } from "#engine/drawing/scene.ts";
+import type { Cluster, Scenario } from "#lib/nemesis";
+import { type DiskWrite, type Node, NodeHarness, type NodeId } from "#lib/sim";
+import { type RecordRunOptions, recordRun } from "#lib/trace";
+import type { RunFrame, TimedRun, ValueFlight } from "./timed-run.ts";
+
+/** Starts a spare instance of a node on a disk with these writes, so that a figure can ask it what the disk means. */
+export function startProbe<Work, Message>(
+  { nodes }: Pick<Cluster<Work>, "nodes">,
+  work: Work,
+  self: NodeId,
+  writes: readonly DiskWrite[],
+): NodeHarness<Message, unknown> {
+  const node = nodes[self]!(work) as Node<Message, unknown>;
+  const peers = Object.keys(nodes).filter((id) => id !== self);
+  const probe = new NodeHarness(node, { self, peers, startsDown: true });
+  for (const write of writes) probe.disk.apply(write);
+  probe.restart(node);
+  return probe;
+}
+
+/** Returns the candidates that occur as strings anywhere in some data, in the order of their first occurrences. */
+export function findStrings(data: unknown, candidates: readonly string[]): string[] {
+  if (typeof data === "string") return candidates.includes(data) ? [data] : [];
+  return [...new Set(Object.values(data ?? {}).flatMap((field) => findStrings(field, candidates)))];
+}
+
+interface SummaryOptions<State, Message> extends RecordRunOptions {
+  readonly initial: State;
+  /** Returns the state after an event. `probe` calls `startProbe` with the disk of the event's actor. */
+  reduce(state: State, event: SceneEvent, probe: () => NodeHarness<Message, unknown>): State;
+  /** Returns the value to draw on the message that is being sent, or undefined to hide the message. */
+  findValue?(send: SceneEvent): string | undefined;
+}
+
+/** Separates the frames before a handler, after it, and after a crash in it. It vanishes when a time is rounded. */
+const phaseMs = 0.25;
+
+/**
+ * Runs a scenario without its invariants, so that a faulty half goes on for as long as the correct one.
+ *
+ * @throws if the code under test does.
+ */
+export function summarizeRun<Work, State, Message = never>(
+  scenario: Scenario<Work>,
+  work: Work,
+  { initial, reduce, findValue, ...options }: SummaryOptions<State, Message>,
+): TimedRun<State> {
+  let nodes: Cluster<Work>["nodes"] = {};
+  const build: Scenario<Work>["build"] = (context) => {
+    const cluster = scenario.build(context);
+    nodes = cluster.nodes;
+    return { ...cluster, invariants: [] };
+  };
+  const recording = recordRun({ ...scenario, build }, work, options);
+  if (recording.failure) throw new Error(recording.failure.message);
+  const events = replayEvents(recording);
+  const disks = new Map<NodeId, { writes: DiskWrite[]; syncedCount: number }>();
+  const frames: RunFrame<State>[] = [{ ms: -phaseMs, state: initial }];
+  for (const event of events) {
+    const { kind, actor } = event;
+    const disk = disks.get(actor) ?? { writes: [], syncedCount: 0 };
+    disks.set(actor, disk);
+    if (kind === "write") disk.writes.push(event.payload as DiskWrite);
+    if (kind === "sync") disk.syncedCount = disk.writes.length;
+    if (kind === "crash") disk.writes.length = disk.syncedCount;
+    const last = frames.at(-1)!;
+    const state = reduce(last.state, event, () => startProbe({ nodes }, work, actor, disk.writes));
+    if (JSON.stringify(state) === JSON.stringify(last.state)) continue;
+    const ms = Math.max(last.ms, event.ms + (kind === "crash" ? phaseMs : 0));
+    if (ms === last.ms) frames.pop();
+    frames.push({ ms, state });
+  }
+  const flights = events.flatMap((send): ValueFlight[] => {
+    const value = send.kind === "send" ? findValue?.(send) : undefined;
+    if (value === undefined) return [];
+    const arrival = events.find(({ kind, cause }) => kind === "message" && cause === send.index);
+    const endMs = arrival?.ms ?? send.ms + (scenario.delayMs ?? 10);
+    return [{ from: send.actor, to: send.peer ?? "", value, sentMs: send.ms, endMs, isLost: !arrival }];
+  });
+  return { frames, flights };
+}

@@ -1,0 +1,105 @@
+import type { SubmissionSource } from "#engine/compiler/compile-files.ts";
+import { computeResult, NotImplementedError } from "./compute.ts";
+import { fetchCompiled, loadCode } from "./load-code.ts";
+import { reuseResult } from "./saved-results.ts";
+import { type FigureRequest, type FigureResult, toFollowUpName, toRecordingKey } from "./worker-protocol.ts";
+
+/** A figure request with a correlation ID, the book's URL, and the code from the in-page editor, if any. */
+export type FigureWorkerRequest = FigureRequest & {
+  readonly id: number;
+  readonly baseUrl: string;
+  readonly isLocalServer: boolean;
+  /** Whether to skip the reader's code. */
+  readonly usesSolution: boolean;
+  readonly editorSource?: SubmissionSource | undefined;
+};
+/**
+ * A message from the worker. It sends `running` once the code has loaded, so that loading time doesn't count toward the
+ * timeout, and then either the result or an error.
+ */
+export type FigureWorkerResponse = { readonly id: number } & (
+  | { readonly running: boolean }
+  | { readonly result: FigureResult }
+  | { readonly error: string }
+);
+
+const scope = globalThis as unknown as {
+  onmessage: (event: { data: FigureWorkerRequest }) => void;
+  postMessage(response: FigureWorkerResponse): void;
+};
+
+scope.onmessage = async ({ data }) => {
+  const { id } = data;
+  try {
+    scope.postMessage({ id, result: await handleRequest(data) });
+  } catch (error) {
+    scope.postMessage({ id, error: (error as Error).message });
+  }
+};
+
+const submissions = new Map<string, Promise<object | undefined>>();
+
+async function handleRequest(request: FigureWorkerRequest): Promise<FigureResult> {
+  const { slug, baseUrl, wrong, usesSolution } = request;
+  const correct = usesSolution ? ["solutions"] : ["exercises", "solutions"];
+  const targets = wrong === undefined ? correct : [`wrong/${wrong}`];
+  const compute = () => runTargets(request, targets);
+  if (!request.isLocalServer) return await compute();
+  const code = await Promise.all(targets.map((target) => fetchCompiled(baseUrl, slug, target)));
+  // The worker's address changes with any of the book's code.
+  return await reuseResult([location.href, slug, toRecordingKey(request), code], compute);
+}
+
+/** Computes the result with the reader's code if possible, and falls back to the solution and then to a recording. */
+async function runTargets(request: FigureWorkerRequest, targets: readonly string[]): Promise<FigureResult> {
+  const { id, figure } = request;
+  let fallbackReason = "";
+  for (const target of targets) {
+    const submission = await getSubmission(request, target);
+    if (!submission) continue;
+    try {
+      const source = target === "exercises" ? "yours" : "solution";
+      const value = await computeResult(submission, request, () => scope.postMessage({ id, running: true }));
+      return { value, source, fallbackReason };
+    } catch (error) {
+      if (!(error instanceof NotImplementedError) || target !== "exercises") throw error;
+      fallbackReason = error.message;
+      // The fallback has yet to be loaded.
+      scope.postMessage({ id, running: false });
+    }
+  }
+  const value = await findPrecomputed(request, figure);
+  if (value === undefined)
+    throw new Error(
+      "This combination wasn't precomputed. Run npm start in a clone of the workbook to try it.",
+    );
+  return { value, source: "recording", fallbackReason };
+}
+
+const precomputed = new Map<string, { readonly [key: string]: unknown }>();
+
+/** Returns a precomputed result from the figure's own file, or else from the file of a follow-up. */
+async function findPrecomputed(request: FigureWorkerRequest, figure: string): Promise<unknown> {
+  for (const name of [figure, toFollowUpName(figure, request)]) {
+    if (!precomputed.has(name)) {
+      const response = await fetch(new URL(`figures/${name}.json`, request.baseUrl));
+      if (response.status === 404 && name !== figure) return undefined;
+      precomputed.set(name, await response.json());
+    }
+    const value = precomputed.get(name)?.[toRecordingKey(request)];
+    if (value !== undefined) return value;
+  }
+  return undefined;
+}
+
+/** Loads and caches a submission. Code from the in-page editor takes precedence over the local server's files. */
+function getSubmission(
+  { slug, baseUrl, isLocalServer, editorSource }: FigureWorkerRequest,
+  target: string,
+): Promise<object | undefined> {
+  const key = `${slug} ${target}`;
+  const submission =
+    submissions.get(key) ?? loadCode(slug, target, isLocalServer ? baseUrl : undefined, editorSource);
+  submissions.set(key, submission);
+  return submission;
+}

@@ -1,0 +1,153 @@
+/* One pass through the book in each of the other two engines, using Debian's builds. */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { join } from "node:path";
+import { expect, inject, onTestFinished, type TestContext, test, vi } from "vitest";
+import { projectRoot } from "#engine/course/paths.ts";
+import { buildAndServeBook } from "./test-server.ts";
+
+interface BrowserTab {
+  goto(url: string): Promise<unknown>;
+  evaluate(expression: string): Promise<unknown>;
+}
+
+/** Skips the test if one of the programs is missing, except in CI, which installs them. */
+function requirePrograms({ skip }: TestContext, packages: string, ...paths: string[]): void {
+  const missing = paths.find((path) => !existsSync(path));
+  if (missing === undefined) return;
+  const reason = `there is no ${missing}: run apt-get install ${packages}`;
+  if (process.env.CI) throw new Error(reason);
+  console.log(`skipped: ${reason}`);
+  skip(reason);
+}
+
+async function checkBook({ goto, evaluate }: BrowserTab): Promise<void> {
+  const book = await buildAndServeBook();
+  onTestFinished(() => book.close());
+  const poll = (expression: string) =>
+    expect.poll(() => evaluate(expression), { timeout: 180_000, interval: 500 });
+  const readText = (selector: string) => poll(`document.querySelector("${selector}")?.textContent ?? ""`);
+  const grade = async (text: string) => {
+    await goto(`${book.base}glossary.html`);
+    await evaluate(
+      `localStorage.setItem("work/01-first-node/server.ts", ${JSON.stringify(JSON.stringify({ text }))})`,
+    );
+    await goto(`${book.base}01-first-node.html#011-a-durable-rpc-server`);
+    // WebKit's driver returns before the page's scripts have run.
+    await poll("document.readyState").toBe("complete");
+    await evaluate(`document.querySelector(".your-turn").click()`);
+    await readText(".expand").toBe("Hide the text");
+    await evaluate(`document.querySelector(".expand").click()`);
+  };
+  const solution = readFileSync(join(projectRoot, "solutions/01-first-node/server.ts"), "utf8");
+  await grade(solution.replace("ctx.disk.sync();", ""));
+  await readText("#results .cause").toContain("With a sync after it, the run passes.");
+  await grade(solution);
+  await readText(".passing-run h4").toBe("The run that failed now passes");
+  await readText(".type-status").toBe("No type errors");
+
+  // A server's role is a span within its name, and the two must be level.
+  await readText(".passing-run .server-name tspan").toBe("server");
+  const offset = await evaluate(`(() => {
+    const label = document.querySelector(".passing-run .server-name");
+    const [first, last] = [0, label.getNumberOfChars() - 1].map((i) => label.getExtentOfChar(i));
+    return first.y + first.height / 2 - last.y - last.height / 2;
+  })()`);
+  expect(Math.abs(offset as number)).toBeLessThan(1.5);
+
+  await goto(`${book.base}index.html`);
+  await readText("#begin").toMatch(/^Continue with 01\.2/);
+  await poll(`document.querySelectorAll(".hero .drawing .server-name").length`).toBeGreaterThan(0);
+}
+
+test("the book works in Firefox", async (context) => {
+  const executablePath = "/usr/bin/firefox-esr";
+  requirePrograms(context, "firefox-esr", executablePath);
+  const [profile, port] = [mkdtempSync(join(inject("sharedFolder"), "firefox-")), await findFreePort()];
+  writeFileSync(join(profile, "user.js"), `user_pref("marionette.port", ${port});`);
+  const args = ["--headless", "--marionette", "--profile", profile, "--window-size=1280,900"];
+  stopAfterTest(spawn(executablePath, args, { stdio: "ignore", detached: true }));
+  const send = await vi.waitFor(() => connectToMarionette(port), { timeout: 120_000, interval: 500 });
+  await send("NewSession", {});
+  await checkBook({
+    goto: (url) => send("Navigate", { url }),
+    evaluate: (expression) => send("ExecuteScript", { script: `return ${expression}`, args: [] }),
+  });
+});
+
+/**
+ * Returns a function that sends one WebDriver command at a time over Marionette, Firefox's own protocol. Playwright
+ * needs commands that Firefox ESR lacks, and Debian has no geckodriver.
+ */
+async function connectToMarionette(port: number) {
+  const socket = connect(port, "127.0.0.1").setEncoding("latin1");
+  await once(socket, "connect");
+  const chunks = socket[Symbol.asyncIterator]();
+  // A packet is its length in bytes, a colon, and JSON.
+  const receive = async () => {
+    for (let text = ""; ; ) {
+      const { value, done } = await chunks.next();
+      if (done) throw new Error("Firefox closed the connection");
+      text += value;
+      const body = text.slice(text.indexOf(":") + 1);
+      if (body.length === Number.parseInt(text, 10))
+        return JSON.parse(Buffer.from(body, "latin1").toString());
+    }
+  };
+  await receive();
+  return async (command: string, parameters: object): Promise<unknown> => {
+    const packet = JSON.stringify([0, 1, `WebDriver:${command}`, parameters]);
+    socket.write(`${Buffer.byteLength(packet)}:${packet}`, "utf8");
+    const [, , error, result] = await receive();
+    if (error) throw new Error(`Firefox answered ${command} with ${JSON.stringify(error)}`);
+    return result?.value;
+  };
+}
+
+test("the book works in WebKit", async (context) => {
+  const [driver, xvfb] = ["/usr/bin/WebKitWebDriver", "/usr/bin/Xvfb"];
+  requirePrograms(context, "webkit2gtk-driver xvfb", driver, xvfb);
+  // WebKitGTK has no headless mode.
+  const screen = spawn(xvfb, ["-displayfd", "1", "-screen", "0", "1280x900x24"], {
+    stdio: ["ignore", "pipe", "ignore"],
+    detached: true,
+  });
+  stopAfterTest(screen);
+  const display = String(await once(screen.stdout, "data")).trim();
+  const port = await findFreePort();
+  const env = { ...process.env, DISPLAY: `:${display}`, WEBKIT_DISABLE_COMPOSITING_MODE: "1" };
+  stopAfterTest(spawn(driver, [`--port=${port}`], { env, stdio: "ignore", detached: true }));
+
+  // Playwright can't drive this WebKit, and the test needs only three commands of WebDriver.
+  const post = async (path: string, body: object) => {
+    const url = `http://127.0.0.1:${port}/session${path}`;
+    const response = await fetch(url, { method: "POST", body: JSON.stringify(body) });
+    const { value } = await response.json();
+    if (!response.ok) throw new Error(`WebKit's driver answered ${url} with ${JSON.stringify(value)}`);
+    return value;
+  };
+  await vi.waitFor(() => fetch(`http://127.0.0.1:${port}/status`), { timeout: 60_000 });
+  const { sessionId } = await post("", { capabilities: {} });
+  await checkBook({
+    goto: (url) => post(`/${sessionId}/url`, { url }),
+    evaluate: (expression) =>
+      post(`/${sessionId}/execute/sync`, { script: `return ${expression}`, args: [] }),
+  });
+});
+
+/** Stops a detached process when the test ends, along with the processes that it has started. */
+function stopAfterTest(child: ChildProcess): void {
+  onTestFinished(() => {
+    if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid);
+  });
+}
+
+async function findFreePort(): Promise<number> {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), "close");
+  return port;
+}

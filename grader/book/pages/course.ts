@@ -1,0 +1,63 @@
+import { existsSync, readFileSync } from "node:fs";
+import { listChapters, loadRubric } from "#engine/course/chapters.ts";
+import { slugifyHeading } from "#engine/course/parse-markdown.ts";
+import { chapterPath, suitePath } from "#engine/course/paths.ts";
+import type { Rubric } from "#engine/course/rubric.ts";
+
+/** A graded part of a chapter, as shown in the book. */
+export interface CoursePart {
+  readonly part: string;
+  readonly title: string;
+  /** The name of the file that the reader edits, such as "ring.ts". */
+  readonly file: string;
+  /** The ID of the part's heading. */
+  readonly anchor: string;
+  readonly points: number;
+  readonly isStretch: boolean;
+}
+
+/** An entry in the book's table of contents. */
+export interface CourseChapter {
+  /** The page name, such as "05-partitioning" or "glossary". */
+  readonly name: string;
+  readonly title: string;
+  /** Its rubric's fields, apart from those for grading. A page without exercises has none. */
+  readonly manifest: Partial<Omit<Rubric, "parts" | "rules">>;
+  readonly hasQuiz: boolean;
+  readonly parts: readonly CoursePart[];
+}
+
+/** Loads the title, summary and parts of each named page. Pages without exercises have no parts. */
+export async function loadCourse(root: string, names: readonly string[]): Promise<CourseChapter[]> {
+  const graded = new Set(listChapters(root));
+  return await Promise.all(
+    names.map(async (name) => {
+      const text = readFileSync(chapterPath(root, `${name}.md`), "utf8");
+      const [, title = name] = /^# (?:\d\d )?(.*)$/m.exec(text) ?? [];
+      const rubric: Partial<Rubric> = graded.has(name) ? await loadRubric(root, name) : {};
+      const { parts = [], rules: _, ...manifest } = rubric;
+      return {
+        name,
+        title,
+        manifest,
+        hasQuiz: existsSync(suitePath(root, name, "questions.json")),
+        parts: parts.map(({ part, title: partTitle, file, points, stretch = false }) => {
+          const anchor = slugifyHeading(`${part} ${partTitle}`);
+          return { part, title: partTitle, file, anchor, points, isStretch: stretch };
+        }),
+      };
+    }),
+  );
+}
+
+/** Groups the numbered chapters into the sections of the book, which are in the order of their first chapters. */
+export function groupIntoSections(
+  course: readonly CourseChapter[],
+): { title: string; chapters: CourseChapter[] }[] {
+  const numbered = course.filter(({ name }) => /^\d\d/.test(name));
+  const getSection = ({ manifest }: CourseChapter) => manifest.section ?? "More exercises";
+  return [...new Set(numbered.map(getSection))].map((title) => ({
+    title,
+    chapters: numbered.filter((chapter) => getSection(chapter) === title),
+  }));
+}

@@ -1,0 +1,143 @@
+import { createCssVariablesTheme, createHighlighterCore } from "@shikijs/core";
+import { createJavaScriptRegexEngine } from "@shikijs/engine-javascript";
+import typescript from "@shikijs/langs/typescript";
+import createMarkdown, { type MarkdownIt, type Token } from "markdown-it";
+import anchor from "markdown-it-anchor";
+import { escapeHtml } from "#engine/course/escape-html.ts";
+import { replaceLiveFigures } from "#engine/course/live-figures.ts";
+import { parseMarkdown, slugifyHeading } from "#engine/course/parse-markdown.ts";
+import { applyBookWording } from "./book-wording.ts";
+import { inlineDiagrams } from "./diagrams.ts";
+import { type GlossaryTerm, markGlossaryLinks } from "./glossary.ts";
+import { renderPredictBoxes } from "./predict.ts";
+import { renderTextTable } from "./text-tables.ts";
+import { renderTraceBlock } from "./trace-block.ts";
+import { linkTraceLines } from "./trace-links.ts";
+
+/** A Markdown document rendered as HTML, with the metadata that its page needs. */
+export interface RenderedPage {
+  readonly title: string;
+  /** The first paragraph, as plain text. */
+  readonly description: string;
+  readonly html: string;
+  /** The glossary terms that the page links to, with their definitions as HTML. */
+  readonly terms: { readonly [id: string]: { readonly name: string; readonly definition: string } };
+}
+
+/** The theme refers to CSS variables in style.css, which handles light and dark mode and also colors the editor. */
+const theme = createCssVariablesTheme({ name: "book", variablePrefix: "--code-" });
+const highlighter = createHighlighterCore({
+  engine: createJavaScriptRegexEngine(),
+  langs: [typescript],
+  themes: [theme],
+});
+
+/**
+ * Creates a function that renders a chapter's Markdown, including its special fences for traces, figures and snippets.
+ */
+export async function createRenderer(
+  terms: readonly GlossaryTerm[],
+): Promise<(text: string, isGlossary?: boolean) => RenderedPage> {
+  const shiki = await highlighter;
+  const md = new createMarkdown({ html: false, linkify: false, typographer: true }).use(anchor, {
+    // Use GitHub's heading IDs, so the same links work there and in the book.
+    slugify: slugifyHeading,
+    permalink: anchor.permalink.headerLink({ safariReaderFix: true }),
+  });
+  md.use(linkTraceLines).use(markGlossaryLinks, terms).use(demoteEmptyHeaders).use(rewriteLinks);
+  md.use(renderPredictBoxes).use(inlineDiagrams);
+  // Of the typographer, keep only curly quotes. Its other rules would turn the choice "(c)" into a copyright sign.
+  md.disable("replacements");
+  const highlight = (text: string, lang: string) =>
+    shiki.codeToHtml(text.trimEnd(), {
+      lang,
+      theme: "book",
+      // Shiki gives up on a line after 500 ms by default, which would make the output depend on machine load.
+      tokenizeTimeLimit: 0,
+    });
+
+  md.renderer.rules.fence = (tokens, index) => {
+    const { info, content } = tokens[index] as Token;
+    const [lang = "", ...words] = info.split(/\s+/);
+    const attributes = new Map(words.map((word) => word.split(/=(.*)/s).slice(0, 2) as [string, string]));
+    const snippet = attributes.get("quote");
+    const live = attributes.get("live");
+    if (live) return renderFigurePlaceholder(live, content);
+    if (attributes.has("trace")) return renderTraceBlock(content, attributes);
+    if (attributes.has("figure")) return renderTextTable(content);
+    if (lang === "ts") {
+      const [file = "", names] = (snippet ?? "").split("#");
+      const caption = snippet ? `<figcaption><code>${escapeHtml(file)}</code></figcaption>` : "";
+      return `<figure class="code" ${names ? `aria-label="${escapeHtml(names)}"` : ""}>${caption}${highlight(content, "ts")}</figure>\n`;
+    }
+    const kind = attributes.has("verdict") ? "terminal" : "plain";
+    return `<pre class="${kind}" tabindex="0"><code>${escapeHtml(content)}</code></pre>\n`;
+  };
+  md.renderer.rules.code_block = (tokens, index) =>
+    `<figure class="code"><figcaption>In a terminal</figcaption><pre class="terminal" tabindex="0"><code>${escapeHtml(tokens[index]?.content ?? "")}</code></pre></figure>\n`;
+  md.renderer.rules.table_open = () => '<div class="wide" tabindex="0"><table>\n';
+  md.renderer.rules.table_close = () => "</table></div>\n";
+
+  return (text, isGlossary = false) => {
+    const env: { isGlossary: boolean; terms?: ReadonlySet<GlossaryTerm> } = { isGlossary };
+    // As a fence, a figure is one token, which the rules for images and prose leave alone.
+    const fenced = replaceLiveFigures(
+      text,
+      ({ figure, question, instruction }) => `~~~text live=${figure}\n${question}\n${instruction}\n~~~`,
+    );
+    const html = formatHeadings(md.render(applyBookWording(fenced), env));
+    const { headings, paragraphs } = parseMarkdown(text.split("\n## ")[0] ?? "");
+    const mentioned = [...(env.terms ?? [])].map(
+      ({ id, name, definition }) =>
+        [id, { name, definition: md.renderInline(definition, { isGlossary: true }) }] as const,
+    );
+    return {
+      title: headings[0]?.text ?? "",
+      description: paragraphs[0]?.text ?? "",
+      html,
+      terms: Object.fromEntries(mentioned),
+    };
+  };
+}
+
+/** Sets off the numbers of the chapter and its parts, and groups the title with its subtitle and signature figure. */
+function formatHeadings(html: string): string {
+  return html
+    .replace(/(<h[12] id=[^>]*><a [^>]*><span>)(\d\d(?:\.\d+)?) /g, '$1<span class="number">$2</span> ')
+    .replace(
+      /^(<h1 .*?<\/h1>)\n(?:(<p>(?:(?!<\/p>).)*<\/p>)\n(<figure [^>]*data-live=.*?<\/figure>))?/s,
+      '<div class="opening"><hgroup>$1$2</hgroup>$3</div>\n',
+    );
+}
+
+/** Rewrites relative links to Markdown files so that they point to the rendered pages, and "editor:" links. */
+function rewriteLinks(md: MarkdownIt): void {
+  const renderLink = md.renderer.rules.link_open;
+  md.renderer.rules.link_open = (tokens, index, options, env, self) => {
+    const token = tokens[index];
+    const href = String(token?.attrGet("href") ?? "");
+    if (href.startsWith("editor:")) {
+      token?.attrSet("href", "#workspace");
+      token?.attrSet("data-editor", href.slice("editor:".length));
+    } else if (!/^[a-z]+:/.test(href)) token?.attrSet("href", href.replace(/\.md(?=#|$)/, ".html"));
+    return renderLink
+      ? renderLink(tokens, index, options, env, self)
+      : self.renderToken(tokens, index, options);
+  };
+}
+
+/** Turns empty table headers into ordinary cells, because an empty <th> confuses screen readers. */
+function demoteEmptyHeaders(md: MarkdownIt): void {
+  md.core.ruler.push("corners", ({ tokens }) => {
+    for (const [i, token] of tokens.entries()) {
+      if (token.type !== "th_open" || tokens[i + 1]?.content !== "") continue;
+      for (const part of [token, tokens[i + 2]]) if (part) part.tag = "td";
+    }
+  });
+}
+
+/** Renders the placeholder for an interactive figure, with the first line of its caption in bold. */
+function renderFigurePlaceholder(name: string, text: string): string {
+  const [question = "", ...rest] = text.trim().split("\n");
+  return `<figure data-live="${escapeHtml(name)}"><figcaption><b>${escapeHtml(question)}</b> ${escapeHtml(rest.join(" "))}</figcaption></figure>\n`;
+}

@@ -1,0 +1,206 @@
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { readChapterText } from "#engine/course/chapter-text.ts";
+import { listChapters, listCoreChapters, loadRubric } from "#engine/course/chapters.ts";
+import { parseMarkdown, slugifyHeading } from "#engine/course/parse-markdown.ts";
+import { chapterPath, projectRoot } from "#engine/course/paths.ts";
+import { loadCourse } from "./course.ts";
+import { linkDatabaseMap } from "./diagrams.ts";
+import { parseGlossary } from "./glossary.ts";
+import { createRenderer } from "./markdown.ts";
+import { BookPages } from "./pages.ts";
+import { readHeading, splitChapter } from "./split-pages.ts";
+
+const coreChapters = await listCoreChapters(projectRoot);
+const pages = new BookPages(projectRoot);
+const html = new Map<string, string>();
+for (const name of pages.listNames()) html.set(name, await pages.renderHtml(name));
+const listIds = (text: string) => new Set([...text.matchAll(/ id="([^"]+)"/g)].map(([, id]) => id));
+
+test("the quiz comes before the problems, or last in a chapter that has none", () => {
+  const listLabels = (end: string) =>
+    splitChapter("20-queues", `<h1 id="queues">Queues</h1>${end}`, true).map(({ label }) => label);
+  expect(listLabels('<h2 id="problems">Problems</h2>')).toEqual(["Intro", "Quiz", "Problems"]);
+  expect(listLabels("")).toEqual(["Intro", "Quiz"]);
+});
+
+test("the book has no broken links", () => {
+  const ids = new Map([...html].map(([name, text]) => [name, listIds(text)]));
+  const dead = [...html].flatMap(([name, text]) =>
+    [...text.matchAll(/ href="([^"]+)"/g)].flatMap(([, href = ""]) => {
+      const [path = "", id] = href.replace(/\?(editor|console)/, "").split("#");
+      if (/^[a-z]+:/.test(href) || path.startsWith("./client/")) return [];
+      const target = ids.get(path === "" ? name : path.replace(/^\.\/|\.html$/g, ""));
+      const exists = target !== undefined && (!id || target.has(decodeURIComponent(id)));
+      return exists ? [] : [`${name}.html: ${href}`];
+    }),
+  );
+  expect(dead).toEqual([]);
+});
+
+/** A still is a copy of its figure. every-page.slow.test.ts limits the download that includes it. */
+const removeStills = (page = "") => page.replace(/<div class="figure-still".*?(?=<figcaption><b>)/gs, "");
+
+test("the cover and every chapter open with a still", () => {
+  for (const [name, text] of html)
+    if (name === "index" || coreChapters.includes(name))
+      expect(/<figure data-live="[^"]+">(<[^>]*>)/.exec(text)?.[1], name).toContain("figure-still");
+});
+
+test("every page's text is under 400 KB, and it has unique IDs", () => {
+  for (const [name, text] of html) {
+    expect(Buffer.byteLength(removeStills(text)), name).toBeLessThan(400_000);
+    const ids = [...text.matchAll(/ id="([^"]+)"/g)].map(([, id]) => id);
+    expect(
+      ids.filter((id, i) => ids.indexOf(id) < i),
+      name,
+    ).toEqual([]);
+  }
+});
+
+const sample = `# 01 Sample
+
+\`\`\`text trace=01/twice seed=1
+  3     30 ms  c1 → s1  Add amount = -2    s1 writes seats = 8, syncs
+  4     30 ms  s1 ⇢ c1  Counted value = 8  ✗ lost by the network
+     …
+  9    122 ms  ✗ invariant violated
+\`\`\`
+
+Lines 4 and
+9 tell it, and line 5 is not there. A **quorum** is two of three replicas. Each has a [log](glossary.md#log).
+`;
+
+test("line numbers link to the trace, and only linked terms get a popup", async () => {
+  const terms = [
+    { name: "quorum", id: "quorum", definition: "enough *replicas*" },
+    { name: "log", id: "log", definition: "a *list*" },
+  ];
+  const page = (await createRenderer(terms))(sample);
+  expect(page.html.match(/<li id="run1-\d"/g)).toEqual([
+    '<li id="run1-3"',
+    '<li id="run1-4"',
+    '<li id="run1-9"',
+  ]);
+  expect(page.html).toContain(
+    'Lines <a class="line" href="#run1-4">4</a> and\n<a class="line" href="#run1-9">9</a>',
+  );
+  expect(page.html).toContain("line 5 is");
+  expect(page.html).toContain("<strong>quorum</strong>");
+  expect(page.html).toContain('<a href="glossary.html#log" class="term">log</a>');
+  expect(page.terms).toEqual({ log: { name: "log", definition: "a <em>list</em>" } });
+});
+
+test("the front matter comes before the chapters, and the cover starts the reader at chapter 01", () => {
+  const names = pages.listNames();
+  expect(names.slice(0, 5)).toEqual(["index", "preface", "typescript", "how-a-node-works", "01-first-node"]);
+  expect(names.slice(-4)).toEqual(["summary", "debugging", "bibliography", "glossary"]);
+  expect(html.get("index")).toContain(
+    'href="./01-first-node.html?editor#011-a-durable-rpc-server">Write your first server<',
+  );
+});
+
+test("a chapter embeds the definitions of the glossary terms it links to", () => {
+  const text = html.get("04-quorum-store") ?? "";
+  const terms = JSON.parse(/id="terms">(.*?)<\/script>/s.exec(text)?.[1] ?? "{}");
+  expect(Object.keys(terms).length).toBeGreaterThan(10);
+  expect(terms.quorum.name).toBe("quorum");
+  expect(text.match(/<a [^>]*class="term"[^>]*>/g)?.length).toBeGreaterThan(10);
+});
+
+test("a diagram is inlined in both of its layouts, without the styles of its file", async () => {
+  const { html } = (await createRenderer([]))(
+    "# 01 Sample\n\n![A <ring>](images/05-partitioning-ring.svg)\n",
+  );
+  expect(html.match(/<svg role="img" aria-label="A &lt;ring&gt;" class="[^"]*"/g)).toHaveLength(2);
+  expect(html).toContain(">user:7</text>");
+  expect(html).not.toMatch(/<img|<style|display:none|<p>/);
+});
+
+test.each(["index", "preface"])("the map on the %s page links to every chapter", (name) => {
+  const links = (html.get(name) ?? "").matchAll(/<a data-target="[\d.]+"(?: href="\.\/([\w-]+))?/g);
+  expect(new Set([...links].map(([, slug]) => slug))).toEqual(new Set(coreChapters));
+});
+
+test("the map doesn't link to a chapter that a handout leaves out", async () => {
+  const course = await loadCourse(projectRoot, ["05-partitioning"]);
+  expect(linkDatabaseMap('<a data-target="05.2"><a data-target="12.1">', course)).toBe(
+    '<a data-target="05.2" href="./05-partitioning.html#052-consistent-hashing"><a data-target="12.1">',
+  );
+});
+
+test("the search index has the plain text of each section", async () => {
+  const entries = JSON.parse(await pages.buildSearchIndex()) as { id: string; title: string; text: string }[];
+  const ring = entries.find(({ title }) => title.startsWith("05.2 "));
+  expect(ring?.id).toMatch(/^05-partitioning\.html#052-/);
+  expect(entries.some(({ text }) => /<\w|&(lt|gt|amp);/.test(text.replace(/<[\w-]+>/g, "")))).toBe(false);
+});
+
+const listPages = (name: string) =>
+  (html.get(name) ?? "").match(/<article class="page".*?<\/article>/gs) ?? [];
+
+test.each(listChapters(projectRoot))(
+  "%s has a page for each part, and every heading is on one page",
+  async (slug) => {
+    const { parts, isLocal } = await loadRubric(projectRoot, slug);
+    const articles = listPages(slug);
+    const pageIds = articles.map((article) => readHeading(article).id).slice(1);
+    expect(pageIds.filter((id) => !isLocal || /^\d/.test(id))).toEqual([
+      ...parts.map(({ part, title }) => slugifyHeading(`${part} ${title}`)),
+      ...(isLocal ? [] : ["invariants", "quiz", "problems"]),
+    ]);
+    expect(articles.filter((article) => !/^<[^>]* hidden=/.test(article))).toEqual([articles[0]]);
+    // These are the anchors of GitHub, of the search index, of hints, and of links from before there were pages.
+    const { headings } = parseMarkdown(readChapterText(projectRoot, slug));
+    const ids = listIds(articles.join(""));
+    expect(headings.map(({ text }) => slugifyHeading(text)).filter((id) => !ids.has(id))).toEqual([]);
+  },
+);
+
+test("splitting the glossary into pages loses no term", () => {
+  const terms = parseGlossary(readFileSync(chapterPath(projectRoot, "glossary.md"), "utf8"));
+  const articles = listPages("glossary");
+  expect(articles.length).toBeGreaterThan(5);
+  expect(articles.join("").match(/(?<=<h3 id=")[^"]+/g)).toEqual(terms.map(({ id }) => id));
+});
+
+test("the glossary's chapter numbers link to the sections that define the terms", () => {
+  const text = listPages("glossary").join("");
+  expect(/id="jitter".*?<\/p>/s.exec(text)?.[0]).toContain(
+    '(<a href="01-first-node.html#backoff-and-jitter">01</a>)',
+  );
+  expect(text.match(/\(\d\d(, \d\d)*\)<\/p>/g)).toBeNull();
+});
+
+test("the preface shows its generated reading paths without their markers", () => {
+  expect(html.get("preface")).toContain("Raft in practice");
+  expect(html.get("preface")).not.toContain("&lt;!--");
+});
+
+test("the chapters and the preface never send the book's reader to a terminal to grade", () => {
+  for (const name of ["preface", ...coreChapters])
+    expect(
+      removeStills(html.get(name)).match(/npm (run (grade|hint|replay|reset)|start).{0,30}|data-book/gs),
+      name,
+    ).toBeNull();
+});
+
+test("a passage can have one wording for the book and another for GitHub", async () => {
+  const text =
+    '# 01 Sample\n\nNow run `npm run grade 01.1`, and <span data-book="press *Hint*">type\n`hint`</span>.\n';
+  expect((await createRenderer([]))(text).html).toContain(
+    '<p>Now <a href="#workspace" data-editor="01.1">grade 01.1 in the editor</a>, and press <em>Hint</em>.</p>',
+  );
+});
+
+test("a term in bold gets the first sentence of its definition in the margin, once", async () => {
+  const definition = "A [list](#list) of entries (Gray, 1978). It only grows. (03)";
+  const render = await createRenderer([{ name: "log", id: "log", definition }]);
+  const page = render(
+    "A [log](glossary.md#log).\n\nA [**log**](glossary.md#log).\n\nA [**log**](glossary.md#log).",
+  );
+  expect(page.html.match(/<div.*/g)).toEqual([
+    '<div class="margin-notes" role="note"><p><b>log</b> A list of entries.</p></div>',
+  ]);
+  expect(page.html).toMatch(/<\/div>\n<p>A <a [^>]*><strong>/);
+});

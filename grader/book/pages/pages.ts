@@ -1,0 +1,141 @@
+import { readdirSync } from "node:fs";
+import { readChapterText } from "#engine/course/chapter-text.ts";
+import { chapterPath } from "#engine/course/paths.ts";
+import { insertStills } from "../stills/still-file.ts";
+import { type CourseChapter, loadCourse } from "./course.ts";
+import { renderCover } from "./cover.ts";
+import { linkDatabaseMap } from "./diagrams.ts";
+import { linkDefiningSections, parseGlossary } from "./glossary.ts";
+import { createRenderer, type RenderedPage } from "./markdown.ts";
+import { renderChapterPage } from "./page.ts";
+
+/** A page of stretch parts is shown within its chapter. */
+const chapterFile = /^(?!stretch-)[a-z0-9-]+\.md$/;
+
+/** The reading order. "NN" stands for the numbered chapters, and for any page that isn't listed. */
+const pageOrder = [
+  "preface",
+  "typescript",
+  "how-a-node-works",
+  "NN",
+  "summary",
+  "debugging",
+  "bibliography",
+  "glossary",
+];
+const rank = (name: string) => pageOrder.indexOf(pageOrder.includes(name) ? name : "NN");
+
+const liveFigure = /<figure [^>]*data-live=.*?<\/figure>/gs;
+/** Like code, a table makes a poor excerpt in a search result. */
+const codeBlock = /<figure class="code".*?<\/figure>|<pre\b.*?<\/pre>|<table.*?<\/table>/gs;
+
+/** Renders the book's pages lazily from Markdown, and each at most once. */
+export class BookPages {
+  readonly #root: string;
+  readonly #cache = new Map<string, RenderedPage>();
+  #course: readonly CourseChapter[] | undefined;
+  #renderer: ReturnType<typeof createRenderer> | undefined;
+
+  /** `course` is the result of `loadCourse`, if that is known already. */
+  constructor(root: string, course?: readonly CourseChapter[]) {
+    this.#root = root;
+    this.#course = course;
+  }
+
+  /** Returns the page names in reading order, starting with "index". */
+  listNames(): string[] {
+    return ["index", ...this.#listChapters()];
+  }
+
+  /** Renders the page with this name as a complete HTML document. */
+  async renderHtml(name: string): Promise<string> {
+    const course = await this.loadCourse();
+    const chapter = course.find((candidate) => candidate.name === name);
+    if (chapter) {
+      const html = renderChapterPage(chapter, await this.#renderPage(name), course);
+      return insertStills(this.#root, name, linkDatabaseMap(html, course));
+    }
+    const graded = course.filter(({ parts }) => parts.length > 0);
+    const slug = (graded.find(({ manifest }) => manifest.isOnCover) ?? graded[0])?.name ?? "preface";
+    const { html } = await this.#renderForCover(slug);
+    const [figure = ""] = html.match(liveFigure) ?? [];
+    const preface = await this.#renderForCover("preface");
+    const [map = ""] = /<figure [^>]*database-map.*?<\/figure>/s.exec(preface.html) ?? [];
+    return renderCover(course, insertStills(this.#root, slug, figure), linkDatabaseMap(map, course));
+  }
+
+  /** Returns the search index as JSON, with one entry per section. */
+  async buildSearchIndex(names = this.#listChapters()): Promise<string> {
+    const entries: object[] = [];
+    for (const name of names) {
+      const { title, html } = await this.#renderPage(name);
+      for (const section of html.split(/(?=<h[1-3] )/)) {
+        if (!/^<h\d/.test(section)) continue;
+        const [, id = "", heading = ""] = /^<h\d id="([^"]*)"[^>]*>(.*?)<\/h\d>/s.exec(section) ?? [];
+        const body = section.replace(/^<h\d.*?<\/h\d>/s, "");
+        entries.push({
+          id: `${name}.html#${id}`,
+          chapter: title,
+          title: toPlainText(heading),
+          text: toPlainText(body.replace(codeBlock, " ").replace(liveFigure, " ")),
+          figures: toPlainText(body.match(liveFigure)?.join(" ") ?? ""),
+          code: toPlainText(body.match(codeBlock)?.join(" ") ?? ""),
+        });
+      }
+    }
+    return JSON.stringify(entries);
+  }
+
+  #listChapters(): string[] {
+    return readdirSync(chapterPath(this.#root))
+      .filter((name) => chapterFile.test(name))
+      .map((name) => name.slice(0, -".md".length))
+      .sort((a, b) => rank(a) - rank(b) || (a < b ? -1 : 1));
+  }
+
+  /** Returns the table of contents. */
+  async loadCourse(): Promise<readonly CourseChapter[]> {
+    this.#course ??= await loadCourse(this.#root, this.#listChapters());
+    return this.#course;
+  }
+
+  /** The cover shows no code, and it is the first page of a first start, so it skips the slow syntax highlighter. */
+  #renderForCover(name: string): Promise<RenderedPage> {
+    return this.#render(readChapterText(this.#root, name).replace(/```ts\b/g, "```text"));
+  }
+
+  async #render(text: string, isGlossary = false): Promise<RenderedPage> {
+    this.#renderer ??= createRenderer(parseGlossary(readChapterText(this.#root, "glossary")));
+    return (await this.#renderer)(text, isGlossary);
+  }
+
+  async #renderPage(name: string): Promise<RenderedPage> {
+    const page = this.#cache.get(name) ?? (await this.#render(this.#readText(name), name === "glossary"));
+    this.#cache.set(name, page);
+    return page;
+  }
+
+  #readText(name: string): string {
+    const text = readChapterText(this.#root, name);
+    if (name !== "glossary") return text;
+    const slugs = this.#listChapters().filter((slug) => /^\d\d-/.test(slug));
+    return linkDefiningSections(text, new Map(slugs.map((slug) => [slug, this.#readText(slug)])));
+  }
+}
+
+/** Extracts the searchable text from HTML, leaving out traces and SVG images. */
+function toPlainText(html: string): string {
+  return html
+    .replace(
+      /<figure class="run".*?<\/figure>|<svg.*?<\/svg>|<template>.*?<\/template>|<div class="margin-notes".*?<\/div>/gs,
+      " ",
+    )
+    .replace(/<\/(p|li|i|figcaption)>/g, " ")
+    .replace(/<[^>]+>/g, "")
+    .replace(
+      /&(lt|gt|amp|quot|#39);/g,
+      (_, name: string) => ({ lt: "<", gt: ">", amp: "&", "#39": "'" })[name] ?? '"',
+    )
+    .replace(/\s+/g, " ")
+    .trim();
+}

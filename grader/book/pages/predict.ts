@@ -1,0 +1,50 @@
+import type { MarkdownIt, Token } from "markdown-it";
+import {
+  findPredictions,
+  getChoiceLetter,
+  type PredictAnswer,
+  type PredictBox,
+} from "../text/predictions.ts";
+
+/**
+ * Adds a markdown-it rule that renders each Predict box with its choices, or with a text field if it has none. The
+ * explanation from the "Answers" section goes into a template, which client/predict.ts reveals.
+ */
+export function renderPredictBoxes(md: MarkdownIt): void {
+  md.core.ruler.push("predict", (state) => {
+    const { boxes, answers } = findPredictions(state.tokens);
+    const createHtml = (content: string) => Object.assign(new state.Token("html_block", "", 0), { content });
+    // Going backward keeps the positions of the remaining boxes valid.
+    for (const [i, box] of [...boxes.entries()].reverse()) {
+      const render = (tokens: readonly Token[]) => md.renderer.render([...tokens], md.options, state.env);
+      const question = render(state.tokens.slice(box.open + 1, box.questionEnd))
+        .replace(/<strong>Predict\.<\/strong>\s*/, "")
+        .replace(/\s*\(Answers\sare\sat\sthe\send\sof\sthe\schapter\.\)/, "");
+      const html = renderBox(question, box, answers[i], render);
+      state.tokens.splice(box.open, box.close + 1 - box.open, createHtml(html));
+    }
+  });
+}
+
+function renderBox(
+  question: string,
+  { choices }: PredictBox,
+  answer: PredictAnswer | undefined,
+  render: (tokens: readonly Token[]) => string,
+): string {
+  const buttons = choices.map((choice, i) => {
+    const text = render([choice]).replace(/^\(\w\)\s+/, "");
+    return `<li><button type="button"><i>${getChoiceLetter(i).toUpperCase()}</i><span>${text}</span></button></li>`;
+  });
+  const input =
+    choices.length > 0
+      ? `<ol class="answer-choices">${buttons.join("")}</ol>`
+      : '<form><textarea rows="2" required aria-label="Your prediction" placeholder="Your prediction, in a few words"></textarea><button class="button">Check my prediction</button></form>';
+  const explanation = render(answer?.tokens ?? []).replace(
+    /<em>.*?<\/em>\s*(<strong>\(\w\)<\/strong>\s*)?/s,
+    "",
+  );
+  const right = choices.findIndex((_, i) => getChoiceLetter(i) === answer?.letter);
+  return `<div class="predict" role="group" aria-label="Predict" data-right="${right}"><p class="eyebrow">Predict</p>
+${question}${input}<div class="explanation" tabindex="-1"></div><template>${explanation}</template></div>\n`;
+}

@@ -1,0 +1,72 @@
+import type { Browser, Page } from "playwright-core";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { missingBrowserReason, openBrowser } from "#engine/replay/viewer/chromium.ts";
+import { type BookServer, buildBook, builtBookFolder, serveBook } from "./test-server.ts";
+
+if (missingBrowserReason !== undefined) {
+  if (!process.env.CI) console.log(`skipped: ${missingBrowserReason}`);
+  test.skipIf(!process.env.CI)(`the chapters' traces in a browser (${missingBrowserReason})`, () => {
+    throw new Error(missingBrowserReason);
+  });
+}
+
+describe.skipIf(missingBrowserReason !== undefined)("the chapters' traces in a browser", () => {
+  let browser: Browser;
+  let server: BookServer;
+
+  beforeAll(async () => {
+    await buildBook();
+    [browser, server] = await Promise.all([openBrowser(), serveBook(builtBookFolder)]);
+  });
+  afterAll(async () => {
+    server?.close();
+    await browser?.close();
+  });
+
+  async function open(path: string, javaScriptEnabled = true): Promise<Page> {
+    const page = await browser.newPage({
+      reducedMotion: "reduce",
+      serviceWorkers: "block",
+      javaScriptEnabled,
+    });
+    await page.goto(server.base + path);
+    return page;
+  }
+
+  test("a trace plays on the stage, and the text's line numbers move it", async () => {
+    const page = await open("12-raft.html");
+    const run = page.locator("#run1");
+    const readPosition = async () => [
+      await run.locator("li[aria-current]").getAttribute("id"),
+      /event (\d+)/.exec(await run.locator(".stage-transport").innerText())?.[1],
+    ];
+    const expectEvent = (number: string) =>
+      expect.poll(readPosition, { timeout: 20_000 }).toEqual([`run1-${number}`, number]);
+    await run.scrollIntoViewIfNeeded();
+    await expectEvent("119");
+    expect(server.served.filter((path) => path.includes("traces"))).toEqual([
+      expect.stringContaining("12-1.json"),
+    ]);
+    expect(await run.locator(".crown").count()).toBe(2);
+    await page.locator('a.line[href="#run1-89"]').click();
+    await expectEvent("89");
+    await expect.poll(() => run.locator(".crown").count()).toBe(1);
+    await run.locator("#run1-112 button").click();
+    await run.getByRole("button", { name: "Next step" }).click();
+    await expectEvent("119");
+    await page.emulateMedia({ media: "print" });
+    expect([
+      await run.locator(".stage > svg").isVisible(),
+      await run.locator("#run1-89").isVisible(),
+    ]).toEqual([false, true]);
+    await page.close();
+  });
+
+  test("without JavaScript, a trace keeps its rows", async () => {
+    const page = await open("12-raft.html", false);
+    expect(await page.locator("#run1-89").innerText()).toMatch(
+      /^89\s+\d+ ms\s+n1 → n1's app\s+BecameLeader term = 1/,
+    );
+    await page.close();
+  });
+});

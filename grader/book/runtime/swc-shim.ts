@@ -1,0 +1,34 @@
+/*
+ * The browser's replacement for engine/compiler/swc.ts. It runs the same CommonJS package, unmodified, so that both compile a
+ * file identically. SWC's own browser build is released less often, and can't be restarted after a crash.
+ */
+
+import type { transformSync } from "@swc/wasm-typescript";
+import packageUrl from "@swc/wasm-typescript?url";
+
+const response = await fetch(packageUrl);
+if (!response.ok) throw new Error(`Could not download the compiler (HTTP ${response.status}).`);
+const instantiate = new Function("module", "require", await response.text());
+
+/** This is faster than the `buffer` package, which matters for 3 MB. */
+function decodeBase64(text: string): Uint8Array {
+  const binary = atob(text);
+  return new Uint8Array(binary.length).map((_, i) => binary.charCodeAt(i));
+}
+
+/** The parts of `node:util` and `node:buffer` that the package requires. */
+const nodeApis = { TextDecoder, TextEncoder, Buffer: { from: decodeBase64 } };
+
+let instance: typeof transformSync | undefined;
+
+export function loadSwc(): typeof transformSync {
+  if (instance) return instance;
+  const module = { exports: {} as { transformSync: typeof transformSync } };
+  instantiate(module, () => nodeApis);
+  instance = module.exports.transformSync;
+  return instance;
+}
+
+export function discardSwc(): void {
+  instance = undefined;
+}

@@ -1,0 +1,121 @@
+/*
+ * The Web Worker that compiles a submission and runs its tests: the browser's counterpart of engine/runner/worker/main.ts.
+ * Each worker loads one submission and is then discarded.
+ */
+
+import {
+  type CompiledSubmission,
+  compileFiles,
+  listLocations,
+  type SubmissionSource,
+} from "#engine/compiler/compile-files.ts";
+import { diagnosePart } from "#engine/replay/diagnosis/diagnose-part.ts";
+import type { Diagnosis, DiagnosisRequest } from "#engine/replay/diagnosis/request.ts";
+import type { PassingRun, PassingRunRequest } from "#engine/replay/passing-run.ts";
+import { countOmittedLines, resetOutput, setOutputListener } from "#engine/runner/worker/console.ts";
+import type { JournalEntry } from "#engine/runner/worker/journal.ts";
+import { setProgressListener } from "#engine/runner/worker/liveness/progress.ts";
+import { loadSubmission, setLoadingListener } from "#engine/runner/worker/module-loader.ts";
+import { orderTests, type RunSettings, setSettings } from "#engine/runner/worker/settings.ts";
+import { runTest } from "#engine/runner/worker/test-outcome.ts";
+import { importTests } from "./chapter-modules.ts";
+import { captureFailureOutput, type FailureToRerun } from "./failure-output.ts";
+import type { LocationEvent } from "./last-location.ts";
+import { getSubmission, setSubmission } from "./submission.ts";
+import { loadSwc } from "./swc-shim.ts";
+
+/** A request from the page. The first one must be "load". */
+export type BrowserWorkerRequest =
+  | { readonly type: "load"; readonly source: SubmissionSource; readonly settings: RunSettings }
+  | { readonly type: "grade"; readonly part: string; readonly finished: readonly string[] }
+  | { readonly type: "diagnose"; readonly request: DiagnosisRequest }
+  | { readonly type: "find-passing-run"; readonly request: PassingRunRequest }
+  | { readonly type: "capture"; readonly failure: FailureToRerun };
+
+/** A message to the page: either a journal entry like those that a Node worker writes, or a browser-specific event. */
+export type BrowserWorkerEvent =
+  | JournalEntry
+  | { readonly event: "ready" }
+  | ({ readonly event: "compiled" } & Pick<CompiledSubmission, "todos" | "layers">)
+  | LocationEvent
+  | { readonly event: "captured"; readonly lines: readonly string[] }
+  | { readonly event: "loaded"; readonly ms: number; readonly locations: readonly string[] }
+  | { readonly event: "diagnosis"; readonly diagnosis: Diagnosis }
+  | { readonly event: "passing-run"; readonly run: PassingRun | undefined }
+  | { readonly event: "diagnosed" };
+
+const scope = globalThis as unknown as {
+  onmessage: (event: { data: BrowserWorkerRequest }) => void;
+  postMessage(event: BrowserWorkerEvent): void;
+};
+const libraries = import.meta.glob(["../../../lib/*/index.ts", "../../../exercises/*/protocol.ts"]);
+const post = (event: BrowserWorkerEvent) => scope.postMessage(event);
+const postOutput = (line: string) => post({ event: "output", line });
+const postProgress = (progress: string | undefined) => post({ event: "progress", progress });
+
+let slug = "";
+let queue: Promise<unknown> = Promise.resolve();
+
+scope.onmessage = ({ data }) => {
+  // An error here is a bug in the grader. Rethrow it outside the promise so that the page's onerror sees it.
+  queue = queue
+    .then(() => handleRequest(data))
+    .catch((error) =>
+      setTimeout(() => {
+        throw error;
+      }),
+    );
+};
+// A spare worker does this while the learner is still typing.
+loadSwc();
+post({ event: "ready" });
+
+async function handleRequest(request: BrowserWorkerRequest): Promise<void> {
+  if (request.type === "load") await load(request.source, request.settings);
+  else if (request.type === "grade") await gradePart(request.part, new Set(request.finished));
+  else if (request.type === "capture")
+    post({ event: "captured", lines: await captureFailureOutput(request.failure, slug) });
+  else if (request.type === "find-passing-run") {
+    const { findPassingRun } = await import("#engine/replay/passing-run.ts");
+    post({ event: "passing-run", run: await findPassingRun(request.request) });
+  } else {
+    for await (const diagnosis of diagnosePart(request.request)) post({ event: "diagnosis", diagnosis });
+    post({ event: "diagnosed" });
+  }
+}
+
+async function load(source: SubmissionSource, settings: RunSettings): Promise<void> {
+  const start = performance.now();
+  slug = source.slug;
+  setSettings(settings);
+  setOutputListener(postOutput);
+  setProgressListener(postProgress);
+  setLoadingListener((file) => post({ event: "loading", file }));
+  const compiled = compileFiles(source);
+  post({ event: "compiled", todos: compiled.todos, ...(compiled.layers && { layers: compiled.layers }) });
+  const modules: { [name: string]: unknown } = {};
+  for (const name of compiled.libraries) modules[name] = await libraries[toLibraryPath(name)]?.();
+  setSubmission(await loadSubmission(compiled, modules));
+  post({ event: "loaded", ms: performance.now() - start, locations: listLocations(compiled) });
+}
+
+/** Maps an import specifier such as "#lib/sim" to its key in `libraries`. */
+function toLibraryPath(name: string): string {
+  const [, kind, rest] = /^#(\w+)\/(.*)$/.exec(name) ?? [];
+  return kind === "lib" ? `../../../lib/${rest}/index.ts` : `../../../exercises/${rest}/protocol.ts`;
+}
+
+async function gradePart(part: string, finished: ReadonlySet<string>): Promise<void> {
+  for (const { name: title, run } of orderTests(part, await importTests(slug, part, getSubmission()))) {
+    if (finished.has(title)) continue;
+    post({ event: "start", test: title });
+    post({ event: "end", test: title, outcome: await runTest(run) });
+  }
+  const count = countOmittedLines();
+  if (count > 0) post({ event: "more-output", count });
+  // The next part gets its own allowance of lines and time.
+  setProgressListener(postProgress);
+  resetOutput();
+  setOutputListener(postOutput);
+  post({ event: "done" });
+}

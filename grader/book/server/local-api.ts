@@ -1,0 +1,221 @@
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import type { Connect, Plugin } from "vite";
+import { compile } from "#engine/compiler/compile-folder.ts";
+import { isFolder, type Overlay } from "#engine/compiler/overlay.ts";
+import { listChapters } from "#engine/course/chapters.ts";
+import { exercisePath, folders, statePath } from "#engine/course/paths.ts";
+import type { QuizQuestion } from "#engine/course/question.ts";
+import { readTextFile } from "#engine/course/text-file.ts";
+import { writeFileAtomic } from "#engine/report/json.ts";
+import type { PartSummary } from "#engine/report/part-summary.ts";
+import { getProgressPath, ProgressStore } from "#engine/report/progress-store.ts";
+import { buildVariantOverlay } from "#engine/variants/variants.ts";
+import { regenerateOnSubmission } from "#quiz/on-submission.ts";
+import { QuizProgress } from "#quiz/progress-store.ts";
+import { formatDay } from "#quiz/spaced-repetition.ts";
+import { toProjectPath } from "../module-paths.ts";
+import { markSectionRead, type ReadingProgress, type ReadSection } from "./reading-progress.ts";
+
+/** The events forwarded to the page: a source file was saved, or a verdict was recorded. */
+const events = ["saved", "report"].map((name) => `workbook:${name}`);
+
+/** A script that re-dispatches events from Vite's WebSocket as window events. */
+const bridgeScript = `<script type="module">import { createHotContext } from "/@vite/client";
+const hot = createHotContext("/local-api");
+for (const name of ${JSON.stringify(events)}) hot.on(name, (detail) => dispatchEvent(new CustomEvent(name, { detail })));</script>`;
+
+/** Marks a page as served by `npm start`, and subscribes it to the server's events. */
+export function connectPage(html: string): string {
+  return html.replace("<html ", "<html data-local ").replace("<title>", `${bridgeScript}\n<title>`);
+}
+
+/**
+ * Creates the plugin that connects the book to the learner's checkout. It lets pages read and write exercises/, run the
+ * code there, and react when another program saves a file.
+ */
+export function localApiPlugin(root: string): Plugin {
+  return {
+    name: "workbook:local-api",
+    apply: "serve",
+    configureServer(server) {
+      const report = getProgressPath(root);
+      server.watcher.add([exercisePath(root), report]);
+      const onReport = (file: string) =>
+        toProjectPath(root, file) === toProjectPath(root, report) && server.ws.send("workbook:report", {});
+      server.watcher.on("add", onReport).on("change", onReport);
+      server.middlewares.use(rejectCrossOrigin);
+      server.middlewares.use(serveFiles(root));
+      server.middlewares.use(serveOwnQuestions(root));
+    },
+    hotUpdate({ file, server }) {
+      const path = toProjectPath(root, file);
+      if (this.environment.name === "client" && path?.startsWith(`${folders.exercises}/`))
+        server.ws.send("workbook:saved", { file: path });
+    },
+  };
+}
+
+/** Returns the host name under which GitHub Codespaces forwards a port, or undefined outside a codespace. */
+export function getForwardedHost(port: number | undefined): string | undefined {
+  const { CODESPACE_NAME: name, GITHUB_CODESPACES_PORT_FORWARDING_DOMAIN: domain } = process.env;
+  return name && domain ? `${name}-${port}.${domain}` : undefined;
+}
+
+/**
+ * Rejects cross-origin and DNS-rebinding requests, since any site that the reader visits can send requests here. Another
+ * site may only link to the book. A server on another local port counts as the same site, but is no more trusted.
+ */
+export const rejectCrossOrigin: Connect.NextHandleFunction = (request, response, next) => {
+  const {
+    host = "",
+    origin,
+    "sec-fetch-site": site = "none",
+    "sec-fetch-dest": destination,
+  } = request.headers;
+  const forwarded = getForwardedHost(request.socket?.localPort);
+  const origins = [undefined, `http://${host}`, ...(forwarded ? [`https://${forwarded}`] : [])];
+  const isLink = destination === "document" && request.method === "GET";
+  response.setHeader("content-security-policy", "frame-ancestors 'none'");
+  // Vite would open any file in the reader's editor, even for a link. It matches this path in any case.
+  if (/\/__open-in-editor/i.test(request.url ?? "")) {
+    response.statusCode = 403;
+    return void response.end("The book doesn't open files in your editor.\n");
+  }
+  const isAllowed =
+    (/^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host) || host === forwarded) &&
+    origins.includes(origin) &&
+    (site === "none" || site === "same-origin" || isLink);
+  if (isAllowed) return next();
+  response.statusCode = 403;
+  response.end(
+    "Cross-origin requests are not allowed. Open the book at the address that npm start printed.\n",
+  );
+};
+
+/**
+ * Creates the middleware for the learner's files and progress:
+ *
+ * - `GET /exercises/SLUG.json` and `PUT /exercises/SLUG/FILE.ts` read and write exercises for the editor. The body of
+ *   a PUT is `{ text, expected }`; see `compareAndWrite`.
+ * - `GET /compiled/SLUG/TARGET.json` returns compiled code for the figures. See `findOverlay` for the targets.
+ * - `GET /progress.json` returns each part's latest score, and `POST` first records a list of `PartSummary`.
+ * - `GET` and `POST` on `/quiz-progress.json` and `/reading.json` read and update quiz and reading progress.
+ */
+function serveFiles(root: string): Connect.NextHandleFunction {
+  return async (request, response, next) => {
+    const { url = "", method } = request;
+    const sendJson = (value: unknown) => {
+      response.setHeader("content-type", "application/json");
+      response.end(JSON.stringify(value));
+    };
+    try {
+      if (url === "/progress.json") {
+        const summaries = method === "POST" ? parseSummaries(await text(request)) : undefined;
+        const progress = new ProgressStore(root);
+        if (summaries) progress.record(summaries);
+        return sendJson(progress.listScores());
+      }
+      if (url === "/quiz-progress.json") {
+        const progress = new QuizProgress(root);
+        if (method === "POST") {
+          const { id, isRight } = JSON.parse(await text(request)) as { id: string; isRight: boolean };
+          progress.recordAnswer(id, isRight, formatDay(new Date()));
+        }
+        return sendJson(progress.reviews);
+      }
+      if (url === "/reading.json") {
+        if (method !== "POST") return sendJson(readReadingProgress(root));
+        const read = JSON.parse(await text(request)) as ReadSection;
+        writeFileAtomic(
+          getReadingPath(root),
+          JSON.stringify(markSectionRead(readReadingProgress(root), read)),
+        );
+        return response.end();
+      }
+      const [, compiledSlug = "", target = ""] = /^\/compiled\/([\w-]+)\/([\w/-]+)\.json$/.exec(url) ?? [];
+      if (compiledSlug !== "") {
+        const overlay = findOverlay(root, compiledSlug, target);
+        return sendJson(overlay ? compile(compiledSlug, overlay) : null);
+      }
+      const [, slug = "", file] = /^\/exercises\/(\d\d-[\w-]+)(?:\.json|\/([\w-]+\.ts))$/.exec(url) ?? [];
+      const folder = exercisePath(root, slug);
+      if (slug === "" || !existsSync(folder)) return next();
+      if (file === undefined) {
+        const names = readdirSync(folder).filter((name) => /^[\w-]+\.ts$/.test(name));
+        const texts = names.map((name) => [name, readTextFile(join(folder, name))]);
+        return sendJson(Object.fromEntries(texts));
+      }
+      if (method !== "PUT" || request.headers.origin === undefined) return next();
+      sendJson(compareAndWrite(join(folder, file), JSON.parse(await text(request))));
+    } catch (error) {
+      next(error);
+    }
+  };
+}
+
+/**
+ * Writes a file, unless another program has changed it since the page read `expected`. Returns the text that the file
+ * has afterward.
+ */
+function compareAndWrite(path: string, { text, expected }: { text: unknown; expected: unknown }): string {
+  if (typeof text !== "string" || typeof expected !== "string")
+    throw new Error(`A request to write ${path} must have the strings "text" and "expected".`);
+  const current = existsSync(path) ? readTextFile(path) : expected;
+  if (current !== expected) return current;
+  writeFileAtomic(path, text);
+  return text;
+}
+
+/**
+ * Creates the middleware for `POST /own-question/SLUG.json`. It regenerates the posted quiz question from a run of the
+ * learner's own code, and responds with null if that code produces no suitable run.
+ */
+function serveOwnQuestions(root: string): Connect.NextHandleFunction {
+  return async (request, response, next) => {
+    const [, slug] = /^\/own-question\/([\w-]+)\.json$/.exec(request.url ?? "") ?? [];
+    const isFromPage = request.method === "POST" && request.headers.origin !== undefined;
+    if (!slug || !isFromPage || !listChapters(root).includes(slug)) return next();
+    try {
+      const [own = null] = await regenerateOnSubmission(root, slug, [
+        JSON.parse(await text(request)) as QuizQuestion,
+      ]);
+      response.setHeader("content-type", "application/json");
+      response.end(JSON.stringify(own));
+    } catch (error) {
+      // Passing the error to `next` would show Vite's error overlay, but the page can fall back to the stock question.
+      response.statusCode = 500;
+      response.end(String(error));
+    }
+  };
+}
+
+/**
+ * Returns the overlay for a target: `exercises`, `solutions` or `wrong/NAME`. Returns undefined if the target doesn't
+ * exist, as in a handout, which has no solutions.
+ */
+export function findOverlay(root: string, slug: string, target: string): Overlay | undefined {
+  const [kind = "", name] = target.split("/");
+  if (!isFolder(join(root, name ? folders.solutions : kind, slug))) return undefined;
+  return name ? buildVariantOverlay(root, slug, name) : [join(root, kind, slug)];
+}
+
+const getReadingPath = (root: string) => statePath(root, "reading-progress.json");
+
+/** Reads the saved progress. A missing or corrupt file counts as empty, and the next update overwrites it. */
+function readReadingProgress(root: string): ReadingProgress {
+  try {
+    return JSON.parse(readFileSync(getReadingPath(root), "utf8")) as ReadingProgress;
+  } catch {
+    return {};
+  }
+}
+
+function parseSummaries(body: string): PartSummary[] {
+  const summaries = JSON.parse(body);
+  const isSummary = (item: Partial<PartSummary> | null) =>
+    /^\d\d\.\d+$/.test(item?.part ?? "") && typeof item?.points === "number";
+  if (Array.isArray(summaries) && summaries.every(isSummary)) return summaries;
+  throw new Error('A request to record progress must be a list of objects with a "part" and its "points".');
+}

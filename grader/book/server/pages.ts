@@ -1,0 +1,77 @@
+import { mkdirSync, realpathSync } from "node:fs";
+import { extname, join } from "node:path";
+import type { Connect, InlineConfig, Plugin } from "vite";
+import { statePath } from "#engine/course/paths.ts";
+import { connectPage, localApiPlugin } from "./local-api.ts";
+
+type Content = string | Uint8Array | undefined;
+
+/** Returns the book's file at a path such as "index.html", or undefined if there is none. The path is untrusted. */
+export type BookReader = (path: string) => Content | Promise<Content>;
+
+const contentTypes: { readonly [extension: string]: string } = {
+  ".css": "text/css",
+  ".html": "text/html; charset=utf-8",
+  ".js": "text/javascript",
+  ".json": "application/json",
+  ".png": "image/png",
+  ".svg": "image/svg+xml",
+  ".txt": "text/plain; charset=utf-8",
+  ".wasm": "application/wasm",
+  ".woff2": "font/woff2",
+};
+
+/** Returns the media type of a file of the book. */
+export function getContentType(path: string): string {
+  return contentTypes[extname(path)] ?? "application/octet-stream";
+}
+
+/**
+ * Returns the configuration that serves a book with the local API for the checkout at `root`. Vite supplies the file
+ * watcher, the WebSocket and the display of errors. Its root is an empty folder, so it serves no source files.
+ */
+export function createServerConfig(root: string, read: BookReader, ...plugins: Plugin[]): InlineConfig {
+  const empty = statePath(root, "empty");
+  mkdirSync(empty, { recursive: true });
+  const pagesPlugin: Plugin = {
+    name: "workbook:pages",
+    configureServer: (server) => void server.middlewares.use(servePages(read)),
+  };
+  return {
+    configFile: false,
+    root: empty,
+    publicDir: false,
+    appType: "custom",
+    plugins: [localApiPlugin(root), ...plugins, pagesPlugin],
+    optimizeDeps: { noDiscovery: true },
+    server: {
+      host: "127.0.0.1",
+      cors: false,
+      fs: { allow: [realpathSync(join(root, "node_modules/vite"))] },
+    },
+  };
+}
+
+function servePages(read: BookReader): Connect.NextHandleFunction {
+  return async ({ url = "/", socket }, response, next) => {
+    try {
+      const path = decodeURIComponent(url.replace(/[?#].*/, "")).slice(1) || "index.html";
+      const isPage = /^[\w-]+\.html$/.test(path);
+      const found = await read(path);
+      // A missing page is usually an unreleased chapter, so show the cover, which lists the available ones.
+      const content = found ?? (isPage ? await read("index.html") : undefined);
+      if (content === undefined) return next();
+      response.statusCode = found === undefined ? 404 : 200;
+      response.setHeader("content-type", getContentType(path));
+      // An asset's name changes with its content, so a new worker can start without asking the server for anything.
+      response.setHeader(
+        "cache-control",
+        path.startsWith("assets/") ? "max-age=31536000, immutable" : "no-cache",
+      );
+      response.end(isPage ? connectPage(String(content)) : content);
+    } catch (error) {
+      // Stopping the server closes its connections and fails the builds in progress, which is no news to anyone.
+      if (!socket.destroyed) next(error);
+    }
+  };
+}

@@ -1,0 +1,133 @@
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pipeline } from "node:stream";
+import type { Browser, Page } from "playwright-core";
+import { beforeAll, beforeEach, describe, expect, inject, onTestFinished, test } from "vitest";
+import { listCoreChapters } from "#engine/course/chapters.ts";
+import { exercisePath, projectRoot, solutionPath } from "#engine/course/paths.ts";
+import { missingBrowserReason, openBrowser } from "#engine/replay/viewer/chromium.ts";
+import { ProgressStore } from "#engine/report/progress-store.ts";
+import { copyBookCache, copyProject, gradeCode, openUntilLive, startBook } from "./test-checkout.ts";
+
+const coreChapters = await listCoreChapters(projectRoot);
+const isFull = inject("tier") === "full";
+
+describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)("under npm start", () => {
+  let copy: string;
+  let base: string;
+  let browser: Browser;
+  let page: Page;
+
+  beforeAll(async () => {
+    copy = mkdtempSync(join(tmpdir(), "workbook-start-"));
+    copyProject(copy);
+    copyBookCache(copy);
+    browser = await openBrowser();
+    const server = await startBook(copy);
+    base = server.base;
+    return async () => {
+      await browser.close();
+      await server.stop();
+      rmSync(copy, { recursive: true, force: true, maxRetries: 5 });
+    };
+  });
+  beforeEach(async () => {
+    page = await browser.newPage();
+    page.setDefaultTimeout(300_000);
+    return () => page.close();
+  });
+
+  function edit(path: string, from: string | RegExp, to: string): void {
+    const text = readFileSync(join(copy, path), "utf8");
+    expect(text).toMatch(from);
+    writeFileSync(join(copy, path), text.replace(from, to));
+  }
+
+  // The last chapter makes the most requests.
+  const names = ["index", ...coreChapters.slice(isFull ? 0 : -1)];
+  test.each(names)("%s takes at most 50 requests with an empty browser cache", async (name) => {
+    const requests: string[] = [];
+    page.on("request", (request) => requests.push(request.url()));
+    await openUntilLive(page, `${base}${name}.html`);
+    expect(requests.length, requests.join("\n")).toBeLessThanOrEqual(50);
+  });
+
+  test("a second visit reuses the solution's run, until the reader has written the code", async () => {
+    const url = `${base}05-partitioning.html`;
+    const requests: string[] = [];
+    page.on("request", (request) => requests.push(request.url()));
+    const loadsComputations = async () => {
+      requests.length = 0;
+      await openUntilLive(page, url);
+      return requests.some((name) => name.includes("-compute-"));
+    };
+    expect(await loadsComputations()).toBe(true);
+    await expect.poll(loadsComputations, { timeout: 300_000 }).toBe(false);
+    for (const file of ["hash.ts", "ring.ts"])
+      cpSync(solutionPath(copy, "05-partitioning", file), exercisePath(copy, "05-partitioning", file));
+    await page.getByText("Running your code").first().waitFor();
+  });
+
+  test.runIf(isFull)(
+    "a regrade sends at most 10 requests to the server, and shares its progress with the terminal",
+    async () => {
+      // The browser also reports the requests that its cache answers, so a proxy does the counting.
+      const requests: string[] = [];
+      const proxy = createServer((socket) => {
+        socket.on("data", (data) => requests.push(...(String(data).match(/^\w+ \S+(?= HTTP)/) ?? [])));
+        pipeline(socket, connect(Number(new URL(base).port), "127.0.0.1"), socket, () => {});
+      }).listen(0, "127.0.0.1");
+      onTestFinished(() => void proxy.close());
+      await once(proxy, "listening");
+      await openUntilLive(
+        page,
+        `http://127.0.0.1:${(proxy.address() as AddressInfo).port}/01-first-node.html`,
+      );
+      await page.locator('.your-turn[data-editor="01.1"]').dispatchEvent("click");
+      const solution = readFileSync(solutionPath(projectRoot, "01-first-node", "server.ts"), "utf8");
+      const unsynced = solution.replace(/.*\.sync\(\).*/g, "");
+      await gradeCode(page, unsynced);
+      requests.length = 0;
+      await gradeCode(page, `${unsynced}// Edited.\n`);
+      await expect
+        .poll(() => requests, { timeout: 300_000 })
+        .toContain("PUT /exercises/01-first-node/server.ts");
+      expect(requests.length, requests.join("\n")).toBeLessThanOrEqual(10);
+
+      const run = (...args: string[]) =>
+        new Promise<string>((resolve) =>
+          execFile(process.execPath, ["grader/cli.mjs", ...args], { cwd: copy }, (_, stdout) =>
+            resolve(stdout),
+          ),
+        );
+      await expect.poll(() => new ProgressStore(copy).getStatus("01.1"), { timeout: 300_000 }).toBe("failed");
+      expect(await run("hint", "01.1")).toMatch(/About this failure|Where to look/);
+      await page.getByRole("tab", { name: "histories.ts" }).click();
+      await page.getByRole("button", { name: "Contract" }).click();
+      const path = ["01-first-node", "histories.ts"] as const;
+      cpSync(solutionPath(copy, ...path), exercisePath(copy, ...path));
+      await run("grade", "01.3");
+      await page.locator("#page-tabs [data-state=full]", { hasText: "01.3" }).waitFor();
+      await page.locator(".checklist .passed").first().waitFor();
+    },
+  );
+
+  test.runIf(isFull)(
+    "an open page follows edits to its text, its script, its renderer and the server",
+    async () => {
+      await openUntilLive(page, `${base}05-partitioning.html`);
+      edit("chapters/05-partitioning.md", "# 05 ", "# 05 Edited ");
+      await page.getByRole("heading", { name: "Edited" }).waitFor();
+      edit("grader/book/client/main.ts", /$/, "document.body.id = ;");
+      await page.locator("vite-error-overlay").getByText("Could not build client/main.ts").first().waitFor();
+      edit("grader/book/client/main.ts", "id = ;", 'id = "script";');
+      edit("grader/book/pages/document.ts", "<body", "<body data-renderer");
+      edit("grader/book/server/local-api.ts", "<html data-local", "<html data-server data-local");
+      await page.locator("[data-server] #script[data-renderer]").waitFor();
+    },
+  );
+});

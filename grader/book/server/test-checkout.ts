@@ -1,0 +1,59 @@
+/* Helpers for the tests and benchmarks of `npm start`. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, existsSync, readdirSync, realpathSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import type { Page } from "playwright-core";
+import { projectRoot, statePath } from "#engine/course/paths.ts";
+
+/** Copies the project, without its caches, to a folder in which files may be changed. */
+export function copyProject(folder: string): void {
+  for (const name of readdirSync(projectRoot))
+    if (!/^(node_modules|\.git|\.workbook)$/.test(name))
+      cpSync(join(projectRoot, name), join(folder, name), {
+        recursive: true,
+        filter: (path) => !path.endsWith("node_modules"),
+      });
+  symlinkSync(realpathSync(join(projectRoot, "node_modules")), join(folder, "node_modules"), "junction");
+}
+
+/** Gives a copy of the project what other tests have built, except for the temporary files that they are writing. */
+export function copyBookCache(folder: string): void {
+  const cache = statePath(projectRoot, "book-cache");
+  if (existsSync(cache))
+    cpSync(cache, statePath(folder, "book-cache"), {
+      recursive: true,
+      filter: (path) => !/\.\d+$/.test(path),
+    });
+}
+
+/** Runs `npm start` in a folder. `base` is the book's address, with a final slash. */
+export async function startBook(cwd: string): Promise<{ base: string; stop(): Promise<unknown> }> {
+  const server = spawn(process.execPath, ["grader/cli.mjs", "start"], {
+    cwd,
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const exited = once(server, "exit");
+  const [line] = await Promise.race([once(createInterface(server.stdout), "line"), exited]);
+  const [address] = /http:\S+/.exec(line) ?? [];
+  if (!address) throw new Error(`npm start printed no address: ${line}`);
+  return { base: `${address}/`, stop: async () => server.kill() && (await exited) };
+}
+
+/** Opens a page of the book, and waits until its first figure has run. */
+export async function openUntilLive(page: Page, url: string): Promise<void> {
+  await page.goto(url);
+  await page.locator("[data-live].is-live").first().waitFor();
+}
+
+/** Replaces the code in the open editor, grades it, and waits for the verdict. */
+export async function gradeCode(page: Page, code: string): Promise<void> {
+  await page.locator(".cm-content").press("ControlOrMeta+a");
+  await page.keyboard.insertText(code);
+  await page.evaluate(
+    `window.isGraded = false; addEventListener("graded", () => { window.isGraded = true; })`,
+  );
+  await page.keyboard.press("ControlOrMeta+Enter");
+  await page.waitForFunction("window.isGraded", undefined, { polling: 100 });
+}

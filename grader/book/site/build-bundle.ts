@@ -1,0 +1,151 @@
+import { join, posix } from "node:path";
+import { build, type Plugin, type Rolldown } from "vite";
+import { folders } from "#engine/course/paths.ts";
+import { languageServicePlugin } from "../editor/language/vite-plugin.ts";
+import { toProjectPath } from "../module-paths.ts";
+import { browserRuntimePlugin } from "../runtime/vite-plugin.ts";
+import type { BookFiles } from "./cache.ts";
+import type { BundleChunk } from "./offline-manifest.ts";
+import { postgresPlugin } from "./postgres-plugin.ts";
+import { classifySource } from "./sources.ts";
+
+/** An entry point relative to web/, and the result of `BookSite.listEntries`. */
+type Job = { readonly source: string; readonly entries: { readonly [source: string]: string } };
+
+/** Nearly every figure and suite needs most of these modules, which would otherwise arrive in a dozen small files. */
+const simulatorChunk = {
+  name: "simulator",
+  test: /[\\/]lib[\\/](check|exercise|history|nemesis|random|sim|trace)[\\/]index\.ts$/,
+};
+const stageChunk = { name: "stage", test: /[\\/]grader[\\/]stage[\\/](stage|event-list)\.tsx?$/ };
+
+/** Vite bundles a worker or a style sheet only on behalf of a script. This plugin provides that script as "importer". */
+function importerPlugin(source: string): Plugin {
+  const code = source.endsWith(".css")
+    ? `import "/${source}";`
+    : `import url from "/${source}?worker&url"; fetch(url);`;
+  return {
+    name: "workbook:importer",
+    resolveId: (id) => (id === "importer" ? "\0importer" : undefined),
+    load: (id) => (id === "\0importer" ? code : undefined),
+  };
+}
+
+/** Bundles the style sheet, the pages' script or a worker, with its lazy chunks and its binary assets. */
+export async function buildFiles(root: string, { source, entries }: Job): Promise<BookFiles> {
+  const path = entries[source] as string;
+  const chunks: { [file: string]: BundleChunk } = {};
+  const createPlugins = () => [
+    solutionGuardPlugin(root),
+    workerUrlPlugin(root, entries),
+    browserRuntimePlugin(root),
+    languageServicePlugin(root),
+    postgresPlugin(root),
+    recordChunksPlugin(root, chunks),
+  ];
+  // offline-manifest.ts recognizes the SQL engine's files by their names.
+  const stem = `assets/${source.endsWith("postgres-worker.ts") ? "postgres-" : ""}[name]-[hash]`;
+  const needsImporter = /(worker\.ts|\.css)$/.test(source);
+  const { output } = (await build({
+    configFile: false,
+    root: join(root, folders.web),
+    base: "./",
+    publicDir: false,
+    logLevel: "warn",
+    plugins: needsImporter ? [importerPlugin(source)] : createPlugins(),
+    oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
+    worker: {
+      format: "es",
+      plugins: createPlugins,
+      rolldownOptions: {
+        output: {
+          entryFileNames: path,
+          chunkFileNames: `${stem}.js`,
+          assetFileNames: `${stem}[extname]`,
+          codeSplitting: { groups: [simulatorChunk] },
+        },
+        // A worker loads submissions with `eval` and imports modules of lib on demand, so both warnings are expected.
+        checks: { eval: false, ineffectiveDynamicImport: false, bundlerTimings: false },
+      },
+    },
+    build: {
+      write: false,
+      target: "es2023",
+      // For older browsers, `light-dark()` would be resolved once for the whole page, and the cover has a dark band.
+      cssTarget: ["chrome123", "firefox125", "safari17.5"],
+      // The limit is in kB. The largest chunk is the editor, which is loaded on demand.
+      chunkSizeWarningLimit: 1000,
+      reportCompressedSize: false,
+      rolldownOptions: {
+        input: needsImporter ? "importer" : `/${source}`,
+        output: {
+          entryFileNames: needsImporter ? "importer.js" : path,
+          codeSplitting: { groups: [stageChunk] },
+        },
+        checks: { bundlerTimings: false },
+      },
+    },
+  })) as Rolldown.RolldownOutput;
+  const files = new Map<string, string | Uint8Array>([["chunks.json", JSON.stringify(chunks)]]);
+  for (const file of output) {
+    const isStyleSheet = source.endsWith(".css") && file.fileName.endsWith(".css");
+    if (file.type === "asset") files.set(isStyleSheet ? path : file.fileName, file.source);
+    else if (needsImporter) continue;
+    else if (file.isEntry && file.viteMetadata?.importedCss.size)
+      throw new Error(
+        "Pages link to only one style sheet. Import CSS in client/style.css, or in a lazy module.",
+      );
+    else files.set(file.fileName, file.code);
+  }
+  return files;
+}
+
+/**
+ * Creates the plugin that fails the build if it would bundle a solution or a variant, which readers could extract, or
+ * any other file of the project that the bundle's cache key doesn't cover.
+ */
+export function solutionGuardPlugin(root: string): Plugin {
+  return {
+    name: "workbook:solution-guard",
+    enforce: "pre",
+    load(id) {
+      const path = toProjectPath(root, id);
+      if (path !== undefined && !path.startsWith("node_modules/") && classifySource(path) !== "code")
+        this.error(`The book must not include ${path}. Find the import that pulls it in and remove it.`);
+      return undefined;
+    },
+  };
+}
+
+/** Points each `new Worker(new URL(…))` at the worker's own bundle. Otherwise, a page would wait for all its workers. */
+function workerUrlPlugin(root: string, entries: Job["entries"]): Plugin {
+  return {
+    name: "workbook:worker-url",
+    enforce: "pre",
+    transform: {
+      filter: { code: 'worker.ts"' },
+      handler: (code, id) =>
+        code.replace(/(?<=new URL\(\s*)"(\.[^"]*worker\.ts)"/g, (literal, specifier: string) => {
+          const path = entries[posix.join(toProjectPath(join(root, folders.web), id) ?? "", "..", specifier)];
+          // Vite would look for a source file if the name were a literal.
+          return path ? `String("${posix.basename(path)}")` : literal;
+        }),
+    },
+  };
+}
+
+function recordChunksPlugin(root: string, chunks: { [file: string]: BundleChunk }): Plugin {
+  return {
+    name: "workbook:record-chunks",
+    generateBundle(_, bundle) {
+      for (const chunk of Object.values(bundle)) {
+        if (chunk.type !== "chunk") continue;
+        const id = chunk.facadeModuleId ?? "";
+        // A package is outside the root if node_modules is a link, and its path must not affect the result.
+        const module = id.includes("node_modules") ? "" : (toProjectPath(root, id) ?? id);
+        const entry = chunk.isEntry || chunk.isDynamicEntry ? module : undefined;
+        chunks[chunk.fileName] = { entry, imports: chunk.imports };
+      }
+    },
+  };
+}

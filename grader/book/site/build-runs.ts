@@ -1,0 +1,22 @@
+import { readChapterText } from "#engine/course/chapter-text.ts";
+import { parseMarkdown } from "#engine/course/parse-markdown.ts";
+import { generateWebQuestions } from "#quiz/for-web.ts";
+import { recordTraceSnippet } from "../text/trace-snippets.ts";
+import type { BookFiles } from "./cache.ts";
+
+/** Records a chapter's quiz questions, or its `trace=` blocks. The third block of chapter 12 is "traces/12-3.json". */
+export async function buildFiles(
+  root: string,
+  { folder, slug }: { folder: "traces" | "questions"; slug: string },
+): Promise<BookFiles> {
+  const files = new Map<string, string>();
+  if (folder === "questions")
+    return files.set(`questions/${slug}.json`, JSON.stringify(await generateWebQuestions(root, slug)));
+  for (const fence of parseMarkdown(readChapterText(root, slug)).fences)
+    if (fence.attributes.has("trace"))
+      files.set(
+        `traces/${slug.slice(0, 2)}-${files.size + 1}.json`,
+        JSON.stringify(await recordTraceSnippet(fence)),
+      );
+  return files;
+}

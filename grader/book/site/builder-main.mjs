@@ -1,0 +1,45 @@
+// The child process that runs one kind of job for builders.ts. It is plain JavaScript because it chooses the loader.
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { bundleProgram } from "#engine/build/bundle-cache.mjs";
+
+const [root, builder] = process.argv.slice(2);
+const importProgram = async (name) => await import(pathToFileURL(await bundleProgram(name)).href);
+
+const loaders = {
+  bundle: () => importProgram("book-bundler"),
+  text: () => importProgram("book-renderer"),
+  // Traces and questions import suites by path, which takes a TypeScript loader.
+  async runs() {
+    (await import("tsx/esm/api")).register({ tsconfig: join(root, "grader/tsconfig.json") });
+    return await import("./build-runs.ts");
+  },
+  // Figures need Vite's globs and CSS imports. `runnerImport` won't do, because they import more modules later.
+  async figures() {
+    const { createServer } = await import("vite");
+    const server = await createServer({
+      root,
+      configFile: false,
+      appType: "custom",
+      optimizeDeps: { noDiscovery: true },
+      server: { middlewareMode: true, hmr: false, ws: false, watch: null },
+    });
+    return await server.ssrLoadModule(join(import.meta.dirname, "../figures/precompute.ts"));
+  },
+};
+
+let loaded;
+// Ctrl+C reaches this process too, but it is up to the parent to end it.
+process.on("SIGINT", () => {});
+process.on("disconnect", () => process.exit());
+process.on("message", async ({ id, job }) => {
+  // If the parent has exited, there is nobody to tell.
+  const reply = (result) => process.send({ id, ...result }, () => {});
+  try {
+    loaded ??= loaders[builder]();
+    reply({ files: await (await loaded).buildFiles(root, job) });
+  } catch (error) {
+    // The bundler's message shows the faulty line, and its stack adds nothing.
+    reply({ error: String((error?.errors ? error.message : error?.stack) ?? error) });
+  }
+});

@@ -1,0 +1,68 @@
+import { type ChildProcess, fork } from "node:child_process";
+import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import { UsageError } from "#engine/course/chapters.ts";
+import { folders } from "#engine/course/paths.ts";
+import type { BookFiles } from "./cache.ts";
+
+/** The kinds of builder processes. builder-main.mjs says which module each one runs. */
+export type BuilderName = "bundle" | "text" | "runs" | "figures";
+
+type Reply = { readonly files: BookFiles } | { readonly error: string };
+
+/** A builder can take hundreds of megabytes, and a reader needs it only now and then. */
+const maxIdleMs = 60_000;
+
+/** A child process that builds files with one version of the code. A process can't unload modules, so it is replaced. */
+export class BuilderProcess {
+  readonly version: string;
+  readonly #child: ChildProcess;
+  readonly #pending = new Map<number, (reply: Reply) => void>();
+  #lastId = 0;
+  #idleTimer: NodeJS.Timeout | undefined;
+  isRetired = false;
+
+  constructor(root: string, name: BuilderName, version: string) {
+    this.version = version;
+    this.#child = fork(join(root, folders.web, "site/builder-main.mjs"), [root, name], {
+      // Recordings hold paths relative to the working directory, and the shell's NODE_ENV would change the bundles.
+      cwd: root,
+      env: { ...process.env, NODE_ENV: "production" },
+      execArgv: ["--min-semi-space-size=16"],
+      serialization: "advanced",
+      stdio: ["ignore", "inherit", "inherit", "ipc"],
+    });
+    const fail = (reason: unknown) => {
+      this.isRetired = true;
+      for (const resolve of this.#pending.values()) resolve({ error: `Its process stopped (${reason}).` });
+    };
+    this.#child.on("message", (reply: Reply & { id: number }) => this.#pending.get(reply.id)?.(reply));
+    this.#child.on("error", fail).on("exit", (status, signal) => fail(signal ?? `status ${status}`));
+  }
+
+  /** Runs a job. If it fails, this throws a `UsageError` that calls it `label`. */
+  async run(label: string, job: object): Promise<BookFiles> {
+    clearTimeout(this.#idleTimer);
+    const id = ++this.#lastId;
+    this.#child.send({ id, job });
+    const reply = await new Promise<Reply>((resolve) => this.#pending.set(id, resolve));
+    this.#pending.delete(id);
+    // A process remembers the imports that have failed.
+    if (this.isRetired || "error" in reply) this.retire();
+    else if (this.#pending.size === 0) this.#idleTimer = setTimeout(() => this.retire(), maxIdleMs).unref();
+    if ("files" in reply) return reply.files;
+    throw new UsageError(`Could not build ${label}. ${stripVTControlCharacters(reply.error)}`);
+  }
+
+  /** Ends the process as soon as its jobs are done. */
+  retire(): void {
+    this.isRetired = true;
+    if (this.#pending.size === 0) this.#child.kill();
+  }
+
+  /** Ends the process now, and waits for it, since Windows can't delete the working directory of a live process. */
+  async stop(): Promise<void> {
+    this.isRetired = true;
+    if (this.#child.kill("SIGKILL")) await new Promise((resolve) => this.#child.once("exit", resolve));
+  }
+}

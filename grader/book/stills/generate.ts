@@ -1,0 +1,111 @@
+/* Brings the stills up to date with the figures. Load it through Vite, since figures import stylesheets. */
+import { createHash } from "node:crypto";
+import { readFileSync, rmSync } from "node:fs";
+import { basename, join } from "node:path";
+import { transformWithOxc } from "vite";
+import { displayPath } from "#engine/compiler/overlay.ts";
+import { UsageError } from "#engine/course/chapters.ts";
+import { missingBrowserReason, openBrowser } from "#engine/replay/viewer/chromium.ts";
+import { writeFileAtomic } from "#engine/report/json.ts";
+import type { Figure } from "../figures/frame.tsx";
+import { createComputer } from "../figures/precompute.ts";
+import { listClasses, selectRules } from "../text/svg-file.ts";
+import { renderFrames } from "./render-frames.tsx";
+import { formatStill, getStillPath, listStills, readFigureStyles, readStillSource } from "./still-file.ts";
+
+type Browser = Awaited<ReturnType<typeof openBrowser>>;
+type Page = Awaited<ReturnType<Browser["newPage"]>>;
+
+const chapters = import.meta.glob("../figures/chapters/*.tsx") as {
+  readonly [path: string]: () => Promise<{ readonly figures: { readonly [name: string]: Figure } }>;
+};
+const read = (path: string) => readFileSync(join(import.meta.dirname, path), "utf8");
+
+/**
+ * Redraws the stills that are out of date, deletes those without a figure, and prints a line about each. With `check`,
+ * it changes nothing and needs no browser.
+ *
+ * @param only The slug of the chapter to update, or undefined for all of them.
+ * @returns The paths of the stills that remain out of date.
+ * @throws If a picture has to be drawn, and Chromium isn't installed.
+ */
+export async function updateStills(
+  root: string,
+  only: string | undefined,
+  check: boolean,
+): Promise<string[]> {
+  const orphans = new Set(listStills(root).filter((path) => basename(path).startsWith(only ?? "")));
+  const stale: string[] = [];
+  let browser: Browser | undefined;
+  let page: Page | undefined;
+  try {
+    for await (const { path, frames, css } of renderFigures(root, only)) {
+      orphans.delete(path);
+      const [saved, styleHash] = [readStillSource(path), hashStyles(frames, css)];
+      if (saved?.frames === frames && saved.styleHash === styleHash) continue;
+      if (check) stale.push(path);
+      else {
+        if (missingBrowserReason)
+          throw new UsageError(`${displayPath(path)} must be redrawn, but there is ${missingBrowserReason}.`);
+        browser ??= await openBrowser();
+        page ??= await openDrawingPage(root, browser);
+        writeFileAtomic(path, formatStill(await draw(page, frames, css), { frames, styleHash }));
+      }
+      console.log(`${displayPath(path)} ${check ? "is stale" : "was updated"}.`);
+    }
+  } finally {
+    await browser?.close();
+  }
+  for (const path of orphans) {
+    if (check) stale.push(path);
+    else rmSync(path);
+    console.log(`${displayPath(path)} has no figure${check ? "" : ", and was deleted"}.`);
+  }
+  return stale;
+}
+
+async function* renderFigures(root: string, only: string | undefined) {
+  const shared = ["tokens", "cast", "card", "stage", "tradeoff-chart"].map((name) =>
+    read(`../../engine/drawing/${name}.css`),
+  );
+  for (const [module, load] of Object.entries(chapters)) {
+    const slug = basename(module, ".tsx");
+    if (only !== undefined && slug !== only) continue;
+    const compute = createComputer(root, slug);
+    const css = [...shared, readFigureStyles(root, slug), read("picture.css")].join("\n");
+    for (const [name, definition] of Object.entries((await load()).figures)) {
+      const figure = `${slug.slice(0, 2)}/${name}`;
+      const frames = await renderFrames(definition, { slug, figure }, (query) => compute(figure, query));
+      yield { path: getStillPath(root, slug, figure), frames, css };
+    }
+  }
+}
+
+/** Leaves out comments and the rules of other figures, so that a change redraws only the stills that it can affect. */
+function hashStyles(frames: string, css: string): string {
+  const strip = (code: string) => code.replace(/\/\*.*?\*\/|^ *\/\/[^\n]*/gms, "").replace(/\s+/g, " ");
+  // `selectRules` skips the tokens and conditional rules, so these are turned into ordinary ones.
+  const rules = selectRules(strip(css).replace(/:root|@/g, "html "), listClasses(frames));
+  return createHash("sha256")
+    .update(rules.join() + strip(read("draw-picture.ts")))
+    .digest("hex")
+    .slice(0, 16);
+}
+
+async function openDrawingPage(root: string, browser: Browser): Promise<Page> {
+  const page = await browser.newPage({ viewport: { width: 1280, height: 1600 } });
+  const fonts = read("../client/styles/fonts.css").replace(
+    /@fontsource[^"]+/g,
+    (path) => `data:font/woff2;base64,${readFileSync(join(root, "node_modules", path), "base64")}`,
+  );
+  await page.setContent(`<!doctype html><style>${fonts}</style>`);
+  await page.evaluate("Promise.all([...document.fonts].map((font) => font.load()))");
+  const { code } = await transformWithOxc(read("draw-picture.ts"), "draw-picture.ts");
+  await page.addScriptTag({ content: code.replace(/^export /gm, "") });
+  return page;
+}
+
+function draw(page: Page, frames: string, css: string): Promise<string> {
+  return page.evaluate(`document.body.innerHTML = ${JSON.stringify(`<style>${css}</style>${frames}`)};
+    drawPicture(...document.querySelectorAll(".for-laptop, .for-desktop"))`);
+}

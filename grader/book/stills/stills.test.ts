@@ -1,0 +1,37 @@
+import { statSync } from "node:fs";
+import { expect, test } from "vitest";
+import { readChapterText } from "#engine/course/chapter-text.ts";
+import { listChapters } from "#engine/course/chapters.ts";
+import { listLiveFigures, replaceLiveFigures } from "#engine/course/live-figures.ts";
+import { projectRoot as root } from "#engine/course/paths.ts";
+import { getStillPath, insertStills, listStills } from "./still-file.ts";
+
+const figures = listChapters(root).flatMap((slug) =>
+  listLiveFigures(readChapterText(root, slug)).map((figure) => ({ slug, figure })),
+);
+
+test("every live figure has a still, and every still has a figure", () => {
+  const expected = figures.map(({ slug, figure }) => getStillPath(root, slug, figure));
+  expect(listStills(root).sort(), "npm run generate stills").toEqual(expected.sort());
+});
+
+test("no chapter has a figure in a form that the book or GitHub wouldn't show", () => {
+  for (const slug of listChapters(root)) {
+    const rest = replaceLiveFigures(readChapterText(root, slug), () => "");
+    expect(
+      rest.match(/(images\/stills\/|text live=|In the book \().*/g),
+      "See engine/course/live-figures.ts",
+    ).toBeNull();
+  }
+});
+
+test("every still gives its page a finished frame", () => {
+  for (const { slug, figure } of figures) {
+    const html = insertStills(root, slug, `<figure data-live="${figure}"></figure>`);
+    expect(html.includes("<svg") && !html.includes('<p class="waiting"'), figure).toBe(true);
+  }
+});
+
+test("the stills take less than 3 MB", () => {
+  expect(listStills(root).reduce((sum, path) => sum + statSync(path).size, 0)).toBeLessThan(3_000_000);
+});

@@ -1,0 +1,100 @@
+import { execFile } from "node:child_process";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import type { Page } from "playwright-core";
+import { inject, vi } from "vitest";
+import { projectRoot, statePath } from "#engine/course/paths.ts";
+import { writeFileAtomic } from "#engine/report/json.ts";
+import { getContentType } from "./server/pages.ts";
+
+/** The folder that `buildBook` writes. */
+export const builtBookFolder = statePath(projectRoot, "book");
+
+/** Matches the URL of the language worker. Tests that don't need it stall the request, which saves seconds per page. */
+export const languageWorkerUrl = /\/assets\/language-worker-/;
+
+/** A running HTTP server for a built book. */
+export interface BookServer {
+  /** The base URL, such as "http://127.0.0.1:45678/course/". */
+  readonly base: string;
+  /** The path of each file that has been served, in order. Tests may empty it. */
+  readonly served: string[];
+  /** While this is set, every request fails, including those of workers. */
+  isDown: boolean;
+  close(): void;
+}
+
+/** GitHub Pages serves a repository's site under a path like this one. */
+const basePath = "/course/";
+
+/** Serves a built book from a plain static file server, which verifies that the book needs nothing more. */
+export async function serveBook(folder: string): Promise<BookServer> {
+  const server = createServer(({ url = "/" }, response) => {
+    if (book.isDown) return void response.destroy();
+    const path = join(
+      folder,
+      decodeURIComponent(url.split("?")[0] ?? "")
+        .replace(/\/$/, "/index.html")
+        .slice(basePath.length),
+    );
+    const exists = url.startsWith(basePath) && existsSync(path);
+    const type = getContentType(path);
+    if (exists) book.served.push(path);
+    response.writeHead(exists ? 200 : 404, { "content-type": type });
+    response.end(exists ? readFileSync(path) : undefined);
+  }).listen(0, "127.0.0.1");
+  await new Promise((resolve) => server.once("listening", resolve));
+  const book: BookServer = {
+    base: `http://127.0.0.1:${(server.address() as AddressInfo).port}${basePath}`,
+    served: [],
+    isDown: false,
+    close: () => {
+      server.close();
+      server.closeAllConnections();
+    },
+  };
+  return book;
+}
+
+/**
+ * Runs `npm run build:book`, and returns what it printed. A first build takes minutes, so the first test file to ask
+ * runs it, and the others wait for its result.
+ */
+export async function buildBook(): Promise<string> {
+  const resultFile = join(inject("sharedFolder"), "book.json");
+  const isFirst = mkdirSync(join(inject("sharedFolder"), "book.lock"), { recursive: true }) !== undefined;
+  if (isFirst) {
+    const result = await promisify(execFile)(
+      process.execPath,
+      ["grader/cli.mjs", "build:book", "--url=https://example.com/course"],
+      {
+        cwd: projectRoot,
+      },
+    ).catch((error) => ({ error: String(error) }));
+    writeFileAtomic(resultFile, JSON.stringify(result));
+  }
+  const { stdout, error } = await vi.waitFor(() => JSON.parse(readFileSync(resultFile, "utf8")), {
+    timeout: 590_000,
+    interval: 250,
+  });
+  if (error) throw new Error(error);
+  return stdout;
+}
+
+/** Builds the book, unless another test file has, and serves it. */
+export async function buildAndServeBook(): Promise<BookServer> {
+  await buildBook();
+  return await serveBook(builtBookFolder);
+}
+
+/** Turns to a part's page, and follows the link at its end, which opens the editor and grades the part. Hides the text. */
+export async function gradePart(page: Page, part: string): Promise<void> {
+  const link = page.locator(`.your-turn[data-editor="${part}"]`);
+  // The link is clicked by script, because on a narrow screen an open editor covers the text.
+  await page.locator("#page-tabs a", { hasText: part }).dispatchEvent("click");
+  await link.dispatchEvent("click");
+  await page.getByText("Hide the text", { exact: true }).dispatchEvent("click");
+}

@@ -1,0 +1,66 @@
+import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { format } from "node:util";
+import { expect, test, vi } from "vitest";
+import { findDocExamples } from "#engine/course/doc-example.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+import { withTempFolder } from "#engine/runner/load-in-process.ts";
+import { collectExamples, extractModuleComment, listLibModules } from "./doc-examples.ts";
+import { listDocuments } from "./snippets.ts";
+
+const examples = collectExamples(listDocuments());
+
+test.each(listLibModules())("the module comment of lib/%s has a runnable example", (name) => {
+  expect(examples.filter(({ location }) => location.startsWith(`lib/${name}/`))).toHaveLength(1);
+});
+
+test.each(examples)(
+  "the example at $location prints its documented output",
+  async ({ code, expectedOutput }) => {
+    expect(expectedOutput, "an example must document its output with `// → `").not.toEqual([]);
+    const printed: string[] = [];
+    const spy = vi.spyOn(console, "log").mockImplementation((...values) => {
+      printed.push(...format(...values).split("\n"));
+    });
+    try {
+      await withTempFolder(async (folder) => {
+        const file = join(folder, "example.ts");
+        writeFileSync(file, importSolutions(code));
+        await import(/* @vite-ignore */ pathToFileURL(file).href);
+      });
+    } finally {
+      spy.mockRestore();
+    }
+    expect(printed).toEqual(expectedOutput);
+  },
+);
+
+/** Redirects `#work/` imports to the solutions, since the files in exercises/ are stubs or a learner's own code. */
+function importSolutions(code: string): string {
+  return code.replace(/"#work\/([a-z0-9-]+)"/g, (_, slug) =>
+    JSON.stringify(join(projectRoot, "solutions", slug, "index.ts")),
+  );
+}
+
+test("examples have no type errors", async () => {
+  await withTempFolder(async (folder) => {
+    for (const [i, { code }] of examples.entries())
+      writeFileSync(join(folder, `example-${i}.ts`), importSolutions(code));
+    const tsconfig = { extends: join(projectRoot, "tsconfig.json"), include: ["*.ts"], exclude: [] };
+    writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(tsconfig));
+    const args = [join(projectRoot, "node_modules/typescript/bin/tsc"), "-p", folder, "--pretty", "false"];
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+    const errors = stdout.replace(/\S*example-(\d+)\.ts/g, (_, i) => `${examples[i]?.location} example`);
+    expect(status, errors + stderr).toBe(0);
+  });
+});
+
+test("extracts an example from a module comment, with its line number and expected output", () => {
+  const text = "/**\n * One.\n *\n * ```ts example\n * f(); // → a\n * // →   b\n * ```\n */\nexport {};\n";
+  expect(findDocExamples("x.ts", extractModuleComment(text) ?? "")).toEqual([
+    { location: "x.ts:4", code: "f(); // → a\n// →   b\n", expectedOutput: ["a", "  b"] },
+  ]);
+  expect(extractModuleComment("export {};\n")).toBeUndefined();
+});

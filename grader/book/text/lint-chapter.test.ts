@@ -1,0 +1,259 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { getPageName, listChapterFiles } from "#engine/course/chapter-text.ts";
+import { listChapters, listCoreChapters, loadRubric, readPristineStubs } from "#engine/course/chapters.ts";
+import { projectRoot } from "#engine/course/paths.ts";
+import { listStages, type Rubric } from "#engine/course/rubric.ts";
+import { defineRules } from "#engine/course/rules.ts";
+import { readOutlines } from "../syllabus/schedule.ts";
+import {
+  findBrokenLinks,
+  findCharacterArt,
+  findUnnamedTerms,
+  lintChapterLayout,
+  lintChapterStructure,
+} from "./lint-chapter.ts";
+import { lintPhrase, lintProse } from "./lint-prose.ts";
+import { listDocuments } from "./snippets.ts";
+
+const chapters = await listCoreChapters(projectRoot);
+const localChapters = listChapters(projectRoot).filter((slug) => !chapters.includes(slug));
+const documents = listDocuments().filter((path) => !localChapters.includes(getPageName(path)));
+
+test.each(chapters)("the structure of chapter %s matches its rubric", async (slug) => {
+  const path = `chapters/${slug}.md`;
+  const [text = "", stretchText] = listChapterFiles(projectRoot, slug).map((file) =>
+    readFileSync(join(projectRoot, "chapters", file), "utf8"),
+  );
+  expect(lintChapterStructure(path, text, await loadRubric(projectRoot, slug), stretchText)).toEqual([]);
+});
+
+test.each(await readOutlines(projectRoot))(
+  "the estimate of chapter $number agrees with its parts",
+  async ({ hours, slug }) => {
+    const { parts } = await loadRubric(projectRoot, slug);
+    expect(
+      parts.filter(({ effort }) => !effort).map(({ part }) => part),
+      "parts without an effort",
+    ).toEqual([]);
+    const required = parts.filter(({ stretch }) => !stretch);
+    const partHours = required.reduce((sum, { effort }) => sum + effort!.minutes / 60, 0);
+    expect(
+      Math.abs(partHours - hours),
+      `the parts take ${partHours} hours, but the rubric's hours average ${hours}`,
+    ).toBeLessThanOrEqual(0.5);
+    const walls = required.filter((part) => part.effort!.minutes > 120 && listStages(part).length === 0);
+    expect(
+      walls.map(({ part }) => part),
+      "parts of over two hours without stages",
+    ).toEqual([]);
+  },
+);
+
+test.each(chapters)("chapter %s names its required terms", async (slug) => {
+  const path = `chapters/${slug}.md`;
+  const terms = (await loadRubric(projectRoot, slug)).requiredTerms?.trim().split(/,\s*/) ?? [];
+  expect(terms, "Add requiredTerms to the rubric").not.toEqual([]);
+  expect(findUnnamedTerms(path, readFileSync(join(projectRoot, path), "utf8"), terms)).toEqual([]);
+});
+
+test.each(chapters)("the README's chapter table lists %s with its title", async (slug) => {
+  const { title, summary } = await loadRubric(projectRoot, slug);
+  const readme = readFileSync(join(projectRoot, "README.md"), "utf8");
+  expect(readme).toContain(`| ${slug.slice(0, 2)} | [${title}](chapters/${slug}.md) | ${summary} |`);
+});
+
+test.each(listDocuments())("%s has no broken relative links", (path) => {
+  expect(findBrokenLinks(projectRoot, path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
+});
+
+test.each(documents)("%s has no character art", (path) => {
+  expect(findCharacterArt(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
+});
+
+test.each([
+  ["```text\n┌─┐\n```", 1],
+  ["```\n+--+\n```", 1],
+  ["```text figure=bars\n8  ███\n```", 1],
+  ["    a --> b", 1],
+  ["```text trace=01/retry\n└ s1 syncs\n```", 0],
+  ["```console\n└ s1 syncs\n```", 0],
+  ["    npm run grade -- --watch", 0],
+])("finds character art in %j %i times", (text, count) => {
+  expect(findCharacterArt("x.md", text)).toHaveLength(count);
+});
+
+test.each(documents)("%s passes the prose checks", (path) => {
+  expect(lintProse(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
+});
+
+test.each(chapters)("the test titles, hints and stubs of %s pass the prose checks", async (slug) => {
+  const { parts } = await loadRubric(projectRoot, slug);
+  const phrases = parts.flatMap(({ tests, hints, failureHints = [] }) => [
+    ...tests,
+    ...hints,
+    ...failureHints.map(({ text }) => text),
+  ]);
+  const lines = Object.values(readPristineStubs(projectRoot, slug)).flatMap((text) => text.split("\n"));
+  expect([...phrases, ...lines].flatMap(lintPhrase)).toEqual([]);
+});
+
+test.each(documents.filter((path) => path.startsWith("chapters/")))(
+  "%s has no overly wide code blocks, and links its terms to the glossary",
+  (path) => {
+    expect(lintChapterLayout(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
+  },
+);
+
+test("each glossary section is in alphabetical order, and no term is defined twice", () => {
+  const sections = readFileSync(join(projectRoot, "chapters/glossary.md"), "utf8")
+    .split(/^## /m)
+    .map((section) =>
+      [...section.matchAll(/^### (.*)/gm)].map(([, name = ""]) => name.toLowerCase().replace(/\W+/g, " ")),
+    );
+  for (const names of sections) expect(names).toEqual(names.toSorted());
+  expect(sections.flat().filter((name, i, all) => all.indexOf(name) < i)).toEqual([]);
+});
+
+const hints = ["Why?", "See there.", "Do so."] as const;
+const rubric: Rubric = {
+  chapter: "90-counter",
+  title: "Counter",
+  rules: defineRules({
+    one: { class: "safety", invariant: [1, "one"], statement: "it adds", anomalies: {} },
+    two: { class: "progress", invariant: [2, "two"], statement: "it counts", anomalies: {} },
+  }).rules,
+  parts: [
+    { part: "90.1", title: "Add", points: 3, file: "add.ts", tests: ["it adds"], hints },
+    { part: "90.2", title: "Count", points: 5, file: "count.ts", tests: ["it counts"], hints, stretch: true },
+  ],
+};
+const validChapter = [
+  "# 90 Counter",
+  "word ".repeat(1500),
+  "## What you'll build",
+  "## 90.1 Add",
+  "`exercises/90-counter/add.ts`, 3 points.",
+  "## 90.2 Count",
+  "`exercises/90-counter/count.ts`, stretch, 5 points.",
+  "## Invariants",
+  "A part that violates safety invariant 1 earns at most half of its points.",
+  "1. **One.** It adds.\n2. Two.",
+  ...[
+    "Break it",
+    "How we differ from an abacus",
+    "In the field",
+    "Recap",
+    "Problems",
+    "References",
+    "Answers",
+  ].map((name) => `## ${name}`),
+].join("\n\n");
+
+test("accepts a well-formed chapter", () => {
+  expect(lintChapterStructure("x.md", validChapter, rubric)).toEqual([]);
+  const staged = {
+    ...rubric.parts[0]!,
+    effort: { minutes: 150, difficulty: "hard" },
+    tests: ["it carries", "it adds"],
+    headings: ["Stage 2: Carries", "Stage 1: Digits"],
+  } as const;
+  expect(
+    lintChapterStructure("x.md", validChapter, { ...rubric, parts: rubric.parts.with(0, staged) }),
+  ).toEqual([
+    expect.stringContaining('is missing "2.5 hours, hard"'),
+    expect.stringContaining('is missing "The stages are (1) Digits and (2) Carries."'),
+  ]);
+});
+
+test("accepts a stretch part on a page of its own, but not a required part", () => {
+  const [section = ""] = /## 90\.2.*?points\./s.exec(validChapter) ?? [];
+  const main = validChapter.replace(section, "").replace("\n2. Two.", "");
+  const stretch = `${section}\n\n### Invariants of 90.2\n\n2. Two.`;
+  expect(lintChapterStructure("x.md", main, rubric, stretch)).toEqual([]);
+  const parts = rubric.parts.map(({ stretch: _, ...part }) => part);
+  expect(lintChapterStructure("x.md", main, { ...rubric, parts }, stretch)).toEqual([
+    expect.stringContaining("90.2 is not a stretch part"),
+  ]);
+});
+
+test.each([
+  ["# 90 Counter", "# Counter", 'x.md:1 has the wrong title: expected "90 Counter", got "Counter"'],
+  [
+    "## 90.2 Count",
+    "## 90.2 Counting",
+    'expected the sections "90.1 Add", "90.2 Count" from the rubric, got "90.1 Add", "90.2 Counting"',
+  ],
+  ["3 points", "3 marks", 'x.md:7 is missing "3 points"'],
+  ["count.ts`, stretch", "count.ts`, more", 'x.md:11 is missing "stretch"'],
+  ["\n2. Two.", "", 'must list "two" as invariant 2'],
+  ["2. Two.", "2. Two.\n3. Three.", "lists invariant 3, which rules.ts doesn't declare"],
+  ["invariant 1 earns", "invariant 1 or 2 earns", 'must say "A part that violates safety invariant 1 earns'],
+  [
+    "## Recap",
+    "## Wrap-up",
+    'got "What you\'ll build", "Invariants", "Break it", "How we differ", "In the field", "Problems"',
+  ],
+  ["word ".repeat(700), "", "words, but the minimum is 1,500"],
+])("reports a structural problem (%#)", (from, to, message) => {
+  expect(lintChapterStructure("x.md", validChapter.replace(from, to), rubric).join("\n")).toContain(message);
+});
+
+test("reports terms that appear only in code, in a link's target, inside another word or in the closing sections", () => {
+  const text = [
+    "# Logs",
+    "A **Write-Ahead\nlog** has [entries](glossary.md#lsn), which a scan reads.",
+    "```text\nfsync\n```",
+    "## In the field",
+    "PostgreSQL has checkpoints.",
+  ].join("\n\n");
+  const unnamed = findUnnamedTerms("x.md", text, ["write-ahead log", "LSN", "can", "fsync", "checkpoint"]);
+  expect(unnamed.map((message) => message.split('"')[1])).toEqual(["LSN", "can", "fsync", "checkpoint"]);
+});
+
+test("reports links to missing files and headings", () => {
+  const text =
+    "# A b\n\n[1](#a-b) [2](#c) [3](lib/sim/node.ts) [4](lib/sim/nod.ts) [5](https://example.org)\n";
+  expect(findBrokenLinks(projectRoot, "x.md", text)).toEqual([
+    "x.md:3 links to #c, but x.md has no such heading",
+    "x.md:3 links to lib/sim/nod.ts, but lib/sim/nod.ts doesn't exist",
+  ]);
+});
+
+test("reports wide lines, and bold terms without a glossary link", () => {
+  const text = [
+    "**Once.** The **quorum** counts **W** nodes,",
+    "each a [**replica**](glossary.md#replica), in a [**term**](glossary.md).",
+    "```text",
+    "─".repeat(96),
+    "─".repeat(97),
+    "```",
+  ].join("\n");
+  expect(lintChapterLayout("x.md", text)).toEqual([
+    "x.md:5 is wider than 96 columns",
+    'x.md:1 has "quorum" in bold: link the term to its entry in the glossary, as in [**quorum**](glossary.md#quorum)',
+    'x.md:1 has "term" in bold: link the term to its entry in the glossary, as in [**quorum**](glossary.md#quorum)',
+  ]);
+});
+
+test("reports nonstandard spellings and the archaic use of Who", () => {
+  const text =
+    "Who waits, gains. Who waits, and why? Who wins depends on timing.\n\nA time-out is `for ever`: `nobody` answers.\n";
+  expect(lintProse("x.md", text)).toEqual([
+    'x.md:1 uses "Who" to mean "whoever": name the subject in "Who waits, gains."',
+    'x.md:3 uses "for ever": write forever',
+    'x.md:3 uses "time-out": write timeout',
+  ]);
+  expect(lintPhrase("a time-out fires")).toEqual(['"a time-out fires" uses "time-out": write timeout']);
+  expect(lintProse("x.md", "Nobody knows whoever it was.\n")).toEqual([]);
+});
+
+test.each([
+  ["It takes two to\nthree hours.", false],
+  ["Allow 2 to 3 hours.", false],
+  ["Plan on two to four hours.", true],
+])("compares the estimate %j with the rubric's hours", (text, isReported) => {
+  const problems = lintChapterStructure("x.md", text, { ...rubric, hours: [2, 3] });
+  expect(problems.join().includes('must say "two to three hours"')).toBe(isReported);
+});

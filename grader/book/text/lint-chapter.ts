@@ -1,0 +1,257 @@
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { getStretchFile } from "#engine/course/chapter-text.ts";
+import {
+  type MarkdownDocument,
+  type MarkdownFence,
+  type MarkdownHeading,
+  parseMarkdown,
+  slugifyHeading,
+} from "#engine/course/parse-markdown.ts";
+import {
+  formatEffort,
+  listStages,
+  minorTestsHeading,
+  type PartRubric,
+  type Rubric,
+} from "#engine/course/rubric.ts";
+import { maxTraceWidth } from "#engine/replay/trace-text.ts";
+import { lintPredictions } from "./predictions.ts";
+
+/**
+ * Checks a chapter's title, sections, invariants, Predict boxes and length against its rubric, and returns one message per problem.
+ *
+ * @param stretchText The chapter's page of stretch parts, if it has one. It must hold the rubric's last parts.
+ */
+export function lintChapterStructure(path: string, text: string, rubric: Rubric, stretchText = ""): string[] {
+  const [document, stretch] = [parseMarkdown(text), parseMarkdown(stretchText)];
+  const firstMoved = rubric.parts.length - stretch.headings.filter(isPartHeading).length;
+  const moved = rubric.parts.slice(firstMoved);
+  const stretchPath = `${dirname(path)}/${getStretchFile(rubric.chapter)}`;
+  return [
+    ...[
+      ...checkTitle(document, rubric),
+      ...checkSections(document, { ...rubric, parts: rubric.parts.slice(0, firstMoved) }),
+      ...checkOutline(document),
+      ...checkInvariants(document, stretch, rubric),
+      ...checkSafetyInvariants(text, rubric),
+      ...checkEstimate(text, rubric),
+      ...checkLength(document, 1500),
+      ...lintPredictions(text),
+    ].map((message) => `${path}${message}`),
+    ...[
+      ...moved.flatMap(({ part, stretch }) => (stretch ? [] : `: ${part} is not a stretch part`)),
+      ...checkSections(stretch, { ...rubric, parts: moved }),
+      ...checkLength(stretch, 0),
+      ...lintPredictions(stretchText),
+    ].map((message) => `${stretchPath}${message}`),
+  ];
+}
+
+function isPartHeading({ level, text }: MarkdownHeading): boolean {
+  return level === 2 && /^\d\d\.\d/.test(text);
+}
+
+function checkTitle({ headings }: MarkdownDocument, { chapter, title }: Rubric): string[] {
+  const titles = headings.filter(({ level }) => level === 1);
+  const expected = `${chapter.slice(0, 2)} ${title}`;
+  if (titles.length !== 1) return [`: expected one top-level heading, got ${titles.length}`];
+  const [first] = titles;
+  return first?.text === expected
+    ? []
+    : [`:${first?.line} has the wrong title: expected "${expected}", got "${first?.text}"`];
+}
+
+/** Requires one section per part, in rubric order, each of which opens with the part's file, points, effort and stages. */
+function checkSections({ headings }: MarkdownDocument, { chapter, parts }: Rubric): string[] {
+  const sections = headings.filter(isPartHeading);
+  const expected = parts.map(({ part, title }) => `${part} ${title}`);
+  const found = sections.map(({ text }) => text);
+  if (found.join("\n") !== expected.join("\n")) {
+    return [`: expected the sections ${formatList(expected)} from the rubric, got ${formatList(found)}`];
+  }
+  return parts.flatMap((part, i) => {
+    const { file, points, stretch, effort } = part;
+    const section = sections[i];
+    const opening = section?.blocks.slice(0, 2).join(" ") ?? "";
+    const required = [
+      `exercises/${chapter}/${file}`,
+      `${points} points`,
+      ...(stretch ? ["stretch"] : []),
+      ...(effort ? [formatEffort(effort)] : []),
+      ...describeStages(part),
+    ];
+    return required
+      .filter((phrase) => !opening.includes(phrase))
+      .map(
+        (phrase) =>
+          `:${section?.line} is missing "${phrase}": mention it in the section's first two paragraphs`,
+      );
+  });
+}
+
+/** Returns the sentence that names a part's stages, or nothing if it has none. */
+function describeStages(part: PartRubric): string[] {
+  const names = listStages(part)
+    .filter(({ heading }) => heading !== minorTestsHeading)
+    .map(({ heading }, i) => `(${i + 1}) ${heading.replace(`Stage ${i + 1}: `, "")}`);
+  return names.length > 0 ? [`The stages are ${names.slice(0, -1).join(", ")} and ${names.at(-1)}.`] : [];
+}
+
+/** Hundreds of links lead to the glossary, so each document's headings are parsed only once. */
+const anchorsByText = new Map<string, string[]>();
+
+/** The sections that every chapter has besides its parts, in order. A heading may continue, as in "How we differ from Raft". */
+const outline = [
+  "What you'll build",
+  "Invariants",
+  "Break it",
+  "How we differ",
+  "In the field",
+  "Recap",
+  "Problems",
+  "References",
+  "Answers",
+];
+
+function checkOutline({ headings }: MarkdownDocument): string[] {
+  const found = headings.flatMap(({ level, text }) =>
+    outline.filter((name) => level === 2 && text.startsWith(name)),
+  );
+  return found.join() === outline.join()
+    ? []
+    : [`: expected the sections ${formatList(outline)}, got ${formatList(found)}`];
+}
+
+/** Requires the numbered lists under the "Invariants" headings to have the same numbers and names as rules.ts. */
+function checkInvariants(
+  { headings }: MarkdownDocument,
+  stretch: MarkdownDocument,
+  { rules }: Rubric,
+): string[] {
+  const heading = headings.find(({ text }) => /invariants$/i.test(text));
+  if (!heading) return [': has no heading "Invariants"'];
+  const sections = [heading, ...stretch.headings.filter(({ text }) => text.startsWith("Invariants"))];
+  const items = sections.flatMap(({ numberedItems }) => numberedItems);
+  const invariants = rules.flatMap(({ invariant }) => invariant ?? []);
+  const count = Math.max(items.length, ...invariants.map(({ number }) => number));
+  return Array.from({ length: count }, (_, i) => i + 1).flatMap((number) => {
+    const name = invariants.find((invariant) => invariant.number === number)?.name;
+    if (name === undefined)
+      return `:${heading.line} lists invariant ${number}, which rules.ts doesn't declare`;
+    const isListed = items[number - 1]?.toLowerCase().startsWith(name.toLowerCase());
+    return isListed ? [] : `:${heading.line} must list "${name}" as invariant ${number}, as rules.ts does`;
+  });
+}
+
+/** Requires the text to name the invariants that cap a part's score, since that is a graded rule. */
+function checkSafetyInvariants(text: string, { rules }: Rubric): string[] {
+  const numbers = rules
+    .flatMap((rule) => (rule.class === "safety" ? (rule.invariant?.number ?? []) : []))
+    .sort((a, b) => a - b);
+  if (numbers.length === 0) return [];
+  const list = [numbers.slice(0, -1).join(", "), numbers.at(-1)].filter(Boolean).join(" or ");
+  const sentence = `A part that violates safety invariant ${list} earns at most half of its points.`;
+  return text.replace(/\s+/g, " ").includes(sentence) ? [] : [`: must say "${sentence}"`];
+}
+
+const numberWords = (
+  "zero one two three four five six seven eight nine ten " +
+  "eleven twelve thirteen fourteen fifteen sixteen seventeen eighteen nineteen twenty"
+).split(" ");
+
+/** Requires the text to state the rubric's hours somewhere, in words or in digits. */
+function checkEstimate(text: string, { hours }: Rubric): string[] {
+  if (!hours) return [];
+  const phrases = [hours.map((count) => numberWords[count] ?? count), hours].map(
+    (range) => `${range.join(" to ")} hours`,
+  );
+  const isStated = phrases.some((phrase) => text.replace(/\s+/g, " ").includes(phrase));
+  return isStated ? [] : [`: must say "${phrases[0]}", as the rubric does`];
+}
+
+function checkLength({ wordCount }: MarkdownDocument, min: number): string[] {
+  if (wordCount < min) return [`: has ${wordCount} words, but the minimum is ${min.toLocaleString("en")}`];
+  return wordCount > 8000 ? [`: has ${wordCount} words, but the maximum is 8,000`] : [];
+}
+
+/**
+ * Reports each of `terms` that a chapter doesn't name while teaching it. A mention in "In the field" or later doesn't
+ * count, and neither does one in a code block or a link's target.
+ */
+export function findUnnamedTerms(path: string, text: string, terms: readonly string[]): string[] {
+  const { headings } = parseMarkdown(text.split(/^## In the field$/m)[0] ?? "");
+  const normalize = (phrase: string) => ` ${phrase.toLowerCase().replace(/[^\p{L}\p{N}]+/gu, " ")}`;
+  const body = normalize(headings.flatMap(({ blocks }) => blocks).join(" "));
+  return terms
+    .filter((term) => !body.includes(normalize(term)))
+    .map((term) => `${path} never says "${term}": name the term where the chapter teaches the idea`);
+}
+
+/** Reports code blocks that are too wide for the page, and bold terms that don't link to the glossary. */
+export function lintChapterLayout(path: string, text: string): string[] {
+  const { fences, paragraphs } = parseMarkdown(text);
+  // Verdicts are exempt, because they reproduce terminal output.
+  const wideLines = fences
+    .filter(({ attributes }) => !attributes.has("verdict"))
+    .flatMap((fence) =>
+      fence.text
+        .split("\n")
+        .flatMap((row, i) =>
+          row.length > maxTraceWidth ? [`${fence.line + 1 + i} is wider than ${maxTraceWidth} columns`] : [],
+        ),
+    );
+  // A single bold letter, as in "**W** replicas", is a variable and not a term, and "(b)" is a Predict box's answer.
+  const terms = paragraphs.flatMap(({ terms, line }) =>
+    terms
+      .filter(({ text, href }) => !/^(.?|\([a-d]\))$/.test(text) && !/(^|glossary\.md)#/.test(href ?? ""))
+      .map(
+        ({ text }) =>
+          `${line} has "${text}" in bold: link the term to its entry in the glossary, as in [**quorum**](glossary.md#quorum)`,
+      ),
+  );
+  return [...wideLines, ...terms].map((message) => `${path}:${message}`);
+}
+
+/** Matches box-drawing characters, blocks and geometric shapes, and lines or arrows that are made of punctuation. */
+const characterArt = /[\u2500-\u25ff]|[+|]-{2,}[+|>]|--+>|<--+|==+>|\|_{2,}/;
+
+/** Reports code blocks that draw with characters. The output of a program is exempt, provided that it is marked as such. */
+export function findCharacterArt(path: string, text: string): string[] {
+  const { fences, indentedBlocks } = parseMarkdown(text);
+  const isOutput = ({ lang, attributes, text }: MarkdownFence) =>
+    lang === "console" ||
+    attributes.has("trace") ||
+    attributes.has("verdict") ||
+    /^ *\d+ +\d+ ms /.test(text);
+  return [...fences.filter((fence) => !isOutput(fence)), ...indentedBlocks]
+    .filter((block) => characterArt.test(block.text))
+    .map(
+      ({ line }) =>
+        `${path}:${line} draws with characters: add a diagram to grader/book/diagrams, or use a Markdown table. If this is a program's output, mark the block as console`,
+    );
+}
+
+/** Reports relative links whose target file or heading doesn't exist. */
+export function findBrokenLinks(root: string, path: string, text: string): string[] {
+  const listAnchors = (file: string) => {
+    const target = file === path ? text : readFileSync(join(root, file), "utf8");
+    const anchors =
+      anchorsByText.get(target) ?? parseMarkdown(target).headings.map(({ text }) => slugifyHeading(text));
+    anchorsByText.set(target, anchors);
+    return anchors;
+  };
+  return parseMarkdown(text).links.flatMap(({ href, line }) => {
+    if (/^[a-z]+:/.test(href)) return [];
+    const [target = "", anchor] = decodeURI(href).split("#");
+    const file = target === "" ? path : join(dirname(path), target);
+    if (file !== path && !existsSync(join(root, file)))
+      return [`${path}:${line} links to ${href}, but ${file} doesn't exist`];
+    if (anchor === undefined || !file.endsWith(".md") || listAnchors(file).includes(anchor)) return [];
+    return [`${path}:${line} links to ${href}, but ${file} has no such heading`];
+  });
+}
+
+function formatList(items: readonly string[]): string {
+  return items.length === 0 ? "none" : items.map((item) => `"${item}"`).join(", ");
+}

@@ -1,0 +1,71 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { InlineConfig } from "vite";
+import { listChapters } from "#engine/course/chapters.ts";
+import { chapterPath, projectRoot as root } from "#engine/course/paths.ts";
+import { toProjectPath } from "./module-paths.ts";
+import { createServerConfig } from "./server/pages.ts";
+import { BookSite } from "./site/site.ts";
+import { classifySource, sourceRoots } from "./site/sources.ts";
+
+/** A `git pull` changes many files in a row, and should cause only one reload. */
+const settleMs = 100;
+
+/** Watching these would slow down the start. They rarely affect a page, and reloading it by hand picks them up. */
+const unwatched = /^grader\/(classroom|cli|dev|real|suites\/[^/]+\/right)$/;
+
+/**
+ * Returns the configuration of `npm start` in a full clone, which builds each file of the book when it is first asked
+ * for. When a source of the book changes, it awaits `onChange`, and then reloads the open pages.
+ */
+export function createBookConfig(onChange: () => Promise<void>): InlineConfig {
+  const site = new BookSite(root);
+  let { version } = site;
+  let timer: NodeJS.Timeout | undefined;
+  let isClosed = false;
+  return createServerConfig(root, (path) => readBookFile(site, path), {
+    name: "workbook:book",
+    config: () => ({
+      server: { watch: { ignored: (file: string) => unwatched.test(toProjectPath(root, file) ?? "") } },
+    }),
+    configureServer({ watcher, ws }) {
+      const reload = async () => {
+        const previous = version;
+        version = site.refresh();
+        if (version === previous || isClosed) return;
+        await onChange();
+        ws.send({ type: "full-reload" });
+      };
+      let queue = Promise.resolve();
+      watcher.add(sourceRoots.map((name) => join(root, name))).on("all", (_, file) => {
+        if (!classifySource(toProjectPath(root, file) ?? "")) return;
+        clearTimeout(timer);
+        timer = setTimeout(() => {
+          queue = queue.then(reload).catch(({ message }) => console.error(message));
+        }, settleMs);
+      });
+    },
+    async closeBundle() {
+      isClosed = true;
+      await site.close();
+    },
+  });
+}
+
+async function readBookFile(site: BookSite, path: string): Promise<string | Uint8Array | undefined> {
+  if (path.startsWith("assets/")) return await site.findAsset(path);
+  if (path === "search.json") return await site.getSearchIndex();
+  if (path.endsWith(".html")) {
+    // A file watcher can be late or miss a change, and reloading must show the current sources even then.
+    site.refresh();
+    const name = path.slice(0, -".html".length);
+    // The page will need this next, and it is built in another process. That request reports any error.
+    site.getBundle("client/style.css").catch(() => {});
+    if (name !== "index" && !(await site.getCourse()).some((page) => page.name === name)) return undefined;
+    return (await site.getPage(name)).replace("<html ", "<html data-clone ");
+  }
+  const [, folder, number] = /^(traces|questions)\/(\d\d)-/.exec(path) ?? [];
+  const slug = number && listChapters(root).find((candidate) => candidate.startsWith(number));
+  if (slug) return (await site.getRecordings(folder as "traces" | "questions", slug)).get(path);
+  return site.listImages().includes(path) ? readFileSync(chapterPath(root, path)) : undefined;
+}

@@ -1,0 +1,57 @@
+import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { FileDisk } from "#engine/real-time/file-disk.ts";
+import { NodeRuntime } from "#engine/real-time/node-runtime.ts";
+import { type AnyNode, app, type Context } from "#lib/sim";
+import { createCompositeNode, NodeComponent, type NodeStatus } from "./composite-node.ts";
+
+const tempDir = mkdtempSync(join(tmpdir(), "workbook-"));
+afterAll(() => rmSync(tempDir, { recursive: true }));
+
+test("each component recovers its own disk, and overwritten values take no space", async () => {
+  const seen: unknown[] = [];
+  const node: AnyNode = {
+    onStart: ({ disk }) => void seen.push([disk.get("a"), disk.log.first, disk.log.end]),
+    onMessage({ disk }: Context<unknown, unknown>) {
+      for (let i = 1; i <= 6_000; i++) disk.set("a", i);
+      for (let i = 0; i < 4; i++) disk.log.append(i);
+      disk.log.dropHead(3);
+      disk.sync();
+    },
+  };
+  const status: NodeStatus = { type: "NodeStatus", text: "serves", rank: 0, isReady: true };
+  const disk = new FileDisk(join(tempDir, "disk"));
+  const runtime = new NodeRuntime({
+    self: "n1",
+    peers: [],
+    disk,
+    send: () => {},
+    onFault: ({ message }) => seen.push(message),
+    loadNode: async () => () =>
+      createCompositeNode(() => {
+        const [first, second] = ["one", "other"].map(
+          (name) => new NodeComponent(node, { name, peers: [], onOutput: () => {} }),
+        ) as [NodeComponent, NodeComponent];
+        return {
+          components: [first, second],
+          status,
+          onRequest: (ctx, message) => first.receive(ctx, app, message),
+        };
+      }),
+  });
+  await runtime.start();
+  runtime.receive(app, "write");
+  for (let incarnation = 0; incarnation < 2; incarnation++) {
+    runtime.crash();
+    await runtime.start();
+  }
+  runtime.crash();
+  const [empty, full] = [
+    [undefined, 0, 0],
+    [6_000, 3, 4],
+  ];
+  expect(seen).toEqual([empty, empty, full, empty, full, empty]);
+  expect(statSync(join(tempDir, "disk")).size).toBeLessThan(500);
+});

@@ -1,0 +1,145 @@
+import { readSync } from "node:fs";
+import { join } from "node:path";
+import { FileDiskError } from "#engine/real-time/file-disk.ts";
+import { setOutputListener } from "#engine/runner/worker/console.ts";
+import { app } from "#lib/sim";
+import { listen } from "./api/listener.ts";
+import type { RequestExecutor } from "./api/store-client.ts";
+import { DatabaseProbe } from "./commit/probe.ts";
+import { serveMaelstrom } from "./maelstrom.ts";
+import { NodeHost } from "./node-host.ts";
+import type {
+  ClusterNodeConfig,
+  NodeProcessConfig,
+  NodeProcessMessage,
+  SupervisorMessage,
+} from "./node-protocol.ts";
+import { PeerLinks } from "./peer-links.ts";
+import { createEngineClient } from "./sql/engine-relay.ts";
+import { knownLayout } from "./sql/key-layout.ts";
+import { getStore } from "./stores/registry.ts";
+
+/*
+ * The entry point of a node process. It runs one node with a file-backed disk, connects it to its peers over TCP,
+ * listens for clients, and reports to the supervisor over IPC.
+ */
+
+const metricsIntervalMs = 500;
+
+// Ctrl-C signals the whole process group. Ignore it, and let the supervisor shut this process down.
+for (const signal of ["SIGINT", "SIGHUP"] as const) process.on(signal, () => {});
+process.on("disconnect", () => process.exit());
+process.on("uncaughtException", exitWithException);
+process.once("message", (config: NodeProcessConfig) => {
+  const start = "maelstrom" in config ? serveMaelstrom(config, exitWithError) : run(config);
+  start.catch(exitWithException);
+});
+
+function sendToSupervisor(message: NodeProcessMessage): void {
+  if (process.connected) process.send?.(message);
+}
+
+/** Reports a fatal error to the supervisor, and exits once the message has been sent. */
+function exitWithError(reason: string, isNotStarted = false): void {
+  process.send?.({ type: "fault", reason, isNotStarted } satisfies NodeProcessMessage, () => process.exit(1));
+}
+
+/** Reports an error from outside the submission. A failure of the disk or of a system call needs no stack trace. */
+function exitWithException(error: unknown): void {
+  if (!(error instanceof Error)) return exitWithError(String(error));
+  if (error instanceof FileDiskError)
+    process.send?.({ type: "disk failed", reason: error.message } satisfies NodeProcessMessage, () =>
+      process.exit(1),
+    );
+  else exitWithError("syscall" in error ? error.message : String(error.stack));
+}
+
+/**
+ * Blocks the event loop until the supervisor writes a byte or exits. As with SIGSTOP, which Windows lacks, no timer
+ * fires in the meantime, connections stay open, and incoming messages queue up in the kernel.
+ */
+function blockUntilResumed(): void {
+  const standardInput = 0;
+  if (readSync(standardInput, Buffer.alloc(1)) === 0) process.exit();
+}
+
+async function inspect(
+  host: NodeHost,
+  probe: DatabaseProbe,
+  { inspect: query, ledGroup, queryId }: Extract<SupervisorMessage, { queryId: number }>,
+): Promise<void> {
+  const [start] = knownLayout.ranges.findLast(([, group]) => group === ledGroup) ?? [];
+  if (start !== undefined) {
+    // A new leader may not have applied what its predecessor committed, but it must before it serves a read. This one
+    // is of an unused key below any later split, and brings its own timestamp, because the oracle may be down.
+    const startTs = 1 / (queryId + 1);
+    const interactive = { isolation: "snapshot", startTs, priorityTs: startTs } as const;
+    const response = await host.createClient()({
+      sql: [{ type: "Select", table: `${start}!`, id: "unused" }],
+      interactive,
+    });
+    if (!("output" in response)) return;
+  }
+  sendToSupervisor({ type: "inspected", queryId, reports: probe.inspect(query) });
+}
+
+async function run(config: ClusterNodeConfig): Promise<void> {
+  const { self, peerPorts, clientPorts, folder } = config;
+  setOutputListener((line) => sendToSupervisor({ type: "printed", line }));
+  const links = new PeerLinks(self, peerPorts, config.peerSecret);
+  let holdId = 0;
+  const probe = new DatabaseProbe(({ isHeld, startTs }) => {
+    if (!isHeld) return;
+    const message = { type: "held", holdId, progress: probe.listProgress(startTs) } as const;
+    // The phase may depend on a write of the current batch, so wait until that has been synced.
+    process.nextTick(sendToSupervisor, message);
+  });
+  const host = await NodeHost.start({
+    probe,
+    config,
+    self,
+    members: Object.keys(peerPorts),
+    disk: join(folder, `${self}.disk`),
+    send: (to, message) => links.send(to, message),
+    onStatus: (status) => sendToSupervisor({ type: "status", status }),
+    onConfirmation: (confirmation) => sendToSupervisor({ type: "confirmed", confirmation }),
+    onFault: exitWithError,
+  });
+  const { runtime, disk } = host;
+  await links.open((from, message) => runtime.receive(from, message));
+  const store = getStore(config.slug);
+  const features = store.getFeatures?.((part) => config.implemented.includes(part)) ?? {};
+  const createClient = (): RequestExecutor => {
+    const execute = host.createClient();
+    return async (request) => {
+      const response = await execute(request);
+      if ("output" in response && "sql" in request)
+        return { ...response, progress: probe.listProgress(request.interactive?.startTs) };
+      if (!("leader" in response)) return response;
+      return { port: response.leader === null ? null : (clientPorts[response.leader] ?? null) };
+    };
+  };
+  const engine = createEngineClient(sendToSupervisor);
+  const storeInterface = store.language === "SQL" ? { engine: engine.transport } : { features };
+  if (store.language !== "none") await listen(clientPorts[self]!, storeInterface, createClient);
+  process.on("message", (message: SupervisorMessage) => {
+    if ("linkFaults" in message) links.setFaults(message.linkFaults);
+    else if ("pause" in message) blockUntilResumed();
+    else if ("engineCallId" in message) engine.onReply(message);
+    else if ("outages" in message) [host.outages, knownLayout.ranges] = [message.outages, message.ranges];
+    else if ("inspect" in message) void inspect(host, probe, message);
+    else if ("hold" in message) {
+      holdId = message.hold.id;
+      probe.holdAfter(message.hold.after);
+    } else runtime.receive(app, message);
+  });
+  sendToSupervisor({ type: "ready" });
+  setInterval(() => {
+    const { user, system } = process.cpuUsage();
+    const cpuMs = Math.round((user + system) / 1_000);
+    sendToSupervisor({
+      type: "metrics",
+      metrics: { syncs: disk.syncCount, messages: runtime.sentCount, cpuMs },
+    });
+  }, metricsIntervalMs);
+}

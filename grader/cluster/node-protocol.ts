@@ -1,0 +1,94 @@
+import type { CompiledSubmission } from "#engine/compiler/compile-files.ts";
+import type { NodeId } from "#lib/sim";
+import type {
+  DatabaseConfig,
+  MoveReplica,
+  RangeSplit,
+  ReplicaMoved,
+  SplitRange,
+} from "#protocol/19-your-database";
+import type { GroupOutages } from "./commit/outages.ts";
+import type { CommitPhase, CommitProgress, KeyReport, ShardQuery } from "./commit/phases.ts";
+import type { NodeStatus } from "./composite-node.ts";
+import type { GatewayConfirmation, OperatorInstruction } from "./operator.ts";
+import type { LinkFault, PortMap } from "./peer-links.ts";
+import type { EngineCallMessage, EngineReplyMessage } from "./sql/engine-relay.ts";
+
+/** The configuration that all node processes of a store share. */
+export interface StoreProcessConfig {
+  readonly slug: string;
+  readonly submissions: readonly CompiledSubmission[];
+  /** The bundled source of each chapter's protocol module, by chapter slug. */
+  readonly protocols: { readonly [slug: string]: string };
+  /** The parts that are implemented, such as "12.1". */
+  readonly implemented: readonly string[];
+  readonly electionMs: number;
+  /** The folder that holds the nodes' disk files. */
+  readonly folder: string;
+}
+
+/** The configuration of a node in a supervised cluster. */
+export interface ClusterNodeConfig extends StoreProcessConfig {
+  readonly self: NodeId;
+  /** The ports on which nodes listen for each other. */
+  readonly peerPorts: PortMap;
+  /** The random string that opens every connection between two nodes of this cluster. */
+  readonly peerSecret: string;
+  /** The ports on which nodes listen for clients. */
+  readonly clientPorts: PortMap;
+}
+
+/** The configuration of a Maelstrom node. Its ID and peers arrive later, in Maelstrom's `init` message. */
+export interface MaelstromNodeConfig extends StoreProcessConfig {
+  readonly maelstrom: true;
+}
+
+/** What the console can ask of a node: a step of chapter 18's migration, or a move or a split in chapter 19. */
+export type ConsoleInstruction = OperatorInstruction | MoveReplica | SplitRange;
+/** A node's acknowledgment of a `ConsoleInstruction`. */
+export type NodeConfirmation = GatewayConfirmation | ReplicaMoved | RangeSplit;
+
+/** The phase after which gateways must hold the next commit, if any. `id` tells one aim from the next. */
+export interface CommitHold {
+  readonly id: number;
+  readonly after: CommitPhase | undefined;
+}
+
+/** The first IPC message that a node process receives. */
+export type NodeProcessConfig = ClusterNodeConfig | MaelstromNodeConfig;
+
+/**
+ * A later IPC message to a node process: the faults on its outgoing links, a request to freeze until a byte arrives on
+ * its standard input, a response from the SQL engine, or news, a query or an instruction from the console.
+ */
+export type SupervisorMessage =
+  | { readonly linkFaults: { readonly [to: NodeId]: LinkFault } }
+  | { readonly pause: true }
+  | { readonly hold: CommitHold }
+  | { readonly outages: GroupOutages; readonly ranges: DatabaseConfig["shards"] }
+  | { readonly inspect: ShardQuery; readonly ledGroup: string | undefined; readonly queryId: number }
+  | EngineReplyMessage
+  | ConsoleInstruction;
+
+/** A node's resource usage since its process started. */
+export interface NodeMetrics {
+  readonly syncs: number;
+  readonly messages: number;
+  readonly cpuMs: number;
+}
+
+/** An IPC message from a node process to its supervisor. */
+export type NodeProcessMessage =
+  | { readonly type: "ready" }
+  | EngineCallMessage
+  | { readonly type: "status"; readonly status: NodeStatus }
+  | { readonly type: "confirmed"; readonly confirmation: NodeConfirmation }
+  | { readonly type: "metrics"; readonly metrics: NodeMetrics }
+  | { readonly type: "held"; readonly holdId: number; readonly progress: readonly CommitProgress[] }
+  | { readonly type: "inspected"; readonly queryId: number; readonly reports: readonly KeyReport[] }
+  /** The process is about to exit, through no fault of the submission. */
+  | { readonly type: "disk failed"; readonly reason: string }
+  /** Carries one line of the submission's console output. */
+  | { readonly type: "printed"; readonly line: string }
+  /** The process is about to exit with an error. `isNotStarted` is true if the submission reached a `todo()`. */
+  | { readonly type: "fault"; readonly reason: string; readonly isNotStarted: boolean };

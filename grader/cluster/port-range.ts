@@ -1,0 +1,43 @@
+import { once } from "node:events";
+import { createServer, type Server } from "node:net";
+import { UsageError } from "#engine/course/chapters.ts";
+import { loopback } from "./peer-links.ts";
+
+const firstPort = 7_201;
+const lastPort = 7_991;
+
+/** Consecutive free client ports from `first`. The peer ports, 1,000 higher, are free too. */
+export interface PortRange {
+  readonly first: number;
+  release(): void;
+}
+
+/** Finds ports for `count` nodes, and keeps other clusters from choosing them until the range is released. */
+export async function reservePorts(count: number): Promise<PortRange> {
+  for (let first = firstPort; first <= lastPort; first += 10) {
+    // A node's own ports are free while it is starting or down, so a third port serves as the lock.
+    const lock = await tryListen(first + 2_000);
+    const wanted = Array.from({ length: count }, (_, i) => [first + i, first + 1_000 + i]).flat();
+    if (lock && (await Promise.all(wanted.map(isFree))).every(Boolean))
+      return { first, release: () => lock.close() };
+    lock?.close();
+  }
+  throw new UsageError(
+    `No free ports between ${firstPort} and ${lastPort}. Stop another cluster and try again.`,
+  );
+}
+
+async function isFree(port: number): Promise<boolean> {
+  const server = await tryListen(port);
+  if (server) await once(server.close(), "close");
+  return server !== undefined;
+}
+
+function tryListen(port: number): Promise<Server | undefined> {
+  // An open connection would delay `close`, and its reset would be an uncaught error.
+  const server = createServer((socket) => socket.destroy());
+  return new Promise((resolve) => {
+    server.once("error", () => resolve(undefined));
+    server.listen(port, loopback, () => resolve(server.unref()));
+  });
+}

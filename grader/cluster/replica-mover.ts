@@ -1,0 +1,118 @@
+import { UsageError } from "#engine/course/chapters.ts";
+import type { NodeId } from "#lib/sim";
+import type {
+  GroupId,
+  GroupPlacement,
+  MoveReplica,
+  RangeSplit,
+  ReplicaMoved,
+  SplitRange,
+} from "#protocol/19-your-database";
+import { formatKey } from "./commit/phases.ts";
+import { getGroup, shardRanges } from "./sql/key-layout.ts";
+
+/** The interval at which a move or a split is requested again, each time from another node. */
+export const moveRetryMs = 250;
+
+/** Tracks where a SQL store's replicas are, and admits only the moves and splits that chapter 19 allows. It does no I/O. */
+export class ReplicaMover {
+  /** The requests that the caller must keep sending. */
+  pending: readonly (MoveReplica | SplitRange)[] = [];
+  /** The range map, with the splits that are complete. */
+  ranges = shardRanges;
+  readonly #completed: MoveReplica[] = [];
+  readonly #members: Map<GroupId, readonly NodeId[]>;
+
+  constructor(placement: GroupPlacement) {
+    this.#members = new Map(Object.entries(placement));
+  }
+
+  /** The members of each group that has no move in progress. */
+  get placement(): GroupPlacement {
+    return Object.fromEntries(
+      [...this.#members].filter(
+        ([group]) => !this.pending.some((move) => "group" in move && move.group === group),
+      ),
+    );
+  }
+
+  formatStatus(): string[] {
+    const groups = [...this.#members].map(
+      ([group, members]) => `${group} on ${members.toSorted().join(" ")}`,
+    );
+    return [groups.join(", "), ...this.pending.map(({ requestId }) => `"${requestId}" is in progress`)];
+  }
+
+  /** Returns the commands that would move a node's replicas to some of `nodes`. */
+  suggestMoves(from: NodeId, nodes: readonly NodeId[]): string[] {
+    return Object.entries(this.placement).flatMap(([group, members]) => {
+      const to = nodes.find((id) => !this.#hasJoined(group, id));
+      return to && members.includes(from) ? [`move ${group} ${from} ${to}`] : [];
+    });
+  }
+
+  #hasJoined(group: GroupId, id: NodeId): boolean {
+    return (
+      this.#members.get(group)!.includes(id) ||
+      this.#completed.some((move) => move.group === group && move.from === id)
+    );
+  }
+
+  /** @throws UsageError if the move isn't allowed. */
+  start(group: GroupId, from: NodeId, to: NodeId): void {
+    const members = this.#members.get(group);
+    if (!members)
+      throw new UsageError(
+        `Unknown group "${group}": expected one of ${[...this.#members.keys()].join(", ")}.`,
+      );
+    this.#requireIdle(group);
+    if (!members.includes(from))
+      throw new UsageError(`${from} has no replica of ${group}: expected one of ${members.join(", ")}.`);
+    if (this.#hasJoined(group, to))
+      throw new UsageError(`${to} is or was a member of ${group}. Choose a node that has never been one.`);
+    // No move can be made twice, so the command is a unique ID.
+    const requestId = `move ${group} ${from} ${to}`;
+    this.pending = [...this.pending, { type: "MoveReplica", requestId, group, from, to }];
+  }
+
+  /** @throws UsageError if the range can't be split at this key of the store. */
+  startSplit(key: string): void {
+    const [parent, row] = [getGroup(key, this.ranges), formatKey(key)];
+    if (this.ranges.some(([start]) => start === key))
+      throw new UsageError(`The range of ${parent} already starts at ${row}. Choose another row.`);
+    this.#requireIdle(parent);
+    // Every group but the oracle's is numbered, from 1.
+    const newGroup = `s${this.#members.size + this.pending.filter(({ type }) => type === "SplitRange").length}`;
+    const requestId = `split ${row} from ${parent} to ${newGroup}`;
+    this.pending = [...this.pending, { type: "SplitRange", requestId, key, newGroup }];
+  }
+
+  #requireIdle(group: GroupId): void {
+    const busy = this.pending.find(
+      (each) => group === ("key" in each ? getGroup(each.key, this.ranges) : each.group),
+    );
+    if (busy)
+      throw new UsageError(
+        `${group} is already ${"key" in busy ? "splitting" : "moving"}. Wait until "${busy.requestId}" is complete.`,
+      );
+  }
+
+  /** Records an acknowledgment. Returns the command that it completes, unless it is a duplicate. */
+  confirm({ requestId }: ReplicaMoved | RangeSplit): string | undefined {
+    const move = this.pending.find((candidate) => candidate.requestId === requestId);
+    if (!move) return undefined;
+    this.pending = this.pending.filter((other) => other !== move);
+    if (move.type === "SplitRange") {
+      this.#members.set(move.newGroup, this.#members.get(getGroup(move.key, this.ranges))!);
+      const position = this.ranges.findLastIndex(([start]) => start < move.key) + 1;
+      this.ranges = this.ranges.toSpliced(position, 0, [move.key, move.newGroup]);
+      return requestId;
+    }
+    this.#completed.push(move);
+    this.#members.set(move.group, [
+      ...this.#members.get(move.group)!.filter((id) => id !== move.from),
+      move.to,
+    ]);
+    return requestId;
+  }
+}

@@ -1,0 +1,30 @@
+import { createHash } from "node:crypto";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
+import { moveFile } from "#engine/build/move-file.mjs";
+import { projectRoot } from "#engine/course/paths.ts";
+import { engineSetupSql } from "./engine-schema.ts";
+import { createDataDirectory, postgresOptions } from "./pglite.ts";
+
+/** Returns the initial data directory, which is cached for this version of PGlite and our schema. */
+export async function loadDataDirectory(): Promise<Blob> {
+  const manifest = join(
+    dirname(createRequire(import.meta.url).resolve("@electric-sql/pglite")),
+    "../package.json",
+  );
+  const hash = createHash("sha256")
+    .update(readFileSync(manifest))
+    .update(JSON.stringify([engineSetupSql, postgresOptions]));
+  const folder = join(projectRoot, ".workbook", "sql-engine");
+  const path = join(folder, `${hash.digest("hex").slice(0, 16)}.tar`);
+  if (existsSync(path)) return new Blob([readFileSync(path)]);
+  const archive = await createDataDirectory();
+  mkdirSync(folder, { recursive: true });
+  for (const name of readdirSync(folder))
+    if (name.endsWith(".tar") && join(folder, name) !== path) rmSync(join(folder, name), { force: true });
+  // Another cluster may be starting at the same time, and must never see half a file.
+  writeFileSync(`${path}.${process.pid}`, Buffer.from(await archive.arrayBuffer()));
+  moveFile(`${path}.${process.pid}`, path);
+  return archive;
+}

@@ -1,0 +1,107 @@
+import * as substitute from "#engine/substitutes/05-partitioning/index.ts";
+import type { HostContext } from "#lib/component";
+import { type AnyNode, app, type NodeId } from "#lib/sim";
+import type { Exercise as Partitioning } from "#protocol/05-partitioning";
+import type {
+  Command,
+  Exercise,
+  GetTimestamp,
+  ReplyMessage,
+  Shard,
+  TimestampReply,
+} from "#protocol/14-distributed-sql";
+import {
+  type CompositeProgram,
+  createCompositeNode,
+  NodeComponent,
+  type NodeStatus,
+} from "../composite-node.ts";
+import { replicaGroups, replicationFactor } from "../sql/key-layout.ts";
+import { raftParts } from "./raft-log.ts";
+import { type ApplyRequest, ShardReplica, sendToReplicas } from "./shard-replica.ts";
+import { describeLeaders, getGatewayConfig, toExecute, toStoreResponse } from "./sql-adapter.ts";
+import type { SqlOutput, StoreDefinition, StoreNodeConfig, StoreRequest } from "./store.ts";
+
+const virtualNodes = 64;
+
+type ShardCommand = Command | GetTimestamp;
+
+/** Chooses the replicas of each shard and of the oracle, using chapter 05's hash ring. */
+function placeReplicas({ modules, members }: StoreNodeConfig): ReadonlyMap<string, readonly NodeId[]> {
+  const ring = ((modules["05-partitioning"] as Partitioning | undefined) ?? substitute).createRing(
+    virtualNodes,
+  );
+  for (const id of members) ring.add(id);
+  return new Map(replicaGroups.map((name) => [name, ring.preferenceList(name, replicationFactor)]));
+}
+
+/**
+ * One node of the distributed SQL database: a gateway, plus replicas of some of the shards.
+ *
+ * The timestamp oracle is a replicated log too. Its counter is part of the replicated state, which keeps timestamps unique
+ * and increasing across leader changes.
+ */
+class SqlProgram implements CompositeProgram {
+  readonly components: readonly NodeComponent[];
+  readonly #replicas: readonly ShardReplica<ShardCommand>[];
+  readonly #gateway: NodeComponent;
+  /** The gateway's unsent requests, by group. Each batch becomes one log entry, so a scan doesn't need one per row. */
+  readonly #batches = new Map<string, unknown[]>();
+  readonly #placement: ReadonlyMap<string, readonly NodeId[]>;
+
+  constructor(config: StoreNodeConfig, ctx: HostContext) {
+    const { Gateway, newShard } = config.modules["14-distributed-sql"] as Exercise;
+    this.#placement = placeReplicas(config);
+    this.#replicas = [...this.#placement]
+      .filter(([, members]) => members.includes(config.self))
+      .map(
+        ([name, members]) => new ShardReplica(ctx, { name, config, members }, createStateMachine(newShard())),
+      );
+    this.#gateway = new NodeComponent(new Gateway(getGatewayConfig(config)) as AnyNode, {
+      name: "gateway",
+      peers: [],
+      onOutput: (gatewayCtx, message, to) => {
+        if (to === app) gatewayCtx.send(app, toStoreResponse(message as SqlOutput));
+        else (this.#batches.get(to) ?? this.#batches.set(to, []).get(to)!).push(message);
+      },
+    });
+    this.components = [...this.#replicas, this.#gateway];
+  }
+
+  get status(): NodeStatus {
+    const led = this.#replicas.filter(({ isLeader }) => isLeader).map(({ name, term }) => [name, term]);
+    const isReady = this.#replicas.every(({ leader }) => leader !== null);
+    return describeLeaders(Object.fromEntries(led), isReady, Object.fromEntries(this.#placement));
+  }
+
+  onRequest(ctx: HostContext, message: unknown): void {
+    this.#gateway.receive(ctx, app, toExecute(message as StoreRequest));
+  }
+
+  flush(ctx: HostContext) {
+    for (const [group, batch] of this.#batches)
+      sendToReplicas(ctx, group, this.#placement.get(group) ?? [], batch);
+    this.#batches.clear();
+  }
+}
+
+/** Creates the state machine of a replica. Every group holds a shard, and the metadata group is also asked for timestamps. */
+function createStateMachine(shard: Shard): ApplyRequest<ShardCommand> {
+  let lastTs = 0;
+  return (command): ReplyMessage | TimestampReply =>
+    command.type === "GetTimestamp"
+      ? { type: "TimestampReply", requestId: command.requestId, ts: ++lastTs }
+      : { ...shard.apply(command), startTs: command.startTs, key: command.key };
+}
+
+/** Chapter 14's distributed SQL database. */
+export const sqlStore: StoreDefinition = {
+  slug: "14-distributed-sql",
+  language: "SQL",
+  requires: {
+    "05-partitioning": ["05.2"],
+    "12-raft": raftParts,
+    "14-distributed-sql": ["14.1", "14.2", "14.3", "14.4", "14.5", "14.6", "14.7"],
+  },
+  createNode: (config) => createCompositeNode((ctx) => new SqlProgram(config, ctx)),
+};

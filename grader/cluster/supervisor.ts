@@ -1,0 +1,260 @@
+import { type ChildProcess, fork } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { on } from "node:events";
+import { bundleProgram } from "#engine/build/bundle-cache.mjs";
+import { createTempFolder, removeFolder } from "#engine/real-time/temp-folders.ts";
+import type { NodeId } from "#lib/sim";
+import type { CommitPhase, KeyReport, ShardQuery } from "./commit/phases.ts";
+import type { NodeStatus } from "./composite-node.ts";
+import { describeExit, wasKilled } from "./describe-exit.ts";
+import { killWithParent } from "./kill-with-parent.ts";
+import type {
+  ClusterNodeConfig,
+  CommitHold,
+  NodeConfirmation,
+  NodeMetrics,
+  NodeProcessMessage,
+  StoreProcessConfig,
+  SupervisorMessage,
+} from "./node-protocol.ts";
+import type { LinkFault, PortMap } from "./peer-links.ts";
+import { type PortRange, reservePorts } from "./port-range.ts";
+import { EngineProcess } from "./sql/engine-process.ts";
+import { createEngineServer } from "./sql/engine-relay.ts";
+
+const inspectionTimeoutMs = 10_000;
+
+/** The last known state of a node process. */
+export interface ProcessStatus {
+  state: "down" | "starting" | "up" | "paused";
+  status: NodeStatus | undefined;
+  metrics: NodeMetrics | undefined;
+  /** The `performance.now()` at which the process last sent a message or was resumed. A healthy one reports twice a second. */
+  lastSeenMs: number;
+}
+
+/** A notification from the supervisor about one node. "not started" means that the submission reached a `todo()`. */
+export type SupervisorEvent =
+  | {
+      readonly type: "status" | "printed" | "crashed" | "not started" | "disk failed";
+      readonly id: NodeId;
+      readonly text: string;
+    }
+  | { readonly type: "confirmed"; readonly id: NodeId; readonly confirmation: NodeConfirmation }
+  | (NodeProcessMessage & { readonly type: "held"; readonly id: NodeId })
+  | { readonly type: "killed"; readonly id: NodeId }
+  | { readonly type: "up"; readonly id: NodeId };
+
+/** The configuration of a `Supervisor`. `count` is the number of nodes. */
+export interface SupervisorOptions extends Omit<StoreProcessConfig, "folder"> {
+  readonly count: number;
+  readonly onEvent: (event: SupervisorEvent) => void;
+}
+
+/** Manages a cluster's node processes: starts, kills and pauses them, injects network faults, and cleans up. */
+export class Supervisor {
+  readonly nodes = new Map<NodeId, ProcessStatus>();
+  readonly engine = new EngineProcess();
+  clientPorts: PortMap = {};
+  readonly #options: SupervisorOptions;
+  readonly #folder = createTempFolder();
+  readonly #processes = new Map<NodeId, ChildProcess>();
+  readonly #linkFaults = new Map<NodeId, Map<NodeId, LinkFault>>();
+  readonly #peerSecret = randomUUID();
+  #peerPorts: PortMap = {};
+  #ports: PortRange | undefined;
+  #program = "";
+  #hold: CommitHold = { id: 0, after: undefined };
+  #queryCount = 0;
+
+  constructor(options: SupervisorOptions) {
+    this.#options = options;
+    for (let i = 1; i <= options.count; i++) {
+      this.nodes.set(`n${i}`, { state: "down", status: undefined, metrics: undefined, lastSeenMs: 0 });
+    }
+  }
+
+  get ids(): NodeId[] {
+    return [...this.nodes.keys()];
+  }
+
+  /** Returns the highest-ranked node that claims to lead. A deposed leader may not know yet that it was replaced. */
+  get leader(): NodeId | undefined {
+    const getRank = (id: NodeId) => this.nodes.get(id)?.status?.rank ?? 0;
+    const best = this.ids.reduce((one, other) => (getRank(other) > getRank(one) ? other : one));
+    return getRank(best) > 0 ? best : undefined;
+  }
+
+  async open(): Promise<void> {
+    this.#program = await bundleProgram("cluster-node");
+    this.#ports = await reservePorts(this.ids.length);
+    const basePort = this.#ports.first;
+    this.clientPorts = Object.fromEntries(this.ids.map((id, i) => [id, basePort + i]));
+    this.#peerPorts = Object.fromEntries(this.ids.map((id, i) => [id, basePort + 1_000 + i]));
+    for (const id of this.ids) this.start(id);
+  }
+
+  start(id: NodeId): void {
+    const node = this.nodes.get(id)!;
+    if (node.state !== "down") return;
+    const { count: _, onEvent, ...config } = this.#options;
+    const child = fork(this.#program, [], {
+      execArgv: [],
+      serialization: "advanced",
+      stdio: ["pipe", "ignore", "pipe", "ipc"],
+    });
+    killWithParent(child);
+    this.#processes.set(id, child);
+    Object.assign(node, { state: "starting", status: undefined, metrics: undefined });
+    let stderrTail = "";
+    child.stderr?.on("data", (text) => {
+      stderrTail = `${stderrTail}${text}`.slice(-20_000);
+    });
+    const onEngineCall = createEngineServer(this.engine, (reply) => child.connected && child.send(reply));
+    child.on("message", (message: NodeProcessMessage) =>
+      message.type === "engineCall" ? onEngineCall(message) : this.#onMessage(id, message),
+    );
+    // Writing to a process that has just died fails, and the "close" event reports its death.
+    for (const emitter of [child, child.stdin]) emitter?.on("error", () => {});
+    child.on("close", (code, signal) => {
+      if (this.#processes.get(id) !== child) return;
+      this.#processes.delete(id);
+      if (node.state === "down") return;
+      Object.assign(node, { state: "down", status: undefined });
+      if (wasKilled(stderrTail, signal)) onEvent({ type: "killed", id });
+      else onEvent({ type: "crashed", id, text: describeExit(stderrTail, code, signal) });
+    });
+    child.send({
+      ...config,
+      self: id,
+      peerPorts: this.#peerPorts,
+      peerSecret: this.#peerSecret,
+      clientPorts: this.clientPorts,
+      folder: this.#folder,
+    } satisfies ClusterNodeConfig);
+    this.#send(id, { hold: this.#hold });
+    this.#sendLinkFaults(id);
+  }
+
+  /** Kills a node with SIGKILL, so it has no chance to flush or clean up. */
+  async kill(id: NodeId): Promise<void> {
+    const child = this.#processes.get(id);
+    this.#processes.delete(id);
+    Object.assign(this.nodes.get(id)!, { state: "down", status: undefined });
+    if (!child || child.exitCode !== null || child.signalCode !== null) return;
+    child.kill("SIGKILL");
+    // `events.once` would reject if a message to the dying process fails.
+    await new Promise((resolve) => child.once("exit", resolve));
+  }
+
+  /** Freezes a node's process, which resembles a long garbage collection pause. */
+  pause(id: NodeId): void {
+    const node = this.nodes.get(id)!;
+    if (node.state !== "up") return;
+    node.state = "paused";
+    this.#send(id, { pause: true });
+  }
+
+  resume(id: NodeId): void {
+    const node = this.nodes.get(id)!;
+    if (node.state !== "paused") return;
+    node.state = "up";
+    node.lastSeenMs = performance.now();
+    this.#processes.get(id)?.stdin?.write("\n");
+  }
+
+  /** Adds a fault to every link from a node in `from` to a node in `to`, until `heal` is called. */
+  injectLinkFault(from: readonly NodeId[], to: readonly NodeId[], fault: LinkFault): void {
+    for (const sender of from) {
+      const faults = this.#linkFaults.get(sender) ?? new Map<NodeId, LinkFault>();
+      for (const receiver of to) faults.set(receiver, { ...faults.get(receiver), ...fault });
+      this.#linkFaults.set(sender, faults);
+      this.#sendLinkFaults(sender);
+    }
+  }
+
+  /** Returns whether a link loses every message. */
+  isCut(from: NodeId, to: NodeId): boolean {
+    const fault = this.#linkFaults.get(from)?.get(to);
+    return fault?.isCut === true || fault?.lossRate === 1;
+  }
+
+  /** Releases every gateway. Given a phase, each then holds its next commit there, even if its node starts later. */
+  async holdCommits(after: CommitPhase | undefined): Promise<void> {
+    this.#hold = { id: this.#hold.id + 1, after };
+    for (const id of this.ids) this.#send(id, { hold: this.#hold });
+    // Messages arrive in order, so any answer shows that the hold is in place.
+    if (after) await Promise.all(this.ids.map((id) => this.inspect(id, { type: "locks" })));
+  }
+
+  /** Asks a node about its replicas, once that of `ledGroup` is up to date. Resolves to undefined if it doesn't answer. */
+  async inspect(id: NodeId, query: ShardQuery, ledGroup?: string): Promise<readonly KeyReport[] | undefined> {
+    const [child, queryId] = [this.#processes.get(id), ++this.#queryCount];
+    if (!child || this.nodes.get(id)!.state !== "up") return undefined;
+    this.#send(id, { inspect: query, ledGroup, queryId });
+    try {
+      for await (const [message] of on(child, "message", {
+        signal: AbortSignal.timeout(inspectionTimeoutMs),
+      }))
+        if (message.type === "inspected" && message.queryId === queryId) return message.reports;
+    } catch {
+      // The node has died or is stuck, which `status` shows.
+    }
+    return undefined;
+  }
+
+  heal(): void {
+    this.#linkFaults.clear();
+    for (const id of this.ids) this.#sendLinkFaults(id);
+  }
+
+  /** Sends an instruction to a node. It is dropped unless the node is up. */
+  instruct(id: NodeId, instruction: SupervisorMessage): void {
+    if (this.nodes.get(id)!.state === "up") this.#send(id, instruction);
+  }
+
+  async close(): Promise<void> {
+    this.engine.close();
+    await Promise.all(this.ids.map((id) => this.kill(id)));
+    this.#ports?.release();
+    await removeFolder(this.#folder);
+  }
+
+  #sendLinkFaults(id: NodeId): void {
+    this.#send(id, { linkFaults: Object.fromEntries(this.#linkFaults.get(id) ?? []) });
+  }
+
+  #send(id: NodeId, message: SupervisorMessage): void {
+    const child = this.#processes.get(id);
+    if (child?.connected) child.send(message);
+  }
+
+  #onMessage(id: NodeId, message: NodeProcessMessage): void {
+    const node = this.nodes.get(id)!;
+    const { onEvent } = this.#options;
+    node.lastSeenMs = performance.now();
+    switch (message.type) {
+      case "ready":
+        if (node.state === "starting") node.state = "up";
+        return onEvent({ type: "up", id });
+      case "status":
+        node.status = message.status;
+        return onEvent({ type: "status", id, text: message.status.text });
+      case "confirmed":
+        return onEvent({ type: "confirmed", id, confirmation: message.confirmation });
+      case "metrics":
+        node.metrics = message.metrics;
+        return;
+      case "printed":
+        return onEvent({ type: "printed", id, text: message.line });
+      case "held":
+        return message.holdId === this.#hold.id ? onEvent({ ...message, id }) : undefined;
+      case "disk failed":
+        Object.assign(node, { state: "down", status: undefined });
+        return onEvent({ type: message.type, id, text: message.reason });
+      case "fault":
+        node.state = "down";
+        return onEvent({ type: message.isNotStarted ? "not started" : "crashed", id, text: message.reason });
+    }
+  }
+}

@@ -1,0 +1,25 @@
+import { UsageError } from "#engine/course/chapters.ts";
+import { Stream } from "#lib/random";
+import type { PortMap } from "../peer-links.ts";
+import { migrationStore } from "../stores/migration-store.ts";
+import type { StoreDefinition } from "../stores/store.ts";
+import type { ClientWorkload } from "./generator.ts";
+import { OrderGenerator } from "./orders.ts";
+import { createBankWorkload } from "./postgres-client.ts";
+import { createKvWorkload, RedisConnection } from "./redis-client.ts";
+
+/** Creates the client workload that suits a store. `onViolation` receives any violation that a client detects. */
+export async function createWorkload(
+  store: StoreDefinition,
+  clientPorts: PortMap,
+  onViolation: (reason: string) => void,
+): Promise<ClientWorkload> {
+  if (store.language === "none")
+    throw new UsageError("These nodes have no clients: they only run failure detection.");
+  const ports = Object.values(clientPorts);
+  if (store.language === "SQL") return await createBankWorkload(ports, onViolation);
+  const base = createKvWorkload(() => new RedisConnection(ports));
+  if (store !== migrationStore) return base;
+  const [orders, random] = [new OrderGenerator(), new Stream(Date.now(), "shop")];
+  return { ...base, next: (ref) => orders.next(ref, random) ?? base.next(ref) };
+}

@@ -1,0 +1,270 @@
+import MagicString from "magic-string";
+import { getFileLayer } from "../course/layers.ts";
+import type { TodoCall } from "../course/rubric.ts";
+import type { LayerChoice, LayerOptions } from "./add-layers.ts";
+import { type AstNode, getChild, getChildren, getLineNumber, ParseError, parse, walk } from "./ast.ts";
+import { isInertModule } from "./dependencies.ts";
+import { findTodos, insertTodoLocations } from "./find-todos.ts";
+import { findUnclosedBrace } from "./find-unclosed-brace.ts";
+import { chooseLayers, linkLayers } from "./link-layers.ts";
+import { findRestrictionViolations, type RestrictionOptions } from "./restrictions.ts";
+import { type CostProbe, findCostProbes } from "./transforms/cost-probes.ts";
+import { describeFunctions, type FileProbes, insertProbes } from "./transforms/insert-probes.ts";
+import { instrument, instrumentationPrologue } from "./transforms/instrument.ts";
+import { type ModuleImport, rewriteModuleSyntax } from "./transforms/rewrite-modules.ts";
+import { stripTypes } from "./transforms/strip-types.ts";
+import { trackLines } from "./transforms/track-lines.ts";
+
+/** Thrown if a valid file can't be compiled. That is a bug in the grader, and only class grading turns it into a score. */
+export class CompilerError extends Error {
+  override readonly name = "CompilerError";
+}
+
+/** A source file of a submission, read from disk or from the editor. */
+export interface SourceFile {
+  /** The file name, such as "hash.ts", or "12-raft/log.ts" in a layer. */
+  readonly file: string;
+  /** The path to show in messages and stack traces. */
+  readonly path: string;
+  readonly text: string;
+  /** If set, the file is rejected with this message, and isn't parsed. */
+  readonly error?: string;
+}
+
+/** A compiled file of a submission. If the file was rejected, it has an `error` and no code. */
+export interface CompiledFile {
+  readonly file: string;
+  readonly path: string;
+  /** The reason why the file was rejected, including its path and line. */
+  readonly error?: string;
+  /** Whether loading the file only defines things. It is absent if the file was rejected, and so never runs. */
+  readonly isInert?: boolean;
+  /** The body of a function that the module loader runs. */
+  readonly code: string;
+  readonly imports: readonly ModuleImport[];
+  /** The "file:line" of each loop and function. The instrumented code refers to them by index. */
+  readonly locations: readonly string[];
+  /** What cost tests insert into `code`, in order. */
+  readonly costProbes: readonly CostProbe[];
+  /** Whether the code can continue after an exception. */
+  readonly canCatch: boolean;
+  /** The probes in `code`, if it was compiled with line tracking. */
+  readonly probes?: FileProbes;
+}
+
+/** A compiled submission. It is plain data, so that it can be sent to a worker. */
+export interface CompiledSubmission {
+  readonly slug: string;
+  /** Maps each export of index.ts to the file that defines it. */
+  readonly exports: { readonly [name: string]: string };
+  readonly files: readonly CompiledFile[];
+  /** The `#lib/*` and `#protocol/*` modules that the files import. */
+  readonly libraries: readonly string[];
+  /** The earlier chapters that it imports, if any. Their files are among `files`. */
+  readonly layers?: readonly LayerChoice[];
+  /** The calls of `todo` in the chapter's own files. */
+  readonly todos: readonly TodoCall[];
+}
+
+/** The source code of a submission, which is the input of `compileFiles`. */
+export interface SubmissionSource {
+  readonly slug: string;
+  readonly files: readonly SourceFile[];
+  /**
+   * The contents of index.ts in each overlay folder, base first. The exports of all versions are merged, so grading
+   * still works if a learner breaks the file.
+   */
+  readonly indexes: readonly string[];
+  /** The names of the available libraries, such as "sim". */
+  readonly libraries: readonly string[];
+  /** The earlier chapters that it imports, if any. Their files are among `files`. */
+  readonly layerOptions?: readonly LayerOptions[] | undefined;
+  /** Takes the place of `layerOptions` after `chooseLayers`. */
+  readonly layers?: readonly LayerChoice[] | undefined;
+  /**
+   * If set, the code records the line that requests each effect and has probes, which slows it down. The chapter's
+   * original stubs, by file name, tell the learner's functions from the supplied ones.
+   */
+  readonly lineTracking?: { readonly stubs: { readonly [file: string]: string } } | undefined;
+}
+
+/**
+ * Parses, checks, strips and instruments each file of a submission. This does no I/O, so it also runs in the browser.
+ * Files that are already in `cache` aren't compiled again.
+ *
+ * @throws CompilerError if the compiler produces invalid code for a valid file.
+ */
+export function compileFiles(
+  submission: SubmissionSource,
+  cache: Map<string, CompiledFile> = new Map(),
+): CompiledSubmission {
+  const { slug, files, indexes, libraries, layers, lineTracking } = chooseLayers(submission);
+  const names = files.map(({ file }) => file);
+  const compile = (source: SourceFile) => {
+    if (source.error !== undefined) return rejectFile(source, source.error);
+    const layer = getFileLayer(source.file);
+    const options = {
+      slug: layer ?? slug,
+      hasFile: (name: string) => name !== "index.ts" && names.includes(layer ? `${layer}/${name}` : name),
+      hasLibrary: (name: string) => libraries.includes(name),
+    };
+    // Like a library, a layer has no tracked lines and no probes. Its own chapter is the place to diagnose it.
+    const stub = lineTracking && !layer ? (lineTracking.stubs[source.file] ?? "") : undefined;
+    const key = [slug, names, libraries, source.path, source.text, JSON.stringify(stub)].join("\0");
+    const file = cache.get(key) ?? compileFile(source, options, stub);
+    cache.set(key, file);
+    return file;
+  };
+  const compiled = layers ? linkLayers(slug, files, compile) : files.map(compile);
+  const specifiers = compiled.flatMap(({ imports }) => imports.map(({ from }) => from));
+  return {
+    slug,
+    exports: readExports(indexes),
+    files: compiled,
+    libraries: [...new Set(specifiers)].filter((from) => /^#(lib|protocol)\//.test(from)),
+    ...(layers && { layers }),
+    todos: findTodos([
+      ...indexes.map((text) => ({ file: "index.ts", path: "index.ts", text })),
+      ...files.filter(({ file }) => !getFileLayer(file)),
+    ]),
+  };
+}
+
+/** Returns the compiled form of a file that was rejected. */
+export function rejectFile({ file, path }: Pick<SourceFile, "file" | "path">, error: string): CompiledFile {
+  return { file, path, error, code: "", imports: [], locations: [], costProbes: [], canCatch: false };
+}
+
+function compileFile(
+  { file, path, text }: SourceFile,
+  options: RestrictionOptions,
+  stub: string | undefined,
+): CompiledFile {
+  const reject = (error: string) => rejectFile({ file, path }, error);
+  // Parsers disagree on whether a byte order mark has a position, and a function body can't start with `#!`.
+  const source = text.replace(/^\uFEFF/, "").replace(/^#!/, "//");
+  try {
+    const tree = parse(source);
+    const [violation] = findRestrictionViolations(source, tree, options);
+    if (violation) return reject(`${path}:${violation.line} ${violation.message}.`);
+    let probes: FileProbes | undefined;
+    const track = (javaScript: string) => {
+      if (stub === undefined) return javaScript;
+      const original = stripTypes(stub);
+      const probed = insertProbes(trackLines(javaScript, file, original));
+      probes = { probes: probed.probes, functions: describeFunctions(javaScript, original), source };
+      return probed.code;
+    };
+    const generated = generateCheckedCode(source, path, track);
+    return { file, path, isInert: isInertModule(tree), ...generated, ...(probes && { probes }) };
+  } catch (error) {
+    if (error instanceof ParseError) {
+      const opener = findUnclosedBrace(source) ?? error.line;
+      const advice = opener < error.line ? ` Is the \`{\` on line ${opener} closed?` : "";
+      return reject(`${path}:${error.line} does not parse: ${lowercaseFirst(error.message)}.${advice}`);
+    }
+    if (isStackOverflow(error)) return reject(formatTooDeeplyNested(path));
+    throw new CompilerError(
+      `The grader failed to compile ${path} (${error}). This is a bug in the grader, not in that file, so please report it.`,
+      { cause: error },
+    );
+  }
+}
+
+/** Returns the error of a file that exceeds the parsers' limits. */
+export function formatTooDeeplyNested(path: string): string {
+  return `${path} could not be compiled: it is too long or too deeply nested.`;
+}
+
+/** WebAssembly has a second stack in its own memory, and overflowing that one shows up as an invalid access. */
+function isStackOverflow(error: unknown): boolean {
+  return /call stack|too much recursion|out of bounds/i.test(String(error));
+}
+
+/** The result of compiling a file that wasn't rejected. */
+export type GeneratedCode = Pick<CompiledFile, "code" | "imports" | "locations" | "costProbes" | "canCatch">;
+
+/** Turns a JavaScript module into the instrumented body of a function, without checking any restrictions. */
+export function generateCode(javaScript: string, path: string): GeneratedCode {
+  const tree = parse(javaScript, { lang: "js" });
+  const code = new MagicString(javaScript);
+  const locations: string[] = [];
+  const { imports, prologue } = rewriteModuleSyntax(code, tree);
+  instrument(code, tree, path, locations);
+  insertTodoLocations(code, tree, path);
+  // The block lets the file declare names that the loader also provides, such as `console`.
+  code.prepend(`${instrumentationPrologue}{${prologue}`).append("\n}");
+  return { ...findCostProbes(code, tree), imports, locations, canCatch: canCatch(tree) };
+}
+
+/** Apart from `try`, the formatter of `console` catches exceptions. Async code does too, but it is rejected. */
+function canCatch(tree: AstNode): boolean {
+  let isFound = false;
+  walk(tree, ({ type, name }) => {
+    isFound ||= type === "TryStatement" || name === "console";
+  });
+  return isFound;
+}
+
+/** Compiles a file and has the engine parse the result. Throws a `ParseError` only if the source itself is at fault. */
+function generateCheckedCode(
+  source: string,
+  path: string,
+  transform: (code: string) => string,
+): GeneratedCode {
+  const javaScript = stripTypes(source);
+  try {
+    const generated = generateCode(transform(javaScript), path);
+    new Function(`"use strict"; () => { ${generated.code} }`);
+    return generated;
+  } catch (cause) {
+    checkEarlyErrors(source);
+    throw cause instanceof ParseError ? new SyntaxError(cause.message, { cause }) : cause;
+  }
+}
+
+/** Throws a `ParseError` for the mistakes that an engine rejects, but that an ordinary parse doesn't look for. */
+function checkEarlyErrors(source: string): void {
+  walk(parse(source, { showSemanticErrors: true }), ({ regex, start }) => {
+    const { pattern, flags } = (regex ?? {}) as { pattern?: string; flags?: string };
+    try {
+      if (pattern !== undefined) new RegExp(pattern, flags);
+    } catch (error) {
+      throw new ParseError((error as Error).message, getLineNumber(source, start));
+    }
+  });
+}
+
+/** Returns the locations of all files, concatenated. Heartbeats report an index into this list. */
+export function listLocations({ files }: CompiledSubmission): string[] {
+  return files.flatMap(({ locations }) => locations);
+}
+
+function lowercaseFirst(message: string): string {
+  return message.charAt(0).toLowerCase() + message.slice(1);
+}
+
+/** Collects the `export { a, b } from "./file.ts"` statements of index files into a map from name to file. */
+function readExports(indexes: readonly string[]): { [name: string]: string } {
+  const exports: { [name: string]: string } = {};
+  for (const text of indexes) {
+    try {
+      for (const statement of getChildren(parse(text), "body")) {
+        if (statement.type === "ExportNamedDeclaration" && statement.exportKind !== "type")
+          readExport(statement, exports);
+      }
+    } catch {
+      // Ignore an index with a syntax error. The versions in the other overlay folders still supply the names.
+    }
+  }
+  return exports;
+}
+
+function readExport(statement: AstNode, exports: { [name: string]: string }): void {
+  const from = getChild(statement, "source")?.value;
+  if (typeof from !== "string") return;
+  for (const specifier of getChildren(statement, "specifiers")) {
+    if (specifier.exportKind !== "type")
+      exports[String(getChild(specifier, "exported")?.name)] = from.replace(/^\.\//, "");
+  }
+}

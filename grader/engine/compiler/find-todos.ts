@@ -1,0 +1,202 @@
+/* Finds the calls of `todo` in source code. Nothing else searches for them, so comments and strings never count. */
+import type MagicString from "magic-string";
+import { resolveImportedFile } from "../course/layers.ts";
+import type { TodoCall } from "../course/rubric.ts";
+import {
+  type AstNode,
+  formatIdentifier,
+  getChild,
+  getChildren,
+  getDeclaredName,
+  getLineNumber,
+  parse,
+  unwrapExpression,
+  walk,
+} from "./ast.ts";
+import type { SourceFile } from "./compile-files.ts";
+import { LiveCode } from "./live-code.ts";
+import { functionTypes } from "./transforms/instrument.ts";
+
+/** Returns a function that gives the part, such as "05.2", if a node of this module is a call of `todo`. */
+function createTodoMatcher(tree: AstNode): (node: AstNode | undefined) => string | undefined {
+  const aliases = getChildren(tree, "body")
+    .flatMap((statement) => getChildren(statement, "specifiers"))
+    .filter((specifier) => getChild(specifier, "imported")?.name === "todo");
+  const names = new Set(["todo", ...aliases.map((specifier) => getChild(specifier, "local")?.name)]);
+  return (node) => {
+    const callee = node?.type === "CallExpression" ? unwrapExpression(getChild(node, "callee")) : undefined;
+    if (!node || !callee || !names.has(callee.name ?? getChild(callee, "property")?.name)) return undefined;
+    const argument = unwrapExpression(getChildren(node, "arguments")[0]);
+    const template =
+      argument && (getChildren(argument, "quasis")[0]?.value as { cooked?: string } | undefined);
+    const part = template?.cooked ?? argument?.value;
+    return typeof part === "string" && /^\d\d\.\d{1,3}$/.test(part) ? part : undefined;
+  };
+}
+
+/** Passes each call of `todo` its own location. An error's stack won't do, since a submission may catch the error. */
+export function insertTodoLocations(code: MagicString, tree: AstNode, path: string): void {
+  const getPart = createTodoMatcher(tree);
+  walk(tree, (node) => {
+    if (getPart(node) === undefined) return;
+    const where = `${path}:${getLineNumber(code.original, node.start)}`;
+    const [argument, ...others] = getChildren(node, "arguments") as [AstNode];
+    // Parentheses around the argument aren't in the tree, and would turn the list into a comma expression.
+    const isParenthesized = code.original
+      .slice(argument.end, node.end - 1)
+      .replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, "")
+      .includes(")");
+    if (others.length === 0 && !isParenthesized) code.appendLeft(argument.end, `,${JSON.stringify(where)}`);
+  });
+}
+
+/** What one file says about its calls of `todo`, and about the code that leads to them. */
+interface FileOutline {
+  readonly todos: (Omit<TodoCall, "file" | "path" | "isReachable" | "isShared"> & {
+    readonly owner: string;
+  })[];
+  /** The names that each top-level function, class or private method mentions. All other code is under "". */
+  readonly references: Map<string, Set<string>>;
+  readonly imports: readonly string[];
+  /** Whether it has `export *`, which uses names without mentioning them. */
+  readonly hasWildcard: boolean;
+}
+
+/** What surrounds a node. `owner` is a key of `references`. */
+interface NodeScope {
+  readonly owner: string;
+  readonly className?: string | undefined;
+  readonly function: string;
+  readonly body?: AstNode | undefined;
+}
+
+function enterScope(outer: NodeScope, node: AstNode, parent: AstNode | undefined): NodeScope {
+  const isClass = node.type === "ClassDeclaration" || node.type === "ClassExpression";
+  const name =
+    (isClass || functionTypes.has(node.type)) && (getDeclaredName(node) ?? getDeclaredName(parent));
+  if (!name) return outer;
+  const isTopLevel =
+    outer.owner === "" && (node.type.endsWith("Declaration") || parent?.type === "VariableDeclarator");
+  const owner =
+    isTopLevel || name.startsWith("#") || parent?.accessibility === "private" ? name : outer.owner;
+  if (isClass) return { owner, className: name, function: name };
+  return {
+    owner,
+    function: outer.className ? `${outer.className}.${name}` : name,
+    body: getChild(node, "body"),
+  };
+}
+
+function buildOutline(text: string): FileOutline {
+  const tree = parse(text);
+  const getPart = createTodoMatcher(tree);
+  const getValue = (node: AstNode) =>
+    unwrapExpression(getChild(node, "expression") ?? getChild(node, "argument"));
+  const code = new LiveCode(tree, (statement) => getPart(getValue(statement)) !== undefined);
+  const statements = getChildren(tree, "body").filter(
+    (node) => (node.importKind ?? node.exportKind) !== "type",
+  );
+  const outline: FileOutline = {
+    todos: [],
+    references: new Map(),
+    imports: statements.flatMap((node) => (getChild(node, "source")?.value as string | undefined) ?? []),
+    hasWildcard: statements.some(
+      ({ type }) => type === "ExportAllDeclaration" || type === "ExportDefaultDeclaration",
+    ),
+  };
+  const scopes = new Map<AstNode | undefined, NodeScope>([
+    [undefined, { owner: "", function: "the top-level code" }],
+  ]);
+  code.walk(tree, (node, parent) => {
+    const scope = enterScope(scopes.get(parent) as NodeScope, node, parent);
+    scopes.set(node, scope);
+    const { owner, body = node } = scope;
+    const name = formatIdentifier(node);
+    if (name && parent && isUse(node, parent))
+      outline.references.set(owner, (outline.references.get(owner) ?? new Set<string>()).add(name));
+    const part = getPart(node);
+    if (part === undefined || outline.todos.length === maxTodosPerFile) return;
+    const siblings = code.listStatements(body);
+    const position = siblings.findIndex((statement) => getValue(statement) === node);
+    outline.todos.push({
+      part,
+      owner,
+      line: getLineNumber(text, node.start),
+      function: scope.function.slice(0, maxNameLength),
+      fingerprint: code.fingerprint(body),
+      hasCodeBefore: position > 0,
+      hasCodeAfter: position >= 0 && position < siblings.length - 1,
+    });
+  });
+  return outline;
+}
+
+/** These bound the work and the report that a hostile file can cause. */
+const [maxTodosPerFile, maxNameLength] = [100, 100];
+
+/** Declaring or importing a name doesn't use it. Renaming it counts, since references are followed by name. */
+function isUse(node: AstNode, parent: AstNode): boolean {
+  if (parent.type === "ImportSpecifier") return node.name !== getChild(parent, "local")?.name;
+  return parent.id !== node && (parent.key !== node || parent.computed === true || parent.shorthand === true);
+}
+
+const outlines = new Map<string, FileOutline | undefined>();
+const maxCachedOutlines = 500;
+
+/** Returns undefined if the text can't be parsed. Compiling it reports why. */
+function getOutline(text: string): FileOutline | undefined {
+  if (outlines.has(text)) return outlines.get(text);
+  if (outlines.size > maxCachedOutlines) outlines.clear();
+  try {
+    outlines.set(text, buildOutline(text.replace(/^\uFEFF/, "")));
+  } catch {
+    outlines.set(text, undefined);
+  }
+  return outlines.get(text);
+}
+
+/** Returns the parts that have a `todo` in a method, such as "Participant.#commit", or anywhere in a top-level function. */
+export function listFunctionParts(text: string, name: string): string[] {
+  const todos = getOutline(text)?.todos.filter((call) => call.function === name || call.owner === name);
+  return [...new Set(todos?.map(({ part }) => part))];
+}
+
+/** Returns the parts that a module, or a range of its lines, has a `todo` for. They are sorted. */
+export function listTodoParts(text: string, firstLine = 1, lastLine = Number.POSITIVE_INFINITY): string[] {
+  const todos = (getOutline(text)?.todos ?? []).filter(({ line }) => line >= firstLine && line <= lastLine);
+  return [...new Set(todos.map(({ part }) => part))].sort();
+}
+
+/**
+ * Returns the calls of `todo` in the files of one chapter, apart from those in dead code. The files may include several
+ * versions of index.ts. One with a syntax error has no calls, and is assumed to use all the others.
+ */
+export function findTodos(files: readonly SourceFile[]): TodoCall[] {
+  // Finished code needn't be parsed again. An identifier can also be spelled with escapes.
+  if (!files.some(({ text }) => /todo|\\u/.test(text))) return [];
+  const modules = files.map((source) => ({
+    ...source,
+    outline: source.error ? undefined : getOutline(source.text),
+  }));
+  if (!modules.some(({ outline }) => outline?.todos.length)) return [];
+  const indexes = modules.filter(({ file }) => /(^|\/)index\.ts$/.test(file));
+  // Iterating over a set also visits the items that are added along the way.
+  const loaded = new Set(indexes);
+  for (const { file, outline } of loaded) {
+    const imported = outline?.imports.map((specifier) => resolveImportedFile(file, specifier));
+    for (const other of modules) if (imported?.includes(other.file) ?? true) loaded.add(other);
+  }
+  const used = new Set(["", ...indexes.flatMap(({ outline }) => [...(outline?.references.keys() ?? [])])]);
+  for (const owner of used)
+    for (const { outline } of loaded) for (const name of outline?.references.get(owner) ?? []) used.add(name);
+  const usesAll = [...loaded].some(({ outline }) => !outline || outline.hasWildcard);
+  return modules.flatMap((module) =>
+    (module.outline?.todos ?? []).map(({ owner, ...call }, _, calls) => ({
+      ...call,
+      file: module.file,
+      path: module.path,
+      isShared: calls.some((other) => other.function === call.function && other.part !== call.part),
+      isReachable: loaded.has(module) && (usesAll || used.has(owner)),
+    })),
+  );
+}

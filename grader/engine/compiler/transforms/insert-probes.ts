@@ -1,0 +1,94 @@
+/*
+ * Makes a module report which of its branches and statements run, and lets the grader invert or skip one of them in a
+ * rerun. Compiling every alteration into one program is the technique of Untch, Offutt and Harrold, "Mutation Analysis
+ * Using Mutant Schemata" (1993). Only a diagnosis uses such code, so grading doesn't pay for it.
+ */
+
+import MagicString from "magic-string";
+import { type AstNode, getChild, getChildren, getLineNumber, parse, walk } from "../ast.ts";
+import { listFunctionParts } from "../find-todos.ts";
+import { type FunctionOutline, listFunctions } from "../list-functions.ts";
+import { findEndOfDirectives, functionTypes, loopTypes } from "./instrument.ts";
+
+/**
+ * What a probe reports, and what altering it does.
+ *
+ * - `"entry"`, `"block"`: a function, or a loop body or a case, is entered. These can't be altered.
+ * - `"statement"`: an expression statement is reached. Altering skips it.
+ * - `"true"`, `"false"`: a condition has that value. Altering inverts it.
+ * - `"tie"`: the operands of `<`, `<=`, `>` or `>=` are equal. Altering inverts the result, as an off-by-one does.
+ */
+export type ProbeKind = "entry" | "block" | "statement" | "true" | "false" | "tie";
+
+/** A function of the submission, and how it relates to the stub. */
+export interface ProbedFunction extends Omit<FunctionOutline, "code"> {
+  /** Whether the function came with the exercise, and is unchanged. */
+  readonly isSupplied: boolean;
+  /** The parts whose `todo` the function has in the stub. */
+  readonly parts: readonly string[];
+}
+
+/** The probes of a file, and what a diagnosis needs to know about its code. */
+export interface FileProbes {
+  /** The kind and line of each probe. The code refers to them by index. */
+  readonly probes: readonly (readonly [kind: ProbeKind, line: number])[];
+  readonly functions: readonly ProbedFunction[];
+  /** The source text, for quoting lines. */
+  readonly source: string;
+}
+
+/** Describes the functions of a module, given its stub. Both are JavaScript. */
+export function describeFunctions(javaScript: string, stub: string): ProbedFunction[] {
+  const stubs = new Map(listFunctions(stub).map(({ fullName, code }) => [fullName, code]));
+  return listFunctions(javaScript).map(({ code, ...outline }) => {
+    const parts = listFunctionParts(stub, outline.fullName);
+    return { ...outline, isSupplied: code === stubs.get(outline.fullName), parts };
+  });
+}
+
+/** Returns the module with probes in all of its functions. Line numbers are preserved. */
+export function insertProbes(javaScript: string): Pick<FileProbes, "probes"> & { readonly code: string } {
+  const code = new MagicString(javaScript);
+  const probes: [ProbeKind, number][] = [];
+  const add = ({ start }: AstNode, ...kinds: ProbeKind[]) =>
+    probes.push(...kinds.map((kind): [ProbeKind, number] => [kind, getLineNumber(javaScript, start)])) -
+    kinds.length;
+  // As in instrument.ts, opening text uses appendRight and closing text uses prependLeft, so that they nest.
+  const surround = (node: AstNode | undefined, before: string, after: string) =>
+    node && code.appendRight(node.start, before).prependLeft(node.end, after);
+  const [inFunction, conditions] = [new Set<AstNode | undefined>(), new Set<AstNode | undefined>()];
+  walk(parse(javaScript, { lang: "js" }), (node, parent) => {
+    const body = getChild(node, "body");
+    if (!inFunction.has(parent) && !functionTypes.has(node.type)) return;
+    inFunction.add(node);
+    const isLogical = node.type === "LogicalExpression" && node.operator !== "??";
+    if (conditions.has(node)) surround(node, ` __probes.branch(${add(node, "true", "false")},(`, "))");
+    if (isLogical) conditions.add(getChild(node, "left"));
+    if (isLogical && conditions.has(node)) conditions.add(getChild(node, "right"));
+    if (node.type === "IfStatement" || node.type === "ConditionalExpression")
+      conditions.add(getChild(node, "test"));
+    if (node.type === "BinaryExpression" && /^[<>]=?$/.test(String(node.operator))) {
+      surround(node, ` __probes.compare(${add(node, "tie")},(`, "))");
+      surround(getChild(node, "left"), "__probes.left((", "))");
+      surround(getChild(node, "right"), "__probes.right((", "))");
+    } else if (isOwnStatement(node, javaScript))
+      surround(node, `{if(!__probes.hit(${add(node, "statement")}))`, "}");
+    else if (node.type === "SwitchCase") {
+      const [first] = getChildren(node, "consequent");
+      if (first) code.appendLeft(first.start, `;__probes.hit(${add(node, "block")});`);
+    } else if (body && loopTypes.has(node.type)) surround(body, `{__probes.hit(${add(node, "block")});`, "}");
+    else if (body && functionTypes.has(node.type)) {
+      const call = `__probes.hit(${add(node, inFunction.has(parent) ? "block" : "entry")})`;
+      if (body.type === "BlockStatement") code.appendLeft(findEndOfDirectives(body), `;${call};`);
+      else surround(body, `(${call},`, ")");
+    }
+  });
+  return { code: code.toString(), probes };
+}
+
+/** Directives must stay first, and track-lines.ts has inserted statements of its own. */
+function isOwnStatement({ type, directive, start }: AstNode, text: string): boolean {
+  return (
+    type === "ExpressionStatement" && typeof directive !== "string" && !text.startsWith("__stack.", start)
+  );
+}

@@ -1,0 +1,107 @@
+import { spawn } from "node:child_process";
+import { existsSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { basename, join, resolve } from "node:path";
+import { projectRoot } from "../course/paths.ts";
+import { readSubmissionSource } from "./compile-folder.ts";
+import { chooseLayers } from "./link-layers.ts";
+import { displayPath, findFile, getLayerOverlay, listOverlayFiles, type Overlay } from "./overlay.ts";
+import { rejectUnparsable } from "./parser-trial.ts";
+import { removeInstallAdvice } from "./type-error-text.ts";
+
+/** A type error in a submission. Type errors are reported, but cost no points. */
+export interface TypeDiagnostic {
+  /** The file name, such as "hash.ts". */
+  readonly file: string;
+  /** The message, which starts with the location: "exercises/05-partitioning/hash.ts:12 …". */
+  readonly message: string;
+}
+
+/** Runs tsc on a submission, and returns the errors in its files. A temporary tsconfig.json is written to `folder`. */
+export async function typeCheck(root: string, overlay: Overlay, folder: string): Promise<TypeDiagnostic[]> {
+  const files = listOverlayFiles(overlay).flatMap((file) => findFile(overlay, file) ?? []);
+  writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(buildTypeConfig(root, overlay, files)));
+  return parseDiagnostics(await runTsc(folder), folder, files);
+}
+
+/** Returns the contents of a tsconfig.json for some of a submission's files, which are given as absolute paths. */
+export function buildTypeConfig(root: string, overlay: Overlay, files: readonly string[]) {
+  const compilerOptions = {
+    // A submission can be outside the project, where package.json's module type and `imports` don't apply.
+    module: "preserve",
+    moduleResolution: "bundler",
+    moduleDetection: "force",
+    rootDirs: overlay,
+    paths: {
+      "#lib/*": [join(projectRoot, "lib/*/index.ts")],
+      "#protocol/*": [join(root, "exercises/*/protocol.ts")],
+      ...mapLayerPaths(overlay),
+    },
+  };
+  return { extends: join(projectRoot, "tsconfig.json"), compilerOptions, files, include: [] };
+}
+
+/** Maps the specifier of each layer to the index.ts that grading uses. An overlay's last folder is named after its chapter. */
+function mapLayerPaths(overlay: Overlay): { [specifier: string]: string[] } {
+  const source = readSubmissionSource(basename(overlay.at(-1) ?? ""), overlay);
+  const { layers = [] } = chooseLayers(rejectUnparsable(source));
+  return Object.fromEntries(
+    layers.flatMap(({ chapter, isSubstitute }) => {
+      const index = findFile(getLayerOverlay(overlay, chapter, isSubstitute), "index.ts");
+      return index === undefined ? [] : [[`#work/${chapter}`, [index]]];
+    }),
+  );
+}
+
+function parseDiagnostics(output: string, folder: string, files: readonly string[]): TypeDiagnostic[] {
+  const diagnostics: TypeDiagnostic[] = [];
+  const config = /tsconfig\.json(?:\((\d+),\d+\): error TS\d+: (.*)|'\.)$/m.exec(output);
+  if (config) {
+    const [, lineNumber = 1, text = "This file cannot be read."] = config;
+    const message = `tsconfig.json:${lineNumber} ${text} Type checking was skipped; restore the original file.`;
+    return [{ file: "tsconfig.json", message }];
+  }
+  for (const line of output.split(/\r?\n/)) {
+    const [, path, lineNumber, text] = /^(.+?)\((\d+),\d+\): error TS\d+: (.*)$/.exec(line) ?? [];
+    if (path === undefined || text === undefined) continue;
+    const file = resolve(folder, path);
+    if (files.includes(file))
+      diagnostics.push({
+        file: basename(file),
+        message: `${displayPath(file)}:${lineNumber} ${removeInstallAdvice(text)}`,
+      });
+  }
+  return diagnostics;
+}
+
+/** Returns the command that runs tsc, preferring the native binary to its slower Node wrapper. */
+function findTscCommand(): string[] {
+  const manifest = createRequire(import.meta.url).resolve("typescript/package.json");
+  const platform = `@typescript/typescript-${process.platform}-${process.arch}`;
+  const program = join(
+    manifest,
+    "../../..",
+    platform,
+    "lib",
+    process.platform === "win32" ? "tsc.exe" : "tsc",
+  );
+  return existsSync(program) ? [program] : [process.execPath, join(manifest, "../bin/tsc")];
+}
+
+function runTsc(folder: string): Promise<string> {
+  const [program = "", ...leadingArgs] = findTscCommand();
+  const args = [...leadingArgs, "-p", "tsconfig.json", "--pretty", "false", "--singleThreaded"];
+  return new Promise((done) => {
+    const child = spawn(program, args, {
+      cwd: folder,
+      stdio: ["ignore", "pipe", "ignore"],
+      timeout: 10_000,
+    });
+    let output = "";
+    child.stdout.on("data", (chunk) => {
+      output += chunk;
+    });
+    child.on("error", () => done(""));
+    child.on("close", () => done(output));
+  });
+}

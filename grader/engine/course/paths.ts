@@ -1,0 +1,50 @@
+/**
+ * The layout of the project on disk. Code builds paths with these functions instead of spelling out folder names.
+ *
+ * Each function takes the root of a course (a clone, a handout or a test fixture), followed by path segments.
+ */
+import { join } from "node:path";
+
+/** The root of the checkout that this grader belongs to. */
+export const projectRoot = join(import.meta.dirname, "..", "..");
+
+/** The root of the course being graded: the project itself, unless `WORKBOOK_ROOT` points to a test fixture. */
+export const chaptersRoot = process.env.WORKBOOK_ROOT ?? projectRoot;
+
+/** The project's folders, relative to the root and with forward slashes on every platform. */
+export const folders = {
+  chapters: "chapters",
+  exercises: "exercises",
+  solutions: "solutions",
+  /** The solution notes for each chapter's written problems. They are kept apart from the code that tools list and copy. */
+  solutionNotes: "solutions/problems",
+  lib: "lib",
+  grader: "grader",
+  suites: "grader/suites",
+  /** The built-in replacements for the layers that a learner may skip. */
+  substitutes: "grader/engine/substitutes",
+  web: "grader/book",
+  optional: "grader/engine/build/optional",
+  /** Everything that commands write: reports, caches, progress and backups. Git ignores it. */
+  state: ".workbook",
+} as const;
+
+const under =
+  (folder: string) =>
+  (root: string, ...segments: string[]): string =>
+    join(root, folder, ...segments);
+
+/** Returns a path in the folder of chapter texts and images. */
+export const chapterPath = under(folders.chapters);
+
+/** Returns a path in the folder that learners edit: `exercisePath(root, "05-partitioning", "hash.ts")`. */
+export const exercisePath = under(folders.exercises);
+
+/** Returns a path in the folder of reference solutions, which a handout doesn't have. */
+export const solutionPath = under(folders.solutions);
+
+/** Returns a path in the folder of chapter suites: `suitePath(root, "05-partitioning", "rubric.ts")`. */
+export const suitePath = under(folders.suites);
+
+/** Returns a path in the folder of generated state: `statePath(root, "report.json")`. */
+export const statePath = under(folders.state);

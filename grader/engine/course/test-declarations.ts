@@ -1,0 +1,108 @@
+/*
+ * Lists a part's tests from their source. Running a test file would load the submission, and no submission may influence
+ * which tests count. Patterns keep the CLI's startup fast, so only a file with `test.each` is parsed.
+ * `authoring/checks/rubric.slow.test.ts` verifies that Vitest finds the same titles.
+ */
+import type { ESTree } from "rolldown/utils";
+
+/** The path and contents of one file of a part's tests. */
+export interface TestSource {
+  readonly path: string;
+  readonly text: string;
+}
+
+/** Each pattern finds a mistake that would otherwise be blamed on the learner, or let any code pass. */
+const mistakes: readonly (readonly [RegExp, string])[] = [
+  [
+    /^import (?!type |\{(?:\s*(?:test|expect|type \w+),?)+\s*\})[^;"']*["']vitest["']/m,
+    'may import only { expect, test } from Vitest. Group tests with "// # Heading" lines, and share setup through a function',
+  ],
+  [
+    /\b(?:fuzz|measureCost)\((?<=[{;]\s*(?:\/\/.*\n\s*)*\w+\()/,
+    "must await this call, or the test will end before it has checked anything",
+  ],
+];
+
+/**
+ * Returns the titles that a part's test files declare, in order, and the heading that each is under, which may be empty.
+ *
+ * @param sources The part's files, of which the main one is last.
+ * @throws Error with a file and a line, if the tests can't be listed, if a title is repeated, or for one of `mistakes`.
+ */
+export async function readTestDeclarations(sources: readonly TestSource[]) {
+  const headings = new Map<string, string>();
+  for (const { path, text } of sources) {
+    const invalid = (index: number, problem: string) =>
+      new Error(`${path}:${text.slice(0, index).split("\n").length} ${problem}.`);
+    for (const [pattern, problem] of mistakes)
+      if (pattern.test(text)) throw invalid(text.search(pattern), problem);
+    let heading = "";
+    for (const { index, groups = {} } of text.matchAll(headingOrTest)) {
+      heading = groups.heading ?? heading;
+      if (groups.heading !== undefined) continue;
+      const { indent, literal, each } = groups;
+      if (indent !== "" || !(literal ?? each))
+        throw invalid(index, 'must declare its test at the top level, as test("a title", …) or test.each');
+      const titles = literal ? [literal.replace(/\\(.)/g, "$1")] : await expandTitles({ path, text }, index);
+      if (titles.length === 0)
+        throw invalid(index, "must give test.each an array literal, and use only literals in its title");
+      for (const title of titles) {
+        if (headings.has(title)) throw invalid(index, `repeats the title "${title}". Give each test its own`);
+        headings.set(title, heading);
+      }
+    }
+  }
+  if (headings.size === 0) throw new Error(`${sources.at(-1)?.path} has no tests.`);
+  return { tests: [...headings.keys()], headings: [...headings.values()] };
+}
+
+const headingOrTest =
+  /^\/\/ # (?<heading>.*)|^(?<indent>[ \t]*)test(?=\(|\.(?:each|for|only|skip|skipIf|runIf|todo|fails|concurrent|sequential)\b)(?:(?<each>\.each)|\(\s*(?<quote>["'])(?<literal>(?:\\.|[^\\\n])*?)\k<quote>,)?/gm;
+
+/** Returns the titles of the `test.each` at a position, or none if they can't be known without running the file. */
+async function expandTitles({ path, text }: TestSource, position: number): Promise<string[]> {
+  const { program, errors } = (await import("rolldown/utils")).parseSync(path, text);
+  if (errors[0]) throw new Error(errors[0].codeframe ?? `${path}: ${errors[0].message}`);
+  const { body } = program;
+  const { createTaskCollector } = await import("@vitest/runner");
+  const statement = body.find(({ start }) => start === position);
+  const call = statement?.type === "ExpressionStatement" ? statement.expression : undefined;
+  if (call?.type !== "CallExpression" || call.callee.type !== "CallExpression") return [];
+  const inputs = [call.callee.arguments[0], call.arguments[0]];
+  const variables = body.flatMap((node) => (node.type === "VariableDeclaration" ? node.declarations : []));
+  // A number has no properties, so one placeholder is an object with every path that the title names, such as "$a.b".
+  const withPaths: { [key: string]: unknown } = {};
+  for (const [path] of String(readLiteral(call.arguments[0], variables, "")).matchAll(/(?<=\$)[$\w.]+/g))
+    for (const key of path.split(".")) withPaths[key] = withPaths;
+  // A title uses a computed value if it changes with the placeholder that stands in for such values.
+  const [first = [], ...others] = [1, 2, withPaths].map((placeholder) => {
+    const [rows, template] = inputs.map((node) => readLiteral(node, variables, placeholder));
+    const titles: string[] = [];
+    if (Array.isArray(rows))
+      createTaskCollector((title) => titles.push(title)).each(rows)(String(template), () => {});
+    return titles;
+  });
+  return others.every((titles) => String(titles) === String(first)) ? first : [];
+}
+
+/** Evaluates literals and the variables that hold them. Any other expression has the value `placeholder`. */
+function readLiteral(
+  node: ESTree.Node | null | undefined,
+  variables: readonly ESTree.VariableDeclarator[],
+  placeholder: unknown,
+): unknown {
+  const read = (child: typeof node) => readLiteral(child, variables, placeholder);
+  if (node?.type === "Literal") return node.value;
+  if (node?.type === "TSAsExpression" || node?.type === "TSSatisfiesExpression") return read(node.expression);
+  if (node?.type === "UnaryExpression" && node.operator === "-") return -(read(node.argument) as number);
+  if (node?.type === "Identifier" && node.name === "undefined") return undefined;
+  if (node?.type === "Identifier")
+    return read(variables.find(({ id }) => id.type === "Identifier" && id.name === node.name)?.init);
+  if (node?.type === "ArrayExpression" && node.elements.every((item) => item?.type !== "SpreadElement"))
+    return node.elements.map(read);
+  if (node?.type === "ObjectExpression" && node.properties.every(({ type }) => type === "Property"))
+    return Object.fromEntries(node.properties.map(read) as [string, unknown][]);
+  if (node?.type !== "Property") return placeholder;
+  const key = node.key.type === "Identifier" && !node.computed ? node.key.name : read(node.key);
+  return [key, read(node.value)];
+}

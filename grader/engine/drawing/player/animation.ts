@@ -1,0 +1,259 @@
+/* Turns a recording into an animation, which knows what every actor shows and where every message is at any second of playback. */
+
+import type { RecordedActor, Recording } from "#lib/trace";
+import type { Chip } from "../chip.ts";
+import { clamp, lerp } from "../geometry.ts";
+import type { ActorFace, ActorState, GaugeReading, Scene, SceneEvent } from "../scene.ts";
+import { summarizeMessage } from "../summarize.ts";
+import { createInitialState, findLatest, replayEvents } from "./actor-states.ts";
+import { groupByEvent, listEventSteps, listLeads } from "./event-steps.ts";
+import { GenericScene } from "./generic-scene.ts";
+import { groupMoments, type Moment } from "./moments.ts";
+import { attempt, cleanFace, cleanPill } from "./safe-scene.ts";
+import { type AnimationStep, listSteps, markViolatingStep, scheduleMoments } from "./steps.ts";
+
+/** One trip of a message. A message that the network duplicates has two. */
+export interface Flight {
+  readonly send: SceneEvent;
+  readonly from: string;
+  readonly to: string;
+  readonly pill: Partial<Chip>;
+  readonly start: Moment;
+  readonly end: Moment;
+  /** A `"dropped"` message dies on the way, a `"refused"` one at a node that is down, and a `"pending"` one outlasts the run. */
+  readonly fate: "delivered" | "dropped" | "refused" | "pending";
+  readonly isDuplicate: boolean;
+}
+
+/** A period in which the same one-way links are blocked, in seconds of playback. */
+export interface Outage {
+  readonly links: readonly (readonly [from: string, to: string])[];
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Determines which events of a recording get a step. By default, the scene decides. */
+export interface AnimationOptions {
+  /** Whether every effect gets a step, even those that the scene would skip. Use it for debugging. */
+  readonly isDetailed?: boolean | undefined;
+  /** The numbers of the events to show, one per step, as in a printed trace. Other events only change the nodes' state. */
+  readonly shown?: readonly number[] | undefined;
+}
+
+/** A recording, prepared for playback. It touches no DOM, and never changes once it is built. */
+export class RunAnimation {
+  readonly recording: Recording;
+  readonly scene: Scene;
+  readonly events: readonly SceneEvent[];
+  readonly moments: readonly Moment[];
+  /** The look of each message, by the index of its send. Null hides it. */
+  readonly pills = new Map<number, Partial<Chip> | null>();
+  /** The actors that must be drawn. Those that take no part in the run are left out. */
+  readonly actors: readonly RecordedActor[];
+  readonly flights: readonly Flight[];
+  readonly steps: readonly AnimationStep[];
+  readonly outages: readonly Outage[];
+  /** The length of the playback, in seconds. */
+  readonly duration: number;
+  /** Whether each step is one numbered event, as `AnimationOptions.shown` requests. */
+  readonly isByEvent: boolean;
+  readonly #momentOf: readonly Moment[];
+  readonly #generic: GenericScene;
+  readonly #histories = new Map<string, SceneEvent[]>();
+  readonly #initialStates = new Map<string, ActorState>();
+  readonly #statuses = new Map<string, boolean>();
+  readonly #faces = new WeakMap<ActorState, ActorFace | null>();
+
+  constructor(recording: Recording, scene: Scene = {}, { isDetailed = false, shown }: AnimationOptions = {}) {
+    this.recording = recording;
+    this.scene = scene;
+    this.events = replayEvents(recording);
+    this.#generic = new GenericScene(recording, this.events);
+    const fromMs = Math.min(scene.fromMs ?? 0, recording.endMs);
+    const leads = shown ? listLeads(this.events, shown) : [];
+    this.isByEvent = leads.length > 0;
+    ({ moments: this.moments, momentOf: this.#momentOf } = this.isByEvent
+      ? groupByEvent(this.events, leads)
+      : groupMoments(this.events, fromMs, recording.endMs));
+    for (const { id } of recording.actors) this.#histories.set(id, []);
+    for (const event of this.events) {
+      if (event.kind !== "lost") this.#histories.get(event.actor)?.push(event);
+      if (event.kind === "send") this.pills.set(event.index, this.#choosePill(event));
+    }
+    const flights = this.#listFlights(this.isByEvent ? leads : this.events);
+    this.actors = this.#listActors(flights);
+    const ids = new Set(this.actors.map(({ id }) => id));
+    this.flights = flights.filter(({ from, to }) => ids.has(from) && ids.has(to));
+    const steps = this.isByEvent ? listEventSteps(this, leads) : listSteps(this, isDetailed);
+    this.steps = markViolatingStep(this, steps);
+    if (!this.isByEvent) scheduleMoments(this.moments, this.steps, this.flights);
+    this.duration = (this.moments.at(-1) as Moment).time;
+    this.outages = this.#listOutages();
+  }
+
+  /** Returns the moment in which an event is shown. */
+  getMoment(event: SceneEvent): Moment {
+    return this.#momentOf[event.index] as Moment;
+  }
+
+  /** Returns the events at an actor, in order. */
+  getHistory(id: string): readonly SceneEvent[] {
+    return this.#histories.get(id) ?? [];
+  }
+
+  /** Returns the latest event at an actor, as of a time in the playback. */
+  findEvent(id: string, time: number): SceneEvent | undefined {
+    return findLatest(this.getHistory(id), time, (event) => this.getMoment(event).time);
+  }
+
+  getState(id: string, time: number): ActorState {
+    const state = this.findEvent(id, time)?.now ?? this.#initialStates.get(id);
+    if (state) return state;
+    this.#initialStates.set(id, createInitialState(this.recording, id));
+    return this.getState(id, time);
+  }
+
+  /** Returns what an actor shows in a state, or null if the scene leaves it out. */
+  getFace(state: ActorState): ActorFace | null {
+    if (!this.#faces.has(state)) {
+      const face = attempt(() => cleanFace(this.scene.show?.(state)));
+      this.#faces.set(state, face === undefined ? this.#generic.show(state) : face);
+    }
+    return this.#faces.get(state) ?? null;
+  }
+
+  /** Returns whether an actor is drawn as a person. */
+  isPerson(id: string): boolean {
+    const state = this.getState(id, -1);
+    return this.getFace(state)?.isPerson ?? state.kind === "client";
+  }
+
+  /** Returns whether a person ever has a chip below it. */
+  hasStatus(id: string): boolean {
+    if (!this.#statuses.has(id))
+      this.#statuses.set(
+        id,
+        this.getHistory(id).some(({ now }) => !now.isUp || this.getFace(now)?.status),
+      );
+    return this.#statuses.get(id) ?? false;
+  }
+
+  /** Returns the scene's caption for an event, false if it wants none, or undefined if it has no opinion. */
+  say(event: SceneEvent): string | false | undefined {
+    const caption = attempt(() => this.scene.say?.(event));
+    return typeof caption === "string" || caption === false ? caption : undefined;
+  }
+
+  readGauge(time: number): GaugeReading | undefined {
+    const gauge = attempt(() => this.scene.gauge?.((id) => this.getState(id, time), this.recording.actors));
+    // A gauge watches only one invariant, so its check mark would contradict the violation of another.
+    const hasFailed = this.getMs(time) >= (this.recording.failure?.ms ?? Infinity);
+    return gauge && hasFailed ? { ...gauge, value: String(gauge.value).replace(" ✓", "") } : gauge;
+  }
+
+  /** Returns the virtual time at a time in the playback. */
+  getMs(time: number): number {
+    const moment = findLatest(this.moments, Math.max(0, time), (other) => other.time) as Moment;
+    const nextMs = this.moments[moment.index + 1]?.ms ?? moment.ms;
+    return lerp(moment.ms, nextMs, clamp((time - moment.time) / moment.duration));
+  }
+
+  /** Returns the index of the step whose caption is showing. */
+  getStepIndex(time: number): number {
+    const step = findLatest(this.steps, Math.max(0, time), ({ moment }) => moment.time);
+    return this.steps.indexOf(step as AnimationStep);
+  }
+
+  /** Returns the step that best shows the event with this number, or the last step if the run has no such event. */
+  findStep(number: number): AnimationStep {
+    const event = this.events.find((other) => other.number === number);
+    return (
+      this.steps.find(({ lead }) => lead?.number === number) ??
+      (this.steps[
+        event ? this.getStepIndex(this.getMoment(event).time) : this.steps.length - 1
+      ] as AnimationStep)
+    );
+  }
+
+  #choosePill(send: SceneEvent): Partial<Chip> | null {
+    if (send.actor === send.peer) return null;
+    const pill = attempt(() => cleanPill(this.scene.pill?.(send)));
+    // Every message that has a step of its own needs a label, even a heartbeat.
+    if (this.isByEvent && !pill?.text) return { ...pill, text: summarizeMessage(send.message, 26) };
+    return pill === undefined ? this.#generic.pill(send) : pill;
+  }
+
+  #listFlights(events: readonly SceneEvent[]): Flight[] {
+    const flights: Flight[] = [];
+    const pending = new Set(events.flatMap(({ kind, index }) => (kind === "send" ? [index] : [])));
+    const add = (sendIndex: number, end: Moment, fate: Flight["fate"], isDuplicate: boolean) => {
+      const [send, pill] = [this.events[sendIndex], this.pills.get(sendIndex)];
+      pending.delete(sendIndex);
+      if (!send || !pill || end.index === 0) return;
+      // A duplicate may arrive long after its send, and would crawl through every step in between.
+      const start = this.moments[
+        Math.max(this.getMoment(send).index, isDuplicate ? end.index - 1 : 0)
+      ] as Moment;
+      flights.push({
+        send,
+        from: send.actor,
+        to: send.peer ?? "",
+        pill,
+        start,
+        end,
+        fate,
+        isDuplicate,
+      });
+    };
+    for (const event of events) {
+      const { kind, cause = -1, now, isDuplicate } = event;
+      if (kind === "message") add(cause, this.getMoment(event), "delivered", isDuplicate);
+      const isInstant = this.events[cause]?.ms === event.ms;
+      if (kind === "lost")
+        add(cause, this.getMoment(event), now.isUp || isInstant ? "dropped" : "refused", false);
+    }
+    for (const index of [...pending]) add(index, this.moments.at(-1) as Moment, "pending", false);
+    return flights;
+  }
+
+  #listActors(flights: readonly Flight[]): RecordedActor[] {
+    const shown = this.recording.actors.filter(({ id }) => this.getFace(this.getState(id, -1)) !== null);
+    const servers = shown.filter(({ kind }) => kind === "server");
+    const senders = new Set(flights.map(({ from }) => from));
+    const receivers = new Set(flights.map(({ to }) => to));
+    const apps = shown.filter(({ id, host }) => host !== undefined && (senders.has(id) || receivers.has(id)));
+    const hasRoomForApps = this.isByEvent && apps.length <= 3;
+    const active = shown.filter(({ id, kind, host }) => {
+      if (host !== undefined && this.scene.hidesApps && !this.isByEvent) return false;
+      if (senders.has(id)) return true;
+      // Many protocols report to an application on every node, and drawing them all would crowd out the servers.
+      if (kind !== "server")
+        return receivers.has(id) && (host === undefined || servers.length === 1 || hasRoomForApps);
+      const isInvolved = this.getHistory(id).some(
+        ({ kind, trigger }) => kind !== "start" && trigger !== "start",
+      );
+      return receivers.has(id) || isInvolved || servers.length === 1;
+    });
+    return active.some(({ kind }) => kind === "server") ? active : [...servers, ...active];
+  }
+
+  #listOutages(): Outage[] {
+    const outages: { links: Outage["links"]; from: number; to: number }[] = [];
+    const blocked = new Map<string, readonly [string, string]>();
+    for (const { events, time } of this.moments) {
+      if (!events.some(({ links }) => links)) continue;
+      for (const { kind, links = [] } of events) {
+        for (const link of links) {
+          if (kind === "cut") blocked.set(String(link), link);
+          else blocked.delete(String(link));
+        }
+      }
+      const links = [...blocked.values()].sort();
+      const open = outages.at(-1)?.to === Number.POSITIVE_INFINITY ? outages.at(-1) : undefined;
+      if (open && String(open.links) === String(links)) continue;
+      if (open) open.to = time;
+      if (links.length > 0) outages.push({ links, from: time, to: Number.POSITIVE_INFINITY });
+    }
+    return outages;
+  }
+}

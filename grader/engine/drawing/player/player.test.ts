@@ -1,0 +1,126 @@
+import { h } from "preact";
+import { renderToString } from "preact-render-to-string";
+import { expect, test } from "vitest";
+import type { Scene } from "../scene.ts";
+import { RunAnimation } from "./animation.ts";
+import { listLinks } from "./auto-layout.ts";
+import { chooseLayout, FloorPlan } from "./floor-plan.ts";
+import { Stage, type StageProps } from "./player.tsx";
+import { countCollisions } from "./routes.ts";
+import { fitChip } from "./safe-scene.ts";
+import { recordSampleRun } from "./sample-runs.ts";
+
+const render = (props: StageProps) => renderToString(h(Stage, { autoplay: false, ...props }));
+
+test.each([
+  [1, 1],
+  [2, 0],
+  [3, 2],
+  [4, 4],
+  [5, 2],
+  [7, 3],
+  [12, 9],
+])("%i servers and %i clients fit into every width without overlapping", (serverCount, clientCount) => {
+  const animation = new RunAnimation(recordSampleRun({ serverCount, clientCount }));
+  for (const width of [330, 560, 1120]) {
+    const layout = chooseLayout(animation, width);
+    const boxes = [...new FloorPlan(animation, layout, width).actors.values()].map(
+      ({ at: [x, y], side, above, below }) => ({
+        left: x - side,
+        right: x + side,
+        top: y - above,
+        bottom: y + below,
+      }),
+    );
+    expect(boxes).toHaveLength(serverCount + clientCount);
+    const isOutside = ({ left, right, top, bottom }: (typeof boxes)[number]) =>
+      left < 0 || right > width || top < 0 || bottom > layout.height;
+    expect(boxes.filter(isOutside), `at ${width} px`).toEqual([]);
+    const overlapping = boxes.filter((a) =>
+      boxes.some(
+        (b) => a !== b && a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom,
+      ),
+    );
+    expect(overlapping, `at ${width} px`).toEqual([]);
+  }
+});
+
+test("a link bends around a server that is in its way", () => {
+  const animation = new RunAnimation(recordSampleRun());
+  const at = { n1: [100, 200], n2: [400, 200], n3: [700, 200], c1: [100, 40] } as const;
+  const plan = new FloorPlan(animation, { height: 400, size: { width: 112, memory: 64, disk: 48 }, at }, 800);
+  const collisions = listLinks(animation).map(([a, b]) =>
+    countCollisions(plan.getRoute(a, b), [...plan.actors.values()]),
+  );
+  expect(collisions).toEqual([0, 0, 0]);
+});
+
+test("a partition is one tear, and a single link is torn by itself", () => {
+  const renderCut = (faults: string) =>
+    render({ recording: recordSampleRun({ faults }), poster: ({ kind }) => kind === "cut" });
+  expect(renderCut("cut.n3.5=50").match(/class="(link-)?tear"/g)).toEqual(['class="tear"']);
+  expect(renderCut("cut.n1-from-n2.5=50").match(/class="(link-)?tear"/g)).toEqual(['class="link-tear"']);
+});
+
+test("a scene that throws everywhere looks like no scene at all", () => {
+  const fail = () => {
+    throw new TypeError("Cannot read properties of undefined");
+  };
+  const scene: Scene = { show: fail, pill: fail, say: fail, gauge: fail, place: fail };
+  const recording = recordSampleRun();
+  expect(render({ recording, scene, poster: 4 })).toBe(render({ recording, poster: 4 }));
+  expect(render({ recording, poster: 4 })).toContain(">Replicate 7<");
+});
+
+test("the learner's data is rendered as text, even if a scene passes it on unchecked", () => {
+  const value = { type: "img", props: { src: "x" }, html: "<img src=x>" };
+  const scene: Scene = {
+    show: ({ disk }) => ({ disk: [[{ text: disk.x as string }]] }),
+    say: ({ kind }) => kind === "sync" && "<img src=x>",
+  };
+  const html = render({ recording: recordSampleRun({ values: [value] }), scene, poster: -1 });
+  expect(html).toContain("&lt;img src=x>");
+  expect(html).toContain("{&quot;type&quot;:&quot;img");
+  expect(html).not.toContain("<img");
+});
+
+test("a chip that is too long keeps its number", () => {
+  expect(fitChip({ text: "nextTimestamp 100" }, 110).text).toBe("nextTi… 100");
+});
+
+test("a failing run rests on its violation, and marks the actors that it concerns", () => {
+  const run = recordSampleRun();
+  const recording = {
+    ...run,
+    events: [
+      ...run.events,
+      { kind: "violation", ms: run.endMs, actor: "", note: "n2 and n3 differ" } as const,
+    ],
+    failure: {
+      anomalyName: "Divergence",
+      caption: "",
+      message: "n2 and n3 differ",
+      ms: run.endMs,
+      actors: ["n2", "n3"],
+    },
+  };
+  expect(render({ recording })).toContain("Divergence.");
+  expect(render({ recording }).match(/class="culprit"/g)).toHaveLength(2);
+  expect(render({ recording, event: 1 })).not.toContain("culprit");
+});
+
+test.each([
+  ["n1", 0, 1],
+  ["n1", 50, 0],
+  ["n2", 0, 0],
+])("a failure of %s, %i ms after n1's reply, marks %i steps", (culprit, delayMs, count) => {
+  const run = recordSampleRun({ serverCount: 1 });
+  const events = run.events.slice(0, run.events.findLastIndex(({ kind }) => kind === "send") + 1);
+  const ms = events.at(-1)!.ms + delayMs;
+  const { steps } = new RunAnimation({
+    ...run,
+    events: [...events, { kind: "violation", ms, actor: "" }],
+    failure: { message: "", ms, actors: [culprit] },
+  });
+  expect(steps.filter(({ caption }) => caption.includes("fails here"))).toHaveLength(count);
+});

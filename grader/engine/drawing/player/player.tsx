@@ -1,0 +1,258 @@
+/* The stage plays a recorded run. It knows nothing about any protocol. */
+
+import type { ComponentChildren } from "preact";
+import { useEffect, useErrorBoundary, useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import type { RecordedEvent, Recording } from "#lib/trace";
+import { Card, Gauge, IconButton, Legend } from "../card.tsx";
+import { ChipView, Drawing } from "../cast.tsx";
+import { clamp } from "../geometry.ts";
+import { prefersReducedMotion, usePlayhead, useViewport } from "../hooks.ts";
+import type { Scene, SceneEvent, StageLayout } from "../scene.ts";
+import { type AnimationOptions, RunAnimation } from "./animation.ts";
+import { FaultControls, type StageEditing } from "./fault-controls.tsx";
+import { chooseLayout, FloorPlan, placesEveryone } from "./floor-plan.ts";
+import type { AnimationStep } from "./steps.ts";
+import { Timeline } from "./timeline.tsx";
+import { World } from "./world.tsx";
+
+const defaultTitle = "A recorded run";
+
+/** A step: its index, which counts from the end if it is negative, or a test that the event of its caption is the first to pass. */
+export type StepSelector = number | ((event: SceneEvent) => boolean);
+
+/** The props of `Stage`. Keep `recording` and `scene` the same between renders, since the animation is built from them. */
+export interface StageProps extends AnimationOptions {
+  readonly recording: Recording;
+  /** How to draw this protocol. Without one, the stage picks fields and captions automatically. */
+  readonly scene?: Scene | undefined;
+  /** @default "A recorded run" */
+  readonly title?: string | undefined;
+  /** More content for the header, such as a badge that says whose code ran. */
+  readonly header?: ComponentChildren;
+  /** The step to rest on when the stage doesn't play automatically. @default the last step of a failing run, or else the first */
+  readonly poster?: StepSelector | undefined;
+  /** The number of an event to show instead of playing. The stage moves there again whenever this changes. */
+  readonly event?: number | undefined;
+  /** Whether to play once the stage is in view, unless the reader prefers reduced motion. @default false */
+  readonly autoplay?: boolean | undefined;
+  /** Content that goes next to the drawing on a wide card, and at the bottom of a narrow one. */
+  readonly details?: ComponentChildren;
+  /** Called with the events of each step that is shown, and with the one among them that the caption is about. */
+  readonly onStep?: ((events: readonly RecordedEvent[], lead: RecordedEvent | undefined) => void) | undefined;
+  /** Called when the reader clicks an actor. */
+  readonly onInspect?: ((actor: string) => void) | undefined;
+  /** More content about the current step. */
+  readonly children?: ComponentChildren;
+  readonly editing?: StageEditing | undefined;
+  readonly class?: string | undefined;
+}
+
+/** The card width, in pixels, from which details fit next to the drawing. */
+const minSplitWidth = 960;
+
+/** Plays a run: the actors and their messages, one sentence per step, and a timeline. */
+export function Stage(props: StageProps) {
+  // The learner's code can produce any data at all, and the page around the stage must survive it.
+  const [error, retry] = useErrorBoundary();
+  useEffect(() => {
+    if (error) retry();
+  }, [props.recording]);
+  if (!error) return <Player {...props} />;
+  return (
+    <Card title={props.title ?? defaultTitle} caption={`This run can't be drawn: ${error}`}>
+      {null}
+    </Card>
+  );
+}
+
+function Player(props: StageProps) {
+  const { recording, scene, title = defaultTitle, isDetailed, shown, details, editing } = props;
+  const { ref, width: cardWidth, isVisible } = useViewport();
+  const isSplit = details !== undefined && cardWidth >= minSplitWidth;
+  const width = isSplit ? Math.round(0.53 * cardWidth) - 20 : cardWidth;
+  const animation = useMemo(
+    () => new RunAnimation(recording, scene, { isDetailed, shown }),
+    [recording, scene, isDetailed, shown],
+  );
+  const plan = useFloorPlan(animation, width, editing !== undefined);
+  const playhead = useAnimationPlayhead(animation, isVisible, props);
+  const time = Math.min(playhead.time, animation.duration);
+  const stepIndex = animation.getStepIndex(time);
+  const step = animation.steps[stepIndex] as AnimationStep;
+  // A list that follows the stage event by event skips the steps that a glide passes through.
+  const reportedIndex = animation.isByEvent ? animation.getStepIndex(playhead.destination) : stepIndex;
+  useStepReport(animation, reportedIndex, props);
+  const edits = useMemo(() => editing?.listEdits(animation, stepIndex) ?? [], [step, editing]);
+  // Steps count from where a glide is heading, so that quick presses add up.
+  const goal = useRef(0);
+  const moveBy = (count: number) => {
+    const from = playhead.isGliding ? goal.current : stepIndex;
+    goal.current = clamp(from + count, 0, animation.steps.length - 1);
+    playhead.glide((animation.steps[goal.current] as AnimationStep).rest);
+  };
+  const caption =
+    playhead.isPlaying && step.isBrief ? "Fast-forwarding through routine traffic…" : step.caption;
+  const footer = (
+    <>
+      <div class="stage-transport">
+        <IconButton name="Previous step" onClick={() => moveBy(-1)} />
+        <IconButton name={playhead.isPlaying ? "Pause" : "Play"} onClick={playhead.toggle} />
+        <IconButton name="Next step" onClick={() => moveBy(1)} />
+        <Position {...{ animation, time, stepIndex, isDetailed }} />
+      </div>
+      <Timeline {...{ animation, time, stepIndex }} onSeek={playhead.seek} onMove={moveBy} />
+      {editing && (
+        <FaultControls
+          {...{ editing, animation, stepIndex, edits }}
+          onOpen={() => playhead.seek(step.rest)}
+        />
+      )}
+    </>
+  );
+  return (
+    <Card
+      cardRef={ref}
+      class={`stage ${caption.length > 130 ? "has-long-caption" : ""} ${isSplit ? "is-split" : ""} ${props.class ?? ""}`}
+      title={title}
+      header={
+        <StageHeader animation={animation} time={time}>
+          {props.header}
+        </StageHeader>
+      }
+      caption={caption}
+      isPlaying={playhead.isPlaying}
+      footer={footer}
+    >
+      <Drawing width={width} height={plan.layout.height} label={title}>
+        <World {...{ animation, plan, time, edits }} onEdit={editing?.onEdit} onInspect={props.onInspect} />
+      </Drawing>
+      {props.children}
+      {details && <div class="stage-details">{details}</div>}
+    </Card>
+  );
+}
+
+function useStepReport(animation: RunAnimation, stepIndex: number, { recording, onStep }: StageProps): void {
+  const step = animation.steps[stepIndex] as AnimationStep;
+  useLayoutEffect(() => {
+    const toRecorded = ({ index }: { index: number }) => recording.events[index] as RecordedEvent;
+    const { events } = animation.isByEvent && step.lead ? animation.getMoment(step.lead) : step.moment;
+    onStep?.(events.map(toRecorded), step.lead && toRecorded(step.lead));
+  }, [step]);
+}
+
+/** Shows the step and the virtual time. Where a printed trace is in sight, it also shows the event's number there. */
+function Position({
+  animation,
+  time,
+  stepIndex,
+  isDetailed,
+}: { animation: RunAnimation; time: number; stepIndex: number } & AnimationOptions) {
+  const { lead, moment } = animation.steps[stepIndex] as AnimationStep;
+  if (animation.isByEvent)
+    return (
+      <p>
+        <span>
+          event <b>{lead?.number}</b>
+        </span>
+        <span>{lead?.ms} ms</span>
+      </p>
+    );
+  const number = isDetailed ? lead?.number : undefined;
+  return (
+    <p>
+      <span>
+        <b>{stepIndex + 1}</b> of {animation.steps.length}
+      </span>
+      <span>
+        {number === undefined
+          ? `${Math.round(animation.getMs(time))} ms`
+          : `event ${number}, ${moment.ms} ms`}
+      </span>
+    </p>
+  );
+}
+
+function StageHeader({
+  animation,
+  time,
+  children,
+}: {
+  animation: RunAnimation;
+  time: number;
+  children: ComponentChildren;
+}) {
+  const { scene, actors } = animation;
+  const legend = scene.hasLegend?.(actors) === false ? [] : (scene.legend ?? []);
+  const gauge = animation.readGauge(time);
+  return (
+    <>
+      {legend.length > 0 && (
+        <Legend items={legend.map(([chip, meaning]) => [<ChipView chip={chip} />, meaning])} />
+      )}
+      {gauge && <Gauge label={gauge.label} value={String(gauge.value)} isViolated={gauge.isViolated} />}
+      {children}
+    </>
+  );
+}
+
+/** Lays an animation out. While the reader edits a run, its actors keep their places if they can. */
+function useFloorPlan(animation: RunAnimation, width: number, isEditable: boolean): FloorPlan {
+  const previous = useRef<{ layout: StageLayout; width: number }>(undefined);
+  return useMemo(() => {
+    const kept = isEditable && previous.current?.width === width ? previous.current.layout : undefined;
+    const layout = placesEveryone(kept, animation) ? kept : chooseLayout(animation, width);
+    previous.current = { layout, width };
+    return new FloorPlan(animation, layout, width);
+  }, [animation, width]);
+}
+
+function selectStep(
+  { steps, recording }: RunAnimation,
+  selector: StepSelector = recording.failure ? -1 : 0,
+): AnimationStep {
+  const step =
+    typeof selector === "number" ? steps.at(selector) : steps.find(({ lead }) => lead && selector(lead));
+  return step ?? (steps.at(-1) as AnimationStep);
+}
+
+/** Provides the playhead, and moves it when the animation or the requested event changes. */
+function useAnimationPlayhead(
+  animation: RunAnimation,
+  isVisible: boolean,
+  { poster, event, autoplay, editing }: StageProps,
+) {
+  const start = useMemo(
+    () => (event === undefined ? selectStep(animation, poster) : animation.findStep(event)),
+    [animation, event],
+  );
+  const playhead = usePlayhead({
+    duration: animation.duration,
+    isVisible,
+    poster: start.rest,
+    autoplay: event === undefined && autoplay,
+  });
+  const shown = useRef({ animation, event });
+  useLayoutEffect(() => {
+    const previous = shown.current;
+    shown.current = { animation, event };
+    if (previous.animation === animation) {
+      const step = animation.steps[
+        animation.getStepIndex(animation.isByEvent ? playhead.destination : playhead.time)
+      ] as AnimationStep;
+      const isShown = animation.isByEvent
+        ? step === start
+        : step.moment.events.some(({ number }) => number === event);
+      if (previous.event !== event && event !== undefined && !isShown) playhead.glide(start.rest);
+    } else if (editing) {
+      // Show what the edit changed, from the first step at which the two runs differ.
+      const isNew = ({ caption, moment }: AnimationStep, i: number) =>
+        caption !== previous.animation.steps[i]?.caption ||
+        moment.ms !== previous.animation.steps[i]?.moment.ms;
+      const step = animation.steps.find(isNew) ?? start;
+      if (prefersReducedMotion()) playhead.seek(step.rest);
+      else playhead.play(Math.max(0, step.moment.time - 0.6));
+    } else playhead.seek(start.rest);
+  }, [animation, event]);
+  return playhead;
+}

@@ -1,0 +1,62 @@
+/* Scenes read data that the learner's code produced, so they may throw, or return things that their types rule out. */
+
+import { type Chip, charWidth, getChipWidth } from "../chip.ts";
+import type { ActorFace } from "../scene.ts";
+import { shorten } from "../summarize.ts";
+
+/** Calls a scene, and returns undefined if it throws, so that the generic scene takes over. */
+export function attempt<Result>(callScene: () => Result): Result | undefined {
+  try {
+    return callScene();
+  } catch {
+    return undefined;
+  }
+}
+
+/** An object in place of text would be rendered as a virtual DOM node. */
+function toText(value: unknown): string {
+  return typeof value === "object" && value !== null ? JSON.stringify(value) : String(value ?? "");
+}
+
+const cleanChip = (chip: Chip): Chip => ({ ...chip, text: toText(chip.text) });
+
+/** Returns a face in which all text is a string. Throws if its rows are malformed. */
+export function cleanFace(face: ActorFace | null | undefined): ActorFace | null | undefined {
+  if (!face) return face === null ? null : undefined;
+  return {
+    ...face,
+    role: toText(face.role) || undefined,
+    status: face.status ? cleanChip(face.status) : undefined,
+    memory: face.memory?.map((row) => row.map(cleanChip)),
+    disk: face.disk?.map((row) => row.map(cleanChip)),
+  };
+}
+
+/** Returns a pill whose text is a string. */
+export function cleanPill(pill: Partial<Chip> | null | undefined): Partial<Chip> | null | undefined {
+  return pill && { ...pill, text: shorten(toText(pill.text), 32) };
+}
+
+/** Returns the width of a row of chips, in pixels. */
+export function getRowWidth(row: readonly Chip[]): number {
+  return row.reduce((sum, chip) => sum + getChipWidth(chip) + 4, -4);
+}
+
+/** Shortens a chip's text until the chip fits into a width. */
+export function fitChip(chip: Chip, width: number): Chip {
+  const excess = Math.ceil((getChipWidth(chip) - width) / charWidth);
+  if (excess <= 0) return chip;
+  // In "nextTimestamp 100", the number matters more than the end of the name.
+  const [value = ""] = / -?\d{1,5}$/.exec(chip.text) ?? [];
+  const name = chip.text.slice(0, chip.text.length - value.length);
+  return { ...chip, text: shorten(name, name.length - excess) + value };
+}
+
+/** Fits rows into a box. A row that is too long keeps its last chips, which in a log are the newest. */
+export function fitRows(rows: ActorFace["memory"] = [], width: number, height: number): Chip[][] {
+  return rows.slice(0, Math.floor((height + 4) / 28)).map((row) => {
+    let first = 0;
+    while (first < row.length - 1 && getRowWidth(row.slice(first)) > width) first++;
+    return row.slice(first).map((chip) => fitChip(chip, width));
+  });
+}

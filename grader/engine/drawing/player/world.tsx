@@ -1,0 +1,239 @@
+/* One frame of an animation. It is a pure function of the playback time. */
+
+import { useMemo } from "preact/hooks";
+import { Cross, Person, Server, Tear } from "../cast.tsx";
+import { clamp, lerpPoint, type Point, translate } from "../geometry.ts";
+import type { SceneEvent } from "../scene.ts";
+import { shorten } from "../summarize.ts";
+import type { Outage, RunAnimation } from "./animation.ts";
+import { listStandingLinks, peerSize } from "./auto-layout.ts";
+import { EventMessages } from "./event-messages.tsx";
+import type { FaultEdit } from "./fault-edits.ts";
+import type { FloorPlan } from "./floor-plan.ts";
+import { Messages } from "./messages.tsx";
+import { type Footprint, getRoutePoint, toRoutePath } from "./routes.ts";
+import { fitChip, fitRows } from "./safe-scene.ts";
+
+/** What the parts of a frame are drawn from. */
+export interface FrameProps {
+  readonly animation: RunAnimation;
+  readonly plan: FloorPlan;
+  /** The playback time, in seconds. */
+  readonly time: number;
+  /** The faults that clicking can inject. The stage's menu offers the same ones to the keyboard. */
+  readonly edits?: readonly FaultEdit[];
+  readonly onEdit?: ((edit: FaultEdit) => void) | undefined;
+  /** Makes the actors clickable. The inspector lists the same ones for the keyboard. */
+  readonly onInspect?: ((actor: string) => void) | undefined;
+}
+
+const tearSeconds = 0.5;
+const drainSeconds = 0.7;
+
+/** Draws the links, partitions, actors and messages at one time. It belongs in a `Drawing`. */
+export function World(props: FrameProps) {
+  const { animation, plan, time, edits = [], onEdit } = props;
+  const links = useMemo(() => listStandingLinks(animation), [animation]);
+  const outage = animation.outages.find(({ from, to }) => from <= time && time < to);
+  const isSevered = (a: string, b: string) =>
+    outage?.links.some((link) => link.includes(a) && link.includes(b));
+  const { failure } = animation.recording;
+  const violation = failure && animation.events.findLast(({ kind }) => kind === "violation");
+  const culprits = violation && animation.getMoment(violation).time <= time ? failure.actors : [];
+  const actors = [...plan.actors];
+  // An event without a message, such as a timer, would otherwise change nothing that the reader can see.
+  const lead = animation.isByEvent ? animation.steps[animation.getStepIndex(time)]?.lead : undefined;
+  const spotlit = lead && findLocalActor(lead, plan);
+  return (
+    <>
+      {spotlit && <Halo {...spotlit} look="spotlight" />}
+      <g>{actors.map(([id, footprint]) => culprits.includes(id) && <Halo key={id} {...footprint} />)}</g>
+      <g>
+        {links.map(([a, b]) => (
+          <path class={isSevered(a, b) ? "link severed" : "link"} d={toRoutePath(plan.getRoute(a, b))} />
+        ))}
+      </g>
+      <g>
+        {animation.outages.map(
+          (other) =>
+            other.from <= time &&
+            time < other.to + tearSeconds && <Tears {...props} outage={other} links={links} />,
+        )}
+      </g>
+      <g>
+        {actors.map(([id, { at, side, above }]) => (
+          <g key={id} data-actor={id} transform={translate(...at)}>
+            <ActorView {...props} id={id} />
+            {culprits.includes(id) && <Cross x={Math.max(6 - side, 15 - at[0])} y={8 - above} />}
+            {props.onInspect && <InspectTarget {...props} id={id} />}
+          </g>
+        ))}
+      </g>
+      <g>
+        {edits
+          .toReversed()
+          .map(
+            (edit) =>
+              edit.kind !== "drop" && <EditTarget key={edit.label} plan={plan} edit={edit} onEdit={onEdit} />,
+          )}
+      </g>
+      {animation.isByEvent ? <EventMessages {...props} /> : <Messages {...props} />}
+    </>
+  );
+}
+
+/** Returns the actor that an event involves, if it involves only one of those on stage and isn't a crash. */
+function findLocalActor({ kind, actor, peer = actor }: SceneEvent, plan: FloorPlan): Footprint | undefined {
+  const drawn = [...new Set([actor, peer])].flatMap((id) => plan.actors.get(id) ?? []);
+  return drawn.length === 1 && kind !== "crash" ? drawn[0] : undefined;
+}
+
+function Halo({ at: [x, y], side, above, below, look = "culprit" }: Footprint & { look?: string }) {
+  return (
+    <rect
+      class={look}
+      x={x - side + 1}
+      y={y - above - 4}
+      width={2 * side - 2}
+      height={above + below + 10}
+      rx={20}
+    />
+  );
+}
+
+function ActorView({ animation, plan, time, id }: FrameProps & { id: string }) {
+  const state = animation.getState(id, time);
+  const face = animation.getFace(state) ?? {};
+  if (animation.isPerson(id)) {
+    const name = shorten(face.role ?? id, 14);
+    const status = state.isUp ? face.status : ({ text: "crashed", tone: "fault" } as const);
+    const { at } = plan.actors.get(id) as Footprint;
+    return (
+      <Person
+        name={name}
+        status={status && fitChip(status, 2 * Math.min(90, at[0] - 4, plan.width - at[0] - 4))}
+      />
+    );
+  }
+  const size = state.kind === "peer" ? peerSize : plan.layout.size;
+  const latest = animation.findEvent(id, time);
+  const findRecent = (isWanted: (event: SceneEvent) => boolean) =>
+    animation.getHistory(id).findLast((event) => event.index <= (latest?.index ?? -1) && isWanted(event));
+  const crash = state.isUp ? undefined : findRecent(({ kind }) => kind === "crash");
+  const memory = crash ? animation.getFace(crash.before)?.memory : face.memory;
+  const labelHeight = size.width > 140 ? 14 : 0;
+  const hasRoomForRole = 9 * id.length + 7 * (face.role?.length ?? 0) + 16 <= size.width;
+  const fitted = {
+    ...face,
+    role: hasRoomForRole ? face.role : undefined,
+    memory: fitRows(memory, size.width - 8, size.memory - labelHeight),
+    disk: fitRows(face.disk, size.width - 8, size.disk - labelHeight),
+  };
+  const timer =
+    face.timer === undefined
+      ? undefined
+      : findRecent(
+          ({ kind, message }) => kind === "crash" || (/timer$/i.test(kind) && message.type === face.timer),
+        );
+  const remaining =
+    timer?.dueMs === undefined
+      ? undefined
+      : (timer.dueMs - animation.getMs(time)) / (timer.dueMs - timer.ms || 1);
+  const wiped =
+    crash &&
+    (animation.getMoment(crash).index === 0 ? 1 : (time - animation.getMoment(crash).time) / drainSeconds);
+  return (
+    <>
+      <Server
+        name={shorten(id, Math.floor(size.width / 9) - 1)}
+        face={fitted}
+        size={size}
+        wiped={wiped}
+        timer={remaining}
+      />
+      {state.isPaused && (
+        <g class="paused" transform={translate(10 - size.width / 2, -(size.memory + size.disk) / 2 - 9)}>
+          <circle r={15} />
+          <path d="M-4-6v12M4-6v12" />
+        </g>
+      )}
+    </>
+  );
+}
+
+/** Draws an outage as one tear between its two sides if they lie apart, and otherwise as a tear across each link. */
+function Tears({ plan, time, outage, links }: FrameProps & { outage: Outage; links: Outage["links"] }) {
+  const growth = clamp(
+    Math.min(outage.from === 0 ? tearSeconds : time - outage.from, outage.to + tearSeconds - time) /
+      tearSeconds,
+  );
+  const divide = plan.getDivide(outage);
+  if (divide) {
+    const { axis, position } = divide;
+    const [from, to]: [Point, Point] = axis
+      ? [
+          [0, position],
+          [plan.width + 15, position],
+        ]
+      : [
+          [position, 12],
+          [position, plan.layout.height - 4],
+        ];
+    return <Tear from={from} to={lerpPoint(from, to, growth)} />;
+  }
+  const drawn = outage.links.filter(([a, b]) =>
+    outage.links.length <= 2
+      ? plan.actors.has(a) && plan.actors.has(b)
+      : links.some((link) => link.includes(a) && link.includes(b)),
+  );
+  return (
+    <g opacity={growth}>
+      {drawn.map(([from, to]) => {
+        const isOneWay = !outage.links.some(([a, b]) => a === to && b === from);
+        if (!isOneWay && from > to) return null;
+        const [route, fraction] = [plan.getRoute(from, to), plan.findTear(outage, from, to)];
+        const [[x, y], ahead] = [getRoutePoint(route, fraction), getRoutePoint(route, fraction + 0.01)];
+        const degrees = Math.round((Math.atan2(ahead[1] - y, ahead[0] - x) * 180) / Math.PI);
+        return (
+          <g class="link-tear" transform={`${translate(x, y)} rotate(${degrees})`}>
+            <path class="gap" d="M0-13V13" />
+            <path d={`M3-16-3-8 3 0-3 8 3 16${isOneWay ? "M-34 0h22m-7-6 7 6-7 6" : ""}`} />
+          </g>
+        );
+      })}
+    </g>
+  );
+}
+
+function InspectTarget({ plan, id, onInspect }: FrameProps & { id: string }) {
+  const { side, above, below } = plan.actors.get(id) as Footprint;
+  const action = { onClick: () => onInspect?.(id), children: <title>Show the state of {id}</title> };
+  return (
+    <rect class="target" x={-side} y={-above} width={2 * side} height={above + below} rx={16} {...action} />
+  );
+}
+
+function EditTarget({ plan, edit, onEdit }: Pick<FrameProps, "plan" | "onEdit"> & { edit: FaultEdit }) {
+  const [first = "", second] = edit.actors;
+  const footprint = plan.actors.get(first);
+  if (!footprint || (second !== undefined && !plan.actors.has(second))) return null;
+  const { at, side, above, below } = footprint;
+  const common = {
+    "data-edit": edit.label,
+    onClick: () => onEdit?.(edit),
+    children: <title>{edit.label}</title>,
+  };
+  if (second !== undefined)
+    return <path class="link-target" d={toRoutePath(plan.getRoute(first, second))} {...common} />;
+  return (
+    <rect
+      class="target"
+      x={at[0] - side}
+      y={at[1] - above}
+      width={2 * side}
+      height={above + below + 6}
+      rx={16}
+      {...common}
+    />
+  );
+}

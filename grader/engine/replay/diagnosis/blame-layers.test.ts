@@ -1,0 +1,60 @@
+import { expect, test } from "vitest";
+import { listLayerSlugs } from "#engine/course/layers.ts";
+import { commonAnomalies } from "#engine/course/rules.ts";
+import { formatLayerAdvice, formatSubstitutions, listReplacedLayers } from "#engine/runner/layer-findings.ts";
+import type { PartVerdict } from "#engine/runner/score.ts";
+import { type LayerExperiments, type LayerRerun, settleStack } from "#engine/runner/settle-stack.ts";
+import { blameLayers } from "./blame-layers.ts";
+
+const slug = "19-your-database";
+const layers = listLayerSlugs(slug).map((chapter) => ({ chapter, isSubstitute: false, unfinishedParts: [] }));
+
+function createVerdict(hasFailed: boolean, outcome: object = { kind: "AssertionFailure" }): PartVerdict {
+  const tests = [{ name: "a test", status: hasFailed ? "failed" : "passed", outcome }];
+  return { rubric: { part: "19.1" }, tests, layers } as unknown as PartVerdict;
+}
+
+type FailureModel = (rerun: LayerRerun) => boolean;
+
+async function diagnose(failedParts: string[], fails: FailureModel, verdict = createVerdict(true)) {
+  const experiments: LayerExperiments = {
+    checkLayerPart: async (_, name) => !failedParts.includes(name),
+    rerun: async (request) => createVerdict(fails(request)),
+  };
+  const part = await blameLayers(await settleStack(verdict, experiments), experiments);
+  const texts = [...listReplacedLayers(part), ...formatLayerAdvice(part), ...formatSubstitutions(part)];
+  return [part.tests[0]?.status, ...texts].join();
+}
+
+const onOwnRaft: FailureModel = ({ replacedLayers }) => !replacedLayers.includes("12-raft");
+
+test.each<[string, string[], FailureModel, RegExp]>([
+  ["a broken Raft", ["12.3", "12.4"], onOwnRaft, /^passed,12-raft$/],
+  ["a broken ring and Raft", ["05.2", "12.6"], onOwnRaft, /^passed,05-partitioning,12-raft$/],
+  ["a broken Raft under broken glue", ["12.3"], () => true, /^failed,12-raft$/],
+  ["a broken Raft and transactions", ["12.3", "14.2"], () => true, /^failed,12-raft,.*grade 14.2$/s],
+  ["broken glue and a failing stretch part", ["12.7"], () => true, /^failed$/],
+  ["a failure that only a correct Raft has", [], onOwnRaft, /^failed,With the built-in replicated log/],
+  ["a bug that the substitute hides once", [], (run) => onOwnRaft(run) || run.round !== 0, /^failed$/],
+  ["a rare bug", [], () => false, /^failed$/],
+])("%s", async (_, failedParts, fails, expected) => {
+  expect(await diagnose(failedParts, fails)).toMatch(expected);
+});
+
+test.each([
+  ["passed", undefined, "passed"],
+  ["not-started", "19.1", "not-started"],
+  ["not-started", "12.3", "passed,12-raft"],
+])("a test that is %s, with the todo %s, becomes %s on a broken Raft", async (status, todo, expected) => {
+  const verdict = { ...createVerdict(false), tests: [{ status, outcome: { todo } }] };
+  expect(await diagnose(["12.3"], onOwnRaft, verdict as unknown as PartVerdict)).toBe(expected);
+});
+
+test.each([
+  ["database.ts", /^failed$/],
+  ["12-raft/index.ts", /^passed,12-raft$/],
+  ["14-distributed-sql/shard.ts", /grade 14.2$/],
+])("a load error in %s", async (file, expected) => {
+  const verdict = createVerdict(true, { anomaly: commonAnomalies.loadError.of(file) });
+  expect(await diagnose(["14.2"], onOwnRaft, verdict)).toMatch(expected);
+});

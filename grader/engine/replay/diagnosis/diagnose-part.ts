@@ -1,0 +1,133 @@
+import { formatTestName } from "#engine/runner/test-replay.ts";
+import { reportProgress } from "#engine/runner/worker/liveness/progress.ts";
+import { listProbedFiles, resetProbes } from "#engine/runner/worker/metering/probe-counters.ts";
+import { getSettings, setSettings } from "#engine/runner/worker/settings.ts";
+import { formatAccount } from "#lib/trace";
+import type { FailingRun } from "../failing-run.ts";
+import { buildFailureReport } from "../failure-report.ts";
+import { minimizeFailure } from "../minimize.ts";
+import { WorkBudget } from "../work-budget.ts";
+import { type ConfirmedCause, findCause, findForbiddenSend } from "./causes.ts";
+import type { PartObservations } from "./clues.ts";
+import { CodeMap } from "./code-map.ts";
+import { runExperiments } from "./experiments.ts";
+import type { Diagnosis, DiagnosisRequest } from "./request.ts";
+import { SuspectRanking } from "./suspects.ts";
+import { createLeadTrial, sampleTrials } from "./trials.ts";
+
+/** The work that each stage may do, in steps. */
+const budgets = { choosing: 12_000_000, sampling: 2_500_000, causes: 3_000_000, experiments: 3_500_000 };
+/** A run with more rows or calls than this is hard to read, so another failure is tried. */
+const maxClearLength = 80;
+const maxSuspects = 3;
+
+/**
+ * Diagnoses a part of the submission that this worker has loaded, which must have been compiled with line tracking.
+ * It yields the shrunk failure as soon as it has it, and then the whole diagnosis. All of its searches count steps instead
+ * of time, so the result is the same on every machine.
+ */
+export async function* diagnosePart(request: DiagnosisRequest): AsyncGenerator<Diagnosis> {
+  try {
+    yield* runStages(request);
+  } finally {
+    // The worker's next request must not inherit an alteration or a limit.
+    resetProbes();
+  }
+}
+
+async function* runStages(request: DiagnosisRequest): AsyncGenerator<Diagnosis> {
+  const { effort = 1 } = request;
+  const { index, run } = await chooseLead(request);
+  const plain = run && buildFailureReport(run);
+  yield { lead: index, ...(plain && { report: plain }), tests: {} };
+  const code = new CodeMap(listProbedFiles());
+  if (effort === 0 || code.probes.length === 0) return;
+  reportProgress("the failing run was shrunk");
+  setSettings({ ...getSettings(), seed: request.seed });
+  const trials = await sampleTrials(request, effort * budgets.sampling);
+  const repeatable = run?.simulatedRun ?? run;
+  const lead = run
+    ? await createLeadTrial(index, { ...run, repeat: repeatable?.repeat }, budgets.causes)
+    : trials.find(({ hasFailed }) => hasFailed);
+  if (!lead) return;
+  const confirmed =
+    repeatable && (await findCause(code, repeatable, lead, trials, new WorkBudget(budgets.causes)));
+  const thrownAt = plain?.thrownAt?.[0];
+  const before = { request, thrownAt, code, lead, trace: run?.trace, trials, experiments: new Map() };
+  const likeliest = new SuspectRanking(before).listProbes().map(({ probe }) => probe);
+  const experiments = await runExperiments(likeliest, lead, trials, effort * budgets.experiments);
+  const ranking = new SuspectRanking({ ...before, experiments });
+  const shown = confirmed ?? (thrownAt ? undefined : run && findForbiddenSend(code, run.trace, ranking));
+  const explained = confirmed ? repeatable : run;
+  const report = explained && shown ? buildFailureReport(explained, shown) : plain;
+  const tests = request.tests
+    .filter(({ hasFailed }) => hasFailed)
+    .map((test) => [test.index, diagnoseTest(test.index, before, ranking, confirmed)]);
+  const evidence = ranking.listProbes().map(({ probe: { file, line }, clues }) => ({ file, line, clues }));
+  const diagnosis = {
+    lead: index,
+    ...(report && { report }),
+    tests: Object.fromEntries(tests),
+    ...(request.includesEvidence && { evidence }),
+  };
+  yield diagnosis;
+  if (!report || !run?.trace.narrator || effort < 1) return;
+  resetProbes();
+  const remarks = formatAccount({ lines: [], remarks: run.trace.narrator.experiment() });
+  yield { ...diagnosis, report: { ...report, trace: [...report.trace, ...remarks] } };
+}
+
+/** Returns a test's cause, if it has the lead's, and the best suspects among the functions that its failing runs used. */
+function diagnoseTest(
+  test: number,
+  { request, lead, trials }: PartObservations,
+  ranking: SuspectRanking,
+  confirmed: ConfirmedCause | undefined,
+): Diagnosis["tests"][number] {
+  let cause = test === lead.test ? confirmed?.cause : undefined;
+  if (confirmed?.fixedTests.includes(test) && !cause) {
+    const { event: _, label, ...rest } = confirmed.cause;
+    const name = formatTestName({ part: request.part, index: lead.test });
+    cause = {
+      ...rest,
+      label,
+      reason: `As in ${name}: ${label}. The change that fixes that run fixes this test's too.`,
+    };
+  }
+  const failing = trials.filter((trial) => trial.test === test && trial.hasFailed);
+  const isUsed = (id: number) =>
+    test === lead.test || failing.length === 0 || failing.some(({ coverage }) => coverage.counts[id]);
+  const guesses = ranking.functions
+    .filter(
+      ({ owner, probes }) =>
+        !(owner.file === cause?.file && owner.name === cause.function) &&
+        probes.some(({ probe }) => isUsed(probe.id)),
+    )
+    .flatMap((ranked) => ranking.describe(ranked) ?? [])
+    .slice(0, maxSuspects);
+  return cause ? { cause, suspects: [cause, ...guesses].slice(0, maxSuspects) } : { suspects: guesses };
+}
+
+/** Shrinks candidates until one has a short run. A later one has to be much shorter, because it tests a rarer case. */
+async function chooseLead({
+  slug,
+  candidates,
+}: DiagnosisRequest): Promise<{ index: number; run: FailingRun | undefined }> {
+  const budget = new WorkBudget(budgets.choosing);
+  let best = { index: candidates[0]?.index ?? 0, run: undefined as FailingRun | undefined, length: 1 / 0 };
+  for (const [i, { index, replay }] of candidates.entries()) {
+    if (best.length <= maxClearLength || (i >= 2 && budget.remaining <= 0)) break;
+    const run = await minimizeFailure(replay, slug);
+    const length = run ? measureLength(run) : best.length;
+    if (length < best.length * (index < best.index ? 1 : 0.6)) best = { index, run, length };
+  }
+  return best;
+}
+
+function measureLength({ trace, recording, calls = [] }: FailingRun): number {
+  if (trace.length > 0) return trace.length;
+  // A run with neither events nor calls was too long to record.
+  if (calls.length === 0) return Number.MAX_SAFE_INTEGER;
+  // The calls of a scripted test aren't shown.
+  return recording ? calls.length : 0;
+}

@@ -1,0 +1,132 @@
+/* The input and the output of a diagnosis. The grader's process and the page use this file, so it runs no submission. */
+
+import { listPartFiles } from "#engine/course/rubric.ts";
+import { commonAnomalies } from "#engine/course/rules.ts";
+import { isLayerBlamed, listReplacedLayers } from "#engine/runner/layer-findings.ts";
+import {
+  findLeadFailure,
+  isClusterFailure,
+  type PartVerdict,
+  type TestVerdict,
+} from "#engine/runner/score.ts";
+import { formatWholeTestReplay } from "#engine/runner/test-replay.ts";
+import type { TestOutcome } from "#engine/runner/worker/journal.ts";
+import type { SourceLine } from "#lib/sim";
+import type { FailureReport } from "../failure-report.ts";
+
+/** A part that has failed. */
+export interface DiagnosisRequest {
+  readonly slug: string;
+  readonly part: string;
+  /** The files that the part asks the learner to edit. */
+  readonly files: readonly string[];
+  /** The base seed with which it was graded. */
+  readonly seed: number;
+  /** The tests that can be rerun, each with its position in the part and the replay string of its failing run. */
+  readonly tests: readonly {
+    readonly index: number;
+    readonly hasFailed: boolean;
+    readonly replay?: string | undefined;
+  }[];
+  /** The failures that could lead the verdict, best first. A later one is used if its run is much shorter. */
+  readonly candidates: readonly { readonly index: number; readonly replay: string }[];
+  /** Scales the budgets for ranking suspects. With 0, the failure is only shrunk. It defaults to 1. */
+  readonly effort?: number;
+  /** Asks for a worker without line tracking, because the bug is in a layer and the trace must not accuse a line. */
+  readonly omitsLines?: boolean;
+  /** The layers whose substitutes the worker has to load, because the part was graded on them. */
+  readonly replacedLayers?: readonly string[];
+  /** Makes the result include the clues, for fitting their weights. */
+  readonly includesEvidence?: boolean;
+}
+
+/** The findings about a failed part. */
+export interface Diagnosis {
+  /** The position of the test that leads the verdict. */
+  readonly lead: number;
+  /** The lead's shrunk run. It is absent if the failure couldn't be repeated. */
+  readonly report?: FailureReport;
+  /** The suspects of each failed test, by position, and the cause of those that are known to have the lead's. */
+  readonly tests: { readonly [index: number]: Pick<TestOutcome, "suspects" | "cause"> };
+  /** The strength of each clue, by name, at every probe that was ranked. */
+  readonly evidence?: readonly (SourceLine & { readonly clues: { readonly [name: string]: number } })[];
+}
+
+/** Returns whether a failed test is worth rerunning. One that hung would hang again, and one that can't load shows nothing. */
+export function canRerun({ status, outcome: { kind = "Died", replay } }: TestVerdict): boolean {
+  const isHung = kind === "Died" || (kind === "RunawayLoop" && replay === undefined);
+  return status === "failed" && kind !== "ModuleLoadError" && !isHung;
+}
+
+/** Returns the replay string of a failed test's run or, if it is scripted, of the whole test. */
+export function getReplay({ id, outcome }: TestVerdict, seed: number): string {
+  return outcome.replay ?? formatWholeTestReplay(id, seed);
+}
+
+/** Returns the request for a part's diagnosis, or undefined if it has no failure that can be rerun. */
+export function planDiagnosis(slug: string, part: PartVerdict, seed: number): DiagnosisRequest | undefined {
+  const lead = findLeadFailure(part);
+  if (!lead || !canRerun(lead)) return undefined;
+  const isAlike = (test: TestVerdict) =>
+    test !== lead &&
+    canRerun(test) &&
+    !test.isDeferred &&
+    test.outcome.anomaly?.name === lead.outcome.anomaly?.name;
+  // A suite goes from ordinary cases to rare ones, and a fuzz test's run is usually the longest.
+  const others = part.tests
+    .filter(isAlike)
+    .sort((a, b) => Number(isClusterFailure(a)) - Number(isClusterFailure(b)));
+  const isRunaway = ({ outcome }: TestVerdict) => outcome.anomaly?.name === commonAnomalies.runawayLoop.name;
+  return {
+    slug,
+    part: part.rubric.part,
+    files: listPartFiles(part.rubric),
+    seed,
+    tests: part.tests.flatMap((test, index) =>
+      test.status === "passed" || canRerun(test)
+        ? [{ index, hasFailed: test.status === "failed", replay: test.outcome.replay }]
+        : [],
+    ),
+    candidates: [lead, ...others].map((test) => ({
+      index: part.tests.indexOf(test),
+      replay: getReplay(test, seed),
+    })),
+    ...(part.layers && { replacedLayers: listReplacedLayers(part) }),
+    // The message already names the loop.
+    ...(isRunaway(lead) && { effort: 0 }),
+    ...(isLayerBlamed(part) && { effort: 0, omitsLines: true }),
+  };
+}
+
+/** Returns a request that only shrinks and records one failure. */
+export function planShrinking(slug: string, replay: string): DiagnosisRequest {
+  return { slug, part: "", files: [], seed: 0, tests: [], candidates: [{ index: 0, replay }], effort: 0 };
+}
+
+/** Adds a diagnosis to a part's verdict. Points and statuses never change. */
+export function applyDiagnosis(part: PartVerdict, { lead, report, tests }: Diagnosis): PartVerdict {
+  const apply = (test: TestVerdict, index: number): TestVerdict => {
+    const diagnosed = { ...test, outcome: { ...test.outcome, ...tests[index] } };
+    return index === lead ? { ...applyReport(diagnosed, report), isLead: true } : diagnosed;
+  };
+  return { ...part, tests: part.tests.map(apply) };
+}
+
+/** Replaces a test's failure with the shrunk one. */
+function applyReport(test: TestVerdict, report: FailureReport | undefined): TestVerdict {
+  if (!report) return test;
+  const { viewerData, calls: _, ...details } = report;
+  const outcome = { ...test.outcome, hasNodes: viewerData !== undefined };
+  if (outcome.replay !== undefined) return { ...test, outcome: { ...outcome, ...details } };
+  // A scripted test's message already quotes the call of a function, so only the events of a node add anything.
+  const { trace, cause, thrownAt } = details;
+  return {
+    ...test,
+    outcome: {
+      ...outcome,
+      ...(thrownAt && { thrownAt }),
+      ...(viewerData && { trace }),
+      ...(cause && { cause }),
+    },
+  };
+}

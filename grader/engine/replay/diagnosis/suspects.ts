@@ -1,0 +1,143 @@
+import type { ProbeKind } from "#engine/compiler/transforms/insert-probes.ts";
+import type { Suspect } from "#engine/runner/worker/journal.ts";
+import { pluralize } from "#lib/trace";
+import { ClueFinder, clueWeights, type PartObservations, type ProbeClues, scoreRepair } from "./clues.ts";
+import type { MappedFunction, MappedProbe } from "./code-map.ts";
+
+/** A function, and the estimated probability that it has the bug. */
+export interface RankedFunction {
+  readonly owner: MappedFunction;
+  readonly probability: number;
+  /** Its probes, likeliest first, each with its odds. */
+  readonly probes: readonly {
+    readonly probe: MappedProbe;
+    readonly clues: ProbeClues;
+    readonly odds: number;
+  }[];
+}
+
+/** Ranks the functions that ran in a failing run. A probe's odds are the exponential of its weighted clues, and a function has those of all its probes. */
+export class SuspectRanking {
+  /** The functions, likeliest first. */
+  readonly functions: readonly RankedFunction[];
+  readonly #observations: PartObservations;
+  readonly #finder: ClueFinder;
+
+  constructor(observations: PartObservations) {
+    this.#observations = observations;
+    this.#finder = new ClueFinder(observations);
+    const weights = Object.entries(clueWeights) as [keyof ProbeClues, number][];
+    const computeOdds = (clues: ProbeClues) =>
+      Math.exp(weights.reduce((sum, [name, weight]) => sum + weight * clues[name], 0));
+    const scored = [...new Set(this.#finder.probes.map(({ owner }) => owner))].map((owner) => {
+      const probes = [...this.#finder.measure(owner)].map(([probe, clues]) => ({
+        probe,
+        clues,
+        odds: computeOdds(clues),
+      }));
+      return {
+        owner,
+        probes: probes.sort((a, b) => b.odds - a.odds),
+        odds: probes.reduce((sum, { odds }) => sum + odds, 0),
+      };
+    });
+    const total = scored.reduce((sum, { odds }) => sum + odds, 0);
+    this.functions = scored
+      .sort((a, b) => b.odds - a.odds)
+      .map(({ odds, ...rest }) => ({ ...rest, probability: odds / total }));
+  }
+
+  /** Returns the probes of all functions, likeliest first. */
+  listProbes(): RankedFunction["probes"] {
+    return this.functions.flatMap(({ probes }) => probes).sort((a, b) => b.odds - a.odds);
+  }
+
+  /**
+   * Picks a line of a function, and words the most specific evidence against it. The result is undefined if all that can
+   * be said would also be true of correct code, such as that the function ran.
+   */
+  describe(ranked: RankedFunction): Suspect | undefined {
+    const { owner } = ranked;
+    // Every failure passes through a dispatcher, and skipping its call hides a bug in the callee.
+    if (owner.onlyForwards && this.functions.length > 1) return undefined;
+    const unused = owner.unusedVariables.find((name) => !optionalParameters.includes(name));
+    const remark = unused === undefined ? "" : ` The function never uses \`${unused}\`.`;
+    const [line = owner.line, evidence = ""] =
+      this.#describeEvidence(ranked) ?? this.#describeRole(ranked) ?? [];
+    const reason = (evidence + remark).trim();
+    return reason ? { file: owner.file, line, function: owner.name, reason } : undefined;
+  }
+
+  #describeEvidence(ranked: RankedFunction): [number, string] | undefined {
+    return (
+      this.#describeExperiment(ranked, true) ??
+      this.#describeCoverage(ranked, 0.4) ??
+      this.#describeExperiment(ranked, false) ??
+      this.#describeCoverage(ranked, 0.15)
+    );
+  }
+
+  /** Describes an alteration that fixes the failing run. With `isRepair`, it must also leave the passing runs intact. */
+  #describeExperiment({ probes }: RankedFunction, isRepair: boolean): [number, string] | undefined {
+    const { experiments } = this.#observations;
+    const score = ({ probe }: { probe: MappedProbe }) =>
+      isRepair ? scoreRepair(experiments.get(probe)) : Number(experiments.get(probe)?.fixesOnce ?? false);
+    const [best] = probes.toSorted((a, b) => score(b) - score(a));
+    if (!best || score(best) === 0) return undefined;
+    const { line, kind } = best.probe;
+    if (!isRepair)
+      return [line, `The failing run passes if ${alterations[kind]} the last time that it runs.`];
+    const { fixed = 0 } = experiments.get(best.probe)?.others ?? {};
+    const others = fixed > 0 ? `, and so ${fixed === 1 ? "does" : "do"} ${pluralize(fixed, "other")}` : "";
+    return [line, `The failing run passes if ${alterations[kind]}${others}.`];
+  }
+
+  /** Describes a probe whose share of the failing runs exceeds that of the passing ones by at least `minGap`. */
+  #describeCoverage({ probes }: RankedFunction, minGap: number): [number, string] | undefined {
+    const { runs } = this.#finder;
+    const found = probes.find(
+      ({ clues }) => runs.passing > 0 && clues.inFailingRuns - clues.inPassingRuns >= minGap,
+    );
+    if (!found) return undefined;
+    const { id, kind, line } = found.probe;
+    const failing = `${runs.countFailing(id)} of ${pluralize(runs.failing, "failing run")}`;
+    return [
+      line,
+      `${events[kind]} in ${failing}, and in ${runs.countPassing(id)} of ${pluralize(runs.passing, "passing one")}.`,
+    ];
+  }
+
+  #describeRole({ owner }: RankedFunction): [number, string] | undefined {
+    const { code, thrownAt } = this.#observations;
+    if (thrownAt && code.findFunction(thrownAt) === owner)
+      return [thrownAt.line, "This line threw the exception."];
+    const called = this.functions.filter(
+      (each) => !each.owner.onlyForwards && each.probes.some(({ clues }) => clues.inLeadRun),
+    );
+    // Elimination is a last resort.
+    if (!called[0] || this.#describeEvidence(called[0])) return undefined;
+    const others = called.filter((each) => each.owner !== owner).map((each) => `\`${each.owner.name}\``);
+    if (others.length === called.length || others.length > 2) return undefined;
+    const exceptions = others.length > 0 ? `, apart from ${others.join(" and ")}` : "";
+    return [owner.line, `No other function of yours does any work in the failing run${exceptions}.`];
+  }
+}
+
+/** The parameters that the stubs give to every handler, whether or not it needs them. */
+const optionalParameters = ["ctx", "from", "raft", "message", "timer"];
+
+/** The words for altering each kind of probe, and for hitting it. */
+const alterations: { readonly [kind in ProbeKind]?: string } = {
+  statement: "this statement is skipped",
+  true: "a condition here is made false",
+  false: "a condition here is made true",
+  tie: "this comparison treats equal values the other way",
+};
+const events: { readonly [kind in ProbeKind]: string } = {
+  entry: "It ran",
+  block: "This block ran",
+  statement: "This statement ran",
+  true: "A condition here was true",
+  false: "A condition here was false",
+  tie: "This compared two equal values",
+};

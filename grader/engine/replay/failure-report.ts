@@ -1,0 +1,89 @@
+import { buildFailureTrace, buildRecording, toFailureTrace } from "#lib/trace";
+import type { FailureCause, RunRecording, TestOutcome } from "../runner/worker/journal.ts";
+import { listProbedFiles } from "../runner/worker/metering/probe-counters.ts";
+import { isAboutLastCall, type LoggedCall, nodeConfigs, selectCalls } from "./call-log.ts";
+import { CodeMap } from "./diagnosis/code-map.ts";
+import type { FailingRun } from "./failing-run.ts";
+import type { RunViewerData } from "./viewer/data.ts";
+
+type OutcomeField = "anomaly" | "message" | "description" | "mismatch" | "where" | "thrownAt" | "cause";
+
+/**
+ * The account of one failing run, usually after shrinking. All fields but `calls` and `viewerData` go into the test's outcome.
+ */
+export interface FailureReport extends Pick<TestOutcome, OutcomeField> {
+  /** The failure trace, one line per event or call. */
+  readonly trace: readonly string[];
+  /** The replay string of the run that this report describes. */
+  readonly replay: string;
+  /** The decisions of the run, if it was generated. */
+  readonly recording?: RunRecording;
+  /** The calls that `trace` lists, if the run involved no node, and the number of others that it omits. */
+  readonly calls?: { readonly shown: readonly LoggedCall[]; readonly omittedCount: number };
+  /** The data for the trace viewer page. It is absent if the run involved no node. */
+  readonly viewerData?: RunViewerData;
+}
+
+/** A cause, with the rows of the trace that show it. */
+export interface ShownCause {
+  readonly cause: FailureCause;
+  readonly rows: readonly number[];
+}
+
+/** Formats a failing run for the terminal and for the viewer. */
+export function buildFailureReport(run: FailingRun, shown?: ShownCause): FailureReport {
+  const { replay, outcome, trace, calls = [], recording } = run;
+  const { anomaly, description, mismatch, where } = outcome;
+  // The engine's errors quote the expression that failed, which the compiler may have wrapped in a probe.
+  const message = outcome.message.replace(/__probes\.\w+\(\.\.\.\)/g, "(intermediate value)");
+  const cause = shown && { cause: shown.cause };
+  const thrown = where && {
+    where,
+    thrownAt: new CodeMap(listProbedFiles()).quoteStack([where, outcome.caller]),
+  };
+  const details = { ...(anomaly && { anomaly }), ...thrown, ...(recording && { recording }) };
+  // Even an undefined description or mismatch has to replace that of the original run.
+  const report = { message, description, mismatch, replay, ...details, ...cause };
+  if (trace.length === 0) {
+    const selected = isAboutLastCall(calls, mismatch)
+      ? [calls.length - 1]
+      : selectCalls(calls, anomaly?.subjects ?? []);
+    return { ...report, ...formatCalls(calls, selected) };
+  }
+  const citations = run.witnesses?.anomaly?.citations ?? [];
+  const failure = { ...run.witnesses, message, ...(anomaly && { anomaly: { ...anomaly, citations } }) };
+  const isShort = mismatch && mismatch.expected.length + mismatch.actual.length <= 100;
+  const caption = isShort ? `Expected ${mismatch.expected}, got ${mismatch.actual}` : "";
+  const recorded = buildRecording(trace, { ...run, failure, caption });
+  const account = narrate(trace, recorded);
+  const { lines, faults, events } = account
+    ? toFailureTrace(account, trace, run.injectedFaults)
+    : buildFailureTrace(trace, {
+        ...run,
+        failure,
+        causeRows: shown?.rows ?? [],
+        configs: new Map([...trace.instances].map(([id, node]) => [id, nodeConfigs.get(node)])),
+      });
+  const viewerData = { recording: recorded, description, faults, keyEvents: events, ...cause };
+  return { ...report, trace: lines, viewerData };
+}
+
+/** Returns the suite's own account of a run. A malformed message may defeat it, and then the generic trace has to do. */
+function narrate({ narrator }: FailingRun["trace"], recording: RunViewerData["recording"]) {
+  try {
+    return narrator?.explain(recording);
+  } catch {
+    return undefined;
+  }
+}
+
+function formatCalls(
+  calls: readonly LoggedCall[],
+  indexes: readonly number[],
+): Pick<FailureReport, "trace" | "calls"> {
+  const shown = indexes.map((index) => calls[index] as LoggedCall);
+  const omittedCount = calls.length - shown.length;
+  const header = omittedCount > 0 ? [`     … ${omittedCount} of ${calls.length} calls omitted`] : [];
+  const lines = indexes.map((index) => `${String(index + 1).padStart(3)}  ${calls[index]?.text}`);
+  return { trace: [...header, ...lines], calls: { shown, omittedCount } };
+}

@@ -1,0 +1,196 @@
+import { resetStepBudget } from "#lib/exercise";
+import { type Anomaly, MisuseError } from "#lib/sim";
+import { pluralize, Trace } from "#lib/trace";
+import { isMinorRule } from "../course/rules.ts";
+import { formatTestName, formatTestReplay, type TestName, type TestReplay } from "../runner/test-replay.ts";
+import { importSubmission, importTests, type SuiteTest } from "../runner/worker/chapter-modules.ts";
+import { explainError } from "../runner/worker/explain-error.ts";
+import { setCheckInterceptor } from "../runner/worker/generated-tests.ts";
+import type { RunRecording, TestOutcome } from "../runner/worker/journal.ts";
+import { readCoverage, resetProbes } from "../runner/worker/metering/probe-counters.ts";
+import { getSettings, setSettings } from "../runner/worker/settings.ts";
+import { runTest } from "../runner/worker/test-outcome.ts";
+import { type Choice, Choices } from "../testkit/choices.ts";
+import type { GeneratedCheck } from "../testkit/generated.ts";
+import { CallLog, observeCalls, recordCalls } from "./call-log.ts";
+import type { FailingRun } from "./failing-run.ts";
+import { recordOutput } from "./record-output.ts";
+import { recordFailingRun } from "./record-test.ts";
+import { shrinkChoices } from "./shrink-choices.ts";
+import { maxShrinkSteps, WorkBudget } from "./work-budget.ts";
+
+/** The work that an attempt takes besides running the submission, in steps: at least, and for each of its decisions. */
+const [stepsPerAttempt, stepsPerDecision] = [2000, 15];
+
+/** A run up to this length is shown even if it may not explain the failure. */
+const maxShortLength = 100;
+
+interface GeneratedRun {
+  readonly check: GeneratedCheck;
+  readonly choices: readonly Choice[];
+  readonly failure: TestOutcome | undefined;
+  /** The anomaly as it was asserted, with its citations. */
+  readonly anomaly?: Anomaly | undefined;
+}
+
+/** Reruns a generated run, and returns the simplest version of it that can be found, or undefined if it passes. */
+export async function minimizeGeneratedRun(
+  id: TestReplay,
+  slug: string,
+  maxSteps = maxShrinkSteps,
+): Promise<FailingRun | undefined> {
+  const original = await rerunTest(id, slug);
+  if (!original.run.failure) return undefined;
+  const { check, choices } = shrinkRun(original.run, maxSteps);
+  const trace = new Trace({ states: true });
+  resetProbes();
+  const { result, calls } = recordCalls(() => recordOutput(trace, () => execute(check, choices, trace)));
+  const coverage = readCoverage();
+  return {
+    replay: formatTestReplay(id),
+    // A submission with hidden state may pass the second time. The original message is still the best that we have.
+    outcome: result.failure ?? original.run.failure,
+    ...(result.anomaly && { witnesses: { anomaly: result.anomaly } }),
+    // A property may drive a node through a harness of its own, which knows nothing of the trace.
+    trace: trace.length > 0 ? trace : await recordFailingRun(() => execute(check, choices)),
+    calls,
+    recording: { check: original.check, choices },
+    coverage,
+    repeat: () => check(new Choices(choices)),
+  };
+}
+
+/** Reruns a generated run, shrinks it if it fails, and returns its decisions. */
+export async function recordShrunkRun(replay: TestReplay, slug: string): Promise<RunRecording> {
+  const { run, check } = await rerunTest(replay, slug);
+  return { check, choices: shrinkRun(run, maxShrinkSteps).choices };
+}
+
+/** Runs each of a test's checks with the seed, and returns the first run that fails, or else the first run. */
+async function rerunTest(replay: TestReplay, slug: string): Promise<{ run: GeneratedRun; check: number }> {
+  const runs = (await loadChecks(replay, slug)).map((check) => execute(check, replay.run as number));
+  const check = Math.max(
+    0,
+    runs.findIndex(({ failure }) => failure),
+  );
+  return { run: runs[check] as GeneratedRun, check };
+}
+
+/** The tests that were loaded last. Loading them again would make the engine optimize their code again. */
+let loaded: { submission: unknown; part: string; seed: number; tests: readonly SuiteTest[] } | undefined;
+
+/** Loads a test whose calls of the submission can be recorded. */
+export async function findTest({ part, index }: TestName, slug: string): Promise<SuiteTest> {
+  const [submission, { seed }] = [await importSubmission(slug), getSettings()];
+  if (!loaded || loaded.submission !== submission || loaded.part !== part || loaded.seed !== seed)
+    loaded = {
+      submission,
+      part,
+      seed,
+      tests: await importTests(slug, part, observeCalls(submission as object)),
+    };
+  const test = loaded.tests[index];
+  if (test) return test;
+  throw new MisuseError(
+    `There is no test ${index + 1}: ${part} has ${pluralize(loaded.tests.length, "test")}.`,
+  );
+}
+
+/** Returns the generated checks of a test, without running them. */
+export async function loadChecks(
+  replay: TestReplay,
+  slug: string,
+): Promise<[GeneratedCheck, ...GeneratedCheck[]]> {
+  setSettings({ ...getSettings(), seed: replay.base });
+  const test = await findTest(replay, slug);
+  const checks: GeneratedCheck[] = [];
+  setCheckInterceptor((each) => {
+    if (each.kind === "generated" && each.series === replay.series) checks.push(each.check as GeneratedCheck);
+  });
+  try {
+    await test.run();
+  } catch {
+    // The test may also have scripted checks, and their failures aren't part of a generated run.
+  } finally {
+    setCheckInterceptor(undefined);
+  }
+  const [first, ...rest] = checks;
+  if (first) return [first, ...rest];
+  throw new MisuseError(
+    `"${test.name}" didn't reach a generated run. To replay the whole test: npm run replay ${formatTestName(replay)}`,
+  );
+}
+
+/** Runs a check once, with the decisions from a seed or a recording. */
+export function execute(
+  check: GeneratedCheck,
+  source: number | readonly unknown[],
+  trace?: Trace,
+): GeneratedRun {
+  const random = new Choices(source as number | readonly Choice[]);
+  resetStepBudget();
+  try {
+    check(random, trace);
+    return { check, choices: random.recorded, failure: undefined };
+  } catch (error) {
+    const failure = explainError(error instanceof Error ? error : new Error(String(error)));
+    return {
+      check,
+      choices: random.recorded,
+      failure,
+      anomaly: (error as { anomaly?: Anomaly } | null)?.anomaly,
+    };
+  }
+}
+
+function shrinkRun(run: GeneratedRun, maxSteps: number): GeneratedRun {
+  const { check, failure } = run;
+  // Every attempt to reproduce a runaway loop would take ten million steps.
+  if (!failure || failure.kind === "RunawayLoop") return run;
+  // The score and the hint depend on the anomaly, so the report must be about the same one.
+  const classify = ({ kind, where, anomaly }: TestOutcome) => [kind, where, anomaly?.name].join();
+  const budget = new WorkBudget(maxSteps);
+  const choices = shrinkChoices(run.choices, (candidate) => {
+    if (budget.remaining <= 0) return undefined;
+    budget.spend(stepsPerAttempt + stepsPerDecision * countDecisions(candidate));
+    const result = execute(check, candidate).failure;
+    return result !== undefined && classify(result) === classify(failure);
+  });
+  return { check, choices, failure };
+}
+
+function countDecisions(choice: Choice | readonly Choice[]): number {
+  return typeof choice === "object" ? choice.reduce((sum: number, item) => sum + countDecisions(item), 1) : 1;
+}
+
+/** Reruns a whole test, and returns its last run or its calls, or undefined if it doesn't fail. */
+export async function recordWholeTest(id: TestReplay, slug: string): Promise<FailingRun | undefined> {
+  setSettings({ ...getSettings(), seed: id.base });
+  const test = await findTest(id, slug);
+  let outcome: TestOutcome | undefined;
+  const log = new CallLog();
+  const trace = await recordFailingRun(
+    async () => {
+      resetProbes();
+      if (!outcome) log.start();
+      outcome = await runTest(test.run).finally(() => log.stop());
+    },
+    (handlerCount) => {
+      // A cost is a total over a long run, so a few of its events explain nothing.
+      const rule = outcome?.anomaly?.rule;
+      return !rule || !isMinorRule(rule) || handlerCount <= maxShortLength;
+    },
+  );
+  if (outcome?.status !== "failed") return undefined;
+  // A test may compare the submission's answer with a simulation in which the submission takes no part.
+  const isUnrelated =
+    trace.length > maxShortLength && log.lines.length > 0 && ![...trace.rows()].some(({ source }) => source);
+  return {
+    replay: formatTestReplay(id),
+    outcome,
+    trace: isUnrelated ? new Trace() : trace,
+    calls: log.lines,
+    coverage: readCoverage(),
+    repeat: test.run,
+  };
+}

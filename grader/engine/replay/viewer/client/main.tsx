@@ -1,0 +1,99 @@
+/* The standalone trace viewer. The page embeds its data, and the bundle passes in the chapter's scene. */
+
+import { render } from "preact";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { EventExcerpt, EventList, findKeyTarget } from "#engine/drawing/event-list.tsx";
+import { Inspector } from "#engine/drawing/inspector.tsx";
+import { Stage } from "#engine/drawing/player/player.tsx";
+import type { Scene } from "#engine/drawing/scene.ts";
+import { listRecordedLines, pluralize, type TraceLine } from "#lib/trace";
+import type { ViewerData } from "../data.ts";
+import { ClientHistory } from "./client-history.tsx";
+import { FailureHeader } from "./failure-header.tsx";
+
+/** Renders the viewer into the page. */
+export function startViewer(scene: Scene | undefined): void {
+  const data = JSON.parse(document.getElementById("data")?.textContent ?? "") as ViewerData;
+  const container = document.body.appendChild(document.createElement("div"));
+  render(<Viewer data={data} scene={scene} />, container);
+}
+
+function Viewer({ data, scene }: { data: ViewerData; scene: Scene | undefined }) {
+  const { recording } = data;
+  const { lines, shown, keyEvents } = useMemo(() => {
+    const lines = listRecordedLines(recording);
+    return { lines, shown: lines.map(({ number }) => number), keyEvents: new Set(data.keyEvents) };
+  }, []);
+  const [current, setCurrent] = useState(
+    shown.find((number) => number === data.cause?.event) ?? shown.at(-1) ?? 0,
+  );
+  // A plain effect runs after the first paint, and would miss a key that is pressed right away.
+  useLayoutEffect(() => {
+    const onKeyDown = (event: KeyboardEvent) => handleKey(event, lines, setCurrent);
+    document.addEventListener("keydown", onKeyDown);
+    return () => document.removeEventListener("keydown", onKeyDown);
+  }, []);
+  const omittedCount = (shown[0] ?? 1) - 1;
+  const title =
+    omittedCount > 0 ? `Failing run, without its first ${pluralize(omittedCount, "event")}` : "Failing run";
+  return (
+    <main class="viewer">
+      <FailureHeader data={data} />
+      <div class="panes">
+        <Stage
+          {...{ recording, scene, shown, title }}
+          event={current}
+          onStep={(_, lead) => setCurrent(lead?.number ?? current)}
+        />
+        <section class="pane" aria-label="Event list">
+          <EventList {...{ lines, current, keyEvents }} onSelect={setCurrent} />
+          <p class="shortcuts">
+            <kbd>←</kbd> <kbd>→</kbd> step · <kbd>p</kbd> <kbd>n</kbd> step on this node · <kbd>End</kbd>{" "}
+            failure · <kbd>/</kbd> search
+          </p>
+        </section>
+        <section class="pane details" aria-label="Selected event" tabindex={0}>
+          <Inspector {...{ recording, current }} onSelect={setCurrent} />
+        </section>
+      </div>
+      {recording.operations.length > 0 && <ClientHistory {...{ recording, lines }} onSelect={setCurrent} />}
+      <section class="pane printed">
+        <h2>Failure trace</h2>
+        <EventExcerpt lines={lines.filter(({ number }) => keyEvents.has(number))} />
+      </section>
+    </main>
+  );
+}
+
+/** Handles the shortcuts that work anywhere on the page. The list and the timeline handle their own keys first. */
+function handleKey(
+  event: KeyboardEvent,
+  lines: readonly TraceLine[],
+  select: (update: (current: number) => number) => void,
+): void {
+  const { key, target, defaultPrevented, ctrlKey, metaKey, altKey } = event;
+  const search = document.querySelector<HTMLInputElement>("input[type=search]");
+  if (target === search && key === "Escape") document.querySelector<HTMLElement>(".event-window")?.focus();
+  if (defaultPrevented || ctrlKey || metaKey || altKey || target === search) return;
+  const isScrollingHistory = target instanceof Element && target.matches(".history-scroller");
+  const moves: Record<string, string> = {
+    ArrowLeft: "k",
+    ArrowRight: "j",
+    j: "j",
+    k: "k",
+    p: "k",
+    n: "j",
+    Home: "Home",
+    End: "End",
+  };
+  const move = isScrollingHistory ? undefined : moves[key];
+  if (key !== "/" && move === undefined) return;
+  event.preventDefault();
+  if (move === undefined) return search?.focus();
+  select((current) => {
+    const getNode = (line: TraceLine | undefined) => (line?.kind === "send" ? line.peer : line?.actor);
+    const node = getNode(lines.find(({ number }) => number === current));
+    const candidates = key === "p" || key === "n" ? lines.filter((line) => getNode(line) === node) : lines;
+    return findKeyTarget(candidates, current, move)?.number ?? current;
+  });
+}

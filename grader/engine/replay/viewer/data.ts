@@ -1,0 +1,19 @@
+import type { TestOutcome } from "#engine/runner/worker/journal.ts";
+import type { Recording } from "#lib/trace";
+
+/** The JSON-serializable input of the trace viewer: one failing run and its explanation. */
+export interface ViewerData extends Pick<TestOutcome, "description" | "cause"> {
+  /** The number and title of the part, such as "05.5 Live shard migration". */
+  readonly part: string;
+  /** The title of the test. */
+  readonly test: string;
+  /** The run, with its failure and the replay string that reproduces it. */
+  readonly recording: Recording;
+  /** One description per injected fault, such as "the 3rd message from n1 to n2 is lost". */
+  readonly faults: readonly string[];
+  /** The numbers of the events in the failure trace that the terminal prints. */
+  readonly keyEvents: readonly number[];
+}
+
+/** The viewer data that can be derived from a run alone. The grader adds the part and the test title. */
+export type RunViewerData = Omit<ViewerData, "part" | "test">;

@@ -1,0 +1,48 @@
+import { createHash } from "node:crypto";
+import { escapeHtml } from "#engine/course/escape-html.ts";
+import { loadViewerAssets } from "./assets.ts";
+import type { ViewerData } from "./data.ts";
+import { packViewerData, type ViewerLimits } from "./serialize.ts";
+
+/**
+ * Renders a failing run as a self-contained HTML page. The page makes no network requests, and treats everything that
+ * nodes sent or stored as untrusted text. Rejects only if the viewer's script can't be bundled.
+ */
+export async function renderTraceHtml(data: ViewerData, limits?: ViewerLimits): Promise<string> {
+  const { script, style } = await loadViewerAssets(data.part.slice(0, 2));
+  const policy = [
+    "default-src 'none'",
+    `script-src ${toCspHash(script)}`,
+    `style-src ${toCspHash(style)}`,
+    "base-uri 'none'",
+    "form-action 'none'",
+  ].join("; ");
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="${policy}">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+<title>${escapeLine(`${data.part}: ${data.recording.failure?.anomalyName ?? data.test}`)}</title>
+<style>${style}</style>
+</head>
+<body>
+<noscript>The trace viewer requires JavaScript.</noscript>
+<script type="application/json" id="data">${packViewerData(data, limits)}</script>
+<script>${script}</script>
+</body>
+</html>
+`;
+}
+
+function toCspHash(text: string): string {
+  return `'sha256-${createHash("sha256").update(text).digest("base64")}'`;
+}
+
+/** Escapes untrusted text as a single line. Control characters, including bidirectional ones, become spaces. */
+export function escapeLine(text: string): string {
+  return escapeHtml(
+    text.replace(/\p{Surrogate}/gu, "\ufffd").replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_C}]/gu, " "),
+  );
+}

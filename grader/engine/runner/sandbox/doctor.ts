@@ -1,0 +1,90 @@
+import { spawn } from "node:child_process";
+import { chmodSync, closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { createServer, type Server } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { SandboxCommand } from "../worker/sandbox-client/sandbox-pool.ts";
+import { escapeProbes, type ProbeResult, type ProbeTargets } from "./escape-probes.ts";
+import { createSandboxCommand } from "./launch.ts";
+
+/** The result of testing one guarantee of the sandbox. `failure` is empty if the guarantee holds. */
+export interface SandboxCheck {
+  readonly guarantee: string;
+  readonly failure: string;
+}
+
+/** The time limit for all probes together. It is only reached if something is broken. */
+const timeoutMs = 60_000;
+
+/**
+ * Runs every escape probe in a sandbox. The check fails closed: a probe that doesn't respond counts as an escape. Tests
+ * can pass a `command` to start the probes in some other way.
+ */
+export async function checkSandbox(command?: SandboxCommand): Promise<SandboxCheck[]> {
+  const folder = mkdtempSync(join(tmpdir(), "workbook-"));
+  const servers = [createServer(), createServer()] as const;
+  try {
+    chmodSync(folder, 0o777);
+    const file = join(folder, "secret");
+    writeFileSync(file, "secret");
+    const socket = `\0workbook-${process.pid}`;
+    const port = await listen(servers[0], { host: "127.0.0.1", port: 0 });
+    await listen(servers[1], { path: socket });
+    const output = await runProbes(command ?? (await createSandboxCommand("probes")), {
+      ...{ secret: folder, file, folder, port, socket },
+      pid: process.pid,
+    });
+    return Object.keys(escapeProbes).map((guarantee) => {
+      const result = output.results.find((entry) => entry.guarantee === guarantee);
+      const failure = result
+        ? result.succeeded
+          ? "the escape succeeded"
+          : ""
+        : `the probe did not respond: ${output.errorOutput}`;
+      return { guarantee, failure };
+    });
+  } finally {
+    for (const server of servers) server.close();
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+async function listen(
+  server: Server,
+  options: { host: string; port: number } | { path: string },
+): Promise<number> {
+  await new Promise<void>((resolve) => server.listen(options, resolve));
+  const address = server.address();
+  return typeof address === "object" && address !== null ? address.port : 0;
+}
+
+/** Runs the probes with a deliberately leaked file descriptor, as a careless parent process might leave behind. */
+async function runProbes(
+  command: SandboxCommand,
+  targets: ProbeTargets,
+): Promise<{ results: ProbeResult[]; errorOutput: string }> {
+  const filter = openSync(command.seccompFilter, "r");
+  const leakDescriptor = 'exec 198<"$0"; exec "$@"';
+  const child = spawn(
+    "/bin/bash",
+    ["--norc", "-c", leakDescriptor, targets.file, command.command, ...command.args],
+    {
+      stdio: ["pipe", "pipe", "pipe", filter],
+      env: { SECRET: targets.secret },
+      timeout: timeoutMs,
+      killSignal: "SIGKILL",
+    },
+  );
+  closeSync(filter);
+  let [stdout, stderr] = ["", ""];
+  child.stdout?.on("data", (chunk) => (stdout += chunk));
+  child.stderr?.on("data", (chunk) => (stderr += chunk));
+  child.stdin?.on("error", () => {});
+  child.stdin?.end(JSON.stringify(targets));
+  await new Promise((resolve) => child.on("close", resolve).on("error", resolve));
+  const results = stdout
+    .split("\n")
+    .filter((line) => line.endsWith("}"))
+    .map((line) => JSON.parse(line) as ProbeResult);
+  return { results, errorOutput: stderr.trim().slice(0, 300) || "the sandbox exited" };
+}

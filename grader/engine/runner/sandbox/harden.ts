@@ -1,0 +1,106 @@
+/*
+ * Makes everything that instances of a submission have in common immutable, in the manner of Hardened JavaScript
+ * (https://hardenedjs.org). Nodes that share a process then have nowhere to leave a message for each other, and can't
+ * patch the sandbox's own code, such as the step counter.
+ */
+
+import { types } from "node:util";
+import { engineGlobals } from "#engine/compiler/built-ins.ts";
+import { installTraps } from "#lib/sim";
+import { canonicalizeDataViews } from "../worker/float-arrays.ts";
+import { listIntrinsics } from "../worker/intrinsics-check.ts";
+import { createSafeGlobals, deleteRemovedMembers } from "../worker/safe-globals.ts";
+
+const frozen = new WeakSet<object>();
+
+/**
+ * Freezes some values and all that can be reached from them, through properties, accessors and prototypes.
+ *
+ * @throws Error on reaching an object that stays mutable when it is frozen, such as a `Map`.
+ */
+export function freezeTransitively(...roots: unknown[]): void {
+  const { isMap, isSet, isWeakMap, isWeakSet, isDate, isRegExp, isAnyArrayBuffer, isNativeError } = types;
+  const tests = [isMap, isSet, isWeakMap, isWeakSet, isDate, isRegExp, isAnyArrayBuffer, isNativeError];
+  while (roots.length > 0) {
+    const object = roots.pop() as object;
+    if (Object(object) !== object || frozen.has(object)) continue;
+    if (ArrayBuffer.isView(object) || tests.some((test) => test(object)))
+      throw new Error(`Nodes would share a mutable ${object.constructor.name}`);
+    frozen.add(Object.freeze(object));
+    roots.push(Object.getPrototypeOf(object));
+    for (const key of Reflect.ownKeys(object)) {
+      const { value, get, set } = Object.getOwnPropertyDescriptor(object, key) as PropertyDescriptor;
+      roots.push(value, get, set);
+    }
+  }
+}
+
+/**
+ * Removes whatever has hidden state or reads a clock, and freezes the rest, including the global object.
+ *
+ * @param keepsNodeGlobals Leaves `process` and the like in place, so that tests can attack the layers behind this one.
+ */
+export function harden(keepsNodeGlobals: boolean): void {
+  deleteRemovedMembers(["Array", "RegExp", "Math"]);
+  canonicalizeDataViews();
+  const safeGlobals = createSafeGlobals();
+  for (const [name, value] of Object.entries(safeGlobals)) Object.defineProperty(globalThis, name, { value });
+  installTraps();
+  const names = new Set<PropertyKey>([...engineGlobals, ...Object.keys(safeGlobals)]);
+  const shared = [...names].flatMap((name) => (name === "globalThis" ? [] : [Reflect.get(globalThis, name)]));
+  // A submission can't name `Promise`, which catches exceptions, but the loader and Node's own code use it.
+  shared.push(Promise, ...listHiddenIntrinsics(), Object.getPrototypeOf(globalThis));
+  for (const name of keepsNodeGlobals ? [] : Reflect.ownKeys(globalThis))
+    if (!names.has(name)) Reflect.deleteProperty(globalThis, name);
+  shared.push(allowOverriding(Object.prototype, Object.getOwnPropertyNames(Object.prototype)));
+  for (const { prototype } of listIntrinsics() as { prototype?: object }[])
+    if (prototype === Error.prototype || prototype instanceof Error)
+      shared.push(allowOverriding(prototype, ["name", "message", "toString"]));
+  freezeTransitively(...shared);
+  if (keepsNodeGlobals) Object.freeze(globalThis);
+  else freezeTransitively(globalThis);
+}
+
+/**
+ * Leaves an error's name and message out of its stack trace. Reading them can run a getter, and if that formats another
+ * trace, V8 ignores the exceptions that it meets. A submission could use this in place of `try`.
+ */
+export function omitStackTraceHeaders(): void {
+  Error.prepareStackTrace = (_, frames) => ["Error", ...frames].join("\n    at ");
+}
+
+/** Returns objects that lead to the built-ins that no global refers to, such as the prototypes of iterators. */
+function listHiddenIntrinsics(): unknown[] {
+  const iterator = [].values() as { drop?(count: number): unknown };
+  const { Iterator } = globalThis as { Iterator?: { from(iterator: object): unknown } };
+  const samples = [
+    ...[iterator, new Map().keys(), new Set().keys(), ""[Symbol.iterator](), "".matchAll(/./g)],
+    ...[iterator.drop?.(0), Iterator?.from({ next() {} })],
+    ...[function* () {}, async () => {}, async function* () {}],
+  ];
+  // Since Node 22, all errors share the accessors of their `stack` property.
+  const { get, set } = Object.getOwnPropertyDescriptor(new Error(), "stack") as PropertyDescriptor;
+  return [...samples.map((sample) => sample && Object.getPrototypeOf(sample)), get, set];
+}
+
+/**
+ * Turns properties of a prototype into accessors. Otherwise, freezing it would make ordinary assignments to the objects
+ * that inherit from it throw, such as `this.name = "MyError"` and `counts["constructor"] = 1`.
+ *
+ * @returns The properties' values, which freezing the prototype no longer reaches.
+ */
+function allowOverriding(prototype: object, names: readonly string[]): unknown[] {
+  const originals: unknown[] = [];
+  for (const name of names) {
+    const { value: original, writable } = Object.getOwnPropertyDescriptor(prototype, name) ?? {};
+    if (!writable) continue;
+    originals.push(original);
+    Object.defineProperty(prototype, name, {
+      get: () => original,
+      set(value: unknown) {
+        Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true });
+      },
+    });
+  }
+  return originals;
+}

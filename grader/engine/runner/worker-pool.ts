@@ -1,0 +1,206 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { bundleProgram, bundleProtocol } from "../build/bundle-cache.mjs";
+import { getSuitesScript } from "../course/chapters.ts";
+import { listLayerSlugs } from "../course/layers.ts";
+import {
+  type Pool,
+  type PoolJob,
+  type PoolResult,
+  type SuiteResult,
+  type WorkerDeath,
+  workerNodeFlags,
+} from "./pool.ts";
+import type { SerializedError } from "./worker/explain-error.ts";
+import { readHeartbeat } from "./worker/liveness/heartbeat-file.ts";
+import { isKilledFromOutside } from "./worker/liveness/process-death.ts";
+import type { WorkerMessage, WorkerRequest, WorkerResponse } from "./worker/main.ts";
+import type { SandboxCommand } from "./worker/sandbox-client/sandbox-pool.ts";
+
+/**
+ * The CPU time that a worker must have used before the pool adds a second one. A new worker spends about a second on
+ * startup and JIT warm-up, and competes with the first one's compiler threads, so only the longest chapters gain from it.
+ */
+const secondWorkerAfterMs = 6_000;
+/** Sandboxed suites take several times as long, and the worker's own CPU time is only half of that. */
+const secondSandboxedWorkerAfterMs = 1_500;
+
+/** The options of `WorkerPool.open`. */
+export interface WorkerPoolOptions {
+  /** Whether to start a new worker for every suite instead of reusing one. */
+  readonly isolate?: boolean;
+  /** The command that starts a sandbox. If it is set, submissions run in sandboxes instead of in the workers. */
+  readonly sandbox?: SandboxCommand;
+}
+
+/** Runs suites in long-lived worker processes, and replaces a worker when it dies or a submission taints it. */
+export class WorkerPool implements Pool {
+  readonly #root: string;
+  readonly #program: string;
+  readonly #isolate: boolean;
+  readonly #sandbox: SandboxCommand | undefined;
+  readonly #workers = new Set<WorkerProcess>();
+  #isCancelled = false;
+
+  private constructor(root: string, program: string, { isolate = false, sandbox }: WorkerPoolOptions) {
+    this.#root = root;
+    this.#program = program;
+    this.#isolate = isolate;
+    this.#sandbox = sandbox;
+    // Start the first worker now, so that it boots while the caller compiles the submission.
+    this.#workers.add(new WorkerProcess(program));
+  }
+
+  /** Creates a pool for the course at `root`. */
+  static async open(root: string, options: WorkerPoolOptions = {}): Promise<WorkerPool> {
+    return new WorkerPool(root, await bundleProgram("worker"), options);
+  }
+
+  get isSandboxed(): boolean {
+    return this.#sandbox !== undefined;
+  }
+
+  get programs(): unknown {
+    return [this.#program, this.#sandbox];
+  }
+
+  /** Runs the suites in order on one worker, and adds a second worker if the job turns out to be long. */
+  async run({ submission, suites, settings, task }: PoolJob): Promise<PoolResult> {
+    const bundles = {
+      suites: await getSuitesScript(this.#root, submission.slug),
+      protocol: await bundleProtocol(this.#root, submission.slug, listLayerSlugs(submission.slug)),
+    };
+    const result = {
+      suites: [] as SuiteResult[],
+      uncaughtErrors: [] as PoolResult["uncaughtErrors"][number][],
+      deaths: new Map<string, WorkerDeath>(),
+      rawOutput: "",
+    };
+    const queue = [...suites];
+    this.#isCancelled = false;
+    const drainQueue = async (): Promise<void> => {
+      for (let suite = queue.shift(); suite && !this.#isCancelled; suite = queue.shift()) {
+        const worker = this.#acquireWorker();
+        const request = { suite, submission, settings, task, bundles, sandbox: this.#sandbox };
+        const { response, uncaughtErrors, rawOutput } = await worker.run(request);
+        for (const error of uncaughtErrors) result.uncaughtErrors.push({ ...error, suite });
+        if (response) result.suites.push(toSuiteResult(response));
+        else {
+          result.rawOutput += rawOutput;
+          result.deaths.set(suite, worker.death);
+        }
+        if (!response || response.isTainted || this.#isolate) this.#retire(worker);
+      }
+    };
+    const first = drainQueue();
+    const thresholdMs = this.isSandboxed ? secondSandboxedWorkerAfterMs : secondWorkerAfterMs;
+    const others: Promise<void>[] = [];
+    // This goes by CPU time because, on a busy machine, a second worker would only wait for a core as well.
+    const timer = setInterval(() => {
+      const cpuMs = Math.max(...[...this.#workers].map((worker) => worker.readCpuMs(settings.journalFolder)));
+      if (queue.length === 0 || cpuMs < thresholdMs) return;
+      clearInterval(timer);
+      others.push(drainQueue());
+    }, 50);
+    await first;
+    clearInterval(timer);
+    await Promise.all(others);
+    return result;
+  }
+
+  #acquireWorker(): WorkerProcess {
+    const worker = [...this.#workers].find(({ isIdle }) => isIdle) ?? new WorkerProcess(this.#program);
+    this.#workers.add(worker);
+    return worker;
+  }
+
+  #retire(worker: WorkerProcess): void {
+    this.#workers.delete(worker);
+    worker.close();
+  }
+
+  async cancel(): Promise<void> {
+    this.#isCancelled = true;
+  }
+
+  async close(): Promise<void> {
+    for (const worker of this.#workers) this.#retire(worker);
+  }
+}
+
+function toSuiteResult(response: WorkerResponse): SuiteResult {
+  const { suite, errors, passed, skipped, testNames, usedExports } = response;
+  return { suite, errors, testNames, usedExports, passed: new Set(passed), skipped: new Set(skipped) };
+}
+
+interface RequestResult {
+  /** The worker's response, or undefined if the worker died first. */
+  readonly response: WorkerResponse | undefined;
+  readonly uncaughtErrors: readonly SerializedError[];
+  readonly rawOutput: string;
+}
+
+/** A handle on one worker process, which serves one request at a time. */
+class WorkerProcess {
+  readonly #process: ChildProcess;
+  #rawOutput = "";
+  #uncaughtErrors: SerializedError[] = [];
+  #resolve: ((result: RequestResult) => void) | undefined;
+  #hasExited = false;
+
+  constructor(program: string) {
+    this.#process = spawn(process.execPath, [...workerNodeFlags, program], {
+      stdio: ["ignore", "pipe", "pipe", "ipc"],
+      // Workers open no connections, and loading a corporate proxy's certificates triples Node 20's startup time.
+      env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
+    });
+    for (const stream of [this.#process.stdout, this.#process.stderr]) {
+      stream?.on("data", (chunk) => {
+        if (this.#rawOutput.length < 20_000) this.#rawOutput += String(chunk);
+      });
+    }
+    this.#process.on("message", (message: WorkerMessage) => {
+      if ("uncaughtError" in message) this.#uncaughtErrors.push(message.uncaughtError);
+      else this.#settle(message.response);
+    });
+    const onExit = () => {
+      this.#hasExited = true;
+      this.#settle(undefined);
+    };
+    this.#process.on("close", onExit);
+    this.#process.on("error", onExit);
+  }
+
+  get isIdle(): boolean {
+    return this.#resolve === undefined && !this.#hasExited;
+  }
+
+  /** How the worker died, once it has. */
+  get death(): WorkerDeath {
+    return isKilledFromOutside(this.#process) ? "killed" : "crashed";
+  }
+
+  /** Returns the worker's total CPU time, according to its heartbeat file in `folder`. */
+  readCpuMs(folder = ""): number {
+    return readHeartbeat(folder, this.#process.pid ?? 0)?.cpuMs ?? 0;
+  }
+
+  run(request: WorkerRequest): Promise<RequestResult> {
+    this.#uncaughtErrors = [];
+    return new Promise((resolve) => {
+      this.#resolve = resolve;
+      if (this.#hasExited) this.#settle(undefined);
+      else this.#process.send(request, () => {});
+    });
+  }
+
+  /** Closes the IPC channel, which makes the worker exit. */
+  close(): void {
+    if (this.#process.connected) this.#process.disconnect();
+  }
+
+  #settle(response: WorkerResponse | undefined): void {
+    const resolve = this.#resolve;
+    this.#resolve = undefined;
+    resolve?.({ response, uncaughtErrors: this.#uncaughtErrors, rawOutput: this.#rawOutput });
+  }
+}

@@ -1,0 +1,94 @@
+/* Gives a submission the built-ins that engine/compiler/built-ins.ts lists, in a sandbox and everywhere else. */
+
+import { engineGlobals, intlMembers, removedMembers } from "#engine/compiler/built-ins.ts";
+import { createFloatArrays } from "./float-arrays.ts";
+
+// Cost tests replace this global with one that charges for copying, and the copies below are ours.
+const Bytes = Uint8Array;
+
+/**
+ * Returns replacements for the globals that are useful to a submission, but that can't be shared as they are. Node
+ * implements most of them in JavaScript, and its objects and errors lead to mutable internals, so none of those may reach
+ * the submission. Arguments are checked first, because Node describes a wrong one by calling back into it.
+ */
+export function createSafeGlobals(): { readonly [name: string]: unknown } {
+  const { atob, btoa, structuredClone, TextDecoder: NodeTextDecoder } = globalThis;
+  const encoder = new TextEncoder();
+  const readClock = () => {
+    throw new TypeError("Date is not available: use ctx.now");
+  };
+  return {
+    // With a clock, a node could time the others' handlers. That also rules out Intl.DateTimeFormat.
+    Date: class {
+      static now = readClock;
+      constructor() {
+        readClock();
+      }
+    },
+    Intl: Object.fromEntries(intlMembers.map((name) => [name, Intl[name]])),
+    ...createFloatArrays(),
+    atob: (text: unknown) => withPlainErrors(() => atob(String(text))),
+    btoa: (text: unknown) => withPlainErrors(() => btoa(String(text))),
+    structuredClone: (value: unknown) => withPlainErrors(() => structuredClone(value)),
+    TextEncoder: class TextEncoder {
+      encode(text: unknown = ""): Uint8Array {
+        // The copy has a buffer of its own, whereas Node's may be part of a pool.
+        return withPlainErrors(() => new Bytes(encoder.encode(String(text))));
+      }
+    },
+    TextDecoder: class TextDecoder {
+      readonly #decoder;
+      constructor(encoding: unknown = "utf-8") {
+        this.#decoder = withPlainErrors(() => new NodeTextDecoder(String(encoding)));
+      }
+      decode(bytes: Uint8Array | ArrayBuffer = new Bytes()): string {
+        return withPlainErrors(() => this.#decoder.decode(new Bytes(bytes as ArrayBuffer)));
+      }
+    },
+  };
+}
+
+/** Deletes the removed members of some built-ins, in the whole process. Only a sandbox can do without `Math.random`. */
+export function deleteRemovedMembers(
+  owners: readonly (keyof typeof removedMembers)[] = ["Array", "RegExp"],
+): void {
+  for (const owner of owners)
+    for (const name of removedMembers[owner].names) Reflect.deleteProperty(globalThis[owner], name);
+}
+
+/**
+ * Returns the variables that must shadow globals for compiled code to see what it would in a sandbox. They cover what the
+ * compiler misses, such as an alias, or a global that only this host has.
+ */
+export function createShadowingGlobals(
+  code: string,
+  safeGlobals: { readonly [name: string]: unknown },
+): { [name: string]: unknown } {
+  const words = new Set(code.match(/[\w$]+/g));
+  const shadows: { [name: string]: unknown } = {};
+  // A browser keeps some of its globals on the prototypes of the global object.
+  for (const name of words)
+    if (name in globalThis && !(name in Object.prototype) && !isKept(name)) shadows[name] = safeGlobals[name];
+  // The compiler has checked every `Owner.member`, and leaving those alone keeps `Math.floor` as fast as it can be.
+  const isAliased = (owner: string) => new RegExp(`\\b${owner}\\b(?![.(])`).test(code);
+  deleteRemovedMembers((["Array", "RegExp"] as const).filter(isAliased));
+  if (isAliased("Math")) {
+    const members = Object.getOwnPropertyDescriptors(Math);
+    for (const name of removedMembers.Math.names) Reflect.deleteProperty(members, name);
+    shadows.Math = Object.create(Object.prototype, members);
+  }
+  return shadows;
+}
+
+/** The module loader supplies its own `console`, and strict code can't declare `eval`, which the compiler rejects. */
+const isKept = (name: string) => engineGlobals.has(name) || name === "console" || name === "eval";
+
+/** Replaces an error that `call` throws with an ordinary one that has the same name and message. */
+function withPlainErrors<T>(call: () => T): T {
+  try {
+    return call();
+  } catch (error) {
+    const { name, message } = Object(error) as Error;
+    throw Object.assign(new Error(String(message)), { name: String(name) });
+  }
+}

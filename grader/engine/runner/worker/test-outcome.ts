@@ -1,0 +1,78 @@
+import { commonAnomalies } from "#engine/course/rules.ts";
+import {
+  clearReachedTodos,
+  getReachedTodos,
+  NotImplemented,
+  type ReachedTodo,
+  type Runaway,
+  RunawayLoop,
+  resetStepBudget,
+  takeRunaway,
+} from "#lib/exercise";
+import { explainError, type SerializedError } from "./explain-error.ts";
+import type { TestOutcome } from "./journal.ts";
+import { startTestMeter, stopTestMeter } from "./liveness/progress.ts";
+import { takeTestNotes, takeTestPlot } from "./test-notes.ts";
+
+/**
+ * A test ends with an outcome and a record of two events that fail it even if it threw nothing: reaching a `todo`, and
+ * exceeding the step limit.
+ */
+export interface TestEnd {
+  readonly outcome: TestOutcome;
+  /** The first `todo` that was reached, even if the submission caught the error. */
+  readonly todo: ReachedTodo | undefined;
+  /** The step limit that was exceeded, even if the submission caught the error. */
+  readonly runaway: Runaway | undefined;
+}
+
+/** Clears the state left by earlier tests. */
+export function beginTest(): void {
+  clearReachedTodos();
+  takeTestNotes();
+  takeTestPlot();
+  takeRunaway();
+  startTestMeter();
+  resetStepBudget();
+}
+
+/** Determines the outcome of a test from the errors that it threw and the state that it left. */
+export function endTest(errors: readonly SerializedError[]): TestEnd {
+  const [todo] = getReachedTodos();
+  const runaway = takeRunaway();
+  const plot = takeTestPlot();
+  const outcome = stopTestMeter(decideOutcome(errors, todo, runaway));
+  resetStepBudget();
+  return { outcome: { ...outcome, ...(plot && { plot }) }, todo, runaway };
+}
+
+/** A `todo` takes precedence over a runaway loop, and both over the errors, which are probably their consequences. */
+function decideOutcome(
+  errors: readonly SerializedError[],
+  todo: ReachedTodo | undefined,
+  runaway: Runaway | undefined,
+): TestOutcome {
+  if (todo !== undefined) return explainError(new NotImplemented(todo.part, todo.where));
+  const first = errors.find((error) => error.name === "AssertionFailure") ?? errors[0];
+  const outcome = first && explainError(first);
+  // The error's own outcome is better if it is the same loop, because it may identify the run.
+  if (runaway !== undefined && outcome?.anomaly?.name !== commonAnomalies.runawayLoop.name)
+    return explainError(new RunawayLoop(runaway));
+  return outcome ?? { status: "passed", message: takeTestNotes() };
+}
+
+/** Runs a test from beginning to end, and returns its outcome. */
+export async function runTest(test: () => unknown): Promise<TestOutcome> {
+  beginTest();
+  try {
+    await test();
+    return endTest([]).outcome;
+  } catch (error) {
+    return endTest([toErrorObject(error)]).outcome;
+  }
+}
+
+/** Wraps a thrown value that isn't an object, such as a string. */
+export function toErrorObject(error: unknown): SerializedError {
+  return typeof error === "object" && error !== null ? error : { name: "Error", message: String(error) };
+}

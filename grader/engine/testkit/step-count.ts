@@ -1,0 +1,44 @@
+import { getStepCount, resetStepBudget } from "#lib/exercise";
+import { elementsPerStep, runMetered, setMeterEnabled } from "../runner/worker/metering/cost-meter.ts";
+import { withMeteredInstance } from "../runner/worker/module-instances.ts";
+
+/** The definition of a step, for failure messages. */
+export const stepDefinition = `A step is a loop iteration, a function call, or ${elementsPerStep} elements that a spread or a built-in such as indexOf walks`;
+
+/**
+ * Returns the number of steps that the submission executes during `call`, which must do nothing but call it. A
+ * built-in that the test itself used there would be charged at home and not in a sandbox.
+ */
+export type StepCounter = (call: () => unknown) => number;
+
+/**
+ * Runs a cost test on a new instance of the submission, whose built-ins charge for the length that they walk. Unlike
+ * elapsed time, the number of steps is the same on every machine.
+ *
+ * @param chapter The chapter's number, such as "05".
+ * @example
+ * test("a lookup is cheap", () =>
+ *   measureCost<Exercise>("05", ({ createRing }, countSteps) => {
+ *     const ring = createRing(16);
+ *     const steps = countSteps(() => ring.owner("x"));
+ *     assertThat(steps < 100, `Slow lookup: expected under 100 steps, got ${steps}`);
+ *   }));
+ */
+export function measureCost<Exercise>(
+  chapter: string,
+  test: (submission: Exercise, countSteps: StepCounter) => void,
+): Promise<void> {
+  return withMeteredInstance(chapter, (instance) => test(instance as Exercise, countSteps));
+}
+
+function countSteps(call: () => unknown): number {
+  resetStepBudget();
+  const before = getStepCount();
+  setMeterEnabled(true);
+  try {
+    runMetered(call);
+  } finally {
+    setMeterEnabled(false);
+  }
+  return getStepCount() - before;
+}

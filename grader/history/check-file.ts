@@ -1,0 +1,132 @@
+import { fork } from "node:child_process";
+import { totalmem } from "node:os";
+import { basename } from "node:path";
+import { bundleProgram } from "#engine/build/bundle-cache.mjs";
+import { displayPath } from "#engine/compiler/overlay.ts";
+import { UsageError } from "#engine/course/chapters.ts";
+import { chaptersRoot, statePath } from "#engine/course/paths.ts";
+import { writeFileAtomic } from "#engine/report/json.ts";
+import { wrap } from "#engine/report/wrap.ts";
+import { onTerminationSignal } from "#engine/runner/on-signal.ts";
+import { type LogOptions, type LogSummary, type LogVerdict, simplifyingAdvice } from "./check-log.ts";
+import type { LogCheckMessage, LogCheckRequest } from "./checker-main.ts";
+import { formatHeadline, formatLogDetails, type UnexplainedVerdict } from "./format-verdict.ts";
+
+/** The resources that a check may use. */
+export interface LogCheckLimits {
+  /** The time allowed for the check, which starts once the log has been read. */
+  readonly timeoutSeconds: number;
+  readonly heapMb: number;
+}
+
+/** The default limits. Node's own heap limit is at most 4 GB, however much memory the machine has. */
+export const defaultLimits: LogCheckLimits = {
+  timeoutSeconds: 300,
+  heapMb: Math.floor(totalmem() / 2 / 2 ** 20),
+};
+
+/** The fields of all the messages that have arrived. */
+type ReceivedMessages = { [Message in LogCheckMessage as keyof Message]?: Message[keyof Message] };
+
+interface CheckResult {
+  readonly summary: LogSummary;
+  readonly verdict: LogVerdict | UnexplainedVerdict;
+  /** The path of the viewer page, or the reason why an invalid history has none. */
+  readonly viewer?: string;
+}
+
+/**
+ * Checks the log at `path`, or on standard input if it is undefined. Prints the verdict as soon as it is known, and
+ * then the details, and returns the exit status.
+ *
+ * @throws UsageError if the log can't be read or is malformed.
+ */
+export async function checkHistoryFile(
+  path: string | undefined,
+  options: LogOptions,
+  limits = defaultLimits,
+): Promise<number> {
+  const name = path === undefined ? "stdin" : basename(path);
+  let isAnnounced = false;
+  const announce = (summary: LogSummary, status: LogVerdict["status"]) => {
+    if (!isAnnounced) console.log(wrap(formatHeadline(name, summary, { status }), 0).join("\n"));
+    isAnnounced = true;
+  };
+  const { summary, verdict, viewer } = await runCheckerProcess({ name, path, options }, limits, announce);
+  announce(summary, verdict.status);
+  console.log(formatLogDetails(summary, verdict, viewer));
+  return { valid: 0, invalid: 1, undecided: 2 }[verdict.status];
+}
+
+/** Writes the viewer page and returns its path. A read-only folder shouldn't cost the user the verdict. */
+function saveViewer(name: string, html: string): string {
+  try {
+    const path = statePath(chaptersRoot, "traces", `${name}.html`);
+    writeFileAtomic(path, html);
+    return displayPath(path);
+  } catch (error) {
+    return `not saved (${(error as Error).message})`;
+  }
+}
+
+async function runCheckerProcess(
+  request: LogCheckRequest,
+  limits: LogCheckLimits,
+  onVerdict: (summary: LogSummary, status: LogVerdict["status"]) => void,
+): Promise<CheckResult> {
+  const child = fork(await bundleProgram("history-checker"), [JSON.stringify(request)], {
+    execArgv: [`--max-old-space-size=${limits.heapMb}`, "--max-semi-space-size=64"],
+    stdio: [request.path === undefined ? "inherit" : "ignore", "ignore", "pipe", "ipc"],
+    // The checker opens no connections, and loading a corporate proxy's certificates triples Node 20's startup time.
+    env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
+  });
+  const releaseSignals = onTerminationSignal(() => void child.kill("SIGKILL"));
+  const received: ReceivedMessages = {};
+  let timer: NodeJS.Timeout | undefined;
+  let stderr = "";
+  child.stderr!.on("data", (data) => {
+    stderr += data;
+  });
+  child.on("message", (message: LogCheckMessage) => {
+    const { summary, verdict, isInvalid } = Object.assign(received, message) as ReceivedMessages;
+    if (summary && (verdict || isInvalid)) onVerdict(summary, verdict?.status ?? "invalid");
+    if (!("summary" in message)) return;
+    // Node fires a timer immediately if its delay doesn't fit in 31 bits.
+    timer = setTimeout(() => child.kill("SIGKILL"), Math.min(limits.timeoutSeconds * 1000, 2 ** 31 - 1));
+  });
+  const signal = await new Promise((resolve, reject) => {
+    child.on("close", (_status, signal) => resolve(signal)).on("error", reject);
+  }).finally(() => {
+    clearTimeout(timer);
+    releaseSignals();
+  });
+  const { summary, isInvalid, verdict, html, error } = received;
+  if (summary && verdict) {
+    if (verdict.status !== "invalid") return { summary, verdict };
+    const viewer = html ? saveViewer(request.name, html) : `not drawn (${error?.message ?? signal})`;
+    return { summary, verdict, viewer };
+  }
+  if (error?.name === "UsageError" || error?.name === "MisuseError") throw new UsageError(error.message);
+  if (!summary && error?.code && /^E[A-Z]+$/.test(error.code))
+    throw new UsageError(explainReadError(request, error.code));
+  // The operating system kills a process that exhausts the machine's memory, and oversized arrays throw a RangeError.
+  const isOutOfMemory =
+    signal === "SIGKILL" || /out of memory|invalid (\w+ )?size/i.test(stderr) || error?.name === "RangeError";
+  const cause = child.killed
+    ? `The check reached its time limit of ${limits.timeoutSeconds} s. Try --timeout=${10 * limits.timeoutSeconds}.`
+    : isOutOfMemory
+      ? "The checker ran out of memory. Check a shorter history, or one key at a time."
+      : `The checker failed (${error?.message ?? /^\w*Error.*/m.exec(stderr)?.[0] ?? signal}). Run \`npm ci\`, and report a bug if that doesn't help.`;
+  if (!summary) throw new UsageError(`Could not read ${request.name}. ${cause}`);
+  if (isInvalid)
+    return { summary, verdict: { status: "invalid", reason: `There is no witness to show. ${cause}` } };
+  const reason = child.killed || isOutOfMemory ? `${cause} ${simplifyingAdvice}` : cause;
+  return { summary, verdict: { status: "undecided", reason } };
+}
+
+function explainReadError({ name, path = name }: LogCheckRequest, code: string): string {
+  if (code === "ENOENT") return `There is no file ${path}. Relative paths start from ${process.cwd()}.`;
+  if (code === "EISDIR")
+    return `${path} is a folder. Pass the history in it, which Jepsen calls history.edn.`;
+  return `Could not read ${path} (${code}). Check the path and its permissions.`;
+}

@@ -1,0 +1,211 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { openSync, readFileSync } from "node:fs";
+import { appendFile, chown, cp, readdir, writeFile } from "node:fs/promises";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import pg from "pg";
+import { removeFolder } from "#engine/real-time/temp-folders.ts";
+import { type OsUser, type PostgresBinaries, ServerUnavailableError } from "./binaries.ts";
+
+const startupTimeoutMs = 60_000;
+
+/** The configuration of a `PostgresServer`. */
+export interface PostgresServerOptions {
+  readonly name: string;
+  /** The parent folder of the data directory, the server log and the password file. */
+  readonly folder: string;
+  readonly password: string;
+  readonly binaries: PostgresBinaries;
+  readonly osUser: OsUser | undefined;
+}
+
+/** A throwaway PostgreSQL server that this process runs on a loopback port. */
+export class PostgresServer {
+  readonly name: string;
+  readonly #options: PostgresServerOptions;
+  readonly #data: string;
+  readonly #log: string;
+  #port = 0;
+  #process: ChildProcess | undefined;
+  #isClosed = false;
+
+  constructor(options: PostgresServerOptions) {
+    this.name = options.name;
+    this.#options = options;
+    this.#data = join(options.folder, options.name);
+    this.#log = join(options.folder, `${options.name}.log`);
+  }
+
+  get url(): string {
+    return `postgres://workbook:${this.#options.password}@127.0.0.1:${this.#port}/postgres`;
+  }
+
+  get port(): number {
+    return this.#port;
+  }
+
+  /** Replaces the data directory with an empty one from `initdb`. The server isn't started. */
+  async create(): Promise<void> {
+    await this.#clear();
+    const args = ["-D", this.#data, "-U", "workbook", "-E", "UTF8", "--no-locale", "--no-sync"];
+    const auth = ["-A", "scram-sha-256", `--pwfile=${join(this.#options.folder, "password")}`];
+    const initdb = this.#spawn("initdb", [...args, ...auth]);
+    this.#process = initdb;
+    const status = await waitForExit(initdb);
+    if (status !== 0) throw this.#startupError("initdb failed");
+  }
+
+  /** Replaces the data directory with a copy of another server's, which must not be running. */
+  async copy(other: PostgresServer): Promise<void> {
+    await this.#clear();
+    await cp(other.#data, this.#data, { recursive: true });
+    const files = await readdir(this.#data, { recursive: true });
+    await this.#chown(this.#data, ...files.map(this.#path));
+  }
+
+  /** Configures this server to start as a streaming standby of another one, which must already be running. */
+  async follow({ port }: PostgresServer): Promise<void> {
+    const source = `host=127.0.0.1 port=${port} user=workbook password=${this.#options.password} application_name=${this.name}`;
+    await appendFile(this.#path("postgresql.auto.conf"), `primary_conninfo = '${source}'\n`);
+    await writeFile(this.#path("standby.signal"), "");
+    await this.#chown(this.#path("standby.signal"));
+  }
+
+  /** Starts the server and waits until it accepts queries, which includes crash recovery after a kill. */
+  async start(): Promise<void> {
+    const isFirst = this.#port === 0;
+    const deadline = performance.now() + startupTimeoutMs;
+    while (performance.now() < deadline && !this.#isClosed) {
+      if (isFirst) this.#port = await findFreePort();
+      const running = this.#spawn("postgres", this.#settings());
+      this.#process = running;
+      while (running.exitCode === null && running.signalCode === null && performance.now() < deadline) {
+        if (await acceptsQueries(this.url)) return;
+        await pause(20);
+      }
+      // Retry if another process took the port, or a backend of the killed server still holds the shared memory.
+      await pause(50);
+      if (!/could not bind|still in use|already exists/.test(this.#lastLogError())) break;
+    }
+    throw this.#startupError(`${this.name} failed to start`);
+  }
+
+  /** Simulates a crash by sending SIGKILL to the postmaster. Its backends exit once they notice. */
+  async kill(): Promise<void> {
+    await this.#stop("SIGKILL");
+  }
+
+  /** Stops the server permanently. The shutdown is immediate, because the data is about to be deleted. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#stop(process.platform === "win32" ? "SIGKILL" : "SIGQUIT");
+  }
+
+  /** Kills the server without waiting, for use in an exit handler. */
+  killNow(): void {
+    this.#isClosed = true;
+    this.#process?.kill("SIGKILL");
+  }
+
+  async #stop(signal: "SIGKILL" | "SIGQUIT"): Promise<void> {
+    const running = this.#process;
+    if (!running || running.exitCode !== null || running.signalCode !== null) return;
+    const exited = once(running, "exit");
+    running.kill(signal);
+    const forceKill = setTimeout(() => running.kill("SIGKILL"), 10_000);
+    await exited;
+    clearTimeout(forceKill);
+  }
+
+  #settings(): string[] {
+    const settings = {
+      listen_addresses: "127.0.0.1",
+      port: this.#port,
+      unix_socket_directories: "",
+      max_prepared_transactions: 64,
+      shared_buffers: "16MB",
+      wal_retrieve_retry_interval: "200ms",
+      fsync: "on",
+      synchronous_commit: "on",
+      // Chapter 15 needs logical decoding.
+      wal_level: "logical",
+    };
+    return [
+      "-D",
+      this.#data,
+      ...Object.entries(settings).flatMap(([name, value]) => ["-c", `${name}=${value}`]),
+    ];
+  }
+
+  readonly #path = (file: string): string => join(this.#data, file);
+
+  async #clear(): Promise<void> {
+    await this.#stop("SIGKILL");
+    await removeFolder(this.#data);
+  }
+
+  /** Gives files to the user that runs the server, because PostgreSQL requires it to own the data directory. */
+  async #chown(...paths: readonly string[]): Promise<void> {
+    const { osUser } = this.#options;
+    if (osUser) for (const path of paths) await chown(path, osUser.uid, osUser.gid);
+  }
+
+  #spawn(program: string, args: string[]): ChildProcess {
+    const { binaries, osUser, folder } = this.#options;
+    const log = openSync(this.#log, "a");
+    const child = spawn(join(binaries.folder, program), args, {
+      cwd: folder,
+      env: { ...process.env, ...binaries.env, LC_ALL: "C" },
+      stdio: ["ignore", log, log],
+      ...(osUser ? { uid: osUser.uid, gid: osUser.gid } : {}),
+    });
+    // An unhandled spawn error would crash this process. `create` and `start` detect the failure themselves.
+    child.on("error", () => {});
+    return child;
+  }
+
+  #lastLogError(): string {
+    const lines = readFileSync(this.#log, "utf8").trim().split("\n");
+    return lines.findLast((line) => /FATAL|PANIC|error|could not/i.test(line)) ?? lines.at(-1) ?? "";
+  }
+
+  #startupError(description: string): ServerUnavailableError {
+    const { binaries, osUser } = this.#options;
+    const userNote = osUser ? ` as ${osUser.name}` : "";
+    const reason =
+      this.#lastLogError() || "it could not be executed; check that this user can read the folder";
+    return new ServerUnavailableError(`${description} (${binaries.folder}${userNote}): ${reason}`);
+  }
+}
+
+async function waitForExit(child: ChildProcess): Promise<number | null> {
+  return await new Promise((resolve) => {
+    child.once("error", () => resolve(null));
+    child.once("exit", (status) => resolve(status));
+  });
+}
+
+async function acceptsQueries(url: string): Promise<boolean> {
+  const client = new pg.Client({ connectionString: url, connectionTimeoutMillis: 2000 });
+  client.on("error", () => {});
+  try {
+    await client.connect();
+    await client.query("select 1");
+    return true;
+  } catch {
+    return false;
+  } finally {
+    await client.end().catch(() => {});
+  }
+}
+
+async function findFreePort(): Promise<number> {
+  const listener = createServer().listen(0, "127.0.0.1");
+  await once(listener, "listening");
+  const { port } = listener.address() as { port: number };
+  listener.close();
+  await once(listener, "close");
+  return port;
+}

@@ -1,0 +1,178 @@
+import { type ChildProcess, fork } from "node:child_process";
+import { listLocations } from "#engine/compiler/compile-files.ts";
+import { formatSeconds, getDefaultLimits } from "#engine/runner/limits.ts";
+import { computeChargedMs, readHeartbeat } from "#engine/runner/worker/liveness/heartbeat-file.ts";
+import { defaultRuns } from "#engine/runner/worker/settings.ts";
+import type { LabServers } from "./postgres/servers.ts";
+import { getLab } from "./registry.ts";
+import type { ScenarioResult } from "./result.ts";
+import type { LabParentMessage, LabTask, LabWorkerMessage, ServerControlRequest } from "./worker-protocol.ts";
+
+const limits = getDefaultLimits(defaultRuns);
+/** The maximum time that the worker may block its event loop. The step limit catches ordinary infinite loops first. */
+const unresponsiveMs = limits.testMs.at(-1) ?? 0;
+const heapMb = 512;
+const pollMs = 100;
+/** With more calls than this since the last heartbeat, the worker is livelocked rather than stuck in one call. */
+const busyCallThreshold = 100;
+
+/**
+ * Runs a lab's scenarios in a child process, under a watchdog. The isolation ensures that this process can still shut
+ * down the database servers if the submission hangs or runs out of memory.
+ */
+export class LabWorker {
+  readonly #child: ChildProcess;
+  readonly #onPrinted: (line: string) => void;
+  readonly #inbox: LabWorkerMessage[] = [];
+  #wake = () => {};
+  #activity: string | undefined;
+  /** The message for the learner if the watchdog killed the worker. */
+  #killReason: string | undefined;
+  #stderrTail = "";
+  #isEnded = false;
+  #isAbandoned = false;
+
+  constructor(onPrinted: (line: string) => void) {
+    this.#onPrinted = onPrinted;
+    this.#child = fork(new URL("./worker-entry.mjs", import.meta.url), [], {
+      execArgv: [`--max-old-space-size=${heapMb}`],
+      stdio: ["ignore", "ignore", "pipe", "ipc"],
+    });
+    this.#child.stderr?.on("data", (text) => {
+      this.#stderrTail = `${this.#stderrTail}${text}`.slice(-2000);
+    });
+    this.#child.on("message", (message: LabWorkerMessage) => this.#onMessage(message));
+    this.#child.on("error", () => {});
+    this.#child.on("close", () => {
+      this.#isEnded = true;
+      this.#wake();
+    });
+  }
+
+  /**
+   * Runs all scenarios. If the submission brings the worker down, the current scenario fails and the rest don't run.
+   */
+  async *run(task: LabTask, { controller }: LabServers): AsyncGenerator<ScenarioResult> {
+    this.#send({ task });
+    const watch = setInterval(this.#watchdog(task.folder), pollMs);
+    let finishedCount = 0;
+    try {
+      for (;;) {
+        const message = await this.#next();
+        if (message === undefined) {
+          const { title } = getLab(task.submission.slug).scenarios[finishedCount] ?? { title: "" };
+          yield {
+            title,
+            status: "failed",
+            message: this.#explainExit(task),
+            timedOut: false,
+            events: [],
+          };
+          return;
+        }
+        if (message.type === "done") return;
+        if (message.type === "fault") throw new Error(message.reason);
+        if (message.type === "control") void this.#handleControlRequest(message, controller);
+        if (message.type !== "result") continue;
+        finishedCount++;
+        yield message.result;
+      }
+    } finally {
+      clearInterval(watch);
+      this.end();
+    }
+  }
+
+  /** Kills the worker without reporting its exit as a scenario failure. */
+  end(): void {
+    this.#isAbandoned = true;
+    this.#child.kill("SIGKILL");
+  }
+
+  #onMessage(message: LabWorkerMessage): void {
+    if (message.type === "activity") this.#activity = message.activity;
+    if (message.type === "printed") this.#onPrinted(message.line);
+    this.#inbox.push(message);
+    this.#wake();
+  }
+
+  /** Waits for the worker's next message. Returns undefined if the worker died. */
+  async #next(): Promise<LabWorkerMessage | undefined> {
+    for (;;) {
+      const message = this.#inbox.shift();
+      if (message) return message;
+      if (this.#isEnded && !this.#isAbandoned) return undefined;
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
+    }
+  }
+
+  #send(message: LabParentMessage): void {
+    if (this.#child.connected) this.#child.send(message);
+  }
+
+  async #handleControlRequest(
+    { id, action, server }: ServerControlRequest,
+    controller: LabServers["controller"],
+  ): Promise<void> {
+    try {
+      await controller?.[action](server);
+      this.#send({ completedId: id });
+    } catch (error) {
+      this.#send({ completedId: id, reason: (error as Error).message });
+    }
+  }
+
+  /**
+   * Creates the periodic check of the time and memory limits. Time is charged from the worker's heartbeat file, so a
+   * loaded machine doesn't cause a timeout.
+   */
+  #watchdog(folder: string): () => void {
+    const pid = this.#child.pid ?? 0;
+    let [last, heartbeat, stalledMs, callCount] = [performance.now(), readHeartbeat(folder, pid), 0, 0];
+    let hasStarted = false;
+    this.#child.on("message", ({ type }: LabWorkerMessage) => {
+      if (type === "activity") callCount++;
+      if (type === "heartbeat") [hasStarted, stalledMs, callCount] = [true, 0, 0];
+    });
+    return () => {
+      const [now, before] = [performance.now(), heartbeat];
+      heartbeat = readHeartbeat(folder, pid);
+      // Don't charge the submission for the time that the worker takes to start up.
+      if (hasStarted || this.#activity !== undefined)
+        stalledMs += computeChargedMs(now - last, before, heartbeat);
+      last = now;
+      if ((heartbeat?.residentBytes ?? 0) > limits.residentBytes)
+        this.#kill(describeMemoryLimit(this.#activity));
+      else if (stalledMs > unresponsiveMs)
+        this.#kill(describeTimeout(callCount > busyCallThreshold ? undefined : this.#activity));
+    };
+  }
+
+  #kill(reason: string): void {
+    this.#killReason ??= reason;
+    this.#child.kill("SIGKILL");
+  }
+
+  #explainExit({ submission, folder }: LabTask): string {
+    const location = listLocations(submission)[readHeartbeat(folder, this.#child.pid ?? 0)?.location ?? -1];
+    const locationNote = location === undefined ? "" : ` The last line that ran was ${location}.`;
+    if (this.#killReason !== undefined) return `${this.#killReason}${locationNote}`;
+    if (this.#activity === undefined && !/heap|memory/.test(this.#stderrTail)) {
+      throw new Error(`The lab worker exited unexpectedly: ${this.#stderrTail.trim() || "no error output"}`);
+    }
+    return `${this.#activity ?? "Your code"} ran out of memory (${heapMb} MB): is an array or a map growing without bound?${locationNote}`;
+  }
+}
+
+function describeMemoryLimit(activity = "c"): string {
+  return `${activity} was stopped after using more than 1.2 GB of memory: is an array or a map growing without bound?`;
+}
+
+function describeTimeout(activity: string | undefined): string {
+  if (activity === undefined) {
+    return `c was still busy after ${formatSeconds(unresponsiveMs)}: is it sending itself messages in an infinite loop?`;
+  }
+  return `${activity} did not finish within ${formatSeconds(unresponsiveMs)}: is a regular expression or a built-in function running forever?`;
+}

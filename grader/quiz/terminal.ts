@@ -1,0 +1,25 @@
+import { folders } from "#engine/course/paths.ts";
+import type { QuizQuestion } from "#engine/course/question.ts";
+import { wrap, wrapHanging, wrapOutput } from "#engine/report/wrap.ts";
+
+/** Formats a question for the terminal, with its choices numbered from 1. */
+export function formatQuestion({ setting, run, question, choices }: QuizQuestion): string[] {
+  return [
+    ...wrap(setting, 2),
+    ...(run.length > 0 ? ["", ...wrapOutput(run, 2)] : []),
+    "",
+    ...wrap(question, 2),
+    "",
+    ...choices.flatMap((choice, i) => wrapHanging(`    ${i + 1})  `, choice)),
+  ];
+}
+
+/** Formats the rest of the trace, the explanation, and a pointer to the relevant section of the chapter. */
+export function formatAnswer(slug: string, { part, next, explanation }: QuizQuestion): string[] {
+  return [
+    ...wrapOutput(next, 2),
+    ...(next.length > 0 ? [""] : []),
+    ...wrap(explanation, 2),
+    ...wrap(`See section ${part} of ${folders.chapters}/${slug}.md`, 2),
+  ];
+}

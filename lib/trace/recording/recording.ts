@@ -1,0 +1,102 @@
+import type { Operation } from "#lib/history";
+import type { InjectedFault } from "#lib/nemesis";
+import type { ComponentEvent, EffectSource, Failure, RowDetail, RowKind, Rule } from "#lib/sim";
+import type { InterruptedHandler } from "../effect-sources.ts";
+import type { JsonChange } from "./json-changes.ts";
+
+/** A run as plain JSON, with everything that is needed to draw it at any point in time. */
+export interface Recording {
+  /** The replay string that reproduces the run, if it has one. */
+  readonly replay?: string;
+  /** Everyone who takes part: first the servers, and then the others in order of appearance. */
+  readonly actors: readonly RecordedActor[];
+  /** The events and their effects, in the order in which they happened. */
+  readonly events: readonly RecordedEvent[];
+  /** The clients' operations, if the scenario keeps a history. */
+  readonly operations: readonly RecordedOperation[];
+  /** The faults that were injected. */
+  readonly faults: readonly InjectedFault[];
+  /** The virtual time from which the scenario ignores injected faults, in ms. It is 0 if it accepts none. */
+  readonly faultsEndMs: number;
+  /** The nodes that the scenario protects from crashes. */
+  readonly immuneNodes?: readonly string[];
+  /** The virtual time at which the recording ends, in ms. */
+  readonly endMs: number;
+  /** The reason that the run failed, if it did, with the actors that the failure concerns. */
+  readonly failure?: Pick<Failure, "message" | "ms"> & {
+    /** The rule that was violated, unless it goes without saying. */
+    readonly rule?: Rule;
+    /** The name of the anomaly, such as "Lost write". */
+    readonly anomalyName?: string;
+    readonly actors: readonly string[];
+    /** What a drawing says in place of the message, where that is shown next to it. */
+    readonly caption?: string;
+  };
+}
+
+/** One participant in a recorded run. */
+export interface RecordedActor {
+  /** The name that events use, such as "n1", "c1" or "n1's app". */
+  readonly id: string;
+  /** A `"server"` runs the code under test. A `"peer"` is a server that a test plays, so its state is unknown. */
+  readonly kind: "server" | "client" | "peer";
+  /** The server on whose machine a local application runs. */
+  readonly host?: string;
+}
+
+/** An event, one effect of its handler, or a change to the network. */
+export interface RecordedEvent {
+  /** A `"cut"` or `"heal"` blocks or restores `links`. The other kinds are those of trace rows and annotations. */
+  readonly kind: RowKind | "setTimer" | "cancelTimer" | "cut" | "heal" | "pause" | "resume";
+  /**
+   * The event number that text traces print. A send has the number of its message's first delivery or loss, and any
+   * other effect has the number of its handler's event. It is absent if text traces don't show the event.
+   */
+  readonly number?: number;
+  /** The virtual time, in ms. */
+  readonly ms: number;
+  /** The actor at which it happened, or "" if it concerns the whole run. A loss happens at the receiver. */
+  readonly actor: string;
+  /** The receiver of a `"send"`, or the sender of a `"message"` or `"lost"` event. */
+  readonly peer?: string;
+  /** The index in `events` of the send of a delivery or loss, or of the event whose handler had this effect. */
+  readonly cause?: number;
+  /** The message, timer or disk write. A delivery or loss has none, because its send has the message. */
+  readonly payload?: unknown;
+  /** Free text: a log line, a description of a fault, or the reason that a message was lost. */
+  readonly note?: string;
+  /** Why a message was lost, or what a fault announces. A fault that a scenario scripts has none. */
+  readonly reason?: RowDetail["reason"];
+  /** The virtual time at which a timer that was set will fire, in ms. */
+  readonly dueMs?: number;
+  /** The one-way links that are cut or healed. */
+  readonly links?: readonly (readonly [from: string, to: string])[];
+  /**
+   * The changes that the whole handler made to the server's fields. Maps appear as objects, sets as arrays, and private
+   * fields without their `#`. A crash clears the memory without listing changes.
+   */
+  readonly memory?: readonly JsonChange[];
+  /** What the server's components received and emitted. A message to or from another server has only its `type`. */
+  readonly components?: readonly ComponentEvent[];
+  /** The lines that the handler printed to the console. */
+  readonly printed?: readonly string[];
+  /** The disk after a crash in which unsynced writes survived. Otherwise the disk follows from the writes and syncs. */
+  readonly disk?: DiskContents;
+  /** The statement of the learner's code that requested this effect, if the code was compiled for a replay. */
+  readonly source?: EffectSource;
+  /** The handler that a crash interrupted, with the effects that it did and didn't get to apply. */
+  readonly interrupted?: InterruptedHandler;
+}
+
+/** The contents of a disk, as JSON. */
+export interface DiskContents {
+  /** The key-value store. */
+  readonly records: { readonly [key: string]: unknown };
+  /** The retained log entries. */
+  readonly log: readonly unknown[];
+  /** The log index of the first retained entry. */
+  readonly logStart: number;
+}
+
+/** A client's operation. `isWitness` is set if it is one of those that demonstrate the run's failure. */
+export type RecordedOperation = Operation<unknown, unknown> & { readonly isWitness?: true };
