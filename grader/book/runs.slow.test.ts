@@ -33,12 +33,12 @@ describe.skipIf(missingBrowserReason !== undefined)("the chapters' traces in a b
     return page;
   }
 
-  test("a trace plays on the stage, and the text's line numbers move it", async () => {
+  test("a trace plays in the player, and the text's line numbers move it", async () => {
     const page = await open("12-raft.html");
     const run = page.locator("#run1");
     const readPosition = async () => [
       await run.locator("li[aria-current]").getAttribute("id"),
-      /event (\d+)/.exec(await run.locator(".stage-transport").innerText())?.[1],
+      /event (\d+)/.exec(await run.locator(".player-transport").innerText())?.[1],
     ];
     const expectEvent = (number: string) =>
       expect.poll(readPosition, { timeout: 20_000 }).toEqual([`run1-${number}`, number]);
@@ -56,7 +56,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the chapters' traces in a b
     await expectEvent("119");
     await page.emulateMedia({ media: "print" });
     expect([
-      await run.locator(".stage > svg").isVisible(),
+      await run.locator(".player > svg").isVisible(),
       await run.locator("#run1-89").isVisible(),
     ]).toEqual([false, true]);
     await page.close();

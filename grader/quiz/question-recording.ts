@@ -1,4 +1,4 @@
-/* Pairs the traces that a question prints with recordings, so that the book can play them on a stage. */
+/* Pairs the traces that a question prints with recordings, so that the book can play them in a player. */
 
 import type { RecordedLines } from "#engine/course/question.ts";
 import { parseTraceText } from "#engine/replay/trace-text.ts";

@@ -11,7 +11,7 @@ import { benchmarkDiagnosis, fitClueWeights } from "./diagnosis.ts";
 import { benchmarkModelChecker } from "./explore.ts";
 import { benchmarkGrading, benchmarkRegrading } from "./grading.ts";
 import { benchmarkLinearizability } from "./linearizability.ts";
-import { benchmarkStage } from "./player.ts";
+import { benchmarkPlayer } from "./player.ts";
 import { benchmarkRaft } from "./raft.ts";
 import { type BenchmarkResult, formatBenchmarkResult } from "./result.ts";
 import { benchmarkRing } from "./ring.ts";
@@ -35,7 +35,7 @@ const groups: { readonly [name: string]: () => Iterable<BenchmarkResult> | Async
     raft: benchmarkRaft,
     ring: benchmarkRing,
     viewer: benchmarkViewer,
-    stage: benchmarkStage,
+    player: benchmarkPlayer,
     book: benchmarkBook,
     start: benchmarkStart,
     handout: benchmarkHandout,

@@ -23,7 +23,7 @@ const countFramesScript = `new Promise((done) => {
   });
 })`;
 
-async function openStage(page: Page): Promise<void> {
+async function openPlayer(page: Page): Promise<void> {
   const { output } = await build({
     input: join(projectRoot, "grader/authoring/benchmarks/player-page.ts"),
     platform: "browser",
@@ -31,7 +31,7 @@ async function openStage(page: Page): Promise<void> {
     output: { format: "iife", minify: true },
   });
   await page.setContent("<!doctype html><body style='width: 1120px'>");
-  for (const name of ["tokens", "cast", "card", "stage"])
+  for (const name of ["tokens", "cast", "card", "player"])
     await page.addStyleTag({
       content: readFileSync(join(projectRoot, `grader/engine/drawing/${name}.css`), "utf8"),
     });
@@ -39,15 +39,15 @@ async function openStage(page: Page): Promise<void> {
 }
 
 /** Measures the cost of a frame in CPU time, which other programs barely affect, and the frame rate, which they do. */
-export async function* benchmarkStage(): AsyncGenerator<BenchmarkResult> {
+export async function* benchmarkPlayer(): AsyncGenerator<BenchmarkResult> {
   if (missingBrowserReason !== undefined) {
-    console.error(`Skipping the stage's benchmarks: ${missingBrowserReason}`);
+    console.error(`Skipping the player's benchmarks: ${missingBrowserReason}`);
     return;
   }
   const browser = await openBrowser();
   try {
     const page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
-    await openStage(page);
+    await openPlayer(page);
     const session = await page.context().newCDPSession(page);
     await session.send("Performance.enable", { timeDomain: "threadTicks" });
     const readMetrics = async () => {
@@ -61,14 +61,14 @@ export async function* benchmarkStage(): AsyncGenerator<BenchmarkResult> {
       maxMessages: number;
     };
     const after = await readMetrics();
-    if (maxMessages < 42) throw new Error(`Expected at least 42 messages on the stage, got ${maxMessages}.`);
+    if (maxMessages < 42) throw new Error(`Expected at least 42 messages in the player, got ${maxMessages}.`);
     const perFrame = (name: string) => (after(name) - before(name)) / frames;
     const unit = "ms of CPU time";
-    yield { name: "stage: one frame", input, value: perFrame("TaskDuration"), unit, budget: maxFrameMs };
+    yield { name: "player: one frame", input, value: perFrame("TaskDuration"), unit, budget: maxFrameMs };
     const renderMs = perFrame("RecalcStyleDuration") + perFrame("LayoutDuration");
-    yield { name: "stage: scripts in one frame", input, value: perFrame("ScriptDuration"), unit };
-    yield { name: "stage: styles and layout in one frame", input, value: renderMs, unit };
-    yield { name: "stage: frame rate", input, value: frames / 8, unit: "frames/s" };
+    yield { name: "player: scripts in one frame", input, value: perFrame("ScriptDuration"), unit };
+    yield { name: "player: styles and layout in one frame", input, value: renderMs, unit };
+    yield { name: "player: frame rate", input, value: frames / 8, unit: "frames/s" };
   } finally {
     await browser.close();
   }

@@ -16,7 +16,7 @@ const maxRenderMs = 100;
 /** A browser script that steps backward 100 times, and returns the sorted times in milliseconds, including layout. */
 const stepScript = `(async () => {
   const times = [];
-  const readPosition = () => document.querySelector(".stage-transport").innerText;
+  const readPosition = () => document.querySelector(".player-transport").innerText;
   for (let i = 0; i < 100; i++) {
     // Let the effects of the previous step run.
     await new Promise((resolve) => setTimeout(resolve, 50));

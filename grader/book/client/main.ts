@@ -68,7 +68,7 @@ for (const [type, isHighlighted] of [
     if (link) document.getElementById(link.hash.slice(1))?.classList.toggle("highlighted", isHighlighted);
   });
 
-// Clicking it moves the trace's stage to that event.
+// Clicking it moves the trace's player to that event.
 document.addEventListener("click", async (event) => {
   const link = (event.target as Element).closest<HTMLAnchorElement>("a.line");
   const figure = link && document.getElementById(link.hash.slice(1))?.closest<HTMLElement>("[data-trace]");

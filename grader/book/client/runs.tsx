@@ -1,10 +1,10 @@
-/* Plays the chapters' traces and the quizzes' runs on the stage. This module is loaded when the first one nears the screen. */
+/* Plays the chapters' traces and the quizzes' runs in the player. This module is loaded when the first one nears the screen. */
 
 import { render } from "preact";
 import type { QuizQuestion } from "#engine/course/question.ts";
 import { EventExcerpt } from "#engine/drawing/event-list.tsx";
 import { findScene } from "#engine/drawing/find-scene.ts";
-import { ExcerptStage, listShownEvents, type RunExcerpt } from "#engine/drawing/player/excerpt-player.tsx";
+import { ExcerptPlayer, listShownEvents, type RunExcerpt } from "#engine/drawing/player/excerpt-player.tsx";
 import type { Scene } from "#engine/drawing/scene.ts";
 import type { Recording } from "#lib/trace";
 import { splitQuestionText } from "#quiz/question-recording.ts";
@@ -15,7 +15,7 @@ type Seek = (event: number) => void;
 const mounted = new WeakMap<HTMLElement, Promise<Seek | undefined>>();
 
 /**
- * Adds the stage to a chapter's trace if it has none yet, and moves it to an event if one is given. If the recording
+ * Adds the player to a chapter's trace if it has none yet, and moves it to an event if one is given. If the recording
  * can't be loaded, for instance offline, the trace keeps its rows.
  */
 export async function mountTrace(figure: HTMLElement, event?: number): Promise<void> {
@@ -43,18 +43,18 @@ function showExcerpt(
   container: HTMLElement,
   props: { excerpt: RunExcerpt; scene: Scene | undefined; title: string; id?: string },
 ): Seek {
-  render(<ExcerptStage {...props} />, container);
-  return (event) => render(<ExcerptStage {...props} request={{ event }} />, container);
+  render(<ExcerptPlayer {...props} />, container);
+  return (event) => render(<ExcerptPlayer {...props} request={{ event }} />, container);
 }
 
 const unknown = [[{ text: "?", look: "plain" }]] as const;
-/** Many questions ask what a node holds, so the stage doesn't say until the reader has answered. */
+/** Many questions ask what a node holds, so the player doesn't say until the reader has answered. */
 const unansweredScene: Scene = {
   show: ({ kind }) => (kind === "server" ? { memory: unknown, disk: unknown } : {}),
 };
 
 /**
- * Renders a question's trace on the stage, a history as bars, one sentence as a paragraph, and the rest as plain text.
+ * Renders a question's trace in the player, a history as bars, one sentence as a paragraph, and the rest as plain text.
  * Pass `chapter` only for the text that follows the answer, which is drawn with that chapter's scene.
  */
 export function renderQuizText(
@@ -75,7 +75,7 @@ export function renderQuizText(
     );
     const excerpt = recording && { recording, lines, rest: listShownEvents({ lines }).at(-1) ?? 0 };
     const title = chapter === undefined ? "The run so far" : "What happened next";
-    // The stage measures its width, so it has to wait until the figure is in the document.
+    // The player measures its width, so it has to wait until the figure is in the document.
     if (excerpt)
       Promise.resolve(chapter === undefined ? unansweredScene : findScene(chapter)).then((scene) =>
         showExcerpt(figure, { excerpt, scene, title }),

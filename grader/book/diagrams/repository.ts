@@ -8,7 +8,7 @@ export const packageGroups = {
   Commands: ["cli", "dev"],
   Products: ["classroom", "web", "real"],
   Content: ["suites", "docgen", "practice"],
-  Feedback: ["replay", "stage", "testkit", "report"],
+  Feedback: ["replay", "player", "testkit", "report"],
   Execution: ["runner", "variants", "compiler"],
   Foundations: ["course", "build"],
 };

@@ -1,4 +1,4 @@
-/* The shapes that diagrams need besides the stage's cast. A `look` is a list of classes from diagram.css, or a tone. */
+/* The shapes that diagrams need besides the player's cast. A `look` is a list of classes from diagram.css, or a tone. */
 
 import type { ComponentChildren } from "preact";
 import { Server } from "#engine/drawing/cast.tsx";

@@ -120,8 +120,8 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
     expect(await page.locator(".inspector .event-output").innerText()).toBe("s1 » handling a request");
     await page.locator('.run [data-actor="s1"] .target').click();
     const state = await page.locator(".run-side .node-state", { hasText: "s1" }).first().boundingBox();
-    const stage = await page.locator(".run .stage", { hasText: "Failing run" }).boundingBox();
-    expect(state?.x).toBeGreaterThanOrEqual(Number(stage?.x) + Number(stage?.width));
+    const player = await page.locator(".run .player", { hasText: "Failing run" }).boundingBox();
+    expect(state?.x).toBeGreaterThanOrEqual(Number(player?.x) + Number(player?.width));
     await getButton("Back to the code").click();
     await page.locator("#results").getByRole("link", { name: "invariant 2" }).first().click();
     expect(await page.locator(":target").innerText()).toMatch(/^Durability/);
@@ -146,7 +146,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
     await getButton("See the run").click();
     await page.getByRole("heading", { name: "The run that failed now passes" }).waitFor();
     // The run is playing, so the value may be in several places at once.
-    await page.locator(".passing-run .stage").getByRole("img").getByText("seats = 5").first().waitFor();
+    await page.locator(".passing-run .player").getByRole("img").getByText("seats = 5").first().waitFor();
     await page.getByText("4 parts left in chapter 01").waitFor();
   });
 
@@ -166,7 +166,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
     await grade("12.1");
     expect(await page.locator("#results").getByRole("alert").allInnerTexts()).toEqual([]);
     await getButton(/no term has two leaders/).click();
-    await page.locator("#results .stage").waitFor();
+    await page.locator("#results .player").waitFor();
   });
 
   test("a failure of a pure function shows its input and both values, also on a phone", async () => {

@@ -57,7 +57,7 @@ const readLines = (page: Page, kind: string) =>
 async function selectFailure(page: Page, title: RegExp): Promise<void> {
   await page.locator(".checklist").getByRole("button", { name: title }).click();
   await page.locator(".selected").getByRole("button", { name: title }).waitFor();
-  await page.locator("#results .stage").waitFor();
+  await page.locator("#results .player").waitFor();
 }
 
 async function checkScriptedFailure(page: Page): Promise<void> {
@@ -94,7 +94,7 @@ async function checkModelFailure(page: Page): Promise<void> {
 /** Steps back through a run by keyboard, until it has seen a send and a write, each on a line that does just that. */
 async function checkClusterFailure(page: Page): Promise<void> {
   await selectFailure(page, /under random faults/);
-  const position = page.locator("#results .stage-transport b");
+  const position = page.locator("#results .player-transport b");
   const unseen = new Map([
     ["sends", /\.send\(/],
     ["writes", /\.disk\.set\(/],
@@ -215,7 +215,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
     });
     const notices = await page.locator(".layer-notice").allInnerTexts();
     expect(notices.join()).toMatch(/chapter 05.*12\.2, so we graded 19\.1 on the built-in/);
-    await page.locator("#results .stage").waitFor();
+    await page.locator("#results .player").waitFor();
   });
 
   const sample = ["01-first-node", "05-partitioning", "12-raft"];
@@ -236,8 +236,8 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
       // The first failure may be that of a pure function.
       for (const item of await page.locator(".checklist .failed > button").all()) {
         await item.click();
-        await page.locator("#results :is(.stage, .call-view)").waitFor();
-        if (await page.locator("#results .stage").isVisible()) break;
+        await page.locator("#results :is(.player, .call-view)").waitFor();
+        if (await page.locator("#results .player").isVisible()) break;
       }
       // A run opens with no mark but that of its cause. Stepping through it marks the line of each event.
       const current = page.locator(".cm-line.current-line");
@@ -261,7 +261,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
     const { page } = await expectSameVerdict(slug, part, { ...texts, [file]: edited });
     await poll(() => readLines(page, "cause")).toEqual([expect.stringMatching(write)]);
     expect(await readLines(page, "current")).toEqual([]);
-    expect(await page.locator("#results .stage").innerText()).toMatch(/crashes/);
+    expect(await page.locator("#results .player").innerText()).toMatch(/crashes/);
     expect(await page.locator("#results .cause").innerText()).toContain(
       "With a sync after it, the run passes.",
     );

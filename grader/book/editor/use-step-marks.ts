@@ -8,7 +8,7 @@ import { followLine, type LineMark, listStepMarks } from "./step-marks.ts";
 import type { FileContents } from "./storage/file-storage.ts";
 import type { WorkspaceFiles } from "./storage/workspace-files.ts";
 
-/** The step of a failing run that is on the stage. */
+/** The step of a failing run that is in the player. */
 export interface ShownStep {
   readonly recording: Recording;
   /** The event that the step is about, if any, and all that happen with it. */

@@ -297,7 +297,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     await open("index", { viewport: { width: 1280, height: 720 } });
     const cover = await figure("10/crash");
     await waitForCaption(cover, "its decision is on disk");
-    for (const selector of [".card-title", ".gauge", ".stage-timeline", ".card-footer"]) {
+    for (const selector of [".card-title", ".gauge", ".player-timeline", ".card-footer"]) {
       const box = await cover.locator(selector).boundingBox();
       expect(box && box.y + box.height + (await page.evaluate(() => scrollY)), selector).toBeLessThan(720);
     }

@@ -3,9 +3,9 @@ import { useContext, useMemo, useRef, useState } from "preact/hooks";
 import { Card } from "#engine/drawing/card.tsx";
 import { InitialWidth } from "#engine/drawing/hooks.ts";
 import { RunAnimation } from "#engine/drawing/player/animation.ts";
-import type { StageEditing } from "#engine/drawing/player/fault-controls.tsx";
+import type { FaultEditing } from "#engine/drawing/player/fault-controls.tsx";
 import { type FaultEdit, type FaultEditOptions, listFaultEdits } from "#engine/drawing/player/fault-edits.ts";
-import { Stage, type StepSelector } from "#engine/drawing/player/player.tsx";
+import { Player, type StepSelector } from "#engine/drawing/player/player.tsx";
 import type { ActorState, Scene } from "#engine/drawing/scene.ts";
 import { formatReplay, type InjectedFault, parseReplay } from "#lib/nemesis";
 import type { Recording, RecordRunOptions } from "#lib/trace";
@@ -27,8 +27,8 @@ export interface FigureRun {
   readonly poster?: StepSelector;
 }
 
-/** The definition of a figure that plays simulated runs on the stage. */
-export interface StageFigureOptions {
+/** The definition of a figure that plays simulated runs in the player. */
+export interface RunFigureOptions {
   /** The question that the figure answers, or the claim that it demonstrates. */
   readonly title: string;
   /** One run, or two to compare side by side. The reader's faults apply to both. */
@@ -52,7 +52,7 @@ export interface StageFigureOptions {
 type Faults = readonly InjectedFault[];
 
 /** Creates a figure that plays one or two runs of the reader's code, into which the reader can inject faults. */
-export function createRunFigure(options: StageFigureOptions): Figure {
+export function createRunFigure(options: RunFigureOptions): Figure {
   const { runs, scene } = options;
   return {
     queries: runs.map((run) => toQuery(options, run)),
@@ -70,21 +70,17 @@ export function createRunFigure(options: StageFigureOptions): Figure {
 
 function prepare(
   animation: RunAnimation,
-  { faults = { kinds: [] }, maxFollowUps = 40 }: StageFigureOptions,
+  { faults = { kinds: [] }, maxFollowUps = 40 }: RunFigureOptions,
 ): FaultEdit[][] {
   return prepareEdits(animation, faults, maxFollowUps);
 }
 
-function toQuery(
-  { untilMs }: StageFigureOptions,
-  { replay, wrong }: FigureRun,
-  faults?: Faults,
-): FigureQuery {
+function toQuery({ untilMs }: RunFigureOptions, { replay, wrong }: FigureRun, faults?: Faults): FigureQuery {
   const edited = faults ? formatReplay({ ...parseReplay(replay), injectedFaults: faults }) : replay;
   return { name: "record", input: { replay: edited, untilMs } satisfies RecordRunOptions, wrong };
 }
 
-function RunFigureView({ options, slug, figure }: FigureProps & { options: StageFigureOptions }) {
+function RunFigureView({ options, slug, figure }: FigureProps & { options: RunFigureOptions }) {
   const { title, runs, scene } = options;
   /** The faults after each of the reader's edits. */
   const [history, setHistory] = useState<readonly Faults[]>([]);
@@ -115,12 +111,12 @@ function RunFigureView({ options, slug, figure }: FigureProps & { options: Stage
         {null}
       </FigureFrame>
     );
-  const stages = replies.map(({ result }, i) => {
+  const players = replies.map(({ result }, i) => {
     const run = runs[i] as FigureRun;
     const hasBug = result?.source === "yours" && result.value.failure !== undefined;
     return (
       result && (
-        <Stage
+        <Player
           key={i}
           recording={result.value}
           scene={hasBug ? silentScene : scene}
@@ -140,11 +136,11 @@ function RunFigureView({ options, slug, figure }: FigureProps & { options: Stage
   });
   return (
     <>
-      {stages.length === 1 ? (
-        stages
+      {players.length === 1 ? (
+        players
       ) : (
         <Card title={title}>
-          <StagePair>{stages}</StagePair>
+          <PlayerPair>{players}</PlayerPair>
         </Card>
       )}
       {error && <RetryNotice message={error} onRetry={retryFigures} />}
@@ -152,22 +148,22 @@ function RunFigureView({ options, slug, figure }: FigureProps & { options: Stage
   );
 }
 
-/** Puts two stages next to each other if stage.css has room for both, and tells them what width to expect. */
-function StagePair({ children }: { children: ComponentChildren }) {
+/** Puts two players next to each other if player.css has room for both, and tells them what width to expect. */
+function PlayerPair({ children }: { children: ComponentChildren }) {
   const width = useContext(InitialWidth);
   return (
     <InitialWidth.Provider value={width > 880 ? Math.floor(width / 2) : width}>
-      <div class="stage-pair">{children}</div>
+      <div class="player-pair">{children}</div>
     </InitialWidth.Provider>
   );
 }
 
 /** Offers every fault if the runs are live, and only the precomputed ones if there is a `preset` to start over from. */
 function createEditing(
-  options: StageFigureOptions,
+  options: RunFigureOptions,
   preset: Recording | undefined,
-  controls: Pick<StageEditing, "onEdit" | "onUndo">,
-): StageEditing | undefined {
+  controls: Pick<FaultEditing, "onEdit" | "onUndo">,
+): FaultEditing | undefined {
   const { faults, action, scene } = options;
   if (!faults) return undefined;
   const presetAnimation = preset && new RunAnimation(preset, scene);

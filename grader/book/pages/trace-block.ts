@@ -5,7 +5,7 @@ import { EventExcerpt } from "#engine/drawing/event-list.tsx";
 import { parseTraceText } from "#engine/replay/trace-text.ts";
 
 /**
- * Renders a `trace=` block as its rows, which need no script. In the browser, client/runs.tsx adds the stage.
+ * Renders a `trace=` block as its rows, which need no script. In the browser, client/runs.tsx adds the player.
  * `attributes` are those of the Markdown fence. Its `id`, such as "run3", prefixes the rows' IDs.
  */
 export function renderTraceBlock(text: string, attributes: ReadonlyMap<string, string>): string {

@@ -17,7 +17,7 @@ const simulatorChunk = {
   name: "simulator",
   test: /[\\/]lib[\\/](check|exercise|history|nemesis|random|sim|trace)[\\/]index\.ts$/,
 };
-const stageChunk = { name: "stage", test: /[\\/]grader[\\/]stage[\\/](stage|event-list)\.tsx?$/ };
+const playerChunk = { name: "player", test: /[\\/]grader[\\/]player[\\/](player|event-list)\.tsx?$/ };
 
 /** Vite bundles a worker or a style sheet only on behalf of a script. This plugin provides that script as "importer". */
 function importerPlugin(source: string): Plugin {
@@ -80,7 +80,7 @@ export async function buildFiles(root: string, { source, entries }: Job): Promis
         input: needsImporter ? "importer" : `/${source}`,
         output: {
           entryFileNames: needsImporter ? "importer.js" : path,
-          codeSplitting: { groups: [stageChunk] },
+          codeSplitting: { groups: [playerChunk] },
         },
         checks: { bundlerTimings: false },
       },

@@ -65,7 +65,7 @@ export async function updateStills(
 }
 
 async function* renderFigures(root: string, only: string | undefined) {
-  const shared = ["tokens", "cast", "card", "stage", "tradeoff-chart"].map((name) =>
+  const shared = ["tokens", "cast", "card", "player", "tradeoff-chart"].map((name) =>
     read(`../../engine/drawing/${name}.css`),
   );
   for (const [module, load] of Object.entries(chapters)) {

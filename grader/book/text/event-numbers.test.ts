@@ -33,7 +33,7 @@ const listHeads = (text: readonly string[]) =>
     .filter((line) => /^ *\d+ +\d+ ms/.test(line))
     .map((line) => line.trim().split(/ +/).slice(0, 6).join(" "));
 
-test("a verdict, a chapter, the viewer and the stage give each event the number that its replay prints", async () => {
+test("a verdict, a chapter, the viewer and the player give each event the number that its replay prints", async () => {
   const replay = listHeads(formatTrace(trace));
   const failureTrace = buildFailureTrace(trace, result);
   const viewerLines = listRecordedLines(buildRecording(trace, result));

@@ -6,7 +6,7 @@ import { renderToString } from "preact-render-to-string";
 import { escapeHtml } from "#engine/course/escape-html.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 
-/** A drawing that is made of the stage's shapes, without the `<svg>` element around them. */
+/** A drawing that is made of the player's shapes, without the `<svg>` element around them. */
 export interface SvgFileOptions {
   readonly width: number;
   readonly height: number;

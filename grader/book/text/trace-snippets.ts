@@ -33,13 +33,13 @@ import {
  * - `last=`, `about=` and `past`: the `maxLines`, `about` and `pastOnly` options of `formatTraceLines`.
  * - `lines=3-9,12`: the event numbers to keep, which are those that `npm run replay` prints.
  * - `show=value,term`: the message fields to keep.
- * - `rest=7`: the event that the book's stage rests on. By default, it is the last one shown.
+ * - `rest=7`: the event that the book's player rests on. By default, it is the last one shown.
  */
 export async function renderTraceSnippet({ attributes }: MarkdownFence): Promise<string> {
   return formatTraceText((await runTraceSnippet(attributes, new Trace())).lines).join("\n");
 }
 
-/** Runs the scenario of a `trace=` block, and returns what a stage needs to play the lines that the block shows. */
+/** Runs the scenario of a `trace=` block, and returns what a player needs to play the lines that the block shows. */
 export async function recordTraceSnippet({ attributes }: MarkdownFence): Promise<RunExcerpt> {
   const trace = new Trace({ states: true });
   const { result, lines, rest } = await runTraceSnippet(attributes, trace);

@@ -64,7 +64,7 @@ export interface SceneEvent extends RecordedEvent {
 }
 
 /** The positions of the actors' centers in a drawing. */
-export interface StageLayout {
+export interface SceneLayout {
   readonly height: number;
   readonly size: ServerSize;
   readonly at: { readonly [id: string]: Point };
@@ -78,7 +78,7 @@ export interface GaugeReading {
 }
 
 /**
- * Describes how to draw the runs of one protocol. Wherever a method is missing, returns undefined or throws, the stage
+ * Describes how to draw the runs of one protocol. Wherever a method is missing, returns undefined or throws, the player
  * uses its generic scene instead.
  */
 export interface Scene {
@@ -95,7 +95,7 @@ export interface Scene {
   /** Checks an invariant, which stays in sight above the drawing. */
   gauge?(getState: (id: string) => ActorState, actors: readonly RecordedActor[]): GaugeReading | undefined;
   /** Positions the actors that are drawn, whose IDs are given. A layout that lacks one of them is ignored. */
-  place?(width: number, ids: readonly string[]): StageLayout | undefined;
+  place?(width: number, ids: readonly string[]): SceneLayout | undefined;
   /** Explains chips whose meaning isn't obvious. */
   readonly legend?: readonly (readonly [chip: Chip, meaning: string])[];
   /** Returns whether the legend applies to a run with these actors. By default, it always does. */

@@ -5,7 +5,7 @@ import type { Diagnosis, DiagnosisRequest } from "./diagnosis/request.ts";
 /** The maximum size of a result, in characters of JSON. The grader's own process has to read it, whatever a node stored. */
 const maxLength = 32_000_000;
 
-/** Diagnoses a part. Each stage is checkpointed, so the caller gets what is known if the worker is killed. */
+/** Diagnoses a part. Each phase is checkpointed, so the caller gets what is known if the worker is killed. */
 export const explainTask = defineTask<DiagnosisRequest, Diagnosis | undefined>(
   import.meta.filename,
   async (request, context) => {

@@ -106,7 +106,7 @@ export class WorkerClient {
   diagnose(request: DiagnosisRequest): Promise<Diagnosis | undefined> {
     return this.waitFor((resolve) => {
       this.#timeoutMs = explainTimeoutMs;
-      // If a later stage takes too long, the shrunk run is still worth showing.
+      // If a later phase takes too long, the shrunk run is still worth showing.
       let latest: Diagnosis | undefined;
       this.onTimeout = () => this.#abandon(() => resolve(latest));
       this.onEvent = (event) => {

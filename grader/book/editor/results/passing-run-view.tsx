@@ -2,7 +2,7 @@ import { useEffect, useState } from "preact/hooks";
 import { RetryNotice } from "#book/client/retry-notice.tsx";
 import { replaceLayers } from "#engine/compiler/add-layers.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
-import { Stage } from "#engine/drawing/player/player.tsx";
+import { Player } from "#engine/drawing/player/player.tsx";
 import type { PassingRun, RunRelation } from "#engine/replay/passing-run.ts";
 import type { PastFailure } from "#engine/replay/past-failure.ts";
 import { listReplacedLayers } from "#engine/runner/layer-findings.ts";
@@ -64,7 +64,7 @@ export function PassingRunView({ state, part, workspace, onFound }: PassingRunVi
         {run.calls && <CallList run={run} past={past} />}
       </div>
       {recording && (
-        <Stage
+        <Player
           title={titles[relation]}
           recording={recording}
           scene={loaded.scene}

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { EventList } from "#engine/drawing/event-list.tsx";
 import { findScene } from "#engine/drawing/find-scene.ts";
 import { EventOutput, Inspector } from "#engine/drawing/inspector.tsx";
-import { Stage } from "#engine/drawing/player/player.tsx";
+import { Player } from "#engine/drawing/player/player.tsx";
 import type { Scene } from "#engine/drawing/scene.ts";
 import type { RunViewerData } from "#engine/replay/viewer/data.ts";
 import type { FailureCause } from "#engine/runner/worker/journal.ts";
@@ -86,7 +86,7 @@ export function RunView({ run, texts, link, cause }: RunViewProps) {
             {isWide ? "Back to the code" : "Full width"}
           </button>
         </div>
-        <Stage
+        <Player
           title="Failing run"
           {...{ recording, onStep, onInspect }}
           scene={loaded.scene}
@@ -95,7 +95,7 @@ export function RunView({ run, texts, link, cause }: RunViewProps) {
           isDetailed
         >
           <EventOutput events={handlers} />
-        </Stage>
+        </Player>
         <RunDetails {...{ run, current, isWide }} onSelect={select} inspector={!isAside && inspector} />
       </div>
       {isAside && (
@@ -107,7 +107,7 @@ export function RunView({ run, texts, link, cause }: RunViewProps) {
   );
 }
 
-/** Shows a clicked actor's state beside the stage, for which the run takes the whole window, or on a phone below it. */
+/** Shows a clicked actor's state beside the player, for which the run takes the whole window, or on a phone below it. */
 function useInspection({ pane, showPane }: RunLink) {
   const [clicked, setClicked] = useState<{ readonly id: string }>();
   const side = useRef<HTMLElement>(null);

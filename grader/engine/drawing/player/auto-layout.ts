@@ -5,7 +5,7 @@
 
 import type { ServerSize } from "../chip.ts";
 import { clamp, type Point } from "../geometry.ts";
-import type { StageLayout } from "../scene.ts";
+import type { SceneLayout } from "../scene.ts";
 import type { RunAnimation } from "./animation.ts";
 import { bendRoute, countCollisions, type Footprint, findDivide } from "./routes.ts";
 import { getRowWidth } from "./safe-scene.ts";
@@ -73,7 +73,7 @@ const spacings = [
 const comfortableHeight = 500;
 
 /** Lays out an animation's actors in a drawing of this width. */
-export function layOutActors(animation: RunAnimation, width: number): StageLayout {
+export function layOutActors(animation: RunAnimation, width: number): SceneLayout {
   const isMinor = (id: string, kind: string) => kind === "peer" || animation.isPerson(id);
   const servers = animation.actors.flatMap(({ id, kind }) => (isMinor(id, kind) ? [] : [id]));
   const minors = animation.actors.flatMap(({ id, kind }) => (isMinor(id, kind) ? [id] : []));
@@ -168,7 +168,7 @@ function arrange({
 }: ArrangeOptions): Arrangement | undefined {
   if ((mode === "side" && minorCount === 0) || (mode === "around" && minorCount < 2)) return undefined;
   const columns = Math.max(1, ...rows);
-  // On a wide stage, people get columns of their own. Otherwise they fit only next to a server that is alone in its row.
+  // On a wide player, people get columns of their own. Otherwise they fit only next to a server that is alone in its row.
   const hasColumns = mode === "side" && (width >= 900 || (columns === 1 && minorCount === 1 && width >= 440));
   const sideCount = hasColumns ? Math.min(2, minorCount) : 0;
   const [left, serversWidth] = [sideCount > 0 ? 190 : 0, width - 190 * sideCount];

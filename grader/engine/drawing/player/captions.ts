@@ -136,7 +136,7 @@ function describeTurningPoint(event: SceneEvent, { failure }: Recording): string
   }
 }
 
-/** A verdict can run to several paragraphs, and is printed in full next to the stage. */
+/** A verdict can run to several paragraphs, and is printed in full next to the player. */
 function keepFirstSentences(text: string): string {
   const [line = ""] = text.split("\n");
   const end = line.length <= maxViolationLength ? -1 : line.lastIndexOf(". ", maxViolationLength);

@@ -2,7 +2,7 @@ import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { Recording, TraceColumns } from "#lib/trace";
 import { EventExcerpt } from "../event-list.tsx";
 import type { Scene } from "../scene.ts";
-import { Stage } from "./player.tsx";
+import { Player } from "./player.tsx";
 
 /** Some lines of a printed trace, with the recording of their run. */
 export interface RunExcerpt {
@@ -18,23 +18,23 @@ export function listShownEvents({ lines }: Pick<RunExcerpt, "lines">): number[] 
   return lines.flatMap((line) => line?.number ?? []);
 }
 
-interface ExcerptStageProps {
+interface ExcerptPlayerProps {
   readonly excerpt: RunExcerpt;
   readonly scene: Scene | undefined;
   readonly title: string;
   /** The prefix of the rows' IDs. */
   readonly id?: string | undefined;
-  /** An event to move to. The stage moves there whenever it is given a new object. */
+  /** An event to move to. The player moves there whenever it is given a new object. */
   readonly request?: { readonly event: number } | undefined;
 }
 
 /** Plays an excerpt, one line per step, next to its rows. It never starts automatically. */
-export function ExcerptStage({ excerpt, scene, title, id, request }: ExcerptStageProps) {
+export function ExcerptPlayer({ excerpt, scene, title, id, request }: ExcerptPlayerProps) {
   const [event, setEvent] = useState(excerpt.rest);
   useLayoutEffect(() => request && setEvent(request.event), [request]);
   const shown = useMemo(() => listShownEvents(excerpt), [excerpt]);
   return (
-    <Stage
+    <Player
       {...{ scene, title, shown, event }}
       recording={excerpt.recording}
       onStep={(_, lead) => setEvent(lead?.number ?? event)}

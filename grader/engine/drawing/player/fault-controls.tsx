@@ -2,8 +2,8 @@ import { useRef, useState } from "preact/hooks";
 import type { RunAnimation } from "./animation.ts";
 import type { FaultEdit } from "./fault-edits.ts";
 
-/** Lets the reader inject faults. The stage only offers them; its owner reruns the scenario and passes the new recording. */
-export interface StageEditing {
+/** Lets the reader inject faults. The player only offers them; its owner reruns the scenario and passes the new recording. */
+export interface FaultEditing {
   /** Returns the faults to offer at a step, usually from `listFaultEdits`. */
   listEdits(animation: RunAnimation, stepIndex: number): readonly FaultEdit[];
   onEdit(edit: Pick<FaultEdit, "faults">): void;
@@ -16,7 +16,7 @@ export interface StageEditing {
 }
 
 interface FaultControlsProps {
-  readonly editing: StageEditing;
+  readonly editing: FaultEditing;
   readonly animation: RunAnimation;
   readonly stepIndex: number;
   readonly edits: readonly FaultEdit[];
@@ -33,7 +33,7 @@ export function FaultControls({ editing, animation, stepIndex, edits, onOpen }: 
     setOpen(false);
     toggle.current?.focus();
   };
-  const choose: StageEditing["onEdit"] = (edit) => {
+  const choose: FaultEditing["onEdit"] = (edit) => {
     close();
     onEdit(edit);
   };
@@ -45,7 +45,7 @@ export function FaultControls({ editing, animation, stepIndex, edits, onOpen }: 
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: these handlers only dismiss the menu.
     <div
-      class="stage-faults"
+      class="player-faults"
       onKeyDown={(event) => event.key === "Escape" && isOpen && close()}
       onFocusOut={(event) =>
         event.relatedTarget && !event.currentTarget.contains(event.relatedTarget as Node) && setOpen(false)
@@ -95,7 +95,7 @@ export function FaultControls({ editing, animation, stepIndex, edits, onOpen }: 
 interface FaultMenuProps {
   readonly edits: readonly FaultEdit[];
   readonly hasFaults: boolean;
-  readonly onChoose: StageEditing["onEdit"];
+  readonly onChoose: FaultEditing["onEdit"];
 }
 
 function FaultMenu({ edits, hasFaults, onChoose }: FaultMenuProps) {

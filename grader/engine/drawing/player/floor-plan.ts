@@ -1,5 +1,5 @@
 import type { Point } from "../geometry.ts";
-import type { StageLayout } from "../scene.ts";
+import type { SceneLayout } from "../scene.ts";
 import type { Outage, RunAnimation } from "./animation.ts";
 import { getFootprint, layOutActors, listNetworked } from "./auto-layout.ts";
 import { type Divide, type Footprint, findDivide, findRoute, type LinkRoute } from "./routes.ts";
@@ -7,14 +7,14 @@ import { attempt } from "./safe-scene.ts";
 
 /** Returns whether a layout has a position for every actor that must be drawn. */
 export function placesEveryone(
-  layout: StageLayout | undefined,
+  layout: SceneLayout | undefined,
   animation: RunAnimation,
-): layout is StageLayout {
+): layout is SceneLayout {
   return layout !== undefined && animation.actors.every(({ id }) => Object.hasOwn(layout.at, id));
 }
 
 /** Returns the scene's layout if it suits this run, and an automatic one otherwise. */
-export function chooseLayout(animation: RunAnimation, width: number): StageLayout {
+export function chooseLayout(animation: RunAnimation, width: number): SceneLayout {
   const layout = attempt(() =>
     animation.scene.place?.(
       width,
@@ -27,13 +27,13 @@ export function chooseLayout(animation: RunAnimation, width: number): StageLayou
 /** The geometry of an animation at one width: where its actors stand, and how its links and tears run. */
 export class FloorPlan {
   readonly width: number;
-  readonly layout: StageLayout;
+  readonly layout: SceneLayout;
   readonly actors = new Map<string, Footprint>();
   readonly #animation: RunAnimation;
   readonly #routes = new Map<string, LinkRoute>();
   readonly #divides = new Map<Outage, Divide | undefined>();
 
-  constructor(animation: RunAnimation, layout: StageLayout, width: number) {
+  constructor(animation: RunAnimation, layout: SceneLayout, width: number) {
     this.#animation = animation;
     this.layout = layout;
     this.width = width;

@@ -88,7 +88,7 @@ export function Messages(props: FrameProps) {
   );
 }
 
-/** Returns how long a message stays on stage after the end of its flight, in seconds. */
+/** Returns how long a message stays on screen after the end of its flight, in seconds. */
 function getLinger({ fate, end }: Flight): number {
   return fate === "pending" ? 1 : fate === "delivered" ? 0 : Math.max(0.4, end.duration);
 }

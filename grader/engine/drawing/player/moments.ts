@@ -17,7 +17,7 @@ export interface Moment {
   duration: number;
 }
 
-/** The simulator drops a message the instant it is sent. On stage it first travels for this long. */
+/** The simulator drops a message the instant it is sent. On screen it first travels for this long. */
 const dropDelayMs = 6;
 /** The opening shows the state after the nodes have started, and before they do anything else. */
 const openingPhase = -1;

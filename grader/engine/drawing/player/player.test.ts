@@ -5,12 +5,12 @@ import type { Scene } from "../scene.ts";
 import { RunAnimation } from "./animation.ts";
 import { listLinks } from "./auto-layout.ts";
 import { chooseLayout, FloorPlan } from "./floor-plan.ts";
-import { Stage, type StageProps } from "./player.tsx";
+import { Player, type PlayerProps } from "./player.tsx";
 import { countCollisions } from "./routes.ts";
 import { fitChip } from "./safe-scene.ts";
 import { recordSampleRun } from "./sample-runs.ts";
 
-const render = (props: StageProps) => renderToString(h(Stage, { autoplay: false, ...props }));
+const render = (props: PlayerProps) => renderToString(h(Player, { autoplay: false, ...props }));
 
 test.each([
   [1, 1],

@@ -1,4 +1,4 @@
-/* The stage plays a recorded run. It knows nothing about any protocol. */
+/* The player plays a recorded run. It knows nothing about any protocol. */
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useLayoutEffect, useMemo, useRef } from "preact/hooks";
@@ -7,9 +7,9 @@ import { Card, Gauge, IconButton, Legend } from "../card.tsx";
 import { ChipView, Drawing } from "../cast.tsx";
 import { clamp } from "../geometry.ts";
 import { prefersReducedMotion, usePlayhead, useViewport } from "../hooks.ts";
-import type { Scene, SceneEvent, StageLayout } from "../scene.ts";
+import type { Scene, SceneEvent, SceneLayout } from "../scene.ts";
 import { type AnimationOptions, RunAnimation } from "./animation.ts";
-import { FaultControls, type StageEditing } from "./fault-controls.tsx";
+import { FaultControls, type FaultEditing } from "./fault-controls.tsx";
 import { chooseLayout, FloorPlan, placesEveryone } from "./floor-plan.ts";
 import type { AnimationStep } from "./steps.ts";
 import { Timeline } from "./timeline.tsx";
@@ -20,20 +20,20 @@ const defaultTitle = "A recorded run";
 /** A step: its index, which counts from the end if it is negative, or a test that the event of its caption is the first to pass. */
 export type StepSelector = number | ((event: SceneEvent) => boolean);
 
-/** The props of `Stage`. Keep `recording` and `scene` the same between renders, since the animation is built from them. */
-export interface StageProps extends AnimationOptions {
+/** The props of `Player`. Keep `recording` and `scene` the same between renders, since the animation is built from them. */
+export interface PlayerProps extends AnimationOptions {
   readonly recording: Recording;
-  /** How to draw this protocol. Without one, the stage picks fields and captions automatically. */
+  /** How to draw this protocol. Without one, the player picks fields and captions automatically. */
   readonly scene?: Scene | undefined;
   /** @default "A recorded run" */
   readonly title?: string | undefined;
   /** More content for the header, such as a badge that says whose code ran. */
   readonly header?: ComponentChildren;
-  /** The step to rest on when the stage doesn't play automatically. @default the last step of a failing run, or else the first */
+  /** The step to rest on when the player doesn't play automatically. @default the last step of a failing run, or else the first */
   readonly poster?: StepSelector | undefined;
-  /** The number of an event to show instead of playing. The stage moves there again whenever this changes. */
+  /** The number of an event to show instead of playing. The player moves there again whenever this changes. */
   readonly event?: number | undefined;
-  /** Whether to play once the stage is in view, unless the reader prefers reduced motion. @default false */
+  /** Whether to play once the player is in view, unless the reader prefers reduced motion. @default false */
   readonly autoplay?: boolean | undefined;
   /** Content that goes next to the drawing on a wide card, and at the bottom of a narrow one. */
   readonly details?: ComponentChildren;
@@ -43,7 +43,7 @@ export interface StageProps extends AnimationOptions {
   readonly onInspect?: ((actor: string) => void) | undefined;
   /** More content about the current step. */
   readonly children?: ComponentChildren;
-  readonly editing?: StageEditing | undefined;
+  readonly editing?: FaultEditing | undefined;
   readonly class?: string | undefined;
 }
 
@@ -51,13 +51,13 @@ export interface StageProps extends AnimationOptions {
 const minSplitWidth = 960;
 
 /** Plays a run: the actors and their messages, one sentence per step, and a timeline. */
-export function Stage(props: StageProps) {
-  // The learner's code can produce any data at all, and the page around the stage must survive it.
+export function Player(props: PlayerProps) {
+  // The learner's code can produce any data at all, and the page around the player must survive it.
   const [error, retry] = useErrorBoundary();
   useEffect(() => {
     if (error) retry();
   }, [props.recording]);
-  if (!error) return <Player {...props} />;
+  if (!error) return <Playback {...props} />;
   return (
     <Card title={props.title ?? defaultTitle} caption={`This run can't be drawn: ${error}`}>
       {null}
@@ -65,7 +65,7 @@ export function Stage(props: StageProps) {
   );
 }
 
-function Player(props: StageProps) {
+function Playback(props: PlayerProps) {
   const { recording, scene, title = defaultTitle, isDetailed, shown, details, editing } = props;
   const { ref, width: cardWidth, isVisible } = useViewport();
   const isSplit = details !== undefined && cardWidth >= minSplitWidth;
@@ -79,7 +79,7 @@ function Player(props: StageProps) {
   const time = Math.min(playhead.time, animation.duration);
   const stepIndex = animation.getStepIndex(time);
   const step = animation.steps[stepIndex] as AnimationStep;
-  // A list that follows the stage event by event skips the steps that a glide passes through.
+  // A list that follows the player event by event skips the steps that a glide passes through.
   const reportedIndex = animation.isByEvent ? animation.getStepIndex(playhead.destination) : stepIndex;
   useStepReport(animation, reportedIndex, props);
   const edits = useMemo(() => editing?.listEdits(animation, stepIndex) ?? [], [step, editing]);
@@ -94,7 +94,7 @@ function Player(props: StageProps) {
     playhead.isPlaying && step.isBrief ? "Fast-forwarding through routine traffic…" : step.caption;
   const footer = (
     <>
-      <div class="stage-transport">
+      <div class="player-transport">
         <IconButton name="Previous step" onClick={() => moveBy(-1)} />
         <IconButton name={playhead.isPlaying ? "Pause" : "Play"} onClick={playhead.toggle} />
         <IconButton name="Next step" onClick={() => moveBy(1)} />
@@ -112,12 +112,12 @@ function Player(props: StageProps) {
   return (
     <Card
       cardRef={ref}
-      class={`stage ${caption.length > 130 ? "has-long-caption" : ""} ${isSplit ? "is-split" : ""} ${props.class ?? ""}`}
+      class={`player ${caption.length > 130 ? "has-long-caption" : ""} ${isSplit ? "is-split" : ""} ${props.class ?? ""}`}
       title={title}
       header={
-        <StageHeader animation={animation} time={time}>
+        <PlayerHeader animation={animation} time={time}>
           {props.header}
-        </StageHeader>
+        </PlayerHeader>
       }
       caption={caption}
       isPlaying={playhead.isPlaying}
@@ -127,12 +127,12 @@ function Player(props: StageProps) {
         <World {...{ animation, plan, time, edits }} onEdit={editing?.onEdit} onInspect={props.onInspect} />
       </Drawing>
       {props.children}
-      {details && <div class="stage-details">{details}</div>}
+      {details && <div class="player-details">{details}</div>}
     </Card>
   );
 }
 
-function useStepReport(animation: RunAnimation, stepIndex: number, { recording, onStep }: StageProps): void {
+function useStepReport(animation: RunAnimation, stepIndex: number, { recording, onStep }: PlayerProps): void {
   const step = animation.steps[stepIndex] as AnimationStep;
   useLayoutEffect(() => {
     const toRecorded = ({ index }: { index: number }) => recording.events[index] as RecordedEvent;
@@ -173,7 +173,7 @@ function Position({
   );
 }
 
-function StageHeader({
+function PlayerHeader({
   animation,
   time,
   children,
@@ -198,7 +198,7 @@ function StageHeader({
 
 /** Lays an animation out. While the reader edits a run, its actors keep their places if they can. */
 function useFloorPlan(animation: RunAnimation, width: number, isEditable: boolean): FloorPlan {
-  const previous = useRef<{ layout: StageLayout; width: number }>(undefined);
+  const previous = useRef<{ layout: SceneLayout; width: number }>(undefined);
   return useMemo(() => {
     const kept = isEditable && previous.current?.width === width ? previous.current.layout : undefined;
     const layout = placesEveryone(kept, animation) ? kept : chooseLayout(animation, width);
@@ -220,7 +220,7 @@ function selectStep(
 function useAnimationPlayhead(
   animation: RunAnimation,
   isVisible: boolean,
-  { poster, event, autoplay, editing }: StageProps,
+  { poster, event, autoplay, editing }: PlayerProps,
 ) {
   const start = useMemo(
     () => (event === undefined ? selectStep(animation, poster) : animation.findStep(event)),

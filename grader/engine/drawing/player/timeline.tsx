@@ -21,7 +21,7 @@ const maxLanes = 9;
 
 /** Renders a lane for each actor on the network, with a slider on top that steps by keyboard and scrubs by pointer. */
 export function Timeline({ animation, time, stepIndex, onSeek, onMove }: TimelineProps) {
-  // Until it is measured, the timeline assumes the room that stage.css and the other controls usually leave it.
+  // Until it is measured, the timeline assumes the room that player.css and the other controls usually leave it.
   const cardWidth = useContext(InitialWidth);
   const { ref, width } = useViewport(cardWidth - (cardWidth < 860 ? 32 : 550));
   const lanes = useMemo(() => listLanes(animation), [animation]);
@@ -44,7 +44,7 @@ export function Timeline({ animation, time, stepIndex, onSeek, onMove }: Timelin
     End: last,
   };
   return (
-    <div class="stage-timeline" ref={ref}>
+    <div class="player-timeline" ref={ref}>
       <div style={{ marginLeft: `${left}px` }}>{diagram}</div>
       <div class="future" style={{ transform: `translateX(${roundPixel(x)}px)` }} />
       <input

@@ -20,7 +20,7 @@ export interface FrameProps {
   readonly plan: FloorPlan;
   /** The playback time, in seconds. */
   readonly time: number;
-  /** The faults that clicking can inject. The stage's menu offers the same ones to the keyboard. */
+  /** The faults that clicking can inject. The player's menu offers the same ones to the keyboard. */
   readonly edits?: readonly FaultEdit[];
   readonly onEdit?: ((edit: FaultEdit) => void) | undefined;
   /** Makes the actors clickable. The inspector lists the same ones for the keyboard. */
@@ -82,7 +82,7 @@ export function World(props: FrameProps) {
   );
 }
 
-/** Returns the actor that an event involves, if it involves only one of those on stage and isn't a crash. */
+/** Returns the actor that an event involves, if it involves only one of those on screen and isn't a crash. */
 function findLocalActor({ kind, actor, peer = actor }: SceneEvent, plan: FloorPlan): Footprint | undefined {
   const drawn = [...new Set([actor, peer])].flatMap((id) => plan.actors.get(id) ?? []);
   return drawn.length === 1 && kind !== "crash" ? drawn[0] : undefined;

@@ -39,10 +39,10 @@ function showServer({ id, memory, received, sent }: ActorState): ActorFace {
   const applied = findLatest(received, "Apply");
   const values = listValues(memory);
   const move = received.findLast(({ type, entry }) => type === "Apply" && "move" in asData(entry));
-  const stages: SceneData = { Freeze: "frozen", Install: "installed", Drop: "dropped" };
-  const stage = stages[String(asData(move?.entry).type)];
-  const note = stage
-    ? String(stage)
+  const phases: SceneData = { Freeze: "frozen", Install: "installed", Drop: "dropped" };
+  const phase = phases[String(asData(move?.entry).type)];
+  const note = phase
+    ? String(phase)
     : sent.at(-1)?.type === "ReadIndex"
       ? "confirming"
       : announcement && `term ${announcement.term}`;

@@ -90,7 +90,7 @@ function isRoutine({ message, trigger }: SceneEvent): boolean {
 
 /** Shows the groups that each node leads, its latest reply and the length of its logs. Each group has a hue. */
 export const scene: Scene = {
-  // Every node has a client, and drawing them all would double the height of the stage.
+  // Every node has a client, and drawing them all would double the height of the player.
   hidesApps: true,
   sortsServers: true,
   show: (state) => (state.kind === "server" ? showNode(state) : undefined),

@@ -42,7 +42,7 @@ function describeReply({ actor, message, ms, before, now }: SceneEvent): string 
   );
   const { operation } = before.operation ? before : now;
   const { key, value } = (operation?.input ?? {}) as SceneData;
-  // The stage knows only the latest operation, which may be another one if several are outstanding.
+  // The player knows only the latest operation, which may be another one if several are outstanding.
   const isLatest = now.received.findLast(({ type }) => type === "Read" || type === "Write") === request;
   const hasLatency = operation && isLatest && key === request?.key && value === request?.value;
   const latencyMs = hasLatency ? ms - operation.invokedMs : undefined;

@@ -1,19 +1,19 @@
 import type { ServerSize } from "../chip.ts";
 import type { Point } from "../geometry.ts";
-import type { StageLayout } from "../scene.ts";
+import type { SceneLayout } from "../scene.ts";
 
 const minPitch = 116;
 
 /**
  * Lays out a protocol with two tiers: the servers that match `upperPattern` coordinate, and go above the others. A client
- * stands next to the server that it runs on. Returns undefined if the tiers don't fit, which leaves it to the stage.
+ * stands next to the server that it runs on. Returns undefined if the tiers don't fit, which leaves it to the player.
  */
 export function placeTiers(
   width: number,
   ids: readonly string[],
   upperPattern: RegExp,
   preferred: ServerSize,
-): StageLayout | undefined {
+): SceneLayout | undefined {
   const servers = ids.filter((id) => !id.endsWith("'s app")).sort();
   const upper = servers.filter((id) => upperPattern.test(id));
   const lower = servers.filter((id) => !upperPattern.test(id));

@@ -15,7 +15,7 @@ import type { Diagnosis, DiagnosisRequest } from "./request.ts";
 import { SuspectRanking } from "./suspects.ts";
 import { createLeadTrial, sampleTrials } from "./trials.ts";
 
-/** The work that each stage may do, in steps. */
+/** The work that each phase may do, in steps. */
 const budgets = { choosing: 12_000_000, sampling: 2_500_000, causes: 3_000_000, experiments: 3_500_000 };
 /** A run with more rows or calls than this is hard to read, so another failure is tried. */
 const maxClearLength = 80;
@@ -28,14 +28,14 @@ const maxSuspects = 3;
  */
 export async function* diagnosePart(request: DiagnosisRequest): AsyncGenerator<Diagnosis> {
   try {
-    yield* runStages(request);
+    yield* runPhases(request);
   } finally {
     // The worker's next request must not inherit an alteration or a limit.
     resetProbes();
   }
 }
 
-async function* runStages(request: DiagnosisRequest): AsyncGenerator<Diagnosis> {
+async function* runPhases(request: DiagnosisRequest): AsyncGenerator<Diagnosis> {
   const { effort = 1 } = request;
   const { index, run } = await chooseLead(request);
   const plain = run && buildFailureReport(run);

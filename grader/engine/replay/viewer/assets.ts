@@ -11,7 +11,7 @@ export interface ViewerAssets {
 
 /** The viewer's stylesheets, relative to the project root. */
 export const viewerStylesheets = [
-  ...["tokens", "cast", "card", "stage", "events"].map((name) => `grader/engine/drawing/${name}.css`),
+  ...["tokens", "cast", "card", "player", "events"].map((name) => `grader/engine/drawing/${name}.css`),
   "grader/engine/replay/viewer/client/viewer.css",
 ];
 

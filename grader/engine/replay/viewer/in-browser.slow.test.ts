@@ -58,12 +58,12 @@ describe.skipIf(missingBrowserReason !== undefined)("the trace viewer in a brows
 
   const selectedRow = (page: Page) => page.getByRole("option", { selected: true });
 
-  /** Waits until the list, the inspector and the stage all show the event. */
+  /** Waits until the list, the inspector and the player all show the event. */
   async function expectEvent(page: Page, number: number): Promise<void> {
     const read = async () => [
       await selectedRow(page).locator(".event-number").innerText(),
       /\d+/.exec(await page.locator(".inspector h2").innerText())?.[0],
-      /event (\d+)/.exec(await page.locator(".stage-transport").innerText())?.[1],
+      /event (\d+)/.exec(await page.locator(".player-transport").innerText())?.[1],
     ];
     await expect.poll(read, { timeout: 20_000 }).toEqual(Array(3).fill(String(number)));
   }
@@ -101,14 +101,14 @@ describe.skipIf(missingBrowserReason !== undefined)("the trace viewer in a brows
       .filter(({ impact }) => impact === "serious" || impact === "critical").map(({ id, nodes }) => id + " " + nodes[0].html))`;
     expect(await page.evaluate(audit)).toEqual([]);
     await page.emulateMedia({ media: "print" });
-    expect(await page.locator(".stage").isVisible()).toBe(false);
+    expect(await page.locator(".player").isVisible()).toBe(false);
     expect((await page.locator(".printed .event-number").allInnerTexts()).map(Number)).toEqual(
       data.keyEvents,
     );
     await page.close();
   });
 
-  test("keeps the stage, the list and the inspector on the same event, by keyboard and by pointer", async () => {
+  test("keeps the player, the list and the inspector on the same event, by keyboard and by pointer", async () => {
     const data = await getSampleRun("forgets-what-it-told");
     const [page, last] = [await open(data), getLastNumber(data)];
     await press(page, "ArrowLeft", "k", "k", "ArrowRight");

@@ -1,7 +1,7 @@
 /* The story of one transfer of $60 from ann at p1 to cat at p2, under any faults that the reader injects. */
 
 import type { Chip } from "#engine/drawing/chip.ts";
-import type { ActorState, Scene, SceneData, SceneEvent, StageLayout } from "#engine/drawing/scene.ts";
+import type { ActorState, Scene, SceneData, SceneEvent, SceneLayout } from "#engine/drawing/scene.ts";
 import {
   listRecords,
   type ParticipantRecord,
@@ -87,7 +87,7 @@ function describeParticipant({ kind, message, before, now }: SceneEvent): string
   );
 }
 
-function place(width: number): StageLayout {
+function place(width: number): SceneLayout {
   if (width >= 700) {
     const [inset, serverWidth] = width >= 900 ? [140, 196] : [98, 160];
     const at = {

@@ -3,12 +3,12 @@
 import { getTone } from "#engine/drawing/chip.ts";
 import type { Point } from "#engine/drawing/geometry.ts";
 import { joinNames } from "#engine/drawing/player/captions.ts";
-import type { Scene, SceneEvent, StageLayout } from "#engine/drawing/scene.ts";
+import type { Scene, SceneEvent, SceneLayout } from "#engine/drawing/scene.ts";
 import { scene } from "#engine/drawing/scenes/12-raft.ts";
 
 const five = ["n1", "n2", "n3", "n4", "n5"];
 
-function placeAroundTear(width: number, ids: readonly string[]): StageLayout | undefined {
+function placeAroundTear(width: number, ids: readonly string[]): SceneLayout | undefined {
   const keep = (at: { readonly [id: string]: Point }) =>
     Object.fromEntries(Object.entries(at).filter(([id]) => ids.includes(id)));
   if (width >= 900) {

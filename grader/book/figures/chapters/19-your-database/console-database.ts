@@ -141,7 +141,7 @@ export class ConsoleDatabase {
     return connection;
   }
 
-  /** Puts the table that a statement uses on the stage. DDL takes it off, because its columns may be about to change. */
+  /** Puts the table that a statement uses in the drawing. DDL takes it off, because its columns may be about to change. */
   async #watchTable(scope: EngineScope, { tables }: AccessPlan, isDdl: boolean): Promise<void> {
     const table = tables.find(({ isWritten }) => isWritten) ?? tables[0];
     if (!table) return;

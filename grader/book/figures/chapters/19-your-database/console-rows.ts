@@ -5,7 +5,7 @@ import type { SqlRow } from "#lib/sql";
 import type { Intent, Timestamp } from "#protocol/14-distributed-sql";
 import type { ConsoleTable } from "./console-data.ts";
 
-/** The table that the stage shows. */
+/** The table that the drawing shows. */
 export interface WatchedTable {
   readonly name: string;
   readonly storageName: string;

@@ -16,10 +16,10 @@ const discardQuestion =
 const stepSeconds = 1.4;
 const minSideBySideWidth = 860;
 /** This matches console.css. */
-const stageShare = 0.45;
+const drawingShare = 0.45;
 
 /** Rests on the outcome of the latest input, and plays its steps on request. A step rests halfway through its flights. */
-function ConsoleStage({
+function ConsoleClusterView({
   state,
   width,
   isVisible,
@@ -49,7 +49,7 @@ function ConsoleStage({
   // A command acts on the present, so the nodes of an earlier step aren't buttons.
   const onCommand = index === last && !isPoster ? (text: string) => state.submit(text) : undefined;
   return (
-    <div class="console-stage">
+    <div class="console-cluster">
       <ConsoleDrawing {...{ step, width, onCommand }} progress={time / stepSeconds - index} />
       <RowTable table={step.table} />
       <PhaseList phase={step.phase} />
@@ -95,7 +95,10 @@ function ConsoleView() {
     >
       <div class="console-panes">
         <ConsoleTerminal state={state} />
-        <ConsoleStage {...{ state, isVisible }} width={isWide ? Math.floor(width * stageShare) : width} />
+        <ConsoleClusterView
+          {...{ state, isVisible }}
+          width={isWide ? Math.floor(width * drawingShare) : width}
+        />
       </div>
     </Card>
   );

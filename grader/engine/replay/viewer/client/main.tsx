@@ -4,7 +4,7 @@ import { render } from "preact";
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { EventExcerpt, EventList, findKeyTarget } from "#engine/drawing/event-list.tsx";
 import { Inspector } from "#engine/drawing/inspector.tsx";
-import { Stage } from "#engine/drawing/player/player.tsx";
+import { Player } from "#engine/drawing/player/player.tsx";
 import type { Scene } from "#engine/drawing/scene.ts";
 import { listRecordedLines, pluralize, type TraceLine } from "#lib/trace";
 import type { ViewerData } from "../data.ts";
@@ -40,7 +40,7 @@ function Viewer({ data, scene }: { data: ViewerData; scene: Scene | undefined })
     <main class="viewer">
       <FailureHeader data={data} />
       <div class="panes">
-        <Stage
+        <Player
           {...{ recording, scene, shown, title }}
           event={current}
           onStep={(_, lead) => setCurrent(lead?.number ?? current)}
