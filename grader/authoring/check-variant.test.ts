@@ -4,7 +4,7 @@ import { Grader } from "#engine/runner/grader.ts";
 import { listVariants } from "#engine/variants/variants.ts";
 import { checkVariant } from "./check-variant.ts";
 
-const root = join(import.meta.dirname, "..", "runner", "fixture");
+const root = join(import.meta.dirname, "../engine/runner/fixture");
 let grader: Grader;
 
 beforeAll(async () => {

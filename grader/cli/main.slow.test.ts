@@ -13,7 +13,7 @@ import { readJournals } from "#engine/runner/worker/journal.ts";
 import { createContextLookup } from "./grade/run.ts";
 
 const graderFolder = join(import.meta.dirname, "..");
-const fixture = join(graderFolder, "runner/fixture");
+const fixture = join(graderFolder, "engine/runner/fixture");
 
 /**
  * Creates a writable copy of the fixture course. It is inside the project so that the project's modules still resolve.
@@ -21,11 +21,6 @@ const fixture = join(graderFolder, "runner/fixture");
 function copyFixture(name: string): string {
   const root = join(graderFolder, "../.workbook/tests", `${process.pid}-${name}`);
   cpSync(fixture, root, { recursive: true, filter: (path) => !path.includes(".workbook") });
-  // The fixture imports the grader by relative path, which breaks in a copy.
-  for (const file of ["rubric.ts", "3-instances.test.ts"]) {
-    const path = join(root, "grader/suites/90-counter", file);
-    writeFileSync(path, readFileSync(path, "utf8").replace("../../../../", `${graderFolder}/runner/`));
-  }
   afterAll(() => rmSync(root, { recursive: true, force: true }));
   return root;
 }

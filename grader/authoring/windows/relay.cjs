@@ -7,8 +7,9 @@
 const { spawn } = require("node:child_process");
 const { connect } = require("node:net");
 
-const socket = connect(Number(process.argv[2]), "127.0.0.1");
-const child = spawn(process.env.COMMAND_LINE, { shell: true });
-socket.pipe(child.stdin);
-for (const stream of [child.stdout, child.stderr]) stream.pipe(socket, { end: false });
-child.on("close", (status) => socket.end(() => process.exit(status)));
+const socket = connect(Number(process.argv[2]), "127.0.0.1", () => {
+  const child = spawn(process.env.COMMAND_LINE, { shell: true });
+  socket.pipe(child.stdin);
+  for (const stream of [child.stdout, child.stderr]) stream.pipe(socket, { end: false });
+  child.on("close", (status) => socket.end(() => process.exit(status)));
+});

@@ -76,7 +76,7 @@ export class WineMachine {
   }
 
   /** Starts a command line in cmd.exe, in the course's folder. */
-  async start(line: string): Promise<WindowsProcess> {
+  async start(line: string, attemptsLeft = 2): Promise<WindowsProcess> {
     const server = createServer().listen(0, "127.0.0.1");
     await once(server, "listening");
     const port = String((server.address() as AddressInfo).port);
@@ -91,12 +91,16 @@ export class WineMachine {
     );
     const exited = once(relay, "exit");
     const connected = once(server, "connection", { signal: AbortSignal.timeout(60_000) });
-    const [socket] = (await connected
-      .finally(() => server.close())
-      .catch(() => {
-        const state = relay.exitCode ?? relay.signalCode ?? "still running";
-        throw new Error(`Wine didn't start "${line}". Its exit status: ${state}.`);
-      })) as [Socket];
+    const [socket] = (await connected.finally(() => server.close()).catch(() => [])) as [Socket?];
+    if (!socket) {
+      // The relay runs nothing until it has connected, so another attempt can't hide a failure of the command.
+      const problem = `Wine didn't start "${line}" (status: ${relay.exitCode ?? relay.signalCode ?? "running"}).`;
+      relay.kill("SIGKILL");
+      if (attemptsLeft === 0) throw new Error(problem);
+      console.warn(`${problem} Restarting Wine.`);
+      this.stopProcesses();
+      return await this.start(line, attemptsLeft - 1);
+    }
     const running = {
       output: "",
       status: undefined as number | undefined,

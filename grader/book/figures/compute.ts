@@ -4,7 +4,7 @@ import { type RecordRunOptions, recordRun } from "#lib/trace";
 import type { FigureRequest } from "./worker-protocol.ts";
 
 /**
- * The functions that a chapter's `-compute.ts` exports for its figures. Each takes a submission and the figure's input.
+ * The functions that a chapter's `compute.ts` exports for its figures. Each takes a submission and the figure's input.
  */
 export type FigureComputations = { readonly [name: string]: (submission: never, input: never) => unknown };
 
@@ -14,7 +14,7 @@ type Modules<Module> = { readonly [path: string]: () => Promise<Module> };
 const scenarioModules = import.meta.glob("../../suites/[0-9][0-9]-*/scenarios.ts") as Modules<{
   scenarios: FigureScenarios;
 }>;
-const computeModules = import.meta.glob("./chapters/*-compute.ts") as Modules<{
+const computeModules = import.meta.glob("./chapters/*/compute.ts") as Modules<{
   computations: FigureComputations;
 }>;
 
@@ -30,8 +30,8 @@ export async function computeResult(
   const compute =
     name === "record"
       ? await loadRecorder(slug)
-      : (await computeModules[`./chapters/${slug}-compute.ts`]?.())?.computations[name];
-  if (!compute) throw new Error(`${slug}-compute.ts has no computation named ${name}`);
+      : (await computeModules[`./chapters/${slug}/compute.ts`]?.())?.computations[name];
+  if (!compute) throw new Error(`${slug}/compute.ts has no computation named ${name}`);
   onLoaded?.();
   clearReachedTodos();
   resetStepBudget();

@@ -12,7 +12,7 @@ export interface ComputedFigureOptions<Input, Value> {
   /** The CSS class that scopes the figure's own rules. */
   readonly class?: string;
   readonly footer?: ComponentChildren;
-  /** The name of a function in the chapter's `-compute.ts` that maps the input to the value to draw. */
+  /** The name of a function in the chapter's `compute.ts` that maps the input to the value to draw. */
   readonly compute: string;
   /** The input that is shown first. */
   readonly initial: Input;

@@ -16,7 +16,7 @@ import { getStateAt, type TimedRun } from "./timed-run.ts";
 import type { FigureRequest } from "./worker-protocol.ts";
 
 const root = join(import.meta.dirname, "../../..");
-const chapters = import.meta.glob("./chapters/*.tsx") as {
+const chapters = import.meta.glob("./chapters/*/index.tsx") as {
   readonly [path: string]: () => Promise<{ readonly figures: { readonly [name: string]: Figure } }>;
 };
 
@@ -27,7 +27,7 @@ async function compute(request: FigureRequest): Promise<unknown> {
 }
 
 describe.each(listChapters(root))("%s", async (slug) => {
-  const { figures = {} } = (await chapters[`./chapters/${slug}.tsx`]?.()) ?? {};
+  const { figures = {} } = (await chapters[`./chapters/${slug}/index.tsx`]?.()) ?? {};
 
   test("the chapter's placeholders match its figures", () => {
     const defined = Object.keys(figures).map((name) => `${slug.slice(0, 2)}/${name}`);
@@ -108,7 +108,7 @@ test.each(["deposed-oracle", "retried-transfer", "lock-behind-split"])(
   "in 19/%s, only the wrong answer ends in a violation",
   async (figure) => {
     const slug = "19-your-database";
-    const { figures } = await chapters[`./chapters/${slug}.tsx`]!();
+    const { figures } = await chapters[`./chapters/${slug}/index.tsx`]!();
     for (const query of figures[figure]!.queries) {
       const run = (await compute({ ...query, slug, figure })) as TimedRun<ClientViewState>;
       expect(getStateAt(run).isViolated).toBe(query.wrong !== undefined);

@@ -3,7 +3,9 @@ import { InitialWidth } from "#engine/drawing/hooks.ts";
 import type { Figure } from "./frame.tsx";
 
 type Chapter = { readonly figures: { readonly [name: string]: Figure } };
-const chapters = import.meta.glob("./chapters/*.tsx") as { readonly [path: string]: () => Promise<Chapter> };
+const chapters = import.meta.glob("./chapters/*/index.tsx") as {
+  readonly [path: string]: () => Promise<Chapter>;
+};
 
 /** Renders a figure into its placeholder, such as `data-live="12/partition"`. The caption is kept for printing. */
 export async function mount(placeholder: HTMLElement): Promise<void> {
@@ -18,7 +20,10 @@ export async function mount(placeholder: HTMLElement): Promise<void> {
   placeholder.append(container);
   render(
     <InitialWidth.Provider value={placeholder.clientWidth || 1000}>
-      <figure.View slug={path.slice("./chapters/".length, -".tsx".length)} figure={`${number}/${name}`} />
+      <figure.View
+        slug={path.slice("./chapters/".length, -"/index.tsx".length)}
+        figure={`${number}/${name}`}
+      />
     </InitialWidth.Provider>,
     container,
   );

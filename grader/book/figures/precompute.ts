@@ -6,7 +6,7 @@ import type { Figure } from "./frame.tsx";
 import { instantiate } from "./load-code.ts";
 import { type FigureQuery, toFollowUpName, toRecordingKey } from "./worker-protocol.ts";
 
-const chapters = import.meta.glob("./chapters/*.tsx") as {
+const chapters = import.meta.glob("./chapters/*/index.tsx") as {
   readonly [path: string]: () => Promise<{ readonly figures: { readonly [name: string]: Figure } }>;
 };
 
@@ -33,7 +33,7 @@ export function createComputer(root: string, slug: string) {
 export async function buildFiles(root: string, { slug }: { slug: string }): Promise<BookFiles> {
   const files: { [name: string]: Results } = {};
   const compute = createComputer(root, slug);
-  const { figures = {} } = (await chapters[`./chapters/${slug}.tsx`]?.()) ?? {};
+  const { figures = {} } = (await chapters[`./chapters/${slug}/index.tsx`]?.()) ?? {};
   for (const [name, definition] of Object.entries(figures)) {
     const figure = `${slug.slice(0, 2)}/${name}`;
     const record = async (query: FigureQuery, file: string) => {

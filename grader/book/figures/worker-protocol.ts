@@ -6,7 +6,7 @@ export interface FigureRequest {
   readonly slug: string;
   /** The figure's name in the Markdown, such as "12/partition". */
   readonly figure: string;
-  /** Either `record`, to record a run of a scenario, or the name of a function in the chapter's `-compute.ts`. */
+  /** Either `record`, to record a run of a scenario, or the name of a function in the chapter's `compute.ts`. */
   readonly name: string;
   /** The figure's current settings, as JSON-serializable data. */
   readonly input: unknown;

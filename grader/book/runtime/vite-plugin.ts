@@ -2,19 +2,20 @@ import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import type { Plugin } from "vite";
 import { needsVitestApi, vitestApiFile } from "#engine/build/bundle-cache.mjs";
+import { resolveFileImport } from "#engine/build/import-paths.mjs";
 import { loadRubricWithTodos } from "#engine/compiler/stub-todos.ts";
 import { exercisePath, folders } from "#engine/course/paths.ts";
 import { toProjectPath } from "../module-paths.ts";
 
-/** The browser replacement for each Node-only module, keyed by package name or by path relative to grader/. */
+/** The browser replacement for each Node-only module, keyed by package name or by path from the root. */
 const shims: { readonly [id: string]: string } = {
   vitest: "vitest-shim.ts",
   "rolldown/parseAst": "parser-shim.ts",
-  "engine/compiler/swc.ts": "swc-shim.ts",
+  "grader/engine/compiler/swc.ts": "swc-shim.ts",
   "node:util": "format-shim.ts",
-  "engine/runner/worker/evaluate.ts": "evaluate.ts",
-  "engine/runner/worker/chapter-modules.ts": "chapter-modules.ts",
-  "engine/runner/worker/liveness/last-location.ts": "last-location.ts",
+  "grader/engine/runner/worker/evaluate.ts": "evaluate.ts",
+  "grader/engine/runner/worker/chapter-modules.ts": "chapter-modules.ts",
+  "grader/engine/runner/worker/liveness/last-location.ts": "last-location.ts",
 };
 
 /**
@@ -37,10 +38,10 @@ export function browserRuntimePlugin(root: string): Plugin {
       // The filter spares thousands of calls from the bundler's threads into JavaScript.
       filter: { id: new RegExp(`^#work/|(${shimNames.join("|")})$`) },
       handler(id, importer = "") {
-        const from = toProjectPath(grader, importer);
-        if (from === undefined || from.startsWith("web/runtime/")) return undefined;
+        const from = toProjectPath(root, importer);
+        if (!from?.startsWith("grader/") || from.startsWith("grader/book/runtime/")) return undefined;
         if (needsVitestApi(id, importer)) return this.resolve(join(root, vitestApiFile));
-        const shim = shims[id.startsWith(".") ? posix.join(posix.dirname(from), id) : id];
+        const shim = shims[resolveFileImport(from, id) ?? id];
         if (shim !== undefined) return this.resolve(`${runtimeUrl}/${shim}`);
         return id.startsWith("#work/") ? `\0submission:${id.slice("#work/".length)}` : undefined;
       },

@@ -63,7 +63,7 @@ describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)("under np
     const loadsComputations = async () => {
       requests.length = 0;
       await openUntilLive(page, url);
-      return requests.some((name) => name.includes("-compute-"));
+      return requests.some((name) => name.includes("/compute-"));
     };
     expect(await loadsComputations()).toBe(true);
     await expect.poll(loadsComputations, { timeout: 300_000 }).toBe(false);

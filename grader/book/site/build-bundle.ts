@@ -9,7 +9,7 @@ import type { BundleChunk } from "./offline-manifest.ts";
 import { postgresPlugin } from "./postgres-plugin.ts";
 import { classifySource } from "./sources.ts";
 
-/** An entry point relative to web/, and the result of `BookSite.listEntries`. */
+/** An entry point relative to book/, and the result of `BookSite.listEntries`. */
 type Job = { readonly source: string; readonly entries: { readonly [source: string]: string } };
 
 /** Nearly every figure and suite needs most of these modules, which would otherwise arrive in a dozen small files. */
@@ -17,7 +17,7 @@ const simulatorChunk = {
   name: "simulator",
   test: /[\\/]lib[\\/](check|exercise|history|nemesis|random|sim|trace)[\\/]index\.ts$/,
 };
-const playerChunk = { name: "player", test: /[\\/]grader[\\/]player[\\/](player|event-list)\.tsx?$/ };
+const playerChunk = { name: "player", test: /[\\/]drawing[\\/](player[\\/]player|event-list)\.tsx?$/ };
 
 /** Vite bundles a worker or a style sheet only on behalf of a script. This plugin provides that script as "importer". */
 function importerPlugin(source: string): Plugin {
@@ -48,7 +48,7 @@ export async function buildFiles(root: string, { source, entries }: Job): Promis
   const needsImporter = /(worker\.ts|\.css)$/.test(source);
   const { output } = (await build({
     configFile: false,
-    root: join(root, folders.web),
+    root: join(root, folders.book),
     base: "./",
     publicDir: false,
     logLevel: "warn",
@@ -126,7 +126,8 @@ function workerUrlPlugin(root: string, entries: Job["entries"]): Plugin {
       filter: { code: 'worker.ts"' },
       handler: (code, id) =>
         code.replace(/(?<=new URL\(\s*)"(\.[^"]*worker\.ts)"/g, (literal, specifier: string) => {
-          const path = entries[posix.join(toProjectPath(join(root, folders.web), id) ?? "", "..", specifier)];
+          const path =
+            entries[posix.join(toProjectPath(join(root, folders.book), id) ?? "", "..", specifier)];
           // Vite would look for a source file if the name were a literal.
           return path ? `String("${posix.basename(path)}")` : literal;
         }),

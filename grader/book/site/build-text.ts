@@ -12,7 +12,7 @@ export async function buildFiles(
 ): Promise<BookFiles> {
   const pages = new BookPages(root, course);
   if (name === undefined) return new Map([["course.json", JSON.stringify(await pages.loadCourse())]]);
-  const icon = readFileSync(join(root, folders.web, "client/icon.svg"), "base64");
+  const icon = readFileSync(join(root, folders.book, "client/icon.svg"), "base64");
   const html = await pages.renderHtml(name);
   return new Map([
     ["page.html", html.replace("./client/icon.svg", `data:image/svg+xml;base64,${icon}`)],

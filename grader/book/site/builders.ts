@@ -24,7 +24,7 @@ export class BuilderProcess {
 
   constructor(root: string, name: BuilderName, version: string) {
     this.version = version;
-    this.#child = fork(join(root, folders.web, "site/builder-main.mjs"), [root, name], {
+    this.#child = fork(join(root, folders.book, "site/builder-main.mjs"), [root, name], {
       // Recordings hold paths relative to the working directory, and the shell's NODE_ENV would change the bundles.
       cwd: root,
       env: { ...process.env, NODE_ENV: "production" },

@@ -8,8 +8,9 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, posix } from "node:path";
+import { dirname, join } from "node:path";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { resolveFileImport } from "#engine/build/import-paths.mjs";
 import { projectRoot } from "#engine/course/paths.ts";
 import { BookCache } from "./cache.ts";
 import { BookSite } from "./site.ts";
@@ -125,9 +126,9 @@ test("a builder that dies is reported, and replaced on the next request", async 
 
 test("no source imports another chapter's files, which its cache key wouldn't cover", () => {
   const violations = new BookSources(projectRoot).list(/\.tsx?$/).filter((path) =>
-    [...readFileSync(join(projectRoot, path), "utf8").matchAll(/(?:from |import\(?\s*)"(\..+?)"/g)].some(
+    [...readFileSync(join(projectRoot, path), "utf8").matchAll(/(?:from |import\(?\s*)"([.#].+?)"/g)].some(
       ([, specifier = ""]) => {
-        const owner = findOwningChapter(posix.join(path, "..", specifier));
+        const owner = findOwningChapter(resolveFileImport(path, specifier) ?? "");
         return owner !== undefined && owner !== findOwningChapter(path);
       },
     ),

@@ -20,7 +20,10 @@ export const sourceRoots: readonly string[] = [...rootFiles, ...sourceFolders];
 
 /** The first pattern that matches a path decides its kind. */
 const kinds: readonly (readonly [RegExp, SourceKind | undefined])[] = [
-  [/(^|\/)(\.|node_modules\/)|~$|^grader\/(classroom|cli|dev)\/|^solutions\/problems\//, undefined],
+  [
+    /(^|\/)(\.|node_modules\/)|~$|^grader\/(authoring|classroom|cli|history|labs)\/|^solutions\/problems\//,
+    undefined,
+  ],
   [/^chapters\/|^README\.md$/, "text"],
   [/^solutions\/|^grader\/suites\/[^/]+\/(wrong\/|right\/|equivalent-mutants\.md)/, "spoiler"],
   [/^grader\/suites\/\d\d-|^exercises\/[^/]+\/(protocol|index)\.ts$/, "code"],
@@ -35,7 +38,7 @@ export function classifySource(path: string): SourceKind | undefined {
 
 /** Returns the number of the chapter that a file belongs to, such as "05", or undefined if any chapter may use it. */
 export function findOwningChapter(path: string): string | undefined {
-  return /^(?:chapters\/(?:stretch-|(?:[a-z]+\/)*)|solutions\/|grader\/(?:suites|web\/figures\/chapters)\/)(\d\d)[-/]/.exec(
+  return /^(?:chapters\/(?:stretch-|(?:[a-z]+\/)*)|solutions\/|grader\/(?:suites|book\/figures\/chapters)\/)(\d\d)[-/]/.exec(
     path,
   )?.[1];
 }

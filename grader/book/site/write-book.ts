@@ -88,7 +88,7 @@ async function collectFiles(
   files.set("search.json", await site.getSearchIndex());
   files.set("font-licenses.txt", readFontLicenses(root));
   for (const path of site.listImages()) files.set(path, readFileSync(chapterPath(root, path)));
-  if (url) files.set("preview.png", readFileSync(join(root, folders.web, "client/preview.png")));
+  if (url) files.set("preview.png", readFileSync(join(root, folders.book, "client/preview.png")));
   return files.set(
     "offline.json",
     JSON.stringify(buildManifest(files, new Map(Object.entries(chunks)), slugs)),

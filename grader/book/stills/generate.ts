@@ -1,7 +1,7 @@
 /* Brings the stills up to date with the figures. Load it through Vite, since figures import stylesheets. */
 import { createHash } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { transformWithOxc } from "vite";
 import { displayPath } from "#engine/compiler/overlay.ts";
 import { UsageError } from "#engine/course/chapters.ts";
@@ -16,7 +16,7 @@ import { formatStill, getStillPath, listStills, readFigureStyles, readStillSourc
 type Browser = Awaited<ReturnType<typeof openBrowser>>;
 type Page = Awaited<ReturnType<Browser["newPage"]>>;
 
-const chapters = import.meta.glob("../figures/chapters/*.tsx") as {
+const chapters = import.meta.glob("../figures/chapters/*/index.tsx") as {
   readonly [path: string]: () => Promise<{ readonly figures: { readonly [name: string]: Figure } }>;
 };
 const read = (path: string) => readFileSync(join(import.meta.dirname, path), "utf8");
@@ -69,7 +69,7 @@ async function* renderFigures(root: string, only: string | undefined) {
     read(`../../engine/drawing/${name}.css`),
   );
   for (const [module, load] of Object.entries(chapters)) {
-    const slug = basename(module, ".tsx");
+    const slug = basename(dirname(module));
     if (only !== undefined && slug !== only) continue;
     const compute = createComputer(root, slug);
     const css = [...shared, readFigureStyles(root, slug), read("picture.css")].join("\n");

@@ -44,8 +44,8 @@ export function readStillSource(path: string): StillSource | undefined {
 
 /** Returns the rules that otherwise arrive with a chapter's scripts. frame.css is part of every page already. */
 export function readFigureStyles(root: string, slug: string): string {
-  const figures = join(root, folders.web, "figures");
-  return [figures, join(figures, "chapters", slug.slice(0, 2))]
+  const figures = join(root, folders.book, "figures");
+  return [figures, join(figures, "chapters", slug)]
     .filter((folder) => existsSync(folder))
     .flatMap((folder) =>
       readdirSync(folder)

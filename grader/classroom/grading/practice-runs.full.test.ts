@@ -14,12 +14,13 @@ function createClass() {
   const course = new TestClass({ chapters: { 91: {} } }, "login,name\nada,Ada");
   onTestFinished(() => course.close());
   const suites = `course/grader/suites/${chapter}`;
-  const [, worker] =
-    /from "(.*)\/module-instances.ts"/.exec(course.read(`${suites}/3-instances.test.ts`)) ?? [];
   const suite = course
     .read(`${suites}/1-add.test.ts`)
     .replace("impl.add(2, 2), 4", "impl.add(getSettings().seed, 0), getSettings().seed");
-  course.write(`${suites}/1-add.test.ts`, `import { getSettings } from "${worker}/settings.ts";\n${suite}`);
+  course.write(
+    `${suites}/1-add.test.ts`,
+    `import { getSettings } from "#engine/runner/worker/settings.ts";\n${suite}`,
+  );
   const key = deriveSeedKey(course.folder.secret, "ada", chapter);
   const [graded, practice] = [key, derivePracticeKey(key)].map((one) => String(deriveBaseSeed(one, "91.1")));
   /** Grades a submission whose `add` starts with `code`, and returns everything that the student receives. */

@@ -34,9 +34,7 @@ export class TestClass {
           const from = join(fixture, folder, "90-counter", name);
           if (!statSync(from).isFile()) continue;
           const to = join(this.root, folder, `${number}-counter`, name);
-          const text = readFileSync(from, "utf8")
-            .replace(/\b90(?=[-./])/g, number)
-            .replace(/(?<=from ")\.\.\/[^"]+/g, (path) => relative(dirname(to), join(dirname(from), path)));
+          const text = readFileSync(from, "utf8").replace(/\b90(?=[-./])/g, number);
           this.write(relative(this.path, to), text);
         }
     initClassFolder(join(this.path, "class"), this.root);

@@ -5,6 +5,7 @@
 
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
+import { expandGraderPrefix } from "#engine/build/import-paths.mjs";
 import { loadRubricWithTodos } from "#engine/compiler/stub-todos.ts";
 import { findTestFile, getSuiteMode, getSuitesScript, listChapters } from "#engine/course/chapters.ts";
 import { listLayerSlugs, listLayers } from "#engine/course/layers.ts";
@@ -25,8 +26,8 @@ const gradingPackages = [
 export function hashGrader(): string {
   const { dependencies } = JSON.parse(readTextFile(join(projectRoot, "package.json")));
   const paths = [
-    ...[folders.lib, "grader/engine/compiler", "grader/engine/runner"].flatMap((folder) =>
-      listSources(join(projectRoot, folder)),
+    ...[folders.lib, folders.substitutes, "grader/engine/compiler", "grader/engine/runner"].flatMap(
+      (folder) => listSources(join(projectRoot, folder)),
     ),
     ...[
       "grader/engine/build/bundle-cache.mjs",
@@ -85,7 +86,7 @@ export function hashCourse(root: string): string {
   return hashJson([hashGrader(), hashSources(root, followImports(paths))]);
 }
 
-/** Returns the given files and those that they import by a relative path. Imports of types don't affect a run. */
+/** Returns the given files and the grader's files that they import. Imports of types don't affect a run. */
 function followImports(entries: readonly string[]): string[] {
   const reached = new Set(entries.filter((path) => existsSync(path)));
   for (const path of reached) {
@@ -93,8 +94,9 @@ function followImports(entries: readonly string[]): string[] {
       /^(?:import|export) type (?:\{[^}]*\}|\* as \w+|\w+) from .*/gm,
       "",
     );
-    for (const [, specifier = ""] of text.matchAll(/\b(?:from|import)\s*\(?\s*["'](\.[^"']*\.\w+)["']/g)) {
-      const target = join(dirname(path), specifier);
+    for (const [, specifier = ""] of text.matchAll(/\b(?:from|import)\s*\(?\s*["']([.#][^"']*\.\w+)["']/g)) {
+      const prefixed = expandGraderPrefix(specifier);
+      const target = prefixed ? join(projectRoot, prefixed) : join(dirname(path), specifier);
       if (existsSync(target)) reached.add(target);
     }
   }

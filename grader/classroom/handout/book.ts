@@ -29,7 +29,7 @@ export async function buildBookArchive(root: string, options: HandoutOptions): P
     symlinkSync(join(projectRoot, "node_modules"), join(course, "node_modules"), "junction");
     // The copy may be of another commit, so it is built by its own code.
     const { writeBook }: typeof import("#book/site/write-book.ts") = await import(
-      /* @vite-ignore */ pathToFileURL(join(course, folders.web, "site/write-book.ts")).href
+      /* @vite-ignore */ pathToFileURL(join(course, folders.book, "site/write-book.ts")).href
     );
     await writeBook(course, { cacheRoot: projectRoot, onProgress: console.error });
     return packArchive(statePath(course, "book"));
@@ -56,9 +56,6 @@ function collectSources(root: string, chapters: readonly string[]): Map<string, 
     if (path.endsWith(".test.ts") && !path.startsWith(`${folders.suites}/`)) continue;
     // The leak scan can't see inside the packed book, so its build never gets the notes.
     if (isSolutionNote(path)) continue;
-    // Every worker is bundled, and the SQL console's would add the whole of PostgreSQL.
-    if (path.endsWith("worker.ts") && omitted.some((slug) => path.includes(`/chapters/${slug.slice(0, 2)}/`)))
-      continue;
     const isNeeded = keptFolders.some((folder) => path.startsWith(`${folder}/`)) || !isOmitted(path);
     if (isNeeded) sources.set(path, readFileSync(join(root, path)));
   }

@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { beforeAll, describe, expect, inject, test } from "vitest";
+import { resolveFileImport } from "#engine/build/import-paths.mjs";
 import { listChapters, listCoreChapters, loadRubric, type SuiteMode } from "#engine/course/chapters.ts";
 import { getCommandFile, listCommands } from "#engine/course/commands.mjs";
 import { projectRoot } from "#engine/course/paths.ts";
@@ -68,10 +69,10 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
       /\/equivalent-mutants\.md$/,
       /^grader\/suites\/[^/]+\/(measurements\.ts|questions\.json)$/,
       /^(?!grader\/suites\/).*\.test\.ts$/,
-      /^grader\/dev\//,
-      /^grader\/docgen\//,
+      /^grader\/authoring\//,
+      /^grader\/book\/(text|diagrams|syllabus)\//,
       /^grader\/classroom\/grading\//,
-      /^grader\/web\/vite\.config\.ts$/,
+      /^grader\/book\/vite\.config\.ts$/,
       /^docs\//,
       ...listCommands(({ audience }) => audience !== "learner").map(getCommandFile),
     ];
@@ -90,9 +91,9 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
       .filter(([path]) => /^grader\/.*\.(ts|mjs)$/.test(path))
       .flatMap(([path, content]) =>
         findImports(String(content))
-          .filter((specifier) => specifier.startsWith("."))
-          .filter((specifier) => !tree().has(posix.join(posix.dirname(path), specifier)))
-          .map((specifier) => `${path}: ${specifier}`),
+          .flatMap((specifier) => resolveFileImport(path, specifier) ?? [])
+          .filter((target) => !tree().has(target))
+          .map((target) => `${path}: ${target}`),
       );
     expect(unresolved).toEqual([]);
   });

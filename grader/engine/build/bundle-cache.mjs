@@ -9,10 +9,11 @@ import { SourceMap } from "node:module";
 import { basename, dirname, extname, isAbsolute, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { Script } from "node:vm";
+import { expandGraderPrefix } from "./import-paths.mjs";
 import { moveFile } from "./move-file.mjs";
 
 const thisFile = fileURLToPath(import.meta.url);
-const projectRoot = join(dirname(thisFile), "..", "..");
+const projectRoot = join(dirname(thisFile), "../../..");
 const cacheFolder = join(projectRoot, ".workbook", "built");
 
 /** The entry points of the programs that `bundleProgram` can build. */
@@ -114,12 +115,11 @@ function planSuitesBundle(root, slug) {
     const key = part ?? scenarios;
     return key === undefined ? [] : [[key, join(folder, name)]];
   });
-  const testkit = join(root, "grader", "testkit", "index.ts");
+  const testkit = join(root, "grader/engine/testkit/index.ts");
   if (existsSync(testkit)) files.push(["testkit", testkit]);
   const resolveId = (id, importer) => {
     if (needsVitestApi(id, importer)) return join(existsSync(testkit) ? root : projectRoot, vitestApiFile);
-    if (id.startsWith(".") && join(dirname(importer), id) === testkit)
-      return { id: "workbook:testkit", external: true };
+    if (id === testkit && importer !== entry) return { id: "workbook:testkit", external: true };
     return workerScriptOptions.resolveId(id, importer);
   };
   return [createLoaderTable(files), { ...workerScriptOptions, cwd: root, resolveId }];
@@ -183,12 +183,13 @@ const workerScriptOptions = {
   minify: "dce-only",
   resolveId(id, importer) {
     if (isPackageName(id) || id.startsWith("#")) return { id, external: true };
-    if (!id.startsWith(".")) return undefined;
-    const path = join(dirname(importer), id);
     // Only the end of the path is compared, because the handout branches are built from a copy of the project.
-    if (!dirname(path).endsWith(join("/", workerFolder))) return undefined;
-    if (listSharedModules().includes(basename(path))) return { id: "workbook:worker", external: true };
-    throw new Error(`${importer} imports ${id}, which workers don't share: add it to ${sharedModulesFile}.`);
+    const [, file] = id.replaceAll("\\", "/").split(`/${workerFolder}/`);
+    if (file === undefined) return undefined;
+    if (listSharedModules().includes(file)) return { id: "workbook:worker", external: true };
+    throw new Error(
+      `${importer} imports worker/${file}, which workers don't share: add it to ${sharedModulesFile}.`,
+    );
   },
 };
 
@@ -279,13 +280,24 @@ function evictOldBundles(key, current) {
   }
 }
 
+/** The ID of the generated entry module. */
+const entry = "\0entry";
+
+/** Returns the absolute path that a relative or prefixed specifier names, and any other specifier unchanged. */
+function locateImport(specifier, importer, root) {
+  if (specifier.startsWith(".") && extname(specifier) !== "") return join(dirname(importer), specifier);
+  const path = expandGraderPrefix(specifier);
+  if (path === undefined) return specifier;
+  // A copy of the project has its own grader, but a test fixture has only chapters.
+  return join(existsSync(join(root, path)) ? root : projectRoot, path);
+}
+
 /** Bundles the entry module `text` with its imports. Returns the code, and the paths and hashes of the files that it includes. */
 async function bundle(
   text,
   { format, platform, minify = false, cwd = projectRoot, resolveId, output: extra },
 ) {
   const { rolldown } = await import("rolldown");
-  const entry = "\0entry";
   const hashes = new Map();
   const build = await rolldown({
     input: { entry },
@@ -299,14 +311,14 @@ async function bundle(
     plugins: [
       {
         name: "workbook:resolve",
-        resolveId: (id, importer) => {
-          if (id === entry) return id;
+        resolveId: (specifier, importer) => {
+          if (specifier === entry) return entry;
+          const id = locateImport(specifier, importer, cwd);
           const resolved = resolveId(id, importer);
           if (resolved) return resolved;
           const [, lib] = /^#lib\/([a-z]+)$/.exec(id) ?? [];
           if (lib) return join(projectRoot, "lib", lib, "index.ts");
-          if (isPackageName(id) || (id.startsWith(".") && extname(id) === "")) return null;
-          return id.startsWith(".") ? join(dirname(importer), id) : id;
+          return isPackageName(id) || id.startsWith(".") ? null : id;
         },
         // Read files here, because the bundler would treat a "?" in the project's path as the start of a query string.
         load: (id) => {

@@ -6,7 +6,7 @@
 import { existsSync, lstatSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-const projectRoot = join(import.meta.dirname, "..", "..");
+const projectRoot = join(import.meta.dirname, "../../..");
 
 /**
  * Installs the packages of a scope, unless they are present. That makes getting started a single command, which matters

@@ -78,13 +78,7 @@ function parseDiagnostics(output: string, folder: string, files: readonly string
 function findTscCommand(): string[] {
   const manifest = createRequire(import.meta.url).resolve("typescript/package.json");
   const platform = `@typescript/typescript-${process.platform}-${process.arch}`;
-  const program = join(
-    manifest,
-    "../../..",
-    platform,
-    "lib",
-    process.platform === "win32" ? "tsc.exe" : "tsc",
-  );
+  const program = join(manifest, "../..", platform, "lib", process.platform === "win32" ? "tsc.exe" : "tsc");
   return existsSync(program) ? [program] : [process.execPath, join(manifest, "../bin/tsc")];
 }
 

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 
 /** The root of the checkout that this grader belongs to. */
-export const projectRoot = join(import.meta.dirname, "..", "..");
+export const projectRoot = join(import.meta.dirname, "../../..");
 
 /** The root of the course being graded: the project itself, unless `WORKBOOK_ROOT` points to a test fixture. */
 export const chaptersRoot = process.env.WORKBOOK_ROOT ?? projectRoot;
@@ -23,7 +23,7 @@ export const folders = {
   suites: "grader/suites",
   /** The built-in replacements for the layers that a learner may skip. */
   substitutes: "grader/engine/substitutes",
-  web: "grader/book",
+  book: "grader/book",
   optional: "grader/engine/build/optional",
   /** Everything that commands write: reports, caches, progress and backups. Git ignores it. */
   state: ".workbook",

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { resolveFileImport } from "#engine/build/import-paths.mjs";
 import { listChapterImports, listProtocolImports } from "#engine/course/layers.ts";
 import { isTestFile } from "./source-files.ts";
 
@@ -19,35 +20,38 @@ const libDependencies: { readonly [module: string]: readonly string[] } = {
 
 /** The packages of grader/, lowest layer first. Each may import only the packages that are listed before it. */
 export const graderPackages: readonly string[] = [
-  "build",
-  "course",
-  "compiler",
-  "variants",
-  "runner",
-  "report",
-  "testkit",
-  "stage",
-  "replay",
-  "practice",
-  "docgen",
+  "engine/build",
+  "engine/course",
+  "engine/substitutes",
+  "engine/compiler",
+  "engine/variants",
+  "engine/runner",
+  "engine/report",
+  "engine/testkit",
+  "engine/drawing",
+  "engine/replay",
+  "engine/real-time",
+  "quiz",
+  "history",
   "suites",
-  "real",
-  "web",
+  "labs",
+  "cluster",
+  "book",
   "classroom",
-  "dev",
+  "authoring",
   "cli",
 ];
 
-/** Returns the project path that a relative specifier refers to, or undefined if the specifier isn't relative. */
-export function resolveRelative(path: string, specifier: string): string | undefined {
-  return specifier.startsWith(".") ? posix.join(posix.dirname(path), specifier) : undefined;
+/** Returns the package that a file is in: a folder of grader/engine/, or any other folder of grader/. */
+export function findPackage(path: string): string | undefined {
+  return /^grader\/(engine\/[^/]+|(?!engine\/)[^/]+)\//.exec(path)?.[1];
 }
 
 /** Returns the rule that forbids the file at `path` to import `specifier`, or undefined if the import is allowed. */
 export function checkImport(path: string, specifier: string): string | undefined {
-  const target = resolveRelative(path, specifier);
+  const target = resolveFileImport(path, specifier);
   if (target !== undefined && !/\.\w+(\?\w+)?$|\*$/.test(target)) {
-    return "a relative import must include the file extension, such as .ts";
+    return "an import of a file must include the file extension, such as .ts";
   }
   const [top, folder = ""] = path.split("/");
   if (top === "lib") return isTestFile(path) ? undefined : checkLibImport(folder, specifier, target);
@@ -58,8 +62,17 @@ export function checkImport(path: string, specifier: string): string | undefined
   return (
     checkSubmissionImport(path, slug, specifier, target) ??
     checkLayers(path, target) ??
-    (slug && isScenarioFile(path) ? checkScenarioImport(slug, specifier, target) : undefined)
+    (slug && isScenarioFile(path) ? checkScenarioImport(slug, specifier, target) : undefined) ??
+    checkPrefix(path, specifier, target)
   );
+}
+
+/** A relative import may go up one level, within one folder of grader/. Bundlers need computed paths to be relative. */
+function checkPrefix(path: string, specifier: string, target = ""): string | undefined {
+  if (!specifier.startsWith("../") || specifier.includes("*") || !target.startsWith("grader/"))
+    return undefined;
+  const isNear = !specifier.startsWith("../../") && path.split("/")[1] === target.split("/")[1];
+  return isNear ? undefined : `import it as ${target.replace("grader/", "#")}`;
 }
 
 function checkLibImport(module: string, specifier: string, target: string | undefined): string | undefined {
@@ -80,7 +93,7 @@ function checkChapterCodeImport(
   specifier: string,
 ): string | undefined {
   if (specifier.startsWith("#lib/") || listChapterImports(slug).includes(specifier)) return undefined;
-  if (resolveRelative(path, specifier)?.startsWith(`${posix.dirname(path)}/`)) return undefined;
+  if (resolveFileImport(path, specifier)?.startsWith(`${posix.dirname(path)}/`)) return undefined;
   return `${kind} may import only #lib, ${listChapterImports(slug).join(", ")} and their own folder`;
 }
 
@@ -100,7 +113,7 @@ function checkSubmissionImport(
 }
 
 function checkLayers(path: string, target = ""): string | undefined {
-  const [from, to] = [path, target].map((file) => /^grader\/([^/]+)\//.exec(file)?.[1]);
+  const [from, to] = [path, target].map(findPackage);
   // Files directly in grader/, such as cli.mjs, are entry points: they may import anything, but nothing imports them.
   if (from === undefined) return undefined;
   if (to === undefined) {

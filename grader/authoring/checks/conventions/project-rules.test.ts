@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { graderPackages } from "./import-rules.ts";
-import { checkImportCycles, checkPackages, checkTypeNames } from "./project-rules.ts";
+import { checkFolderSizes, checkImportCycles, checkPackages, checkTypeNames } from "./project-rules.ts";
 import { parseSource } from "./source-files.ts";
 
 const parseAll = (files: { readonly [path: string]: string }) =>
@@ -13,6 +13,12 @@ test("a package without a README and an unknown folder are both reported", () =>
   expect(checkPackages([...readmes, "grader/extra/a.json"])).toEqual([
     expect.stringContaining("grader/extra is not a known package"),
   ]);
+});
+
+test("a folder may have 30 modules, besides its tests", () => {
+  const paths = Array.from({ length: 30 }, (_, i) => `lib/a/${i}.ts`);
+  expect(checkFolderSizes([...paths, "lib/a/b.test.ts", "lib/a/b/c.ts"])).toEqual([]);
+  expect(checkFolderSizes([...paths, "lib/a/b.ts"])).toEqual(["lib/a has 31 modules; split it by subject"]);
 });
 
 const checkAgainstRow = (path: string, text: string) =>

@@ -1,11 +1,13 @@
 /* Rules that span several files. Each function returns one message per violation. */
 
-import { graderPackages, resolveRelative } from "./import-rules.ts";
-import type { ModuleSummary } from "./source-files.ts";
+import { posix } from "node:path";
+import { resolveFileImport } from "#engine/build/import-paths.mjs";
+import { findPackage, graderPackages } from "./import-rules.ts";
+import { isTestFile, type ModuleSummary } from "./source-files.ts";
 
 /** Checks that each folder of grader/ is a known package, and that each package has a README.md. */
 export function checkPackages(graderFiles: readonly string[]): string[] {
-  const found = new Set(graderFiles.flatMap((path) => /^grader\/([^/]+)\//.exec(path)?.[1] ?? []));
+  const found = new Set(graderFiles.flatMap((path) => findPackage(path) ?? []));
   return [
     ...[...found]
       .filter((name) => !graderPackages.includes(name))
@@ -16,12 +18,24 @@ export function checkPackages(graderFiles: readonly string[]): string[] {
   ];
 }
 
+const maxModulesPerFolder = 30;
+
+/** Checks that no folder has so many modules that its listing stops explaining it. Tests don't count. */
+export function checkFolderSizes(paths: readonly string[]): string[] {
+  const counts = new Map<string, number>();
+  for (const folder of paths.filter((path) => !isTestFile(path)).map(posix.dirname))
+    counts.set(folder, (counts.get(folder) ?? 0) + 1);
+  return [...counts]
+    .filter(([, count]) => count > maxModulesPerFolder)
+    .map(([folder, count]) => `${folder} has ${count} modules; split it by subject`);
+}
+
 /** Checks that no two files export a type of the same name. Fixtures and per-chapter code may reuse names. */
 export function checkTypeNames(modules: readonly ModuleSummary[]): string[] {
   const pathsByName = new Map<string, string[]>();
   for (const { path, exportedTypes } of modules) {
     if (!/^(lib|grader)\//.test(path)) continue;
-    if (/^grader\/(suites|web\/figures\/chapters)\/|\bfixtures?(\/|\.tsx?$)/.test(path)) continue;
+    if (/^grader\/(suites|book\/figures\/chapters)\/|\bfixtures?(\/|\.tsx?$)/.test(path)) continue;
     for (const name of new Set(exportedTypes))
       pathsByName.set(name, [...(pathsByName.get(name) ?? []), path]);
   }
@@ -57,11 +71,11 @@ export function checkImportCycles(modules: readonly ModuleSummary[]): string[] {
 }
 
 function resolveImport(path: string, specifier: string): string {
-  const relative = resolveRelative(path, specifier);
-  if (relative === undefined) {
+  const target = resolveFileImport(path, specifier);
+  if (target === undefined) {
     return specifier
       .replace(/^#lib\/(.+)/, "lib/$1/index.ts")
       .replace(/^#protocol\/(.+)/, "exercises/$1/protocol.ts");
   }
-  return relative;
+  return target;
 }

@@ -6,7 +6,7 @@ import { listDocuments } from "#book/text/snippets.ts";
 import { readProjectSource } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { withTempFolder } from "#engine/runner/load-in-process.ts";
-import { checkImportCycles, checkPackages, checkTypeNames } from "./project-rules.ts";
+import { checkFolderSizes, checkImportCycles, checkPackages, checkTypeNames } from "./project-rules.ts";
 import { isTestFile, listFiles, listSourceFiles, type ModuleSummary, parseSource } from "./source-files.ts";
 import { checkWording, lintSource } from "./source-rules.ts";
 
@@ -46,6 +46,10 @@ describe("the project", () => {
 
   test("has no run-time import cycles", () => {
     expect(checkImportCycles(modules)).toEqual([]);
+  });
+
+  test("has no folder of more than 30 modules", () => {
+    expect(checkFolderSizes(modules.map(({ path }) => path))).toEqual([]);
   });
 
   test("has only known packages in grader/, each with a README", () => {

@@ -60,7 +60,7 @@ const developmentHistory =
 /** Checks a text file of any language for unfinished work, machine-specific details and development history. */
 export function checkWording(path: string, text: string): string[] {
   // These two files have to spell out the forbidden phrases.
-  if (/^grader\/dev\/checks\/source-rules(\.test)?\.ts$/.test(path)) return [];
+  if (/^grader\/authoring\/checks\/conventions\/source-rules(\.test)?\.ts$/.test(path)) return [];
   return text.split("\n").flatMap((line, i) => {
     const location = `${path}:${i + 1}`;
     if (/\b(FIXME|XXX|HACK)\b|(\/\/|\*)\s*TODO\b/.test(line)) {
@@ -85,7 +85,7 @@ function checkFileLength(path: string, text: string): string[] {
 const chapterSpecificPaths = [
   /\/\d\d[-/]|\/chapter-imports\.ts$/,
   // The cluster and the labs connect particular exercises to real systems.
-  /^grader\/(real|cluster|labs)\/|\/commands\/cluster\.ts$/,
+  /^grader\/(cluster|labs)\/|\/commands\/cluster\.ts$/,
   // These are content: drawings, the plans for a term, and the examples in help messages.
   /\/diagrams\/|\/plans\.ts$|\/(commands\.mjs|help\.ts)$/,
   // These measure or test the project on particular chapters.

@@ -157,7 +157,7 @@ describe("fault edits", () => {
 });
 
 test("findScene knows every chapter's scene", async () => {
-  const files = readdirSync(join(import.meta.dirname, "scenes")).filter((name) =>
+  const files = readdirSync(join(import.meta.dirname, "../scenes")).filter((name) =>
     /^\d\d-[a-z-]+\.ts$/.test(name),
   );
   for (const file of files) expect(await findScene(file), `${file} must export scene`).toBeDefined();
