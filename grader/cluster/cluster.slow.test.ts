@@ -182,7 +182,7 @@ test("chapter 19's database keeps a row when its replica moves and two of its th
   expect(await terminal.exitCode(), terminal.output).toBe(0);
 });
 
-test("a range splits with a lock in it, and both halves survive a restart", async () => {
+test.runIf(inject("tier") === "full")("a range that splits under a lock survives a restart", async () => {
   const terminal = new ClusterProcess("19", "--split");
   terminal.type("status");
   await terminal.waitForOutput(/n3 +port/);

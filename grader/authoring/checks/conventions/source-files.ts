@@ -35,11 +35,11 @@ export interface ParsedSource extends ModuleSummary {
   readonly tree: AstNode;
 }
 
-/** Lists the files under `folder`, relative to `root`. Skips `node_modules`, and treats a missing folder as empty. */
+/** Lists the files under `folder`, relative to `root`. Skips packages and caches, and treats a missing folder as empty. */
 export function listFiles(folder: string, root = projectRoot): string[] {
   if (!existsSync(join(root, folder))) return [];
   return readdirSync(join(root, folder), { withFileTypes: true })
-    .filter(({ name }) => name !== "node_modules")
+    .filter(({ name }) => name !== "node_modules" && name !== folders.state)
     .flatMap((entry) => {
       const path = `${folder}/${entry.name}`;
       return entry.isDirectory() ? listFiles(path, root) : [path];
