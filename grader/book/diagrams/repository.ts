@@ -6,7 +6,8 @@ import { arrow, bar, box, type DiagramSet, label, layOut } from "./shapes.tsx";
 /** The folders of the grader, highest layer first. A test compares them with the table in ARCHITECTURE.md. */
 export const packageGroups = {
   Tools: ["cli", "authoring"],
-  Products: ["classroom", "book", "cluster", "labs"],
+  Teaching: ["classroom", "book"],
+  "Real systems": ["cluster", "labs"],
   Content: ["suites"],
   Utilities: ["history", "quiz"],
   Core: ["engine"],
@@ -28,15 +29,15 @@ export const repositoryDiagrams: DiagramSet = {
       474,
       [box([0, 0], 430, 236), label([14, 20], "grader/", "heading start")],
       Object.entries(packageGroups).map(([group, names], i) => [
-        label([14, 54 + 38 * i], group, "aside start"),
-        drawRow(names, 110, 416, 54 + 38 * i),
+        label([14, 52 + 32 * i], group, "aside start"),
+        drawRow(names, 120, 416, 52 + 32 * i),
       ]),
       [
         box([504, 0], 96, 236, "shaded"),
         label([552, 20], "chapters/", "heading"),
         label([552, 54], "Markdown\nand images", "aside"),
       ],
-      [arrow([434, 92], [500, 92]), label([467, 80], "renders", "aside")],
+      [arrow([434, 84], [500, 84]), label([467, 72], "renders", "aside")],
       [arrow([270, 240], [270, 278]), label([280, 258], "compiles and runs", "aside start")],
       [
         box([130, 282], width - 130, 44, "shaded"),

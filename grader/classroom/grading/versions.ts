@@ -4,8 +4,8 @@
  */
 
 import { existsSync, readdirSync } from "node:fs";
-import { dirname, join, relative, sep } from "node:path";
-import { expandGraderPrefix } from "#engine/build/import-paths.mjs";
+import { join, relative, sep } from "node:path";
+import { locateImport } from "#engine/build/import-paths.mjs";
 import { loadRubricWithTodos } from "#engine/compiler/stub-todos.ts";
 import { findTestFile, getSuiteMode, getSuitesScript, listChapters } from "#engine/course/chapters.ts";
 import { listLayerSlugs, listLayers } from "#engine/course/layers.ts";
@@ -31,6 +31,7 @@ export function hashGrader(): string {
     ),
     ...[
       "grader/engine/build/bundle-cache.mjs",
+      "grader/engine/build/import-paths.mjs",
       "grader/engine/report/json.ts",
       "grader/engine/replay/diagnosis/blame-layers.ts",
       "grader/engine/replay/layer-experiments.ts",
@@ -67,7 +68,7 @@ export async function hashSuites(root: string, chapter: string): Promise<Map<str
     .parts) {
     // Sealed suites are a single file.
     const entry = findTestFile(root, chapter, part) ?? (await getSuitesScript(root, chapter));
-    const paths = followImports([entry, ...protocols]);
+    const paths = followImports(root, [entry, ...protocols]);
     const stubs = todos.map((call) => [call.file, call.function, call.fingerprint]);
     hashes.set(
       part,
@@ -83,11 +84,11 @@ export function hashCourse(root: string): string {
     ...listSources(suitePath(root, chapter), /^(wrong|right)$/, /\.(ts|sealed)$|^stubs\.json$/),
     exercisePath(root, chapter, "protocol.ts"),
   ]);
-  return hashJson([hashGrader(), hashSources(root, followImports(paths))]);
+  return hashJson([hashGrader(), hashSources(root, followImports(root, paths))]);
 }
 
 /** Returns the given files and the grader's files that they import. Imports of types don't affect a run. */
-function followImports(entries: readonly string[]): string[] {
+function followImports(root: string, entries: readonly string[]): string[] {
   const reached = new Set(entries.filter((path) => existsSync(path)));
   for (const path of reached) {
     const text = readTextFile(path).replace(
@@ -95,8 +96,7 @@ function followImports(entries: readonly string[]): string[] {
       "",
     );
     for (const [, specifier = ""] of text.matchAll(/\b(?:from|import)\s*\(?\s*["']([.#][^"']*\.\w+)["']/g)) {
-      const prefixed = expandGraderPrefix(specifier);
-      const target = prefixed ? join(projectRoot, prefixed) : join(dirname(path), specifier);
+      const target = locateImport(specifier, path, root);
       if (existsSync(target)) reached.add(target);
     }
   }

@@ -6,10 +6,10 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { SourceMap } from "node:module";
-import { basename, dirname, extname, isAbsolute, join } from "node:path";
+import { basename, dirname, isAbsolute, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { Script } from "node:vm";
-import { expandGraderPrefix } from "./import-paths.mjs";
+import { locateImport } from "./import-paths.mjs";
 import { moveFile } from "./move-file.mjs";
 
 const thisFile = fileURLToPath(import.meta.url);
@@ -39,6 +39,8 @@ const sandboxPrograms = {
 
 const workerFolder = dirname(programs.worker);
 const sharedModulesFile = join(projectRoot, workerFolder, "shared-modules.ts");
+/** A change to one of these can change any bundle. */
+const bundlerFiles = [thisFile, join(dirname(thisFile), "import-paths.mjs"), sharedModulesFile];
 
 /**
  * Bundles a program that runs inside a sandbox. The output is minified CommonJS, which starts about 25% faster than an
@@ -214,10 +216,7 @@ async function getCachedBundle(name, text, options, postprocess = (code) => code
   const key = `${hashTexts([text]).slice(0, 6)}-${name}`;
   const sourceList = join(cacheFolder, `${key}.sources`);
   const getBundlePath = (sources, getHash = hashFile) =>
-    join(
-      cacheFolder,
-      `${hashTexts([text, ...[thisFile, sharedModulesFile, ...sources].map(getHash)])}-${key}`,
-    );
+    join(cacheFolder, `${hashTexts([text, ...[...bundlerFiles, ...sources].map(getHash)])}-${key}`);
   const cached = existsSync(sourceList)
     ? getBundlePath(readFileSync(sourceList, "utf8").split("\n"))
     : undefined;
@@ -282,15 +281,6 @@ function evictOldBundles(key, current) {
 
 /** The ID of the generated entry module. */
 const entry = "\0entry";
-
-/** Returns the absolute path that a relative or prefixed specifier names, and any other specifier unchanged. */
-function locateImport(specifier, importer, root) {
-  if (specifier.startsWith(".") && extname(specifier) !== "") return join(dirname(importer), specifier);
-  const path = expandGraderPrefix(specifier);
-  if (path === undefined) return specifier;
-  // A copy of the project has its own grader, but a test fixture has only chapters.
-  return join(existsSync(join(root, path)) ? root : projectRoot, path);
-}
 
 /** Bundles the entry module `text` with its imports. Returns the code, and the paths and hashes of the files that it includes. */
 async function bundle(

@@ -1,2 +1,2 @@
-export function expandGraderPrefix(specifier: string): string | undefined;
+export function locateImport(specifier: string, importer: string, root: string): string;
 export function resolveFileImport(importer: string, specifier: string): string | undefined;

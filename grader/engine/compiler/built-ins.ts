@@ -10,7 +10,7 @@ const intrinsics = `Array ArrayBuffer BigInt Boolean DataView Function JSON Map 
   BigUint64Array parseInt parseFloat isNaN isFinite encodeURI encodeURIComponent decodeURI decodeURIComponent escape
   unescape Infinity NaN undefined globalThis`;
 
-/** The globals that a submission gets from the engine. It also gets the replacements in engine/runner/worker/safe-globals.ts. */
+/** The globals that a submission gets from JavaScript. It also gets the replacements in engine/runner/worker/safe-globals.ts. */
 export const engineGlobals: ReadonlySet<string> = new Set(intrinsics.split(/\s+/));
 
 /** The only members of `Intl` that a submission has. Of the others, `DateTimeFormat` reads the clock. */

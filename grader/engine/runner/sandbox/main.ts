@@ -1,6 +1,6 @@
 /*
  * The program that runs inside a sandbox. It loads the submission and serves the worker's requests one at a time. It
- * shares a process with the submission, so the worker doesn't trust its responses; see worker/sandbox-proxy.ts.
+ * shares a process with the submission, so the worker doesn't trust its responses; see worker/sandbox-client/sandbox-proxy.ts.
  *
  * Every node and other object gets its own instance of the submission's modules. The program never returns to the event
  * loop, so a submission's code runs only during the requests that are meant for it.
