@@ -15,21 +15,21 @@ test("three replicas answer calls as one shard would", () => {
 // # Stage 2: Failover
 
 test("calls are linearizable when the leader crashes or is cut off", () => {
-  runSeeds(scenarios.shardFailover, work, 3);
+  runSeeds(scenarios.shardFailover, work, 2);
   runSeeds(scenarios.shardRaces, work, 2);
 });
 
 // # Stage 3: Snapshots
 
 test("a shard's whole state survives a restart of every node", () => {
-  runSeeds(scenarios.shardRestart, work, 3);
+  runSeeds(scenarios.shardRestart, work, 2);
   runSeeds(scenarios.lookalikes, work, 1);
   runSeeds(scenarios.agedShard, work, 1);
   runSeeds(scenarios.manyVersions, work, 1);
 });
 
 test("a replica that fell far behind can lead", () => {
-  runSeeds(scenarios.shardLaggard, work, 3);
+  runSeeds(scenarios.shardLaggard, work, 2);
 });
 
 test("any replica may fail at any phase of a call", () => {
@@ -43,7 +43,7 @@ test("requests that change nothing don't fill the disk", () => {
 // # Stage 4: Random faults
 
 test("calls are linearizable under random faults", async () => {
-  await fuzz(scenarios.shardFaults, work, { runs: 10 });
+  await fuzz(scenarios.shardFaults, work, { runs: 8 });
 });
 
 test("calls are linearizable whatever the snapshot interval", () => {

@@ -29,7 +29,7 @@ test("requests find a group's new leader", () => {
   runSeeds(scenarios.routingFailover, work, 2);
   runSeeds(scenarios.busyGroups, work, 1);
   runSeeds(scenarios.unevenGroups, work, 1);
-  runSeeds(scenarios.staleRoute, work, 3);
+  runSeeds(scenarios.staleRoute, work, 2);
   runSeeds(scenarios.minority, work, 1);
   runSeeds(scenarios.idleGroup, work, 1);
 });

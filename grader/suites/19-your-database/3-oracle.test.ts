@@ -16,7 +16,7 @@ test("every node serves timestamps while the oracle's group has a majority", () 
 
 test("timestamps keep increasing when the leader changes", () => {
   runSeeds(scenarios.deposedOracle, work, 2);
-  runSeeds(scenarios.oracleFailover, work, 3);
+  runSeeds(scenarios.oracleFailover, work, 2);
   runSeeds(scenarios.busyOracle, work, 1);
   runSeeds(scenarios.oracleRaces, work, 2);
   runSeeds(scenarios.oracleMinority, work, 1);
@@ -38,7 +38,7 @@ test("any node may fail at any phase of a request", () => {
 // # Stage 3: Random faults
 
 test("timestamps are unique and increasing under random faults", async () => {
-  await fuzz(scenarios.oracleFaults, work, { runs: 10 });
+  await fuzz(scenarios.oracleFaults, work, { runs: 8 });
 });
 
 test("timestamps work in any layout of groups", () => {

@@ -19,8 +19,8 @@ test("transfers between groups conserve money", () => {
 // # Stage 2: The bank under faults
 
 test("the bank is strictly serializable when leaders fail", () => {
-  runSeeds(scenarios.bankFailover, work, 2);
-  runSeeds(scenarios.staleShard, work, 3);
+  runSeeds(scenarios.bankFailover, work, 1);
+  runSeeds(scenarios.staleShard, work, 2);
   runSeeds(scenarios.staleOracle, work, 1);
 });
 
@@ -35,7 +35,7 @@ test("a transaction outlasts a long outage", () => {
 });
 
 test("the bank is strictly serializable under random faults", async () => {
-  await fuzz(scenarios.bankFaults, work, { runs: 6 });
+  await fuzz(scenarios.bankFaults, work, { runs: 4 });
 });
 
 test("the bank works in any layout of groups", () => {

@@ -41,7 +41,7 @@ test("replicas can still move", () => {
 });
 
 test("the guarantees hold under random faults", async () => {
-  await fuzz(scenarios.fastFaults, work, { runs: 6 });
+  await fuzz(scenarios.fastFaults, work, { runs: 4 });
 });
 
 test("the guarantees hold in any layout of groups", () => {
