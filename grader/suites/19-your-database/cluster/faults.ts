@@ -56,15 +56,14 @@ export function blockLinks(
 export function isolate(driver: Driver, node: NodeId, peers = driver.config.nodes): () => void {
   const { sim } = driver;
   const others = peers.filter((peer) => peer !== node);
-  const links = others.flatMap((peer) => [[node, peer] as const, [peer, node] as const]);
   const condition = peers === driver.config.nodes ? "cut off" : `cut off from ${others.join(" and ")}`;
   driver.setCondition(node, condition);
   sim.note("", `${node} is ${condition}`);
-  for (const [from, to] of links) sim.blockLink(from, to);
+  const unblocks = [blockLinks(driver, [node], others), blockLinks(driver, others, [node])];
   return () => {
     driver.setCondition(node);
     sim.note("", `${node} is reachable again`);
-    for (const [from, to] of links) sim.unblockLink(from, to);
+    for (const unblock of unblocks) unblock();
   };
 }
 

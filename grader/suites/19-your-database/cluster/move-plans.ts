@@ -19,16 +19,10 @@ import type { Task } from "./tasks.ts";
 
 const founders = ["n1", "n2", "n3"];
 
-function createMoves({ driver }: Load, from: NodeId, to: NodeId): MoveReplica[] {
-  return ["s1", "tso"]
+function createMoves({ driver }: Load, from: NodeId, to: NodeId, groups = ["s1", "tso"]): MoveReplica[] {
+  return groups
     .filter((group) => group in driver.config.groups)
-    .map((group) => ({
-      type: "MoveReplica",
-      requestId: driver.createRequestId(),
-      group,
-      from,
-      to,
-    }));
+    .map((group) => ({ type: "MoveReplica", requestId: driver.createRequestId(), group, from, to }));
 }
 
 function requestMoves(load: Load, moves: readonly MoveReplica[], node?: NodeId): Task {
@@ -204,16 +198,7 @@ export function moveNamesake(load: Load): Task {
 /** Moves n1's replicas of `unevenGroups`, which have five, three and one members, and then takes two more nodes down. */
 export function* drainNode(load: Load): Task {
   const { driver } = load;
-  const moves = Object.keys(driver.config.groups).map(
-    (group): MoveReplica => ({
-      type: "MoveReplica",
-      requestId: driver.createRequestId(),
-      group,
-      from: "n1",
-      to: "n4",
-    }),
-  );
-  yield* requestMoves(load, moves, "n1");
+  yield* requestMoves(load, createMoves(load, "n1", "n4", Object.keys(driver.config.groups)), "n1");
   destroy(driver, "n1");
   crash(driver, "n3", "n11");
   yield* load.run(1);
