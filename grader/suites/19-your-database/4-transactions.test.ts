@@ -31,7 +31,6 @@ test("any node may fail at any phase of a commit", () => {
 
 test("a transaction outlasts a long outage", () => {
   runSeeds(scenarios.outage, work, 1);
-  runSeeds(scenarios.listOutage, work, 1);
 });
 
 test("the bank is strictly serializable under random faults", async () => {

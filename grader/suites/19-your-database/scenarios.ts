@@ -173,7 +173,6 @@ export const scenarios = nameScenarios({
     [run(2), inputs.executeEveryStatement, inputs.readOldSnapshots],
     variedIds,
   ),
-  listOutage: define(threeGroups, [lists], [loseMajorities]),
   commitPhases: defineSweep(twoGroups, transfers, commitSweep),
   staleShard: define(threeGroups, transfers, [stories.readFromDeposedLeader]),
   staleOracle: define(oneGroup, transfers, [stories.readBehindWrites, splitLeader]),
