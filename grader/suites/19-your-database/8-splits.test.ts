@@ -49,6 +49,11 @@ test("the parent can move before and after a split", () => {
   runSeeds(scenarios.evictedSleeper, work, 2);
 });
 
+test("a child that has moved can split, and ignores its old members", () => {
+  runSeeds(scenarios.movedChild, work, 1);
+  runSeeds(scenarios.oldChildReplica, work, 2);
+});
+
 // # Stage 4: Random faults
 
 test("splits finish under random faults", async () => {
@@ -58,5 +63,6 @@ test("splits finish under random faults", async () => {
 // # Costs and conventions
 
 test("routing stays cheap and disks stay bounded after a split", () => {
-  runSeeds(scenarios.splitCosts, work, 1);
+  runSeeds(scenarios.childCosts, work, 1);
+  runSeeds(scenarios.parentCosts, work, 1);
 });

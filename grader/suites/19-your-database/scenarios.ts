@@ -47,6 +47,7 @@ import { createShardWorkload as calls, createWriterWorkload as writer } from "./
 import {
   crashAtStep,
   evictSleeper,
+  leaveChildReplicaRunning,
   lockBehindSplit,
   loseOnlyWitness,
   raceWithSplit,
@@ -55,6 +56,7 @@ import {
   sleepThroughSplit,
   split,
   splitAfterMoves,
+  splitMovedChild,
   splitTwice,
   splitUnderTransactions,
   transactWithOldMap,
@@ -74,6 +76,11 @@ const run =
   (load) =>
     load.run(count, { thinkMs });
 
+const splitAt =
+  (key: string): Plan =>
+  (load) =>
+    split(load, { key });
+
 const oneKey = (driver: Driver) => calls(driver, ["A"]);
 const snapshotLists = (driver: Driver) => lists(driver, "snapshot");
 const retriedBank = (driver: Driver) => bank(driver, "Transact");
@@ -91,7 +98,7 @@ const groupOfOne = { ...fourNodes, groups: { s1: ["n1"] } };
 
 const write = "a series of calls (Prewrite, Get, Commit, Get)";
 const routedFaults = { "the client's node": usualFaults, "every server": ["blackout"] } as const;
-const shardSweep = sweepRequests(write, 9, { "a follower": usualFaults, "every server": ["restart"] });
+const shardSweep = sweepRequests(write, 10, { "a follower": usualFaults, "every server": ["restart"] });
 const routingSweep = sweepRequests(write, 4, { ...routedFaults, "a follower": ["outage"] });
 const oracleSweep = sweepRequests("a pair of timestamp requests", 8, routedFaults);
 const commitSweep = sweepCommit(7, {
@@ -101,6 +108,7 @@ const commitSweep = sweepCommit(7, {
 });
 const moveSweep = sweepMove(5, {
   "a leader": usualFaults,
+  "the departing leader": usualFaults,
   "the old member": usualFaults,
   "the new member": usualFaults,
   "the client's node": ["restart"],
@@ -109,6 +117,7 @@ const moveSweep = sweepMove(5, {
 const fastCommitSweep = sweepCommit(6, { "the client's node": ["restart"], "a leader": ["outage"] });
 
 const failovers = [run(1), deposeLeader, splitLeader, promoteLaggard];
+const costChecks = [checkRoutingCost, checkShardStorage];
 const random = { faultsMs: 2_000 };
 const variedIds = { variesIds: true };
 const fast = { isFast: true };
@@ -197,7 +206,7 @@ export const scenarios = nameScenarios({
   moveFaults: define(withSpares, callsAndTimestamps, [moves.moveTwice], random),
   sleeper: define(withSpares, callsAndTimestamps, [run(1), moves.sleepThroughMove]),
   swap: define(threeGroups, [calls], [run(1), moves.swapReplicas]),
-  movedCosts: define(withSpares, [oneKey], [moves.replaceAllNodes, checkRoutingCost, checkShardStorage]),
+  movedCosts: define(withSpares, [oneKey], [moves.replaceAllNodes, ...costChecks]),
   drain: define(unevenGroups, [calls], [run(2), moves.drainNode], variedIds),
   movePhases: defineSweep(oneGroupWithSpares, [writer, timestamps], moveSweep),
   deafReplica: define(oneGroupWithSpares, [writer], [moves.removeDeafReplica]),
@@ -222,7 +231,7 @@ export const scenarios = nameScenarios({
     ...fast,
   }),
   fastAllNodes: define(withSpares, callsAndTimestamps, [run(1), moves.replaceAllNodes], fast),
-  fastCosts: define(oneGroup, [oracle], [checkBatching, checkRoutingCost, checkShardStorage], fast),
+  fastCosts: define(oneGroup, [oracle], [checkBatching, ...costChecks], fast),
   fastOracleRaces: define(oneGroup, [timestamps], [raceSuccessors], fast),
   fastShardRaces: define(fourNodes, [writer], [raceSuccessors], fast),
   fastPhases: defineSweep(fourNodes, [writer, timestamps], sweepRequests(write, 5, {}), fast),
@@ -246,6 +255,10 @@ export const scenarios = nameScenarios({
   separateGroups: define(twoRanges, [], [separateGroups], splits),
   splitAfterMoves: define(compacting(12), [bothHalves], [run(2), splitAfterMoves], splits),
   evictedSleeper: define(beforeSplit, [bothHalves], [run(2), evictSleeper], splits),
+  movedChild: define(compacting(12), [movingKey], [run(2), splitMovedChild], splits),
+  oldChildReplica: define(beforeSplit, [movingKey], [leaveChildReplicaRunning], splits),
   splitFaults: define(compacting(7), callsAndTimestamps, [splitTwice], { ...random, ...splits }),
-  splitCosts: define(compacting(12), [], [split, checkRoutingCost, checkShardStorage], splits),
+  // The keys of the cost checks all go to the child in the first of these, and stay with the parent in the second.
+  childCosts: define(compacting(12), [], [splitAt("accounts/A"), ...costChecks], splits),
+  parentCosts: define(compacting(12), [], [splitAt("accounts/x"), ...costChecks], splits),
 });

@@ -102,7 +102,7 @@ export function* removeDeafReplica(load: Load): Task {
   blockLinks(driver, driver.config.nodes, [deaf]);
   driver.setCondition(deaf, "unable to receive messages");
   driver.injectedFault = `From ${driver.sim.now} ms on, the grader let ${deaf} send messages, but not receive any.`;
-  yield* checkStableLeaders(load, deaf, 8);
+  yield* checkStableLeaders(load, deaf, { seconds: 8 });
 }
 
 /** Replaces both followers, and leaves the leader in touch with only those, which used to be its majority. */
@@ -124,15 +124,16 @@ export function* moveLeader(load: Load): Task {
   yield* load.run(1, { node: "n4", thinkMs: 0 });
 }
 
-function* checkStableLeaders(load: Load, removed: string, seconds = 2): Task {
+/** Checks invariant 6, by counting a group's elections while nothing fails. */
+export function* checkStableLeaders(load: Load, removed: string, { group = "s1", seconds = 2 } = {}): Task {
   const { driver } = load;
   yield* driver.sleep(1_000);
   const terms = new Set<number>();
-  yield* driver.waitFor(() => terms.add(driver.leaders.get("s1")?.term ?? 0).size > 3, seconds * 1_000);
+  yield* driver.waitFor(() => terms.add(driver.leaders.get(group)?.term ?? 0).size > 3, seconds * 1_000);
   if (terms.size <= 3) return;
   yield* driver.fail(
     anomalies.disruptedGroup.of("Elected"),
-    `after the removal of ${removed}, s1 elected leaders in terms ${[...terms].slice(1).join(", ")} within ${seconds} seconds, although nothing failed in that time.`,
+    `after the removal of ${removed}, ${group} elected leaders in terms ${[...terms].slice(1).join(", ")} within ${seconds} seconds, although nothing failed in that time.`,
   );
 }
 

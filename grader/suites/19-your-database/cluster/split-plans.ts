@@ -4,8 +4,9 @@ import type { Command } from "#protocol/14-distributed-sql";
 import type { CallResult, GroupId, SplitRange } from "#protocol/19-your-database";
 import { anomalies } from "../rules.ts";
 import type { Driver } from "./driver.ts";
-import { crash, destroy, findLeader, isolate, restartAll } from "./faults.ts";
+import { blockLinks, crash, destroy, findLeader, isolate, restartAll } from "./faults.ts";
 import { Load } from "./load.ts";
+import { checkStableLeaders } from "./move-plans.ts";
 import { createShardWorkload, KeyClient } from "./shard-workload.ts";
 import type { Task } from "./tasks.ts";
 
@@ -256,6 +257,38 @@ export function* splitAfterMoves(load: Load): Task {
   yield* driver.sleep(200);
   destroy(driver, "n4");
   yield* split(load);
+}
+
+/** Splits a child that has left two of its founders behind. */
+export function* splitMovedChild(load: Load): Task {
+  yield* split(load);
+  yield* move(load, "s2", "n1", "n4");
+  yield* move(load, "s2", "n2", "n5");
+  yield* load.driver.sleep(200);
+  // This ends the parent too, so the load must use only the child's keys.
+  for (const node of ["n1", "n2"]) destroy(load.driver, node);
+  yield* split(load, { key: "accounts/D", newGroup: "s3", members: ["n3", "n4", "n5"] });
+}
+
+/** Removes a node from the child while it can't hear of that, and leaves it running as a member of the parent. */
+export function* leaveChildReplicaRunning(load: Load): Task {
+  const { driver } = load;
+  yield* split(load);
+  // Every founder must have started its replica, or there would be nothing to campaign.
+  yield* driver.sleep(300);
+  // A leader that hears nothing would go on leading, and never campaign.
+  const leader = yield* findLeader(driver, "s2");
+  const deaf = founders.find((id) => id !== leader)!;
+  const heal = isolate(driver, deaf);
+  yield* move(load, "s2", deaf, "n4");
+  heal();
+  // Some consensus layers would tell it to stop campaigning, if they could reach it.
+  const unblock = blockLinks(driver, driver.config.nodes, [deaf]);
+  driver.setCondition(deaf, "unable to receive messages");
+  driver.injectedFault = `At ${driver.sim.now} ms, the grader let ${deaf} send messages, but not receive any.`;
+  yield* checkStableLeaders(load, deaf, { group: "s2", seconds: 8 });
+  unblock();
+  driver.setCondition(deaf);
 }
 
 /** Removes a sleeping node from the parent, so that only the child can tell it of the split. */

@@ -28,17 +28,30 @@ export interface SweptOperation {
 /** The cases to enumerate. */
 export interface Sweep {
   /** Creates an operation whose client is at `node`. It is called for the rehearsal, and again for the real thing. */
-  prepare(load: Load, node: NodeId): SweptOperation;
+  prepare(load: Load, node: NodeId, sweepCase: SweepCase): SweptOperation;
   /** What ends a phase. The operation's completion ends the last one. */
   readonly boundary: keyof typeof boundaries;
-  /** The number of runs per role and fault. If a design has more phases than this, the seed samples them evenly. */
+  /** The number of runs per role and fault. If a design has more phases than this, they are sampled evenly. */
   readonly phaseCount: number;
+  /** Replaces `phaseCount` for some roles. */
+  readonly phaseCountByRole?: { readonly [role: string]: number };
   /** The faults to try on each role. "every server" takes only "restart" and "blackout". */
   readonly faults: { readonly [role: string]: readonly (keyof typeof faults)[] };
 }
 
-/** A scenario that chooses its case by `seed % caseCount`. */
-export type SweepScenario = Scenario<Exercise> & { readonly caseCount: number };
+/** What one run does. None of it depends on the base seed, so a learner and a class try the same cases. */
+export interface SweepCase {
+  readonly role: string;
+  readonly fault: keyof typeof faults;
+  /** Numbers the pairs of a role and a fault. Samples are offset by it, so that one pair tries what another skips. */
+  readonly pair: number;
+  /** The operation is divided into `slotCount` equal spans of phases, and the fault falls in this one, from 0. */
+  readonly slot: number;
+  readonly slotCount: number;
+}
+
+/** A scenario that chooses its case by `seed % cases.length`. */
+export type SweepScenario = Scenario<Exercise> & { readonly cases: readonly SweepCase[] };
 
 const latencyMs = 10;
 
@@ -166,7 +179,16 @@ function* runPhases(driver: Driver, sweep: Sweep, operation: SweptOperation, cli
   return { ends, running };
 }
 
-function* runCase(load: Load, sweep: Sweep, role: string, fault: keyof typeof faults, slot: number): Task {
+/** Returns the phase after which a case injects its fault, from 1, given how many the rehearsal had. */
+export function choosePhase({ pair, slot, slotCount }: SweepCase, phaseCount: number): number {
+  // The operation may have one more phase than its rehearsal. Any slots beyond that start over.
+  if (phaseCount <= slotCount) return 1 + (slot % (phaseCount + 1));
+  const findStart = (index: number) => Math.floor((index * phaseCount) / slotCount);
+  return 1 + findStart(slot) + (pair % (findStart(slot + 1) - findStart(slot)));
+}
+
+function* runCase(load: Load, sweep: Sweep, sweepCase: SweepCase): Task {
+  const { role, fault, pair, slot } = sweepCase;
   const { driver } = load;
   const { sim, config } = driver;
   const client = config.nodes.at(-1)!;
@@ -174,19 +196,18 @@ function* runCase(load: Load, sweep: Sweep, role: string, fault: keyof typeof fa
   for (const group of groups) yield* findLeader(driver, group);
   // This fills the leader cache, so that the rehearsal has as many phases as the real thing.
   yield* load.audit(client);
-  const rehearsal = yield* runPhases(driver, sweep, sweep.prepare(load, client), client, Infinity);
+  const rehearsal = yield* runPhases(driver, sweep, sweep.prepare(load, client, sweepCase), client, Infinity);
   // Let the rehearsal release its locks, and vary the timing relative to heartbeats and leases.
   yield* driver.sleep(60 + driver.random.int(100));
-  const stride = (rehearsal.ends.length + 1) / sweep.phaseCount;
-  const [first, next] = [Math.floor(slot * stride), Math.floor((slot + 1) * stride)];
-  const phase = 1 + first + driver.random.int(Math.max(1, next - first));
-  const [operation, startMs] = [sweep.prepare(load, client), sim.now];
+  const phase = choosePhase(sweepCase, rehearsal.ends.length + 1);
+  const [operation, startMs] = [sweep.prepare(load, client, sweepCase), sim.now];
   const { ends, running } = yield* runPhases(driver, sweep, operation, client, phase);
 
   const leaders = groups.map((group) => driver.leaders.get(group)!.node);
   const roles: SweptOperation["roles"] = {
     "the client's node": client,
-    "a leader": leaders.find((node) => node === ends.at(-1)?.node) ?? driver.random.pick(leaders),
+    "a leader":
+      leaders.find((node) => node === ends.at(-1)?.node) ?? leaders[(pair + slot) % leaders.length]!,
     ...operation.roles,
   };
   const servers = config.nodes.filter((id) => id !== client || config.groups[groups[0]!]!.includes(id));
@@ -221,11 +242,17 @@ export function defineSweep(
   const pairs = Object.entries(sweep.faults).flatMap(([role, names]) =>
     names.map((fault) => ({ role, fault })),
   );
-  const caseCount = pairs.length * sweep.phaseCount;
-  const plan = (load: Load) => {
-    const index = load.driver.context.seed % caseCount;
-    const { role, fault } = pairs[index % pairs.length]!;
-    return runCase(load, sweep, role, fault, Math.floor(index / pairs.length));
-  };
-  return { ...defineScenario(config, workloads, [plan], options), caseCount };
+  const cases = pairs
+    .flatMap(({ role, fault }, pair) => {
+      const slotCount = sweep.phaseCountByRole?.[role] ?? sweep.phaseCount;
+      return Array.from({ length: slotCount }, (_, slot) => ({ role, fault, pair, slot, slotCount }));
+    })
+    .sort((one, other) => one.slot - other.slot);
+  const plan = (load: Load) => runCase(load, sweep, cases[load.driver.context.seed % cases.length]!);
+  return { ...defineScenario(config, workloads, [plan], options), cases };
+}
+
+/** Returns whether a case is among `count` evenly spaced ones of its role and fault. */
+export function isSampled({ pair, slot, slotCount }: SweepCase, count: number): boolean {
+  return ((slot + pair) * count) % slotCount < count;
 }

@@ -43,13 +43,22 @@ export function sweepCommit(phaseCount: number, faults: Sweep["faults"]): Sweep 
   };
 }
 
+/** Whether the replica that moves is the leader's. The cases of the other roles alternate. */
+const movesLeaderByRole: { readonly [role: string]: boolean } = {
+  "a leader": false,
+  "the departing leader": true,
+  "the old member": false,
+};
+
 /** Interrupts a move in `oneGroupWithSpares`. The rehearsal replaces a follower with n4, and the next move adds n5. */
 export function sweepMove(phaseCount: number, faults: Sweep["faults"]): Sweep {
   return {
     boundary: "sync",
     phaseCount,
+    // The leader drives the move, so it gets a run for every phase. Typical designs have 9 to 13.
+    phaseCountByRole: { "a leader": 13, "the departing leader": 13 },
     faults,
-    prepare(load, node) {
+    prepare(load, node, { role, pair, slot }) {
       const { driver } = load;
       const { sim, random } = driver;
       const founders = driver.config.groups.s1!.filter((id) => !sim.isDestroyed(id));
@@ -57,19 +66,20 @@ export function sweepMove(phaseCount: number, faults: Sweep["faults"]): Sweep {
       const [members, to] = isRehearsal ? [founders, "n4"] : [[...founders, "n4"], "n5"];
       const leader = driver.leaders.get("s1")!.node;
       const follower = random.pick(members.filter((id) => id !== leader));
-      const from = isRehearsal ? follower : random.pick([leader, follower]);
+      const movesLeader = movesLeaderByRole[role] ?? (pair + slot) % 2 === 0;
+      const from = movesLeader && !isRehearsal ? leader : follower;
       const staying = members.filter((id) => id !== from);
       return {
         name: `the move from ${from} to ${to}`,
-        roles: { "the old member": from, "the new member": to },
+        roles: { "the departing leader": from, "the old member": from, "the new member": to },
         *run() {
-          // If a member has missed a change, Raft may need many elections.
-          driver.stableFromMs = sim.now + 60_000;
           const requestId = driver.createRequestId();
           yield* load
             .connect("admin", node)
             .request({ type: "MoveReplica", requestId, group: "s1", from, to });
-          if (isRehearsal || random.next() < 0.5) destroy(driver, from);
+          // If a member has missed the move, Raft may need many elections, so calls get 10 seconds instead of 3.
+          if (!isRehearsal) driver.stableFromMs = Math.max(driver.stableFromMs, sim.now + 7_000);
+          if (isRehearsal || (pair + slot) % 4 < 2) destroy(driver, from);
         },
         *check() {
           yield* load.audit(from);
