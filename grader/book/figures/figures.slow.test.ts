@@ -303,7 +303,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     }
     await page.goto(`${base}10-two-phase-commit.html`);
     const opener = await figure("10/crash");
-    await waitForCaption(opener, "Invariant");
+    await waitForCaption(opener, "Conflicting outcomes");
     expect(await opener.innerText()).not.toContain("✓");
     await closePage();
   });

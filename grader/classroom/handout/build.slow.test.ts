@@ -240,13 +240,13 @@ test("the handout's grader includes every file that its code names by path", () 
   );
   expect(omitted).toEqual([
     // Only instructors have a class, and a handout's book is prebuilt.
+    "grader/book/site/build-bundle.ts",
+    "grader/book/site/build-text.ts",
+    "grader/book/vite.config.ts",
     "grader/classroom/gradebook/find-submission.ts",
     "grader/classroom/grading/job-main.ts",
     "grader/classroom/intake/reader-main.ts",
     "grader/classroom/similarity/tokenize-main.ts",
-    "grader/book/site/build-bundle.ts",
-    "grader/book/site/build-text.ts",
-    "grader/book/vite.config.ts",
   ]);
   expect(paths).toContain("grader/engine/runner/worker/liveness/heartbeat-thread.cjs");
   expect([...packages]).toEqual(expect.arrayContaining(["vitest", "tsx", "magic-string"]));
