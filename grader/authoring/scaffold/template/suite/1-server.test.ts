@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
+import { fuzz, receiveAndSettle } from "#engine/testkit/index.ts";
 import { NodeHarness } from "#lib/sim";
 import type { Exercise } from "#protocol/00-template";
 import * as work from "#work/00-template";
-import { fuzz, receiveAndSettle } from "#engine/testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
