@@ -40,6 +40,7 @@ export const sharedAnomalies: { readonly [Class in RuleClass]: readonly string[]
     "Stale read",
     "Timestamp too low",
     "Version too low",
+    "Wrong balance",
     "Wrong epoch",
     "Wrong outcome",
     "Wrong reply",
