@@ -62,7 +62,9 @@ function collectSources(root: string, chapters: readonly string[]): Map<string, 
   // The book bundles every scene that this file's glob matches, so narrow that to the selected chapters.
   const sceneFinder = "grader/engine/drawing/find-scene.ts";
   const narrow = (glob: string) => `[${chapters.map((slug) => glob.replace("[0-9][0-9]-*", slug))}]`;
-  sources.set(sceneFinder, String(sources.get(sceneFinder)).replace(/"\S+\*\.ts"/, narrow));
+  // A complete book must keep its sources unchanged, to share the cache.
+  if (omitted.length > 0)
+    sources.set(sceneFinder, String(sources.get(sceneFinder)).replace(/"\S+\*\.ts"/, narrow));
   for (const slug of chapters)
     for (const [name, text] of Object.entries(readPristineStubs(root, slug)))
       sources.set(`${folders.exercises}/${slug}/${name}`, text);
