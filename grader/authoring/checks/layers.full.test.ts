@@ -1,4 +1,5 @@
 /* Grades chapter 19 on broken layers, at home, in a handout and in class, and checks each verdict's stack and blame. */
+
 import { spawnSync } from "node:child_process";
 import { appendFileSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
@@ -13,6 +14,7 @@ import { explainFailures } from "#engine/replay/explain-failures.ts";
 import { buildPartReport, readReport, writeFileAtomic } from "#engine/report/json.ts";
 import { Grader } from "#engine/runner/grader.ts";
 import type { PartVerdict } from "#engine/runner/score.ts";
+import { defaultRuns } from "#engine/runner/worker/settings.ts";
 import { writeLayeredWork } from "#engine/variants/layered-work.ts";
 
 const [raft, sql, database] = ["12-raft", "14-distributed-sql", "19-your-database"];
@@ -28,7 +30,9 @@ async function diagnose(part: string, work: { [slug: string]: string }, addedToR
   writeLayeredWork(folder, { [raft]: "solution", [sql]: "solution", [database]: "solution", ...work });
   appendFileSync(join(folder, raft, "raft.ts"), addedToRaft);
   const options = { chapter: database, overlay: [join(folder, database)], parts: [part], runs: 10 };
-  const verdict = await explainFailures(grader, await grader.grade(options), options.overlay, options);
+  // Chapter 19 doesn't aim at the bugs of chapter 14, so it needs its usual runs to meet them.
+  const graded = await grader.grade(work[sql] ? { ...options, runs: defaultRuns } : options);
+  const verdict = await explainFailures(grader, graded, options.overlay, options);
   const { layers = [], tests } = buildPartReport(verdict.parts[0] as PartVerdict);
   return {
     hasFullMarks: verdict.points === verdict.maxPoints,
