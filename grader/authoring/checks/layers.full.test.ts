@@ -97,7 +97,7 @@ function runCommand(root: string, ...args: string[]): string {
 }
 
 describeConfined("a student whose sealed handout omits chapter 05, and whose Raft is broken", () => {
-  test("gets the substitutes, and hears of a bug in chapter 14 at home and in class", async () => {
+  test("gets the substitutes, and is told of a bug in chapter 14 at home and in class", async () => {
     const [handout, classPath, uploads] = [
       join(scratch, "handout"),
       join(scratch, "class"),

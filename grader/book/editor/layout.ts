@@ -42,7 +42,7 @@ export function isReloaded(): boolean {
   return entry?.type === "reload";
 }
 
-/** Opens the workbench beside the text, unless there is no room or the reader has hidden the text of this page. */
+/** Opens the workbench next to the text, unless there is no room or the reader has hidden the text of this page. */
 export function showWorkbench(isRestored: boolean): void {
   const isTextHidden = isRestored
     ? isReloaded() && readStored("layout") === "full"

@@ -107,7 +107,7 @@ export function RunView({ run, texts, link, cause }: RunViewProps) {
   );
 }
 
-/** Shows a clicked actor's state beside the player, for which the run takes the whole window, or on a phone below it. */
+/** Shows a clicked actor's state next to the player, for which the run takes the whole window, or on a phone below it. */
 function useInspection({ pane, showPane }: RunLink) {
   const [clicked, setClicked] = useState<{ readonly id: string }>();
   const side = useRef<HTMLElement>(null);

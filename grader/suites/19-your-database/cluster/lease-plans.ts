@@ -10,7 +10,7 @@ import type { Task } from "./tasks.ts";
 /**
  * Replaces a leader as soon as possible after its last contact with a majority, and polls both it and its successor.
  *
- * @param trigger - With "timeout", the leader is cut off once a follower has drawn a short election timeout. With
+ * @param trigger - With "timeout", the leader is partitioned once a follower has drawn a short election timeout. With
  *   "campaign", one follower loses the leader first, and is already campaigning when the other does.
  */
 function* raceSuccessor(load: Load, trigger: "timeout" | "campaign", restartsVoters: boolean): Task {

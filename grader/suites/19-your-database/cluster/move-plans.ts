@@ -69,7 +69,7 @@ export function* replaceAllNodes(load: Load): Task {
   yield* restartAll(load);
 }
 
-/** Removes a follower that can't hear of it and then the leader, and leaves both running. */
+/** Removes a follower that can't learn about it and then the leader, and leaves both running. */
 export function* leaveOldReplicasRunning(load: Load): Task {
   const { driver } = load;
   const leader = yield* findLeader(driver, "s1");
@@ -164,7 +164,7 @@ export function* moveTwice(load: Load): Task {
   yield* running;
 }
 
-/** Leaves a group with only its new member, and one that slept through the move and has never heard of it. */
+/** Leaves a group with only its new member, and one that slept through the move and has never learned about it. */
 export function* sleepThroughMove(load: Load): Task {
   const { driver } = load;
   const wake = driver.random.pick([crash, isolate])(driver, "n3");

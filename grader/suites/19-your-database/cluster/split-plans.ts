@@ -46,7 +46,7 @@ function move(load: Load, group: GroupId, from: NodeId, to: NodeId): Task<unknow
   return load.connect("admin").request({ type: "MoveReplica", requestId, group, from, to });
 }
 
-/** Audits through n6 before it can hear of any split. */
+/** Audits through n6 before it can learn about any split. */
 function* auditAfterRestart(load: Load): Task {
   crash(load.driver, "n6")();
   // A client would leave a node that hasn't started yet.
@@ -270,7 +270,7 @@ export function* splitMovedChild(load: Load): Task {
   yield* split(load, { key: "accounts/D", newGroup: "s3", members: ["n3", "n4", "n5"] });
 }
 
-/** Removes a node from the child while it can't hear of that, and leaves it running as a member of the parent. */
+/** Removes a node from the child while it can't learn about that, and leaves it running as a member of the parent. */
 export function* leaveChildReplicaRunning(load: Load): Task {
   const { driver } = load;
   yield* split(load);

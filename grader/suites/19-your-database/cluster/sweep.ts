@@ -2,7 +2,7 @@
  * Fault enumeration. A sweep has one short run for each combination of a phase of an operation, a role and a fault.
  *
  * Learners design their own messages, so phases are recognized from outside, by who sends or syncs. Each run first
- * rehearses the operation to count them. It then repeats the operation, injects its fault, lets the other nodes move
+ * counts them in a dry run. It then repeats the operation, injects its fault, lets the other nodes move
  * on, and sends the victim requests at the moment when its knowledge is most out of date.
  */
 import type { Scenario } from "#lib/nemesis";
@@ -27,7 +27,7 @@ export interface SweptOperation {
 
 /** The cases to enumerate. */
 export interface Sweep {
-  /** Creates an operation whose client is at `node`. It is called for the rehearsal, and again for the real thing. */
+  /** Creates an operation whose client is at `node`. It is called for the dry run, and again for the real thing. */
   prepare(load: Load, node: NodeId, sweepCase: SweepCase): SweptOperation;
   /** What ends a phase. The operation's completion ends the last one. */
   readonly boundary: keyof typeof boundaries;
@@ -179,9 +179,9 @@ function* runPhases(driver: Driver, sweep: Sweep, operation: SweptOperation, cli
   return { ends, running };
 }
 
-/** Returns the phase after which a case injects its fault, from 1, given how many the rehearsal had. */
+/** Returns the phase after which a case injects its fault, from 1, given how many the dry run had. */
 export function choosePhase({ pair, slot, slotCount }: SweepCase, phaseCount: number): number {
-  // The operation may have one more phase than its rehearsal. Any slots beyond that start over.
+  // The operation may have one more phase than its dry run. Any slots beyond that start over.
   if (phaseCount <= slotCount) return 1 + (slot % (phaseCount + 1));
   const findStart = (index: number) => Math.floor((index * phaseCount) / slotCount);
   return 1 + findStart(slot) + (pair % (findStart(slot + 1) - findStart(slot)));
@@ -194,12 +194,12 @@ function* runCase(load: Load, sweep: Sweep, sweepCase: SweepCase): Task {
   const client = config.nodes.at(-1)!;
   const groups = Object.keys(config.groups);
   for (const group of groups) yield* findLeader(driver, group);
-  // This fills the leader cache, so that the rehearsal has as many phases as the real thing.
+  // This fills the leader cache, so that the dry run has as many phases as the real thing.
   yield* load.audit(client);
-  const rehearsal = yield* runPhases(driver, sweep, sweep.prepare(load, client, sweepCase), client, Infinity);
-  // Let the rehearsal release its locks, and vary the timing relative to heartbeats and leases.
+  const dryRun = yield* runPhases(driver, sweep, sweep.prepare(load, client, sweepCase), client, Infinity);
+  // Let the dry run release its locks, and vary the timing relative to heartbeats and leases.
   yield* driver.sleep(60 + driver.random.int(100));
-  const phase = choosePhase(sweepCase, rehearsal.ends.length + 1);
+  const phase = choosePhase(sweepCase, dryRun.ends.length + 1);
   const [operation, startMs] = [sweep.prepare(load, client, sweepCase), sim.now];
   const { ends, running } = yield* runPhases(driver, sweep, operation, client, phase);
 

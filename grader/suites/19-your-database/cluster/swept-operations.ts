@@ -50,7 +50,7 @@ const movesLeaderByRole: { readonly [role: string]: boolean } = {
   "the old member": false,
 };
 
-/** Interrupts a move in `oneGroupWithSpares`. The rehearsal replaces a follower with n4, and the next move adds n5. */
+/** Interrupts a move in `oneGroupWithSpares`. The dry run replaces a follower with n4, and the next move adds n5. */
 export function sweepMove(phaseCount: number, faults: Sweep["faults"]): Sweep {
   return {
     boundary: "sync",
@@ -62,12 +62,12 @@ export function sweepMove(phaseCount: number, faults: Sweep["faults"]): Sweep {
       const { driver } = load;
       const { sim, random } = driver;
       const founders = driver.config.groups.s1!.filter((id) => !sim.isDestroyed(id));
-      const isRehearsal = founders.length === 3;
-      const [members, to] = isRehearsal ? [founders, "n4"] : [[...founders, "n4"], "n5"];
+      const isDryRun = founders.length === 3;
+      const [members, to] = isDryRun ? [founders, "n4"] : [[...founders, "n4"], "n5"];
       const leader = driver.leaders.get("s1")!.node;
       const follower = random.pick(members.filter((id) => id !== leader));
       const movesLeader = movesLeaderByRole[role] ?? (pair + slot) % 2 === 0;
-      const from = movesLeader && !isRehearsal ? leader : follower;
+      const from = movesLeader && !isDryRun ? leader : follower;
       const staying = members.filter((id) => id !== from);
       return {
         name: `the move from ${from} to ${to}`,
@@ -78,8 +78,8 @@ export function sweepMove(phaseCount: number, faults: Sweep["faults"]): Sweep {
             .connect("admin", node)
             .request({ type: "MoveReplica", requestId, group: "s1", from, to });
           // If a member has missed the move, Raft may need many elections, so calls get 10 seconds instead of 3.
-          if (!isRehearsal) driver.stableFromMs = Math.max(driver.stableFromMs, sim.now + 7_000);
-          if (isRehearsal || (pair + slot) % 4 < 2) destroy(driver, from);
+          if (!isDryRun) driver.stableFromMs = Math.max(driver.stableFromMs, sim.now + 7_000);
+          if (isDryRun || (pair + slot) % 4 < 2) destroy(driver, from);
         },
         *check() {
           yield* load.audit(from);

@@ -15,7 +15,7 @@ export interface Reply {
 
 export type Message = Request | Reply;
 
-/** What index.ts exports, and the tests use. */
+/** The exports of index.ts that the tests use. */
 export interface Exercise {
   readonly Server: new () => Node<Message>;
 }

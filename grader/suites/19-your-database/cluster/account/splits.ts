@@ -1,4 +1,4 @@
-/* Shows where each split lies in its parent's log, and how the child's replicas came to be. */
+/* Shows where each split is in its parent's log, and how the child's replicas came to be. */
 import type { DatabaseConfig, SplitRange } from "#protocol/19-your-database";
 import type { Account } from "./account.ts";
 import { carries, describe, joinSome } from "./messages.ts";
