@@ -37,10 +37,10 @@ export function browserRuntimePlugin(root: string): Plugin {
     resolveId: {
       // The filter spares thousands of calls from the bundler's threads into JavaScript.
       filter: { id: new RegExp(`^#work/|(${shimNames.join("|")})$`) },
-      handler(id, importer = "") {
+      async handler(id, importer = "") {
         const from = toProjectPath(root, importer);
         if (!from?.startsWith("grader/") || from.startsWith("grader/book/runtime/")) return undefined;
-        if (needsVitestApi(id, importer)) return this.resolve(join(root, vitestApiFile));
+        if (await needsVitestApi(id, importer)) return this.resolve(join(root, vitestApiFile));
         const shim = shims[resolveFileImport(from, id) ?? id];
         if (shim !== undefined) return this.resolve(`${runtimeUrl}/${shim}`);
         return id.startsWith("#work/") ? `\0submission:${id.slice("#work/".length)}` : undefined;

@@ -6,6 +6,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join, relative, sep } from "node:path";
 import { locateImport } from "#engine/build/import-paths.mjs";
+import { ParseError } from "#engine/compiler/ast.ts";
+import { findImports } from "#engine/compiler/find-imports.ts";
 import { loadRubricWithTodos } from "#engine/compiler/stub-todos.ts";
 import { findTestFile, getSuiteMode, getSuitesScript, listChapters } from "#engine/course/chapters.ts";
 import { listLayerSlugs, listLayers } from "#engine/course/layers.ts";
@@ -91,16 +93,30 @@ export function hashCourse(root: string): string {
 function followImports(root: string, entries: readonly string[]): string[] {
   const reached = new Set(entries.filter((path) => existsSync(path)));
   for (const path of reached) {
-    const text = readTextFile(path).replace(
-      /^(?:import|export) type (?:\{[^}]*\}|\* as \w+|\w+) from .*/gm,
-      "",
-    );
-    for (const [, specifier = ""] of text.matchAll(/\b(?:from|import)\s*\(?\s*["']([.#][^"']*\.\w+)["']/g)) {
+    for (const specifier of listFileImports(path)) {
       const target = locateImport(specifier, path, root);
       if (existsSync(target)) reached.add(target);
     }
   }
   return [...reached];
+}
+
+/** Most files are reached from every part, so each text is parsed only once. */
+const importsByText = new Map<string, string[]>();
+
+function listFileImports(path: string): string[] {
+  if (!/\.(tsx?|[cm]?js)$/.test(path)) return [];
+  const text = readTextFile(path);
+  try {
+    const imports =
+      importsByText.get(text) ?? findImports(text, { hasJsx: path.endsWith(".tsx"), skipTypes: true });
+    importsByText.set(text, imports);
+    return imports.filter((specifier) => /^[.#].*\.\w+$/.test(specifier));
+  } catch (error) {
+    // The bundler reports this to the suite's author, if the chapter is graded at all.
+    if (error instanceof ParseError) return [];
+    throw error;
+  }
 }
 
 function listSources(

@@ -45,9 +45,8 @@ function collectSources(root: string, chapters: readonly string[]): Map<string, 
   const paths = [folders.chapters, folders.lib, folders.grader, folders.solutions].flatMap((folder) =>
     listFiles(root, folder),
   );
-  // One chapter's scene may build on another's, and figures are computed with the solutions of a chapter's layers.
+  // Figures are computed with the solutions of a chapter's layers.
   const keptFolders = [
-    "grader/engine/drawing/scenes",
     folders.substitutes,
     ...listOmittedLayers(chapters).map((slug) => `${folders.solutions}/${slug}`),
   ];
@@ -59,12 +58,6 @@ function collectSources(root: string, chapters: readonly string[]): Map<string, 
     const isNeeded = keptFolders.some((folder) => path.startsWith(`${folder}/`)) || !isOmitted(path);
     if (isNeeded) sources.set(path, readFileSync(join(root, path)));
   }
-  // The book bundles every scene that this file's glob matches, so narrow that to the selected chapters.
-  const sceneFinder = "grader/engine/drawing/find-scene.ts";
-  const narrow = (glob: string) => `[${chapters.map((slug) => glob.replace("[0-9][0-9]-*", slug))}]`;
-  // A complete book must keep its sources unchanged, to share the cache.
-  if (omitted.length > 0)
-    sources.set(sceneFinder, String(sources.get(sceneFinder)).replace(/"\S+\*\.ts"/, narrow));
   for (const slug of chapters)
     for (const [name, text] of Object.entries(readPristineStubs(root, slug)))
       sources.set(`${folders.exercises}/${slug}/${name}`, text);

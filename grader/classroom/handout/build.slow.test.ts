@@ -2,13 +2,14 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { beforeAll, describe, expect, inject, test } from "vitest";
 import { resolveFileImport } from "#engine/build/import-paths.mjs";
+import { findImports } from "#engine/compiler/find-imports.ts";
 import { listChapters, listCoreChapters, loadRubric, type SuiteMode } from "#engine/course/chapters.ts";
 import { getCommandFile, listCommands } from "#engine/course/commands.mjs";
 import { projectRoot } from "#engine/course/paths.ts";
 import { withTempFolder } from "#engine/runner/load-in-process.ts";
 import { initClassFolder } from "../gradebook/class-folder.ts";
 import { buildHandout, type FileTree, selectChapters } from "./build.ts";
-import { collectGraderFiles, findImports } from "./grader-files.ts";
+import { collectGraderFiles } from "./grader-files.ts";
 import { assertNoLeaks, collectSecretLines, decodeAsText, listFiles, type SecretLines } from "./leak-scan.ts";
 import type { HandoutManifest } from "./manifest.ts";
 import { pruneLockFile, prunePackageJson } from "./package-json.ts";
@@ -261,6 +262,7 @@ test("import analysis finds real imports, and ignores strings and comments", () 
     // import "./comment.ts";
     console.log("./string.ts", new URL("/path", origin));`;
   expect(findImports(source)).toEqual(["./a.ts", "b/sub", "./c.ts", "./d.cjs"]);
+  expect(findImports(source, { skipTypes: true })).toEqual(["b/sub", "./c.ts", "./d.cjs"]);
 });
 
 test.each([

@@ -32,7 +32,7 @@ export declare function bundleSuites(root: string, slug: string): Promise<string
 /** The module that gives suites `expect` and `test.each`, relative to the project's root. */
 export declare const vitestApiFile: string;
 /** Returns whether an import must resolve to `vitestApiFile`. A suite that uses only `test` doesn't pay for loading it. */
-export declare function needsVitestApi(id: string, importer?: string): boolean;
+export declare function needsVitestApi(id: string, importer?: string): Promise<boolean>;
 /** Returns the "file:line" of the first [line, column] in a bundle of suites that is their own code. It rebuilds them. */
 export declare function findSuiteLine(
   root: string,

@@ -119,8 +119,9 @@ function planSuitesBundle(root, slug) {
   });
   const testkit = join(root, "grader/engine/testkit/index.ts");
   if (existsSync(testkit)) files.push(["testkit", testkit]);
-  const resolveId = (id, importer) => {
-    if (needsVitestApi(id, importer)) return join(existsSync(testkit) ? root : projectRoot, vitestApiFile);
+  const resolveId = async (id, importer) => {
+    if (await needsVitestApi(id, importer))
+      return join(existsSync(testkit) ? root : projectRoot, vitestApiFile);
     if (id === testkit && importer !== entry) return { id: "workbook:testkit", external: true };
     return workerScriptOptions.resolveId(id, importer);
   };
@@ -129,10 +130,23 @@ function planSuitesBundle(root, slug) {
 
 export const vitestApiFile = "grader/engine/testkit/vitest-api.ts";
 
-export function needsVitestApi(id, importer = "") {
+export async function needsVitestApi(id, importer = "") {
   if (id !== "vitest" || !/[\\/]grader[\\/]suites[\\/]/.test(importer)) return false;
-  const text = readFileSync(importer, "utf8");
-  return /\btest\.each\b|(?<!import \{ test \}) from ["']vitest["']/.test(text);
+  const { parseSync, Visitor } = await import("rolldown/utils");
+  let isNeeded = false;
+  const checkImport = ({ source, specifiers = [{}] }) => {
+    const isPlainTest = ({ imported, local }) => imported?.name === "test" && local.name === "test";
+    isNeeded ||= source?.value === "vitest" && !specifiers.every(isPlainTest);
+  };
+  new Visitor({
+    ImportDeclaration: checkImport,
+    ExportNamedDeclaration: checkImport,
+    ExportAllDeclaration: checkImport,
+    MemberExpression({ object, property }) {
+      isNeeded ||= object.name === "test" && property.name === "each";
+    },
+  }).visit(parseSync(importer, readFileSync(importer, "utf8")).program);
+  return isNeeded;
 }
 
 export async function findSuiteLine(root, slug, frames) {
@@ -301,10 +315,10 @@ async function bundle(
     plugins: [
       {
         name: "workbook:resolve",
-        resolveId: (specifier, importer) => {
+        resolveId: async (specifier, importer) => {
           if (specifier === entry) return entry;
           const id = locateImport(specifier, importer, cwd);
-          const resolved = resolveId(id, importer);
+          const resolved = await resolveId(id, importer);
           if (resolved) return resolved;
           const [, lib] = /^#lib\/([a-z]+)$/.exec(id) ?? [];
           if (lib) return join(projectRoot, "lib", lib, "index.ts");

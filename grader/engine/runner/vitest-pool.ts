@@ -155,8 +155,8 @@ class SubmissionPlugin implements Plugin {
   }
 
   /** Vitest resolves its own name before any plugin can, so the import is rewritten instead. */
-  transform = (code: string, id: string) => {
-    if (!needsVitestApi("vitest", id)) return undefined;
+  transform = async (code: string, id: string) => {
+    if (!(await needsVitestApi("vitest", id))) return undefined;
     const path = JSON.stringify(normalizePath(join(projectRoot, vitestApiFile)));
     return { code: code.replace(/(?<=from )["']vitest["']/g, () => path), map: null };
   };

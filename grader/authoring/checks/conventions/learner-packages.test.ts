@@ -3,8 +3,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { collectGraderFiles, findImports } from "#classroom/handout/grader-files.ts";
+import { collectGraderFiles } from "#classroom/handout/grader-files.ts";
 import { listFiles } from "#classroom/handout/leak-scan.ts";
+import { findImports } from "#engine/compiler/find-imports.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 
 const read = (path: string) => readFileSync(join(projectRoot, path), "utf8");
@@ -21,7 +22,7 @@ test("the book needs no more packages", () => {
     .flatMap((folder) => listFiles(projectRoot, `grader/${folder}`))
     .filter(isShipped)
     .flatMap((path) =>
-      findImports(read(path), path.endsWith(".tsx"))
+      findImports(read(path), { hasJsx: path.endsWith(".tsx") })
         .filter((specifier) => devPackages.some((name) => `${specifier}/`.startsWith(`${name}/`)))
         .map((specifier) => `${path} imports ${specifier}`),
     );
