@@ -9,7 +9,7 @@ import type { PartOutcome } from "#classroom/grading/job.ts";
 import { runJob } from "#classroom/grading/run-job.ts";
 import { readSubmissionSource } from "#engine/compiler/compile-folder.ts";
 import type { Overlay } from "#engine/compiler/overlay.ts";
-import { listChapters, loadRubric } from "#engine/course/chapters.ts";
+import { listCoreChapters, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { checkSandboxSupport, createSandboxCommand } from "#engine/runner/sandbox/launch.ts";
 import { deriveSeedKey } from "#engine/runner/seed-key.ts";
@@ -21,7 +21,7 @@ if (unsupportedReason) console.log(`Skipped the marks in class: ${unsupportedRea
 
 const isSweep = process.env.WORKBOOK_CLASS_SWEEP === "1";
 const secrets = (isSweep ? [0, 1, 2] : [0]).map((offset) => 3 * inject("baseSeed") + offset);
-const chapters = listChapters(projectRoot).slice(0, isSweep ? undefined : 1);
+const chapters = (await listCoreChapters(projectRoot)).slice(0, isSweep ? undefined : 1);
 
 /** Grades an overlay as a student's submission. As in class, it reuses the `earlier` parts whose code is the same. */
 async function expectFullMarksInClass(
