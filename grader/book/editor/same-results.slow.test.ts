@@ -31,7 +31,7 @@ const wrongAnswers: { readonly [chapter: string]: string } = {
   "10": "announced-before-logged",
   "11": "promise-not-synced",
   "12": "votes-for-several",
-  "13": "answers-when-proposed",
+  "13": "announces-before-syncing",
   "14": "acknowledges-before-commit-point",
   "15": "skips-read-index",
   "16": "stored-before-the-sync",
@@ -43,8 +43,8 @@ const wrongAnswers: { readonly [chapter: string]: string } = {
 /** Further checks that the marks are on the right lines, for each kind of test. */
 const exactChecks: { readonly [chapter: string]: (page: Page) => Promise<void> } = {
   "01": checkScriptedFailure,
-  "07": checkClusterFailure,
   "10": checkModelFailure,
+  "13": checkClusterFailure,
 };
 
 const poll = <Value>(read: () => Promise<Value>) => expect.poll(read, { timeout: 60_000 });
