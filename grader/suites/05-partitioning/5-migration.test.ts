@@ -171,6 +171,9 @@ test("neither a RowsOk nor a duplicate BeginMove resends rows that are in flight
 });
 
 test("a dropped shard leaves nothing on the disk, and no node sends more than it needs to", () => {
+  checkServer({ hasStaleRequests: true }, 1, 0, true);
+  // The crash keeps only the first write, or all but the first.
+  for (const dropSurvivors of [1, ~1]) checkServer({ isSource: true, dropSurvivors }, 3, 0, true);
   checkServer({ isSource: true }, 20, 30, true);
   checkController(true, 10, true);
 });

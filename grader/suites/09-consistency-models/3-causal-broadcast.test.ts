@@ -103,5 +103,7 @@ test("two contended keys converge despite random faults", async () => {
 
 // # Costs and conventions
 
-test("gossip carries no acknowledged posts, and dependencies don't grow", () =>
-  checkReplica({ peerPosts: true }, 25, true));
+test("gossip carries no acknowledged posts, and dependencies don't grow", () => {
+  checkReplica({ peerPosts: true }, 25, true);
+  checkReplica({ finalWrites: 60 }, 1, true);
+});

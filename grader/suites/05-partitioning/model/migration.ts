@@ -139,15 +139,17 @@ export class MigrationRunner {
     this.#node.runHealthy(retryMs, hasAdvanced);
   }
 
-  runToEnd(): void {
+  /** Finishes the active migration, or stops once it awaits a message of the type `until`. */
+  runToEnd(until?: MigrationModel["awaited"]): void {
     const { active } = this;
     if (!active) return;
     const { shard, version } = active.setting;
     const startMs = this.#node.nowMs;
+    const isOver = () => !active.awaited || active.awaited === until;
     // This is enough even for a source that sends one row per timeout.
-    for (let round = 0; active.awaited && round < 20 + 2 * shard.keys.length; round++) this.runStage();
+    for (let round = 0; !isOver() && round < 20 + 2 * shard.keys.length; round++) this.runStage();
     assertThat(
-      !active.awaited,
+      isOver(),
       anomalies.stalledMigration.of(shard.id),
       `after ${this.#node.nowMs - startMs} ms on a healthy network, migration ${version} of ${shard.id} is still waiting for n1's ${active.awaited}`,
     );

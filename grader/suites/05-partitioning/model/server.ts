@@ -8,7 +8,7 @@ import { ClientPool } from "./clients.ts";
 import { IncomingMigration } from "./incoming-migration.ts";
 import { type MigrationModel, MigrationRunner } from "./migration.ts";
 import { OutgoingMigration } from "./outgoing-migration.ts";
-import { drawOutageMs, drawRetryMs, planTornWrite } from "./setup.ts";
+import { drawOutageMs, drawRetryMs, lastPosition, planTornWrite } from "./setup.ts";
 import { ShardModel } from "./shard.ts";
 
 /** The parts of a server's contract that a test exercises, in addition to serving requests. */
@@ -21,6 +21,10 @@ export interface ServerFeatures {
   readonly isLarge?: boolean;
   /** Whether the run ends with four migrations, at each stage of which all earlier messages arrive again. */
   readonly hasReplays?: boolean;
+  /** If set, the run ends with a crash just before a Drop is synced. This bit mask says which writes survive. */
+  readonly dropSurvivors?: number;
+  /** Whether the run ends with a duplicate of every request, including those that a later write has superseded. */
+  readonly hasStaleRequests?: boolean;
 }
 
 const otherServers = ["n2", "n11"];
@@ -200,6 +204,22 @@ export class ServerModel implements NodeModel<ServerMessage> {
     replayAndAudit();
   }
 
+  #tearDrop(shard: ShardModel, survivingWrites: number): void {
+    const migrations = this.#migrations;
+    this.#begin(shard, true);
+    migrations.runToEnd("DropOk");
+    this.#node.plannedCrash = { minWrites: 2, position: lastPosition - 2, survivingWrites, downMs: 0 };
+    migrations.runToEnd();
+    this.#node.plannedCrash = undefined;
+  }
+
+  #repeatStaleRequests(shard: ShardModel): void {
+    this.#fill(shard);
+    this.#fill(shard);
+    for (const call of [...shard.calls]) this.#clients.transmit(call);
+    this.#node.settle();
+  }
+
   /** Writes during a copy, and often crashes the source during or after the write. */
   #disturbCopy(): void {
     if (this.#random.chance(0.4)) planTornWrite(this.#random, this.#node);
@@ -264,6 +284,8 @@ export class ServerModel implements NodeModel<ServerMessage> {
       this.#audit(hot);
     }
     for (let i = 0; this.#features.hasReplays && i < 4; i++) this.#migrateWithReplays(hot);
+    if (this.#features.hasStaleRequests) this.#repeatStaleRequests(hot);
+    if (this.#features.dropSurvivors !== undefined) this.#tearDrop(hot, this.#features.dropSurvivors);
     // Give up some shards, so that old messages run into new migrations and into several dropped shards.
     for (const shard of this.#features.isSource ? this.#shards : []) {
       if (shard.phase !== "serving" || !this.#random.chance(0.5)) continue;

@@ -30,7 +30,7 @@ export function reassign(map: ShardMap, shard: ShardId, to: NodeId): ShardMap {
 }
 
 /** A multiple of every number up to 22. Positions are modulo the number of effects, so this counts from the end. */
-const lastPosition = 232_792_560;
+export const lastPosition = 232_792_560;
 
 /** Plans a crash just after a handler's first or last few writes, of which any subset may survive. */
 export function planTornWrite<Message>(random: Choices, node: NodeDriver<Message>): void {

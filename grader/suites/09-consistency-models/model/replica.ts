@@ -30,6 +30,8 @@ import { ReplicaRules } from "./replica-rules.ts";
 export interface ReplicaFeatures {
   readonly peerPosts?: boolean;
   readonly crashes?: boolean;
+  /** The number of writes with which a run ends. */
+  readonly finalWrites?: number;
 }
 
 const maxPostChars = 300;
@@ -52,10 +54,12 @@ export class ReplicaModel extends ModelBase<Exercise, ReplicaMessage> implements
   readonly #gossipCounts = new Map<NodeId, number>();
   readonly #batchCounts = new Map<NodeId, number>();
   readonly #maxAckedSeqs = new Map<NodeId, number>();
+  readonly #finalWrites: number;
   #lastId = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<ReplicaMessage>, features: ReplicaFeatures) {
     super(work, random, node);
+    this.#finalWrites = features.finalWrites ?? 0;
     this.#config = {
       replicas: drawNodeIds(random, random.pick([3, 3, 2, 4])),
       gossipMs: random.pick([100, 40]),
@@ -242,6 +246,7 @@ export class ReplicaModel extends ModelBase<Exercise, ReplicaMessage> implements
     const findLagging = () =>
       this.peers.find((peer) => (this.#peers.getDelivered(peer)[this.self] ?? 0) < rules.ownCount);
     this.check();
+    for (let i = 0; i < this.#finalWrites; i++) this.#write();
     const maxRounds = rules.posts.all.length + 5;
     for (let round = 0; round < 2 || (round < maxRounds && findLagging()); round++) {
       for (const peer of this.peers) node.enqueue(peer, this.#peers.createGossip(peer, rules.exposed));
