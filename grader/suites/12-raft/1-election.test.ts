@@ -6,6 +6,7 @@ import {
   fuzz,
   largeCount,
   runScenario,
+  varyNumber,
 } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import * as work from "#work/12-raft";
@@ -21,7 +22,10 @@ function checkSituation(
   script: (model: RaftServerModel) => void,
   { members = fiveMembers, runs = 3 } = {},
 ): void {
-  checkScript(work, { through: "election", config: { members, ...situations.slowTiming } }, runs, script);
+  // The scripts have few inputs, so with a fixed configuration, a recording of a correct server would pass them.
+  const electionMaxMs = situations.slowTiming.electionMaxMs + varyNumber(0, 1, 200);
+  const config = { members, ...situations.slowTiming, electionMaxMs };
+  checkScript(work, { through: "election", config }, runs, script);
 }
 
 // # Stage 1: Building blocks
