@@ -49,7 +49,6 @@ async function openPage(
 ): Promise<Page> {
   const options = { reducedMotion: "reduce", serviceWorkers: "block" } as const;
   const page = await browser.newPage({ viewport: { width, height }, deviceScaleFactor, ...options });
-  page.setDefaultTimeout(180_000);
   await page.context().route("**", async (route) => {
     const path = new URL(route.request().url()).pathname.slice(1);
     if (path.endsWith(".json")) return;

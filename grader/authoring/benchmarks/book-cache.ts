@@ -72,9 +72,7 @@ async function compareWarm(
 
 async function openTab(browser: Browser): Promise<Page> {
   // The service worker would add work to the static book only.
-  const page = await browser.newPage({ serviceWorkers: "block", reducedMotion: "reduce" });
-  page.setDefaultTimeout(300_000);
-  return page;
+  return await browser.newPage({ serviceWorkers: "block", reducedMotion: "reduce" });
 }
 
 /** Opens the editor, and returns an action that edits and grades 01.1. */

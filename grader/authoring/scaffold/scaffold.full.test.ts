@@ -87,7 +87,6 @@ test.skipIf(missingBrowserReason !== undefined && !process.env.CI)("the book gra
   const browser = await openBrowser();
   onTestFinished(() => browser.close());
   const page = await browser.newPage();
-  page.setDefaultTimeout(300_000);
   await page.goto(`${address}/${slug}.html?editor#771-the-server`);
   const solution = readFileSync(solutionPath(course, slug, "server.ts"), "utf8");
   await gradeCode(page, solution.replace("ctx.disk.sync();", ""));

@@ -22,7 +22,6 @@ async function openPage(options: BrowserContextOptions = { serviceWorkers: "bloc
     "console",
     (message) => /CodeMirror|update listener/.test(message.text()) && errors.push(message.text()),
   );
-  page.setDefaultTimeout(120_000);
   onTestFinished(async () => {
     await page.close();
     expect(errors).toEqual([]);

@@ -40,7 +40,6 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
   });
   beforeEach(async () => {
     page = await browser.newPage({ serviceWorkers: "block", viewport: { width: 1280, height: 900 } });
-    page.setDefaultTimeout(120_000);
     await page.route(languageWorkerUrl, () => {});
   });
   afterEach(() => page.close());

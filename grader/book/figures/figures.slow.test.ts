@@ -198,7 +198,6 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
 
   async function openConsole(site?: string) {
     await open("19-your-database", { serviceWorkers: "block" }, site);
-    page.setDefaultTimeout(240_000);
     const container = await figure("19/console");
     return {
       container,

@@ -37,7 +37,6 @@ describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)("under np
   });
   beforeEach(async () => {
     page = await browser.newPage();
-    page.setDefaultTimeout(300_000);
     return () => page.close();
   });
 

@@ -17,5 +17,7 @@ export async function openBrowser(): Promise<Browser> {
   // Chromium's sandbox doesn't work for root, which is the usual user in a container.
   const args = process.getuid?.() === 0 ? ["--no-sandbox"] : [];
   // Without a GPU, Chromium would emulate one, which is slower than drawing in software.
-  return await chromium.launch({ executablePath: path, args: [...args, "--disable-gpu"] });
+  const browser = await chromium.launch({ executablePath: path, args: [...args, "--disable-gpu"] });
+  // This only catches hangs. On a busy machine, building a page on demand can outlast the default of 30 seconds.
+  return browser.on("context", (context) => context.setDefaultTimeout(300_000));
 }
