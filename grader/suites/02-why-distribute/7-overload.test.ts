@@ -61,8 +61,22 @@ test("the worker executes one attempt at a time, and the queue is bounded", () =
 test("no expired attempt is executed, and no viable one is rejected while there is room", () =>
   checkServer({ deadlines: true }, 70));
 
-test("a duplicate attempt is ignored until the original has been answered", () =>
-  checkServer({ deadlines: true, duplicates: true }, 100));
+test("a duplicate attempt is ignored until the original has been answered", () => {
+  checkServer({ deadlines: true, duplicates: true }, 100);
+  checkProperty(
+    (random, trace) => {
+      const config = { maxQueue: 3, serviceMs: 10, marginMs: 5 };
+      const server = new SheddingServerModel(work, random, trace, { config });
+      // Call 1 holds the worker until call 2 has expired, though it would be viable if timed from its duplicate.
+      for (const id of [1, 2, 2]) {
+        server.arrive({ client: "c1", id, attempt: 1, timeoutMs: 100 });
+        server.advance(60);
+      }
+      server.finish();
+    },
+    { runs: 1 },
+  );
+});
 
 test("a long queue survives a long stall", () =>
   checkProperty(

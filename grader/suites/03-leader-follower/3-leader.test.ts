@@ -1,5 +1,5 @@
 import { test } from "vitest";
-import { checkNode, fuzz, runScenario } from "#engine/testkit/index.ts";
+import { checkNode, checkScriptedRun, fuzz, runScenario } from "#engine/testkit/index.ts";
 import type { StreamMessage } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
 import { LeaderModel, type LeaderModelOptions } from "./model/leader.ts";
@@ -57,6 +57,13 @@ test("two clients write under random faults", async () => {
 test("lost, delayed and duplicate messages cause no needless or oversized messages", () => {
   checkLeader({ faultWeights: noCrashes, compacts: false }, 12, true);
   checkLeader({ faultWeights: {}, compacts: true }, 12, true);
+  checkScriptedRun<StreamMessage, LeaderModel>(
+    (random, node) => new LeaderModel(work, random, node, { faultWeights: noFaults, compacts: true }),
+    (model, node) => {
+      node.gradesMinorRules = true;
+      model.requestOldestEntries();
+    },
+  );
 });
 
 test("in a fault-free run, each entry is shipped to each follower once", () => {

@@ -91,4 +91,9 @@ test("a read repairs only stale replicas, once each, and only before its timeout
     { role: "coordinator", faults: "network", readRepair: 0.75, gradesMinorRules: true },
     30,
   );
+  checkReplica(
+    exercise,
+    { role: "coordinator", faults: "network", readRepair: 1, hasLateResponse: true, gradesMinorRules: true },
+    15,
+  );
 });

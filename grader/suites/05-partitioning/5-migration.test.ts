@@ -176,4 +176,5 @@ test("a dropped shard leaves nothing on the disk, and no node sends more than it
   for (const dropSurvivors of [1, ~1]) checkServer({ isSource: true, dropSurvivors }, 3, 0, true);
   checkServer({ isSource: true }, 20, 30, true);
   checkController(true, 10, true);
+  checkServer({ isSource: true, hasInterruptedCopy: true }, 3, 0, true);
 });

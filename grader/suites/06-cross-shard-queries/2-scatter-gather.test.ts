@@ -22,6 +22,13 @@ import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
+function checkSilentShard(gradesMinorRules = false): void {
+  checkNode<RouterMessage>(
+    (random, node) => new RouterModel(exercise, random, node, { hasSilentShard: true, prunedChance: 0 }),
+    { runs: 10, steps: 0, gradesMinorRules },
+  );
+}
+
 function checkResults(features: QueryFeatures, runs: number): void {
   checkProperty(
     (random) => {
@@ -74,11 +81,13 @@ test("the router replies once every shard has replied", () =>
 
 // # Stage 3: Faults and scale
 
-test("the router retries silent shards, and fails a query at its deadline", () =>
+test("the router retries silent shards, and fails a query at its deadline", () => {
   checkNode<RouterMessage>(
     (random, node) => new RouterModel(exercise, random, node, { maxPage: 4, faults: true }),
     { runs: 70 },
-  ));
+  );
+  checkSilentShard();
+});
 
 test("the router handles any number of queries, shards and retries", () => {
   const [retryMs, table] = [50, { name: vary("orders"), shardKey: "id" }];
@@ -127,8 +136,10 @@ test("results are never partial under random faults", async () => {
 
 // # Costs and conventions
 
-test("the router sends a Select only to a listed shard that it is waiting for", () =>
+test("the router sends a Select only to a listed shard that it is waiting for", () => {
   checkNode<RouterMessage>((random, node) => new RouterModel(exercise, random, node, { faults: true }), {
     runs: 10,
     gradesMinorRules: true,
-  }));
+  });
+  checkSilentShard(true);
+});

@@ -26,6 +26,14 @@ function checkServer(features: ServerFeatures, runs: number, gradesMinorRules = 
   });
 }
 
+/** Runs a script with commit waits so long that an extra one can't pass for padding. */
+function checkLatency(script: (model: TransactionServerModel) => void): void {
+  checkScriptedRun<TransactionMessage, TransactionServerModel>((random, node) => {
+    node.gradesMinorRules = true;
+    return new TransactionServerModel(work, random, node, { uncertaintyMs: 120 });
+  }, script);
+}
+
 const retries = { hasConflicts: true, hasDuplicates: true };
 
 // # Stage 1: Transactions
@@ -120,9 +128,11 @@ test("transactions are externally consistent under all faults", async () => {
 test("a transaction waits only for those that share a key with it", () => {
   checkServer({}, 10, true);
   checkServer({ hasConflicts: true }, 50, true);
+  checkLatency((model) => model.runSimilarKeys());
 });
 
 test("neither a duplicate nor a crash prolongs the wait", () => {
   checkServer(retries, 20, true);
   checkServer({ ...retries, hasClockChanges: true, hasCrashes: true }, 30, true);
+  checkLatency((model) => model.runManyRestarts());
 });

@@ -138,6 +138,18 @@ export class LeaderModel
     for (const stream of this.#streams) this.#startReplication(stream);
   }
 
+  /** Delivers a delayed request for the oldest entry that must be retained, at every point between two compactions. */
+  requestOldestEntries(): void {
+    const stream = this.#streams[0]!;
+    for (let i = 0; i < 20; i++) {
+      this.#write();
+      this.node.settle();
+      const after = Math.max(0, this.#log.length - this.#config.retainedEntries);
+      this.node.deliver(stream.follower, { type: "StartReplication", after: Math.min(after, stream.lsn) });
+      this.node.runHealthy(this.timeScaleMs);
+    }
+  }
+
   #findStream(id: NodeId): ReplicationStream | undefined {
     return this.#streams.find(({ follower }) => follower === id);
   }

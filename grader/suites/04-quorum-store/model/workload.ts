@@ -105,6 +105,20 @@ export class Workload {
     node.advance(random.between(1, config.timeoutMs));
   }
 
+  /** Delays one replica's response past a Get's timeout. All replicas disagree, so that it invites a repair. */
+  getWithLateResponse(key: string): void {
+    const { random, node, config, otherReplicas } = this.#setup;
+    for (const peer of random.shuffle(otherReplicas))
+      this.#cluster.write(peer, this.#cluster.drawNewestRow(key));
+    this.#request("Get", key);
+    node.settle();
+    const delayed = node.network.inFlight.splice(-1);
+    node.runHealthy(slackMs);
+    node.advance(config.timeoutMs + config.retryMs);
+    for (const envelope of delayed) node.transmit(envelope);
+    node.runHealthy(slackMs);
+  }
+
   /** May bring back a replica that an operation is waiting for, or let the operation time out. */
   #endOperation(key: string): void {
     const { random, node, config } = this.#setup;

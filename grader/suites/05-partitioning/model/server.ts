@@ -25,6 +25,8 @@ export interface ServerFeatures {
   readonly dropSurvivors?: number;
   /** Whether the run ends with a duplicate of every request, including those that a later write has superseded. */
   readonly hasStaleRequests?: boolean;
+  /** Whether the run ends with a migration in which an outage follows the first RowsOk. */
+  readonly hasInterruptedCopy?: boolean;
 }
 
 const otherServers = ["n2", "n11"];
@@ -61,7 +63,8 @@ export class ServerModel implements NodeModel<ServerMessage> {
     this.#migrations = new MigrationRunner(random, node);
     const awkwardKeys = drawKeys(random, 6, { allowUnusual: true });
     const hotId = shardOf(awkwardKeys[0] as string);
-    const hotCount = isLarge ? random.between(130, 300) : random.between(hasSteadyWrites ? 8 : 1, 9);
+    const needsSeveralBatches = hasSteadyWrites || features.hasInterruptedCopy;
+    const hotCount = isLarge ? random.between(130, 300) : random.between(needsSeveralBatches ? 8 : 1, 9);
     this.#shards = ["s0", "s1", "s2", "s3"].map((id) => {
       const keys = [
         ...awkwardKeys.filter((key) => shardOf(key) === id),
@@ -73,7 +76,7 @@ export class ServerModel implements NodeModel<ServerMessage> {
     this.#hotShard = this.#shards.find(({ id }) => id === hotId) as ShardModel;
     // A source that freezes once its backlog fits in a batch needs room for the writes that are in flight.
     const rowsPerMessage =
-      isLarge || hasSteadyWrites ? random.between(3, isLarge ? 30 : 4) : random.size(1, 8);
+      isLarge || needsSeveralBatches ? random.between(3, isLarge ? 30 : 4) : random.size(1, 8);
     const shards = this.#shards.filter(({ phase }) => phase === "serving").map(({ id }) => id);
     this.timeScaleMs = drawRetryMs(random);
     this.#config = {
@@ -213,6 +216,14 @@ export class ServerModel implements NodeModel<ServerMessage> {
     this.#node.plannedCrash = undefined;
   }
 
+  #interruptCopy(shard: ShardModel): void {
+    this.#begin(shard, true);
+    const { deliveredTypes } = this.#migrations.active as MigrationModel;
+    this.#node.runHealthy(3 * this.timeScaleMs, () => deliveredTypes.has("RowsOk"));
+    this.#node.runOutage(3 * this.timeScaleMs);
+    this.#migrations.runToEnd();
+  }
+
   #repeatStaleRequests(shard: ShardModel): void {
     this.#fill(shard);
     this.#fill(shard);
@@ -286,6 +297,7 @@ export class ServerModel implements NodeModel<ServerMessage> {
     for (let i = 0; this.#features.hasReplays && i < 4; i++) this.#migrateWithReplays(hot);
     if (this.#features.hasStaleRequests) this.#repeatStaleRequests(hot);
     if (this.#features.dropSurvivors !== undefined) this.#tearDrop(hot, this.#features.dropSurvivors);
+    if (this.#features.hasInterruptedCopy) this.#interruptCopy(hot);
     // Give up some shards, so that old messages run into new migrations and into several dropped shards.
     for (const shard of this.#features.isSource ? this.#shards : []) {
       if (shard.phase !== "serving" || !this.#random.chance(0.5)) continue;

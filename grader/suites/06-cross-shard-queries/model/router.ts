@@ -33,6 +33,8 @@ export class RouterModel implements NodeModel<RouterMessage> {
   readonly #config: RouterConfig;
   /** Whether the deadline allows dozens of retries. */
   readonly #isLong: boolean;
+  /** Whether the run ends with queries that one shard never replies to. */
+  readonly #hasSilentShard: boolean;
   readonly #submit: () => void;
   readonly #queries = new Map<number, QueryRecord>();
   /** The queries that the current incarnation has yet to reply to. */
@@ -42,7 +44,7 @@ export class RouterModel implements NodeModel<RouterMessage> {
     work: Exercise,
     random: Choices,
     node: NodeDriver<RouterMessage>,
-    features: QueryFeatures & { readonly faults?: boolean },
+    features: QueryFeatures & { readonly faults?: boolean; readonly hasSilentShard?: boolean },
   ) {
     [this.#work, this.#node] = [work, node];
     const data = drawTable(random, 0, 12);
@@ -52,9 +54,10 @@ export class RouterModel implements NodeModel<RouterMessage> {
     this.#isLong = !isWide && random.chance(0.1);
     const deadlineMs = this.#isLong
       ? random.between(40 * retryMs, 120 * retryMs)
-      : random.between(20, 4 * retryMs);
+      : random.between(features.hasSilentShard ? 2 * retryMs : 20, 4 * retryMs);
     const maxQueries = this.#isLong ? 0 : isWide ? 1 : random.pick([2, 2, 4, 4, 4, 30]);
     this.#data = data;
+    this.#hasSilentShard = features.hasSilentShard ?? false;
     this.#config = { table: data.table, retryMs, deadlineMs };
     [this.peers, this.timeScaleMs] = [data.shards, retryMs];
     const firstSeq = random.size(0, 1_000);
@@ -230,7 +233,19 @@ export class RouterModel implements NodeModel<RouterMessage> {
       );
   }
 
+  /** Runs a query to its deadline. One shard is silent, and the clock jumps by `jumpMs` meanwhile. */
+  #runWithSilentShard(jumpMs: number): void {
+    const node = this.#node;
+    this.#submit();
+    node.settle();
+    node.network.inFlight.pop();
+    node.runHealthy(maxLagMs);
+    node.jumpClock(jumpMs);
+    node.runOutage(this.#config.deadlineMs);
+  }
+
   finish(): void {
+    if (this.#hasSilentShard) for (const jumpMs of [0, 60_000, -60_000]) this.#runWithSilentShard(jumpMs);
     if (this.#isLong) this.#submit();
     else this.#node.runHealthy(3 * this.#config.retryMs);
     this.#node.advance(this.#config.deadlineMs);

@@ -31,6 +31,8 @@ export interface ServerFeatures {
   readonly repeatsValues?: boolean;
   /** Ends the run with a long queue for one key, and over a thousand more transactions. */
   readonly isLarge?: boolean;
+  /** The clock's initial uncertainty, which is otherwise random. */
+  readonly uncertaintyMs?: number;
 }
 
 const monthMs = 30 * 86_400_000;
@@ -59,7 +61,7 @@ export class TransactionServerModel
     super(work, random, node, features);
     const { hasDuplicates, hasClockChanges, hasCrashes, isLarge } = features;
     const uncertainties = random.chance(0.03) ? [600] : [20, 0, 1, 4, 50, 50, 120];
-    this.#uncertaintyMs = isLarge ? 10 : random.pick(uncertainties);
+    this.#uncertaintyMs = features.uncertaintyMs ?? (isLarge ? 10 : random.pick(uncertainties));
     this.timeScaleMs = this.#uncertaintyMs + 5;
     this.#keys = drawUserKeys(random, random.between(1, 4));
     this.faultWeights = {
@@ -123,6 +125,21 @@ export class TransactionServerModel
     this.#awaitReplies();
   }
 
+  /** Overlaps transactions whose keys differ but resemble each other, in both orders. */
+  runSimilarKeys(): void {
+    const keys = ["", ...["k", "k1", "K1", "k10", "k1/k2", "k1:k2", "k1,k2"].map(vary)];
+    for (const order of [keys, keys.toReversed()]) {
+      for (const key of order) this.#submit([key]);
+      this.#awaitReplies();
+    }
+  }
+
+  /** Restarts the server so often that a few ms of padding per restart add up to more than a commit wait. */
+  runManyRestarts(): void {
+    this.#crashLoop(100, 100);
+    this.#awaitReplies();
+  }
+
   /** Skips up to a month. Pending timers fire only at the end of it, which keeps a polling server cheap. */
   #idle(ms = this.random.size(1, monthMs)): void {
     this.node.harness.nowMs += ms;
@@ -130,10 +147,10 @@ export class TransactionServerModel
   }
 
   /** Restarts the server many times between two transactions, so that anything it adds per restart accumulates. */
-  #crashLoop(): void {
+  #crashLoop(minCrashes = 2, maxCrashes = 30): void {
     this.#submit(this.#drawKeys());
     this.#awaitReplies();
-    this.random.list(2, 30, () => this.node.crash());
+    this.random.list(minCrashes, maxCrashes, () => this.node.crash());
     this.#submit(this.#drawKeys());
   }
 
