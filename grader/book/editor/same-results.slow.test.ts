@@ -104,7 +104,7 @@ async function checkClusterFailure(page: Page): Promise<void> {
     await page.getByRole("button", { name: "Previous step" }).press("Enter");
     await poll(() => position.innerText()).toBe(String(step - 1));
     for (const text of await readLines(page, "current")) {
-      const verb = /n\d (sends|writes) /.exec(text)?.[1] ?? "";
+      const verb = /r\d (sends|writes) /.exec(text)?.[1] ?? "";
       expect(text).toMatch(unseen.get(verb) ?? /./);
       unseen.delete(verb);
     }
