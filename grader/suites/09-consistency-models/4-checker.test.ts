@@ -242,6 +242,12 @@ test("the verdict is right for random histories", () => {
   checkSimilarConfigurations([1, 11, 111, 1111], 300);
   // These are equal once they are converted to strings.
   checkSimilarConfigurations([1, "1", [1]], 30);
+  // Two writes of one value aren't interchangeable: only the longer one can explain the last read.
+  const flicker = [createRead(3, a, 2, 4), createWrite(4, b, 20, 30), createRead(5, a, 40, 50)];
+  for (const endMs of [100, null]) {
+    assertVerdict([createWrite(1, a, 0, endMs), createWrite(2, a, 1, 10), ...flicker], true);
+    assertVerdict([createWrite(1, a, 0, 10), createWrite(2, a, 1, endMs), ...flicker], true);
+  }
 });
 
 /** Lists every choice of `count` items, with repetition and without regard to order. */

@@ -3,6 +3,7 @@ import { assertEqual, assertThat, fail } from "#engine/testkit/index.ts";
 import * as work from "#work/10-two-phase-commit";
 import { checkCoordinator } from "./model/coordinator.ts";
 import {
+  checkClockJump,
   checkCommitPoint,
   checkLongOutage,
   checkManyTransactions,
@@ -48,8 +49,10 @@ test("the coordinator counts votes and times out correctly without faults", () =
 
 // # Stage 2: An unreliable network
 
-test("the coordinator tolerates lost, delayed and duplicate messages", () =>
-  checkCoordinator(work, { faults: "network", hasInquiries: false }, 50));
+test("the coordinator tolerates lost, delayed and duplicate messages", () => {
+  checkCoordinator(work, { faults: "network", hasInquiries: false }, 50);
+  checkClockJump(work);
+});
 
 // # Stage 3: Crashes
 

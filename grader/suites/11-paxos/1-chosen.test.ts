@@ -74,7 +74,7 @@ function drawBallots(random: Choices, count: number): Ballot[] {
 
 // # Choosing a value
 
-test("a value is chosen once a majority has accepted it", () =>
+test("a value is chosen once a majority has accepted it", () => {
   checkProperty(
     (random) => {
       const [outsider, ...acceptors] = drawNodeIds(random, random.between(2, 6), "a") as [
@@ -112,7 +112,20 @@ test("a value is chosen once a majority has accepted it", () =>
       );
     },
     { runs: 600 },
-  ));
+  );
+  // A later ballot chooses the same value again, which arrives in each message as a separate object.
+  const acceptors = ["a1", "a2", "a3"];
+  const createValue = () => ({ command: [vary("x")] });
+  const history = [ballot(1, "p1"), ballot(2, "p2")].flatMap((proposed) =>
+    acceptors.map((acceptor) => ({ acceptor, slot: 1, ballot: proposed, value: createValue() })),
+  );
+  assertEqual(
+    exercise.chosenValues(acceptors, structuredClone(history)),
+    [createValue()],
+    anomalies.wrongChosenList,
+    `with 3 acceptors, ${describeAcceptances(history)}. Chosen values`,
+  );
+});
 
 function drawPromises(random: Choices): PromiseReply[] {
   const proposals = drawBallots(random, 4).map((proposed) => ({

@@ -156,8 +156,12 @@ test("a server plays every role correctly in random runs with many timeouts (§5
 test("a server plays every role correctly in random runs with many victories (§5.2)", () =>
   checkServer(work, { through: "election", role: "leader" }, 20));
 
-test("in every role, a server handles higher and stale terms, and resets its timer only when it should (§5.1)", () =>
-  checkScript(work, { through: "election" }, 100, changeRoles));
+test("in every role, a server handles higher and stale terms, and resets its timer only when it should (§5.1)", () => {
+  checkScript(work, { through: "election" }, 100, changeRoles);
+  // With so narrow a range, a timer that was reset is late whichever timeout it draws.
+  const config = { members: fiveMembers, electionMinMs: 200, electionMaxMs: 260, heartbeatMs: 80 };
+  checkScript(work, { through: "election", config }, 1, situations.deposeCandidateLate);
+});
 
 test("a leader that can reach every follower remains the leader (§5.2)", () => {
   runScenario(scenarios.initialElection, work);

@@ -4,7 +4,7 @@ import { formatValue } from "#lib/trace";
 import * as work from "#work/12-raft";
 import { threeServers } from "./cluster/config.ts";
 import { inheritLongLog, leadThroughLongOutage } from "./model/large-situations.ts";
-import { checkLateReplies } from "./model/late-replies.ts";
+import { checkLateReplies, repeatObsoleteReplies } from "./model/late-replies.ts";
 import { checkScript, checkServer } from "./model/server.ts";
 import { fiveMembers } from "./model/setup.ts";
 import { changeRoles, commitOverStaleEntry, followLeaders, overwriteEntries } from "./model/situations.ts";
@@ -147,6 +147,7 @@ test("a leader sends promptly and only what is missing, and a follower's replies
   checkServer(work, { ...options, role: "leader" }, 30);
   checkServer(work, { ...options, role: "follower" }, 15);
   checkScript(work, options, 15, (model) => overwriteEntries(model, "entries"));
+  checkScript(work, { ...options, config: { members: threeServers } }, 1, repeatObsoleteReplies);
 });
 
 test("replicating a command stays within the message and byte budgets", () => {

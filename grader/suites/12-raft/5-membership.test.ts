@@ -8,6 +8,7 @@ import {
   runScenario,
   vary,
 } from "#engine/testkit/index.ts";
+import { app } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Entry } from "#protocol/12-raft";
 import * as work from "#work/12-raft";
@@ -164,4 +165,16 @@ test("a server sends only to members, greets a new one right away, and refuses a
   const options = { through: "membership", withoutCrashes: true, gradesMinorRules: true } as const;
   checkServer(work, { ...options, role: "leader" }, 25);
   checkScript(work, { ...options, config: { members: fiveMembers } }, 6, addMemberBack);
+  // Everything is committed, so the only reason to refuse these changes is that they have no effect.
+  checkScript(work, { ...options, config: { members: threeServers } }, 1, ({ actions, peers, state }) => {
+    state.node.runHealthy(3 * state.config.electionMaxMs, () => state.mayBeLeading);
+    actions.commitCommand();
+    for (const server of peers) {
+      state.node.deliver(app, {
+        type: state.members.includes(server) ? "AddServer" : "RemoveServer",
+        server,
+      });
+      actions.pause();
+    }
+  });
 });

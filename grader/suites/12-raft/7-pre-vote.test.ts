@@ -5,7 +5,7 @@ import { threeServers } from "./cluster/config.ts";
 import { preVoteScenarios } from "./cluster/pre-vote-scenarios.ts";
 import { checkScript, checkServer } from "./model/server.ts";
 import { fiveMembers } from "./model/setup.ts";
-import { changeRoles, collectVotes, hearFromSome } from "./model/situations.ts";
+import { changeRoles, collectVotes, hearFromSome, hearOnlyStaleReplies } from "./model/situations.ts";
 
 const preVoteWithThree = { through: "preVote", config: { members: threeServers } } as const;
 
@@ -40,6 +40,7 @@ test("a leader that has stepped down keeps its vote, and can win again like any 
 test("a leader steps down unless a majority of its configuration keeps replying in its term (thesis §6.2)", () => {
   checkScript(work, preVoteWithThree, 30, hearFromSome);
   checkScript(work, { through: "preVote", config: { members: fiveMembers } }, 25, hearFromSome);
+  checkScript(work, preVoteWithThree, 1, hearOnlyStaleReplies);
 });
 
 // # Stage 2: In every role

@@ -127,6 +127,15 @@ export function defeatCandidate(model: RaftServerModel): void {
   model.actions.loseElection();
 }
 
+/** Shows a candidate a higher term shortly before it may time out, in a reply, which must not reset its timer. */
+export function deposeCandidateLate(model: RaftServerModel): void {
+  const [voter] = drawPeers(model);
+  const term = startElection(model);
+  model.state.node.advance(model.state.config.electionMinMs - 4 * lagMs);
+  deliver(model, voter, voteReply(term + 1, false));
+  model.actions.timeOut();
+}
+
 /** Elects the server, and keeps the network healthy for `ms`. */
 export function leadFor({ actions, state }: RaftServerModel, ms: number): void {
   actions.becomeLeader();

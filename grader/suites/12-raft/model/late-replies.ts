@@ -98,6 +98,11 @@ export function checkLateReplies(work: Exercise, through: keyof typeof cases): v
         checkScript(work, { through, config: { members } }, 1, (model) => delayReply(model, before, during));
 }
 
+/** Delivers a rejection, and then an acknowledgment, again after the straggler has acknowledged later entries. */
+export function repeatObsoleteReplies(model: RaftServerModel): void {
+  for (const before of [rejection, ack]) delayReply(model, before, []);
+}
+
 function delayReply(model: RaftServerModel, before: readonly Step[], during: readonly Step[]): void {
   const { actions, state } = model;
   const { node, config } = state;

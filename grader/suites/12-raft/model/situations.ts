@@ -278,6 +278,21 @@ export function hearFromSome(model: RaftServerModel): void {
   }
 }
 
+/** Sends the leader nothing but replies from an earlier term, for several election timeouts. */
+export function hearOnlyStaleReplies({ actions, state }: RaftServerModel): void {
+  const { node, config } = state;
+  node.runHealthy(3 * config.electionMaxMs, () => state.mayBeLeading);
+  actions.commitCommand();
+  const stale = { term: state.sentTerm - 1, matchIndex: 0 };
+  for (let round = 0; round < 5; round++) {
+    for (const from of state.members.filter((id) => id !== self)) {
+      node.deliver(from, { type: "AppendEntriesReply", ...stale, success: false, hintIndex: 0 });
+      node.deliver(from, { type: "InstallSnapshotReply", ...stale });
+    }
+    node.runOutage(Math.floor(0.7 * config.electionMaxMs));
+  }
+}
+
 /** Lets the server time out, and delivers the members' answers one at a time. They may span several rounds of PreVote. */
 export function collectVotes({ random, actions, state }: RaftServerModel): void {
   actions.timeOut();
