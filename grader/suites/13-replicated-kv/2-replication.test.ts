@@ -8,8 +8,10 @@ import { scenarios } from "./scenarios.ts";
 
 test("the leader replies when the client's command is applied", () => checkServer(work, {}, 8));
 
-test("a server redirects clients and proposes retries as leaders change", () =>
-  checkServer(work, { elections: true }, 30));
+test("a server redirects clients and proposes retries as leaders change", () => {
+  checkServer(work, { elections: true }, 30);
+  checkServer(work, { staleTerms: true }, 1, 0);
+});
 
 test("a server takes and restores snapshots", () =>
   checkServer(work, { elections: true, snapshots: true }, 50));

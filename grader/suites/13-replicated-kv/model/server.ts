@@ -25,6 +25,8 @@ interface ServerFeatures {
   /** The ways to serve gets, from which each run picks one. By default, they go through the log. */
   readonly reads?: readonly ServerConfig["reads"][];
   readonly elections?: true;
+  /** Whether the run ends with late news of several earlier terms. */
+  readonly staleTerms?: true;
   /** Snapshots, and the crashes that make them necessary. */
   readonly snapshots?: true;
   readonly duplicates?: true;
@@ -40,8 +42,8 @@ interface ServerFeatures {
 /** Everything that a server must cope with by the end of 13.3. */
 export const allFaults = { elections: true, snapshots: true, duplicates: true } as const;
 
-export function checkServer(work: Exercise, features: ServerFeatures, runs: number): void {
-  const options = { ...features, runs, steps: 80 };
+export function checkServer(work: Exercise, features: ServerFeatures, runs: number, steps = 80): void {
+  const options = { ...features, runs, steps };
   checkNode<ServerMessage>((random, node) => new ServerModel(work, random, node, features), options);
 }
 
@@ -177,6 +179,18 @@ class ServerModel
     this.node.settle();
     this.#send({ op: "get", key: this.random.pick(this.#keys) });
     if (this.random.chance(0.5)) this.#catchUp();
+  }
+
+  /** Tells a leader about earlier terms, oldest first, so that each looks new next to the one before it. */
+  #announceStaleTerms(): void {
+    for (const leader of ["n2", "n3", self]) this.#log.elect(leader, 0);
+    this.#catchUp();
+    for (const stale of this.#log.terms.slice(1).reverse()) {
+      this.node.deliver(app, { type: "LeaderChanged", ...stale });
+      this.node.settle();
+      this.#send(this.#drawOperation());
+      this.#catchUp();
+    }
   }
 
   /** Sends a burst of gets or puts from different clients, to find limits on the size of a table or a message. */
@@ -323,6 +337,7 @@ class ServerModel
 
   /** Makes the server a stable leader, reads every key, and waits for the TTLs. */
   finish(): void {
+    if (this.options.staleTerms) this.#announceStaleTerms();
     if (this.options.pauses) this.#getAfterPause();
     this.#makeStableLeader();
     for (const key of this.#keys) this.#send({ op: "get", key });

@@ -17,7 +17,13 @@ import { formatRef } from "./replica-replies.ts";
 import { findLeaves, getId } from "./revisions.ts";
 
 /** What may happen in a run, in addition to local edits and reads. */
-export type ReplicaFeature = "remote edits" | "network faults" | "crashes" | "many documents" | "long outage";
+export type ReplicaFeature =
+  | "remote edits"
+  | "network faults"
+  | "crashes"
+  | "many documents"
+  | "long outage"
+  | "stale checkpoints";
 
 /** Runs a replica among correct peers, with users who edit the same few documents everywhere. */
 export class ReplicaModel extends ReplicaContract implements NodeModel<ReplicaMessage> {
@@ -180,6 +186,18 @@ export class ReplicaModel extends ReplicaContract implements NodeModel<ReplicaMe
     this.#edit(this.#ids[0] as string, true);
   }
 
+  /** Replicates a few edits one at a time, and then repeats each peer's first Checkpoint, which is stale by then. */
+  #repeatStaleCheckpoints(): void {
+    for (let i = 0; i < 3; i++) {
+      this.#edit(vary(`local${i}`), true);
+      this.node.runHealthy(2 * this.syncMs + 60);
+    }
+    for (const [peer, { acknowledgments }] of this.replicas) {
+      const [first] = acknowledgments;
+      if (first) this.node.deliver(peer, { type: "Checkpoint", upTo: first.upTo });
+    }
+  }
+
   finish(): void {
     const { node, syncMs } = this;
     this.#unreachablePeer = undefined;
@@ -188,6 +206,7 @@ export class ReplicaModel extends ReplicaContract implements NodeModel<ReplicaMe
       this.#random.list(0, 10, () => this.#crashInLastChange());
       this.#random.list(0, 2, () => this.#crashAfterOverlappingOffers());
     }
+    if (this.#features.includes("stale checkpoints")) this.#repeatStaleCheckpoints();
     if (this.#features.includes("long outage")) {
       this.#edit(this.#ids[0] as string, true);
       node.runOutage(syncMs * largeCount);
