@@ -1,8 +1,10 @@
 import { test } from "vitest";
 import { fuzz, runScenario, selectCaseRuns } from "#engine/testkit/index.ts";
 import * as work from "#work/19-your-database";
+import { createShardWorkload } from "./cluster/shard-workload.ts";
 import { crashCaseCount } from "./cluster/split-plans.ts";
 import { scenarios } from "./scenarios.ts";
+import { checkGeneratedClusters } from "./unit/generated-clusters.ts";
 import { runSeeds } from "./unit/run-seeds.ts";
 
 // # Stage 1: Splitting
@@ -58,6 +60,10 @@ test("a child that has moved can split, and ignores its old members", () => {
 
 test("splits finish under random faults", async () => {
   await fuzz(scenarios.splitFaults, work, { runs: 6 });
+});
+
+test("a range can split in any layout of groups", () => {
+  checkGeneratedClusters(work, [createShardWorkload], { hasSplit: true });
 });
 
 // # Costs and conventions

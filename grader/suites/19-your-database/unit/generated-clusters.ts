@@ -6,12 +6,15 @@ import type { Driver } from "../cluster/driver.ts";
 import { crashLeader, deposeLeader, type Plan, promoteLaggard, restartAll } from "../cluster/faults.ts";
 import { threeNodes } from "../cluster/layouts.ts";
 import type { Workload } from "../cluster/load.ts";
+import { split } from "../cluster/split-plans.ts";
 
 interface ClusterOptions {
   /** Keeps to the one group of 19.1. */
   readonly hasOneGroup?: boolean;
   /** Moves a replica before the faults begin. */
   readonly hasMove?: boolean;
+  /** Splits a range before the faults begin. */
+  readonly hasSplit?: boolean;
   readonly isFast?: boolean;
 }
 
@@ -39,11 +42,18 @@ function drawMove(random: Choices, { groups, nodes }: DatabaseConfig): Plan {
     );
 }
 
+function drawSplit(random: Choices, { groups, shards }: DatabaseConfig): Plan {
+  const key = random.pick(["accounts/C", "accounts/A", "accounts/E"]);
+  const [, parent] = shards.findLast(([from]) => from < key)!;
+  return (load) =>
+    load.driver.spawn(load.run(1), split(load, { key, newGroup: "s3", members: groups[parent]! }));
+}
+
 /** Runs workloads on generated layouts, with generated snapshot intervals and sequences of faults. */
 export function checkGeneratedClusters(
   exercise: Exercise,
   workloads: readonly ((driver: Driver) => Workload)[],
-  { hasOneGroup, hasMove, isFast = false }: ClusterOptions = {},
+  { hasOneGroup, hasMove, hasSplit = false, isFast = false }: ClusterOptions = {},
 ): void {
   checkProperty(
     (random, recorder) => {
@@ -52,9 +62,10 @@ export function checkGeneratedClusters(
       const plans: Plan[] = [
         (load) => load.run(1),
         ...(hasMove ? [drawMove(random, config)] : []),
+        ...(hasSplit ? [drawSplit(random, config)] : []),
         ...random.list(1, 2, () => random.pick([crashLeader, restartAll, deposeLeader, promoteLaggard])),
       ];
-      const scenario = defineScenario(config, workloads, plans, { isFast });
+      const scenario = defineScenario(config, workloads, plans, { isFast, canSplit: hasSplit });
       const { failure } = run(scenario, exercise, {
         seed: random.int(1_000_000),
         ...(recorder && { recorder }),
