@@ -91,12 +91,12 @@ export async function catchWrongAnswer(
 }
 
 /**
- * Returns the base seeds under which a wrong answer that violates safety escapes the cap, because it passes or only
- * fails for a lesser reason. A student with that bug would get one verdict at home and another in class.
+ * Returns the base seeds under which a wrong answer passes or, if it violates safety, escapes the cap by only
+ * failing for a lesser reason. A student with that bug would get one verdict at home and another in class.
  */
 export async function findLuckySeeds(
   grader: Grader,
-  { variant: { slug, name, expect }, failedTest: onlyTest }: VariantResult,
+  { variant: { slug, name, expect }, failedTest: onlyTest, ruleClass }: VariantResult,
   seeds: readonly number[],
 ): Promise<number[]> {
   const overlay = buildVariantOverlay(grader.root, slug, name);
@@ -106,13 +106,13 @@ export async function findLuckySeeds(
     compiled: await grader.compile(slug, overlay),
     parts: [expect?.part ?? ""],
   };
-  const isUnsafe = async (options: Partial<GradeOptions>) =>
+  const isCaught = async (options: Partial<GradeOptions>) =>
     (await grader.grade({ ...submission, ...options })).parts.some(({ tests }) =>
-      tests.some(isSafetyViolation),
+      tests.some((test) => (ruleClass === "safety" ? isSafetyViolation(test) : test.status === "failed")),
     );
   const lucky: number[] = [];
   for (const seed of seeds)
-    if (!(await isUnsafe({ seed, onlyTest })) && !(await isUnsafe({ seed }))) lucky.push(seed);
+    if (!(await isCaught({ seed, onlyTest })) && !(await isCaught({ seed }))) lucky.push(seed);
   return lucky;
 }
 

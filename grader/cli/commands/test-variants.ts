@@ -51,7 +51,7 @@ const options = {
     description: "the number of base seeds for alternative solutions, or 0 to skip them (default: 3)",
   },
   luck: {
-    description: "also check that every safety violation is caught under nine more base seeds",
+    description: "also check that every wrong answer is caught under nine more base seeds",
   },
   runs: {
     placeholder: "N",
@@ -183,20 +183,20 @@ async function checkChapter(
   return unexpectedCount + problems.length;
 }
 
-/** Regrades the wrong answers that violate safety under the next nine base seeds, and returns the problems. */
+/** Regrades the wrong answers under the next nine base seeds, and returns the problems. */
 async function checkLuck(grader: Grader, results: readonly VariantResult[], seed: number): Promise<string[]> {
   const seeds = Array.from({ length: 9 }, (_, i) => seed + 1 + i);
-  const unsafe = results.filter(({ ruleClass }) => ruleClass === "safety");
+  const caught = results.filter(({ variant, isCaught }) => variant.kind === "wrong" && isCaught);
   const problems: string[] = [];
-  for (const result of unsafe) {
+  for (const result of caught) {
     const lucky = await findLuckySeeds(grader, result, seeds);
     if (lucky.length > 0)
       problems.push(
-        `wrong/${result.variant.name} escapes the safety cap under base seeds ${lucky.join(", ")}.`,
+        `wrong/${result.variant.name} ${result.ruleClass === "safety" ? "escapes the safety cap" : "passes"} under base seeds ${lucky.join(", ")}.`,
       );
   }
   console.log(
-    `\n${unsafe.length - problems.length} of ${pluralize(unsafe.length, "safety violation")} caught under all ten base seeds.`,
+    `\n${caught.length - problems.length} of ${pluralize(caught.length, "wrong answer")} caught under all ten base seeds.`,
   );
   return problems;
 }
