@@ -132,7 +132,7 @@ export function* checkStableLeaders(load: Load, removed: string, { group = "s1",
   yield* driver.waitFor(() => terms.add(driver.leaders.get(group)?.term ?? 0).size > 3, seconds * 1_000);
   if (terms.size <= 3) return;
   yield* driver.fail(
-    anomalies.disruptedGroup.of("Elected"),
+    anomalies.disruptedGroup.of(group),
     `after the removal of ${removed}, ${group} elected leaders in terms ${[...terms].slice(1).join(", ")} within ${seconds} seconds, although nothing failed in that time.`,
   );
 }
