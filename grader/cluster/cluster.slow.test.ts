@@ -10,6 +10,7 @@ import { detectEtcdVersion } from "./compare/etcd.ts";
 import { fullMigration } from "./operator.ts";
 import { connect, runSql } from "./test-cluster.ts";
 
+const clientsAreServed = /clients, [1-9][\d,]* responses? in/;
 const started: ChildProcessWithoutNullStreams[] = [];
 afterAll(() => {
   for (const child of started) child.kill("SIGKILL");
@@ -43,6 +44,16 @@ class ClusterProcess {
     }
   }
 
+  /** Types `status` until the output since this call matches. */
+  async waitForStatus(pattern: RegExp): Promise<void> {
+    const start = this.output.length;
+    const checkStatus = () => {
+      this.type("status");
+      expect(this.output.slice(start)).toMatch(pattern);
+    };
+    await vi.waitFor(checkStatus, { timeout: 120_000, interval: 200 });
+  }
+
   async exitCode(): Promise<number | null> {
     if (this.child.exitCode === null && this.child.signalCode === null) await once(this.child, "exit");
     return this.child.exitCode;
@@ -58,9 +69,13 @@ function listChildren({ pid }: ChildProcessWithoutNullStreams): number[] {
 
 test("stays available and linearizable when the leader is killed", async () => {
   const terminal = new ClusterProcess("12");
-  terminal.type("load 3", "wait 1", "kill leader");
+  terminal.type("load 3");
+  await terminal.waitForStatus(clientsAreServed);
+  terminal.type("kill leader");
   await terminal.waitForOutput(/wrote every key again, .* after the loss of n\d/);
-  terminal.type("kill all", "start all", "wait 1", "quit");
+  terminal.type("kill all", "start all");
+  await terminal.waitForOutput(/wrote every key again, .* after the loss of n1, n2, n3/);
+  terminal.type("quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
   expect(terminal.output).toMatch(
     /Valid: cluster-history\.jsonl is linearizable\.\s+history .*\s+outcomes +[1-9][\d,]* completed/,
@@ -73,10 +88,7 @@ test("a paused leader is replaced, and steps down when it resumes, and a kill fr
   await terminal.waitForOutput(/leads.* after the loss of n\d/);
   const [, paused] = /after the loss of (n\d)/.exec(terminal.output) ?? [];
   terminal.type(`resume ${paused}`);
-  const polling = setInterval(() => terminal.type("status"), 200);
-  await terminal
-    .waitForOutput(new RegExp(`${paused} +port \\d+ +follows`))
-    .finally(() => clearInterval(polling));
+  await terminal.waitForStatus(new RegExp(`${paused} +port \\d+ +follows`));
   for (const pid of listChildren(terminal.child)) process.kill(pid, "SIGKILL");
   await terminal.waitForOutput(/n1 was killed from outside/);
   terminal.type("quit");
@@ -85,21 +97,12 @@ test("a paused leader is replaced, and steps down when it resumes, and a kill fr
 
 test("a leaderless store keeps serving while one replica is paused", async () => {
   const terminal = new ClusterProcess("04");
-  terminal.type(
-    "pause n3",
-    "load 3",
-    "slow n1 5",
-    "wait 1",
-    "status",
-    "resume n3",
-    "heal",
-    "explode",
-    "quit",
+  terminal.type("pause n3", "load 3", "slow n1 5");
+  await terminal.waitForStatus(
+    /n3 .* paused\n3 clients, [1-9][\d,]* responses? in the last second\nNetwork faults \(type heal to clear\): slow n1 5\n/,
   );
+  terminal.type("resume n3", "heal", "wait 0", "explode", "quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
-  expect(terminal.output).toMatch(
-    /n3 .* paused\n3 clients, [1-9]\d* responses? in the last second\nNetwork faults \(type heal to clear\): slow n1 5\n/,
-  );
   expect(terminal.output).toContain("Valid: ");
   expect(terminal.output).toContain('Unknown command "explode". Type help for a list of commands.');
 });
@@ -147,7 +150,12 @@ test.each(inject("tier") === "full" ? ["14", "19"] : ["14"])(
       { id: "B", balance: "600" },
     ]);
     await client.end();
-    terminal.type("load 2", "wait 1", "start all", "wait 1", "quit");
+    terminal.type("load 2");
+    await terminal.waitForStatus(clientsAreServed);
+    terminal.type("start all");
+    // Only a running node reports its CPU time.
+    await terminal.waitForStatus(/(n\d .* CPU\n){3}2 clients, [1-9]/);
+    terminal.type("quit");
     expect(await terminal.exitCode(), terminal.output).toBe(0);
     expect(terminal.output).toContain("Every audit found the correct total balance.");
   },

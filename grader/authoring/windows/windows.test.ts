@@ -125,7 +125,7 @@ describe.skipIf(skipReason !== undefined)("on Windows", () => {
     const [, paused] = await waitForOutput(cluster, /leads.* after the loss of (n\d)/);
     cluster.type(`resume ${paused}`);
     // The clients may still be waiting for the old leader, and a history without a response can't be judged.
-    const recovered = new RegExp(`${paused} +port \\d+ +follows.*clients, [1-9]\\d* responses? in`, "s");
+    const recovered = new RegExp(`${paused} +port \\d+ +follows.*clients, [1-9][\\d,]* responses? in`, "s");
     const resumedAt = cluster.output.length;
     const hasRecovered = () => {
       cluster.type("status");

@@ -59,10 +59,11 @@ export class EtcdCluster implements StoreUnderTest {
     for (const id of this.ids) this.start(id);
   }
 
-  connect(): StoreConnection {
+  connect(clientIndex: number): StoreConnection {
     return new HttpConnection(
       codec,
       this.ids.map((id) => this.#clientPort(id)),
+      clientIndex,
     );
   }
 

@@ -9,7 +9,7 @@ export interface StoreUnderTest {
   readonly title: string;
   readonly ids: readonly string[];
   open(): Promise<void>;
-  connect(): StoreConnection;
+  connect(clientIndex: number): StoreConnection;
   /** Returns the ID of the current leader, or undefined if there is none. */
   leader(): Promise<string | undefined>;
   kill(id: string): Promise<void>;
@@ -51,7 +51,7 @@ const timeoutMs = 60_000;
 export async function runFailoverTrial(store: StoreUnderTest): Promise<FailoverTrial> {
   const { title, ids } = store;
   await store.open();
-  const load = new WorkloadRunner(createKvWorkload(() => store.connect()));
+  const load = new WorkloadRunner(createKvWorkload((clientIndex) => store.connect(clientIndex)));
   try {
     await waitUntil(`${title} to elect a leader`, () => store.leader());
     load.setClientCount(clientCount);

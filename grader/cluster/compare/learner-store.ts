@@ -30,8 +30,8 @@ export class LearnerStore implements StoreUnderTest {
     await this.#supervisor.open();
   }
 
-  connect(): StoreConnection {
-    return new HttpConnection(clusterCodec, Object.values(this.#supervisor.clientPorts));
+  connect(clientIndex: number): StoreConnection {
+    return new HttpConnection(clusterCodec, Object.values(this.#supervisor.clientPorts), clientIndex);
   }
 
   async leader(): Promise<string | undefined> {

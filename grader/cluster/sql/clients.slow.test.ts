@@ -324,8 +324,8 @@ test("interactive transfers are strictly serializable when nodes are killed duri
   });
   const log: LogRow<BankTransaction, BankTransaction>[] = [];
   let [isRunning, requestCount] = [true, 0];
-  const runClient = async (name: string) => {
-    const connection = workload.connect();
+  const runClient = async (name: string, index: number) => {
+    const connection = workload.connect(index);
     while (isRunning) {
       const steps = workload.next(`${name}.${++requestCount}`) as BankTransaction;
       const startMs = performance.now();

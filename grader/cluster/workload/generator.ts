@@ -24,13 +24,23 @@ export interface StoreConnection {
 
 /** Defines how clients connect to a store and which operations they issue. */
 export interface ClientWorkload {
-  connect(): StoreConnection;
+  /** Creates the connection of one client. Clients are numbered from 0. */
+  connect(clientIndex: number): StoreConnection;
   /** Generates the next operation. `ref` is a unique value for it to write. */
   next(ref: string): unknown;
   /** The hot keys, which clients write repeatedly. */
   readonly keys: readonly string[];
   /** Returns the keys that an operation writes. */
   getWrittenKeys(input: unknown): readonly string[];
+}
+
+/**
+ * Returns a function that gives a client the next port to try, in round-robin order. Consecutive clients start at
+ * different nodes. With a random choice, they could all wait for one paused node, and a healthy cluster would seem down.
+ */
+export function cyclePorts(ports: readonly number[], clientIndex: number): () => number {
+  let position = clientIndex;
+  return () => ports[position++ % ports.length]!;
 }
 
 const retryDelayMs = 20;
@@ -85,7 +95,7 @@ export class WorkloadRunner {
   async #runClient(index: number): Promise<void> {
     const { connect, next, getWrittenKeys } = this.#workload;
     const client = `c${index + 1}`;
-    const connection = connect();
+    const connection = connect(index);
     while (index < this.#targetCount) {
       const input = next(`${client}.${++this.#requestCount}`);
       const from = performance.now();

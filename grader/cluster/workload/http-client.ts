@@ -1,6 +1,6 @@
 import type { KvInput } from "#lib/check";
 import { loopback } from "../peer-links.ts";
-import type { RequestOutcome, StoreConnection } from "./generator.ts";
+import { cyclePorts, type RequestOutcome, type StoreConnection } from "./generator.ts";
 
 const timeoutMs = 2_500;
 
@@ -11,22 +11,22 @@ export interface HttpCodec {
   decode(input: KvInput, response: Response): Promise<RequestOutcome>;
 }
 
-/** An HTTP client for either the learner's store or etcd. After a failure, it switches to a random node. */
+/** An HTTP client for either the learner's store or etcd. After a failure, it switches to the next node. */
 export class HttpConnection implements StoreConnection {
   readonly #codec: HttpCodec;
-  readonly #ports: readonly number[];
+  readonly #nextPort: () => number;
   #port: number;
 
-  constructor(codec: HttpCodec, ports: readonly number[]) {
+  constructor(codec: HttpCodec, ports: readonly number[], clientIndex = 0) {
     this.#codec = codec;
-    this.#ports = ports;
-    this.#port = this.#randomPort();
+    this.#nextPort = cyclePorts(ports, clientIndex);
+    this.#port = this.#nextPort();
   }
 
   async request(operation: unknown): Promise<RequestOutcome> {
     const input = operation as KvInput;
     const outcome = await this.#request(input);
-    if (typeof outcome === "string") this.#port = this.#randomPort();
+    if (typeof outcome === "string") this.#port = this.#nextPort();
     return outcome;
   }
 
@@ -45,10 +45,6 @@ export class HttpConnection implements StoreConnection {
       const { code } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;
       return code === "ECONNREFUSED" ? "refused" : "unknown";
     }
-  }
-
-  #randomPort(): number {
-    return this.#ports[Math.floor(Math.random() * this.#ports.length)]!;
   }
 }
 

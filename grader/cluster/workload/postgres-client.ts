@@ -13,20 +13,20 @@ import {
   nextTransaction,
   withReadValues,
 } from "./bank.ts";
-import type { ClientWorkload, RequestOutcome, StoreConnection } from "./generator.ts";
+import { type ClientWorkload, cyclePorts, type RequestOutcome, type StoreConnection } from "./generator.ts";
 
 /** The query timeout. It exceeds the node's own 20 s timeout, so a live node always responds first. */
 const timeoutMs = 25_000;
 const retryDelayMs = 200;
 
-/** A client that uses the `pg` driver, and reconnects to a random node after any error but a conflict. */
+/** A client that uses the `pg` driver, and reconnects to the next node after any error but a conflict. */
 class PostgresConnection implements StoreConnection {
-  readonly #ports: readonly number[];
+  readonly #nextPort: () => number;
   readonly #onViolation: (reason: string) => void;
   #client: pg.Client | undefined;
 
-  constructor(ports: readonly number[], onViolation: (reason: string) => void) {
-    this.#ports = ports;
+  constructor(ports: readonly number[], onViolation: (reason: string) => void, clientIndex = 0) {
+    this.#nextPort = cyclePorts(ports, clientIndex);
     this.#onViolation = onViolation;
   }
 
@@ -83,7 +83,7 @@ class PostgresConnection implements StoreConnection {
 
   async #open(): Promise<pg.Client | undefined> {
     if (this.#client) return this.#client;
-    const port = this.#ports[Math.floor(Math.random() * this.#ports.length)]!;
+    const port = this.#nextPort();
     // Import lazily, because most clusters never run a SQL workload.
     const { Client } = (await import("pg")).default;
     const client = new Client({
@@ -131,7 +131,7 @@ export async function createBankWorkload(
   connection.close();
   const random = new Stream(Date.now(), "bank");
   return {
-    connect: () => new PostgresConnection(ports, onViolation),
+    connect: (clientIndex) => new PostgresConnection(ports, onViolation, clientIndex),
     next: (ref) => nextTransaction(ref, random),
     keys: accounts,
     getWrittenKeys: (input) =>

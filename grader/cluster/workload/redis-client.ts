@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
 import type { KvInput } from "#lib/check";
 import { loopback } from "../peer-links.ts";
-import type { ClientWorkload, RequestOutcome, StoreConnection } from "./generator.ts";
+import { type ClientWorkload, cyclePorts, type RequestOutcome, type StoreConnection } from "./generator.ts";
 
 const timeoutMs = 2_500;
 
@@ -10,15 +10,17 @@ type Reply = { readonly answer: string | null } | { readonly error: string } | u
 /** A minimal Redis Cluster client, which follows MOVED redirects to the node that serves a key. */
 export class RedisConnection implements StoreConnection {
   readonly #ports: readonly number[];
+  readonly #nextPort: () => number;
   #port: number;
   /** The open sockets by port. They are kept because a sharded store redirects most requests. */
   readonly #sockets = new Map<number, Socket>();
   #buffer = "";
   #settle: (reply: Reply) => void = () => {};
 
-  constructor(ports: readonly number[]) {
+  constructor(ports: readonly number[], clientIndex = 0) {
     this.#ports = ports;
-    this.#port = this.#randomPort();
+    this.#nextPort = cyclePorts(ports, clientIndex);
+    this.#port = this.#nextPort();
   }
 
   async request(operation: unknown): Promise<RequestOutcome> {
@@ -47,15 +49,11 @@ export class RedisConnection implements StoreConnection {
     return this.#sockets.get(this.#port);
   }
 
-  /** Closes all sockets and picks a random node for the next request. Returns `outcome` unchanged. */
+  /** Closes all sockets and moves on to the next node. Returns `outcome` unchanged. */
   #switchNode(outcome: "refused" | "unknown"): RequestOutcome {
     this.close();
-    this.#port = this.#randomPort();
+    this.#port = this.#nextPort();
     return outcome;
-  }
-
-  #randomPort(): number {
-    return this.#ports[Math.floor(Math.random() * this.#ports.length)]!;
   }
 
   /** Connects to the current node if necessary. Returns false on failure, in which case nothing has been sent. */
@@ -112,7 +110,7 @@ function toCommand(input: KvInput): readonly string[] {
 const keys = ["load:1", "load:2", "load:3", "load:4"];
 
 /** Creates a workload of reads and writes on a few hot keys, so that clients contend. */
-export function createKvWorkload(openConnection: () => StoreConnection): ClientWorkload {
+export function createKvWorkload(openConnection: ClientWorkload["connect"]): ClientWorkload {
   return {
     connect: openConnection,
     next(ref): KvInput {

@@ -18,7 +18,7 @@ export async function createWorkload(
     throw new UsageError("These nodes have no clients: they only run failure detection.");
   const ports = Object.values(clientPorts);
   if (store.language === "SQL") return await createBankWorkload(ports, onViolation);
-  const base = createKvWorkload(() => new RedisConnection(ports));
+  const base = createKvWorkload((clientIndex) => new RedisConnection(ports, clientIndex));
   if (store !== migrationStore) return base;
   const [orders, random] = [new OrderGenerator(), new Stream(Date.now(), "shop")];
   return { ...base, next: (ref) => orders.next(ref, random) ?? base.next(ref) };
