@@ -58,8 +58,14 @@ test("a read repairs the stale replicas that it finds, even after replying", () 
 
 // # Stage 2: Under faults
 
-test("read repair copes with lost, duplicated and delayed messages", () =>
-  checkReplica(exercise, { role: "coordinator", faults: "network", readRepair: 0.85 }, 50));
+test("read repair copes with lost, duplicated and delayed messages", () => {
+  checkReplica(exercise, { role: "coordinator", faults: "network", readRepair: 0.85 }, 50);
+  checkReplica(
+    exercise,
+    { role: "coordinator", faults: "network", readRepair: 1, lateResponse: "beforeTimeout" },
+    20,
+  );
+});
 
 test("read repair copes with crashes at any point", () =>
   checkReplica(exercise, { role: "coordinator", faults: "all", readRepair: 0.85 }));
@@ -93,7 +99,13 @@ test("a read repairs only stale replicas, once each, and only before its timeout
   );
   checkReplica(
     exercise,
-    { role: "coordinator", faults: "network", readRepair: 1, hasLateResponse: true, gradesMinorRules: true },
+    {
+      role: "coordinator",
+      faults: "network",
+      readRepair: 1,
+      lateResponse: "afterTimeout",
+      gradesMinorRules: true,
+    },
     15,
   );
 });

@@ -10,7 +10,7 @@ import { Workload } from "./workload.ts";
 export function checkReplica(work: Exercise, features: Features, runs = 40): void {
   checkNode<Message>((random, node) => new ReplicaModel(work, features, random, node), {
     runs,
-    steps: features.hasLateResponse ? 0 : features.focus ? 10 : 20,
+    steps: features.lateResponse ? 0 : features.focus ? 10 : 20,
     gradesMinorRules: features.gradesMinorRules ?? false,
   });
 }
@@ -90,7 +90,7 @@ class ReplicaModel implements NodeModel<Message> {
 
   finish(): void {
     const { node, config, keys } = this.#setup;
-    if (this.#features.hasLateResponse) this.#workload.getWithLateResponse(keys[0] as string);
+    if (this.#features.lateResponse) this.#workload.getWithLateResponse(keys[0] as string);
     node.advance(config.timeoutMs + config.retryMs);
     node.runHealthy(slackMs);
     for (const key of keys) this.#workload.read(key);

@@ -16,8 +16,8 @@ export interface Features {
   readonly role: "replica" | "coordinator" | "fallback";
   /** Limits the workload to one of its events, so that a few short runs explore it thoroughly. */
   readonly focus?: "sequence" | "remoteDelete";
-  /** Replaces the workload with one Get, to which a replica responds only after the timeout. */
-  readonly hasLateResponse?: boolean;
+  /** Replaces the workload with one Get, to which a replica responds shortly before or after the timeout. */
+  readonly lateResponse?: "beforeTimeout" | "afterTimeout";
   readonly readRepair?: number;
   readonly deletes?: number;
   /** Applies only to runs with deletes. */

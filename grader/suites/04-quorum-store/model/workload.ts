@@ -105,7 +105,7 @@ export class Workload {
     node.advance(random.between(1, config.timeoutMs));
   }
 
-  /** Delays one replica's response past a Get's timeout. All replicas disagree, so that it invites a repair. */
+  /** Delays one replica's response until near a Get's timeout. All replicas disagree, so that it invites a repair. */
   getWithLateResponse(key: string): void {
     const { random, node, config, otherReplicas } = this.#setup;
     for (const peer of random.shuffle(otherReplicas))
@@ -114,7 +114,8 @@ export class Workload {
     node.settle();
     const delayed = node.network.inFlight.splice(-1);
     node.runHealthy(slackMs);
-    node.advance(config.timeoutMs + config.retryMs);
+    const isInTime = this.#features.lateResponse === "beforeTimeout";
+    node.advance(config.timeoutMs + (isInTime ? -4 * slackMs : config.retryMs));
     for (const envelope of delayed) node.transmit(envelope);
     node.runHealthy(slackMs);
   }
