@@ -24,32 +24,40 @@ function checkReplica(features: ReplicaFeatures, runs: number, gradesMinorRules 
   });
 }
 
+const arrivalOrders = ["123", "132", "213", "231", "312", "321"];
+
+/** Has a new replica n4 deliver one post from each peer. Peer i's has timestamp i, and the ith character of `values`. */
+function deliverConcurrentPosts(key: string, order: string, values: string) {
+  const [replicas, gossipMs] = [["n1", "n2", "n3", "n4"], 100];
+  const n4 = new NodeHarness(new work.Replica({ replicas, gossipMs }), { self: "n4", peers: replicas });
+  const posts = [...order].map(Number).map((i) => {
+    return { id: { node: `n${i}`, seq: 1 }, lamport: i, key, value: values.charAt(i - 1), deps: {} };
+  });
+  for (const post of posts)
+    n4.receive(post.id.node, { type: "Gossip", delivered: { [post.id.node]: 1 }, posts: [post] });
+  const hasDelivered = n4
+    .advance(2 * gossipMs)
+    .some(
+      ({ message }) => message.type === "Gossip" && posts.every(({ id }) => includes(message.delivered, id)),
+    );
+  assertThat(
+    hasDelivered,
+    anomalies.delayedDelivery.of("n4"),
+    "n4 received three posts without dependencies. Expected it to report them delivered, but it didn't",
+  );
+  return { n4, posts, config: { replicas, gossipMs } };
+}
+
 // # Stage 1: Delivery
 
 test("a replica serves its own users, and gossips their posts until they are acknowledged", () =>
   checkReplica({}, 25));
 
 test("the highest timestamp wins among three concurrent posts, whatever their order and values", () => {
-  const [key, replicas, gossipMs] = [vary("x"), ["n1", "n2", "n3", "n4"], 100];
-  for (const order of ["123", "132", "213", "231", "312", "321"]) {
+  const key = vary("x");
+  for (const order of arrivalOrders) {
     for (const values of ["aab", "aba", "abb"]) {
-      const n4 = new NodeHarness(new work.Replica({ replicas, gossipMs }), { self: "n4", peers: replicas });
-      const posts = [...order].map(Number).map((i) => {
-        return { id: { node: `n${i}`, seq: 1 }, lamport: i, key, value: values.charAt(i - 1), deps: {} };
-      });
-      for (const post of posts)
-        n4.receive(post.id.node, { type: "Gossip", delivered: { [post.id.node]: 1 }, posts: [post] });
-      const hasDelivered = n4
-        .advance(2 * gossipMs)
-        .some(
-          ({ message }) =>
-            message.type === "Gossip" && posts.every(({ id }) => includes(message.delivered, id)),
-        );
-      assertThat(
-        hasDelivered,
-        anomalies.delayedDelivery.of("n4"),
-        "n4 received three posts without dependencies. Expected it to report them delivered, but it didn't",
-      );
+      const { n4, posts } = deliverConcurrentPosts(key, order, values);
       const sent = receiveAndSettle(n4, app, { type: "LocalRead", id: 1, key });
       const reply = sent.map(({ message }) => message).find((message) => message.type === "LocalReply");
       assertEqual(
@@ -69,8 +77,26 @@ test("posts are delivered in causal order, and have the same winner in any order
 
 test("a replica's own posts survive a crash at any point", () => checkReplica({ crashes: true }, 40));
 
-test("every exposed post survives a crash at any point", () =>
-  checkReplica({ peerPosts: true, crashes: true }, 120));
+test("every exposed post survives a crash at any point", () => {
+  checkReplica({ peerPosts: true, crashes: true }, 120);
+  // The clock must recover the highest timestamp, wherever that is in the log.
+  const key = vary("x");
+  for (const order of arrivalOrders) {
+    const { n4, config } = deliverConcurrentPosts(key, order, "abc");
+    receiveAndSettle(n4, app, { type: "LocalRead", id: 1, key });
+    n4.crash();
+    n4.restart(new work.Replica(config));
+    n4.receive(app, { type: "LocalWrite", id: 2, key, value: "d" });
+    n4.advance(2 * config.gossipMs);
+    const gossiped = n4.sent.flatMap(({ message }) => (message.type === "Gossip" ? message.posts : []));
+    for (const { id, lamport } of gossiped)
+      assertThat(
+        id.node !== "n4" || lamport > 3,
+        anomalies.lowTimestamp.of(key),
+        `n4 delivered posts with lamport ${[...order].join(", then ")}, restarted, and created a post. Expected a lamport above 3, got ${lamport}`,
+      );
+  }
+});
 
 // The backlog is longer than most batches, and neither author's posts can be delivered without the other's.
 test("a replica catches up after a long partition", () => {
