@@ -134,6 +134,33 @@ test.for<[Bug, string]>([
   expect(() => checkSender(bug)).toThrow(message);
 });
 
+test("a duplicate reply may answer a request that the node has sent again", () => {
+  const createNode = (): Node<Message> => {
+    let isWaiting = false;
+    return {
+      onMessage(ctx, _from, { type, id }) {
+        if (type === "Save") ctx.send("n2", { type: "Copy", id });
+        else if (isWaiting) ctx.send(app, { type: "Saved", id });
+        isWaiting = type === "Save";
+      },
+    };
+  };
+  const check = (drawId: () => number) =>
+    checkNode<Message>((_, node) => ({
+      self: "n1",
+      peers: ["n2"],
+      timeScaleMs: retryMs,
+      replyTypes: ["Copied"],
+      events: { save: { weight: 1, run: () => node.deliver(app, { type: "Save", id: drawId() }) } },
+      createNode,
+      onSend() {},
+      onPeerReceive: (peer, { id }) => node.enqueue(peer, { type: "Copied", id }),
+    }));
+  expect(() => check(() => 0)).not.toThrow();
+  let lastId = 0;
+  expect(() => check(() => ++lastId)).toThrow("Duplicate reply");
+});
+
 /** Asks its peer for each Save, and claims success when the bug says so. Unlike `Sender`, it never falls silent. */
 function createAsker(bug: "none" | "gives up" | "credits the latest"): Node<Message, "Retry"> {
   let [latest, tries] = [0, 0];

@@ -8,10 +8,11 @@ export interface Envelope<Message> {
   readonly message: Message;
   /** Identifies the message to the shrinker: "a1>l1 Accepted". */
   readonly label: string;
-  /** For a peer's reply, the type of the request that it answers. */
+  /** For a peer's reply, the request that it answers, and that request's type. */
+  readonly request?: Message | undefined;
   readonly requestType?: string | undefined;
-  /** The latest delivery to the node under test. */
-  handledBy?: { readonly incarnation: number; readonly atMs: number };
+  /** The latest delivery to the node under test, and the number of messages that it had sent by then. */
+  handledBy?: { readonly incarnation: number; readonly atMs: number; readonly sentCount: number };
   /** The message's row in the trace, once it has been delivered. */
   sendRow?: number | undefined;
 }
@@ -30,8 +31,9 @@ export class ModelNetwork<Message> {
     return { from, to, message, label: `${from}>${to} ${(message as { type?: string }).type}` };
   }
 
-  add(from: NodeId, to: NodeId, message: Message, requestType?: string): void {
-    this.inFlight.push({ ...this.createEnvelope(from, to, message), requestType });
+  add(from: NodeId, to: NodeId, message: Message, request?: Message): void {
+    const requestType = (request as { type?: string } | undefined)?.type;
+    this.inFlight.push({ ...this.createEnvelope(from, to, message), request, requestType });
   }
 
   /** Records that a message has arrived, which makes it a candidate for duplication. */

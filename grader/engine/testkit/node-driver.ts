@@ -51,8 +51,10 @@ export class NodeDriver<Message> {
   #isDrainingLoopback = false;
   #isOutage = false;
   #isInHook = false;
-  /** The type of the message that a peer is handling. */
-  #requestType: string | undefined;
+  /** The message that a peer is handling. */
+  #request: Message | undefined;
+  /** The node's messages to other nodes, oldest first. They are kept only if the model has `replyTypes`. */
+  readonly #sent: { readonly to: NodeId; readonly message: Message }[] = [];
 
   /** The true time in ms, which starts at 0. The node's own clock may differ. */
   get nowMs(): number {
@@ -87,7 +89,7 @@ export class NodeDriver<Message> {
 
   /** Puts a message to the node in flight, where it may be delayed, reordered, duplicated or lost. */
   enqueue(from: NodeId, message: Message): void {
-    this.network.add(from, this.#model.self, message, this.#requestType);
+    this.network.add(from, this.#model.self, message, this.#request);
   }
 
   /** Adds a line to the trace about something that the node can't see, such as "takes over with ballot 41". */
@@ -174,19 +176,29 @@ export class NodeDriver<Message> {
     const model = this.#model;
     if (from !== app) this.network.remember(envelope);
     if (to !== model.self) {
-      this.#requestType = (message as { type?: string } | null)?.type;
+      this.#request = message;
       this.#callHook(() => model.onPeerReceive?.(to, message));
-      this.#requestType = undefined;
+      this.#request = undefined;
       return;
     }
     const isRepeatedReply =
       envelope.handledBy?.incarnation === this.incarnation &&
       envelope.handledBy.atMs + maxBatchMs <= this.nowMs &&
       model.replyTypes?.includes((message as { type: string }).type);
-    envelope.handledBy = { incarnation: this.incarnation, atMs: this.nowMs };
+    // The copy keeps the previous delivery.
+    const repeatedReply = isRepeatedReply ? { ...envelope } : undefined;
+    envelope.handledBy = { incarnation: this.incarnation, atMs: this.nowMs, sentCount: this.#sent.length };
     envelope.sendRow = this.#recorder?.addDelivery(from, message, envelope.sendRow);
     this.#callHook(() => model.onDeliver?.(from, message));
-    this.#runHandler(() => this.harness.receive(from, message), isRepeatedReply ? envelope : undefined);
+    this.#runHandler(() => this.harness.receive(from, message), repeatedReply);
+  }
+
+  /** Whether the node has repeated the request since this reply last arrived. A duplicate then looks like a new reply. */
+  #hasAskedAgain({ from, request, handledBy }: Envelope<Message>): boolean {
+    const text = JSON.stringify(request);
+    return this.#sent
+      .slice(handledBy?.sentCount)
+      .some(({ to, message }) => to === from && JSON.stringify(message) === text);
   }
 
   /** Fires the next timer and returns true, or returns false after advancing to `untilMs` if none is due by then. */
@@ -255,7 +267,7 @@ export class NodeDriver<Message> {
       if (error instanceof AssertionFailure) this.#recorder?.addViolation(error.message);
       throw error;
     }
-    if (to === app && repeatedReply) {
+    if (to === app && repeatedReply && !this.#hasAskedAgain(repeatedReply)) {
       fail(
         commonAnomalies.duplicateReply.of(model.self, repeatedReply.from),
         `${model.self} had already received ${formatMessage(repeatedReply.message)} from ${repeatedReply.from}. Expected the duplicate to change nothing, but ${model.self} sent its application ${formatMessage(message)}`,
@@ -267,6 +279,7 @@ export class NodeDriver<Message> {
       return;
     }
     this.lastSendMs = this.nowMs;
+    if (model.replyTypes) this.#sent.push({ to, message });
     if (!this.#isOutage && (to === model.self || model.onPeerReceive))
       this.network.add(model.self, to, message);
   }

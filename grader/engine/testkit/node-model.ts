@@ -47,7 +47,10 @@ export interface NodeModel<Message> {
   readonly faultWeights?: { readonly [name in keyof typeof defaultFaultWeights]?: number };
   /** Delivers the node's messages to itself immediately and exactly once. Set it if the stub guarantees that. */
   readonly hasReliableLoopback?: boolean;
-  /** The types of the replies to the node's own requests. Repeating one must not make the node send to `app`. */
+  /**
+   * The types of the replies to the node's own requests. Repeating one must not make the node send to `app`, unless the
+   * node has repeated the request.
+   */
   readonly replyTypes?: readonly string[];
   /** Makes every outage check that a node with unfinished work is still retrying at the end of it. */
   readonly retries?: {
