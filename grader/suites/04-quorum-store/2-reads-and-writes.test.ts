@@ -151,8 +151,10 @@ test("a coordinator waits for its quorums, and chooses valid versions", () =>
 test("a coordinator copes with lost, duplicated and delayed messages", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network" }));
 
-test("a coordinator copes with crashes at any point", () =>
-  checkReplica(exercise, { role: "coordinator", faults: "all" }, 60));
+test("a coordinator copes with crashes at any point", () => {
+  checkReplica(exercise, { role: "coordinator", faults: "all" }, 60);
+  checkReplica(exercise, { role: "coordinator", faults: "all", focus: "crashInWrite" }, 30);
+});
 
 // # Stage 5: In a cluster
 

@@ -41,6 +41,10 @@ test("an update replaces exactly what its client lists, even if the node has cra
         new ApRegisterModel(work, random, trace, "none").addUpdateAcrossCrash(replacedCounts),
       { runs: 2, steps: 0 },
     );
+  checkModel((random, trace) => new ApRegisterModel(work, random, trace, "none").addCrashAfterGossip(), {
+    runs: 2,
+    steps: 0,
+  });
 });
 
 // # Stage 4: In a cluster

@@ -7,7 +7,13 @@ import { inheritLongLog, leadThroughLongOutage } from "./model/large-situations.
 import { checkLateReplies, repeatObsoleteReplies } from "./model/late-replies.ts";
 import { checkScript, checkServer } from "./model/server.ts";
 import { fiveMembers } from "./model/setup.ts";
-import { changeRoles, commitOverStaleEntry, followLeaders, overwriteEntries } from "./model/situations.ts";
+import {
+  changeRoles,
+  commitOverStaleEntry,
+  followLeaders,
+  leadAfterOverwrite,
+  overwriteEntries,
+} from "./model/situations.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -51,8 +57,10 @@ test("a delayed request with a newer leaderCommit doesn't lower the commit index
     },
   ));
 
-test("a deposed leader's uncommitted entries are overwritten, and it starts afresh when reelected (§5.3)", () =>
-  checkScript(work, { through: "replication" }, 50, (model) => overwriteEntries(model, "entries")));
+test("a deposed leader's uncommitted entries are overwritten, and it starts afresh when reelected (§5.3)", () => {
+  checkScript(work, { through: "replication" }, 50, (model) => overwriteEntries(model, "entries"));
+  checkScript(work, { through: "replication", config: { members: fiveMembers } }, 8, leadAfterOverwrite);
+});
 
 test("a follower matches its leader's log, applies what is committed, and votes only for up-to-date logs (§5.3, §5.4.1)", () => {
   const options = { through: "replication", config: { members: fiveMembers } } as const;

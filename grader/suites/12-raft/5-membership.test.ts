@@ -98,7 +98,7 @@ test("a member that is added back gets no credit for what it acknowledged in an 
   checkLateReplies(work, "membership");
 });
 
-test("a snapshot records the configuration as of its last entry (§7)", () =>
+test("a snapshot records the configuration as of its last entry (§7)", () => {
   checkScript(work, { through: "membership", config: { members: threeServers } }, 30, (model) => {
     const { actions, random } = model;
     if (random.chance(0.5)) {
@@ -111,7 +111,20 @@ test("a snapshot records the configuration as of its last entry (§7)", () =>
     }
     leaveBehind(model);
     actions.catchUp();
-  }));
+  });
+  // The uncommitted change is the first entry after the snapshot, and must still block a second one.
+  checkScript(work, { through: "membership", config: { members: threeServers } }, 4, ({ actions, state }) => {
+    actions.becomeLeader();
+    actions.commitCommand();
+    const { node, applied, setup } = state;
+    if (applied === 0) return;
+    node.deliver(app, { type: "Compact", lastIncludedIndex: applied, data: setup.getState(applied) });
+    for (const type of ["AddServer", "RemoveServer"] as const) {
+      actions.pause();
+      node.deliver(app, { type, server: "n20" });
+    }
+  });
+});
 
 test("a leader that removes itself carries on, without counting itself, until the change commits (thesis §4.2.2)", () =>
   checkScript(work, { through: "membership" }, 50, removeLeader));

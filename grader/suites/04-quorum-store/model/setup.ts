@@ -15,7 +15,7 @@ export interface Features {
   /** The node's role. A coordinator is usually a replica too, and the other two get no client requests. */
   readonly role: "replica" | "coordinator" | "fallback";
   /** Limits the workload to one of its events, so that a few short runs explore it thoroughly. */
-  readonly focus?: "sequence" | "remoteDelete";
+  readonly focus?: "sequence" | "remoteDelete" | "crashInWrite";
   /** Replaces the workload with one Get, to which a replica responds shortly before or after the timeout. */
   readonly lateResponse?: "beforeTimeout" | "afterTimeout";
   readonly readRepair?: number;

@@ -156,6 +156,18 @@ export class ApRegisterModel implements ObjectModel {
     return this;
   }
 
+  /** Has a client replace what it read just after Gossip arrived. The node crashes in between, before its next timer. */
+  addCrashAfterGossip(): this {
+    const [writer, node] = this.#config.nodes as [NodeId, NodeId];
+    this.#update(writer, []);
+    this.#cluster.advance(2 * this.#config.retryMs);
+    for (const packet of this.#cluster.inFlight.splice(0)) this.#cluster.deliver(packet);
+    this.#read(node);
+    this.#cluster.drivers.get(node)!.crash();
+    this.#update(node, this.#views.get(node)!.replies.at(-1));
+    return this;
+  }
+
   /** Gives a node more than ten siblings, so that some dots are prefixes of others. */
   addManySiblings(): this {
     const node = this.#random.pick(this.#config.nodes);

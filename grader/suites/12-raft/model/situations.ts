@@ -129,8 +129,8 @@ export function overwriteEntries(model: RaftServerModel, through: "entries" | "s
   actions.commitCommand();
 }
 
-/** Has one member acknowledge entries that are then overwritten. The next leader removes it, and the server adds it back. */
-export function addMemberBack({ random, actions, rivals, state }: RaftServerModel): void {
+/** Has the server lead, and replicate many entries to only one member. Returns that member. */
+function replicateToOneMember({ random, actions, state }: RaftServerModel): string {
   actions.becomeLeader();
   actions.commitCommand();
   const witness = random.pick(state.members.filter((id) => id !== self));
@@ -140,6 +140,29 @@ export function addMemberBack({ random, actions, rivals, state }: RaftServerMode
     actions.exchange(witness);
   }
   state.node.network.inFlight.length = 0;
+  return witness;
+}
+
+/** Has one of five members acknowledge entries that are then overwritten. Once reelected, the server hears from only one other. */
+export function leadAfterOverwrite(model: RaftServerModel): void {
+  const { actions, rivals, state } = model;
+  const witness = replicateToOneMember(model);
+  const rival = rivals.takeOver();
+  if (!rival) return;
+  rivals.commitNoOps(rival, 1);
+  rivals.sendLog(rival);
+  actions.becomeLeader();
+  actions.propose(1);
+  for (let round = 0; round < 3; round++) {
+    actions.pause();
+    actions.exchange(state.members.find((id) => id !== self && id !== witness));
+  }
+}
+
+/** Has one member acknowledge entries that are then overwritten. The next leader removes it, and the server adds it back. */
+export function addMemberBack(model: RaftServerModel): void {
+  const { actions, rivals } = model;
+  const witness = replicateToOneMember(model);
   const rival = rivals.takeOver();
   if (!rival) return;
   rivals.commitNoOps(rival, 1);
