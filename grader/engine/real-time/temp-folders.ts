@@ -25,10 +25,13 @@ export async function removeFolder(folder: string): Promise<void> {
 
 /** Removes a folder on a best-effort basis, for use in an exit handler. */
 export function removeFolderSync(folder: string): void {
-  try {
-    rmSync(folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
-  } catch {
-    // A process is still writing to it. The next run's `removeLeftovers` will finish the job.
+  // Node's own retries don't list a folder again, so they never remove a file that a dying process has just created.
+  for (let attempt = 1; existsSync(folder) && attempt <= 20; attempt++) {
+    try {
+      rmSync(folder, { recursive: true, force: true, maxRetries: 2, retryDelay: 50 });
+    } catch {
+      // If every attempt fails, the next run's `removeLeftovers` will finish the job.
+    }
   }
 }
 
