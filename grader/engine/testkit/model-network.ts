@@ -8,9 +8,8 @@ export interface Envelope<Message> {
   readonly message: Message;
   /** Identifies the message to the shrinker: "a1>l1 Accepted". */
   readonly label: string;
-  /** For a peer's reply, the request that it answers, and that request's type. */
+  /** For a peer's reply, the request that it answers. */
   readonly request?: Message | undefined;
-  readonly requestType?: string | undefined;
   /** The latest delivery to the node under test, and the number of messages that it had sent by then. */
   handledBy?: { readonly incarnation: number; readonly atMs: number; readonly sentCount: number };
   /** The message's row in the trace, once it has been delivered. */
@@ -32,8 +31,7 @@ export class ModelNetwork<Message> {
   }
 
   add(from: NodeId, to: NodeId, message: Message, request?: Message): void {
-    const requestType = (request as { type?: string } | undefined)?.type;
-    this.inFlight.push({ ...this.createEnvelope(from, to, message), request, requestType });
+    this.inFlight.push({ ...this.createEnvelope(from, to, message), request });
   }
 
   /** Records that a message has arrived, which makes it a candidate for duplication. */

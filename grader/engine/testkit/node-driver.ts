@@ -185,7 +185,7 @@ export class NodeDriver<Message> {
       envelope.handledBy?.incarnation === this.incarnation &&
       envelope.handledBy.atMs + maxBatchMs <= this.nowMs &&
       model.replyTypes?.includes((message as { type: string }).type);
-    // The copy keeps the previous delivery.
+    // Copy the envelope, because the check needs `handledBy` as it was before this delivery.
     const repeatedReply = isRepeatedReply ? { ...envelope } : undefined;
     envelope.handledBy = { incarnation: this.incarnation, atMs: this.nowMs, sentCount: this.#sent.length };
     envelope.sendRow = this.#recorder?.addDelivery(from, message, envelope.sendRow);

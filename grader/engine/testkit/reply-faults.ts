@@ -50,7 +50,8 @@ function interceptReply<Message>(
 }
 
 /** Names the kind of a reply, such as "Reply to Scan". */
-function getKind({ message, requestType }: Envelope<unknown>): string {
+function getKind({ message, request }: Envelope<unknown>): string {
+  const requestType = (request as { type?: string } | undefined)?.type;
   const type = String((message as { type?: unknown }).type);
   return requestType === undefined ? type : `${type} to ${requestType}`;
 }
