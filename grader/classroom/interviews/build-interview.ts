@@ -60,6 +60,8 @@ export interface InterviewPlan {
   readonly questions: readonly InterviewQuestion[];
   /** The reason why there are fewer than two, as a sentence. */
   readonly shortfall?: string;
+  /** Whether a limit on time or memory ended the search, so that another attempt may find more. */
+  readonly isCutShort?: boolean;
 }
 
 /** A change that a test has caught, before the run is shrunk. */
@@ -140,7 +142,11 @@ class InterviewSearch {
   async run(): Promise<InterviewPlan> {
     const changes = await this.#listChanges();
     if (!changes)
-      return { questions: [], shortfall: "The code is too large or too deeply nested to analyze." };
+      return {
+        questions: [],
+        shortfall: "The code is too large or too deeply nested to analyze.",
+        isCutShort: true,
+      };
     const questions: InterviewQuestion[] = [];
     const reserves: CaughtChange[] = [];
     let tried = 0;
@@ -164,7 +170,7 @@ class InterviewSearch {
       if (questions.length < questionCount && !this.#hasHung) questions.push(...(await this.#ask(caught)));
     return questions.length === questionCount
       ? { questions }
-      : { questions, shortfall: this.#describeShortfall(tried) };
+      : { questions, shortfall: this.#describeShortfall(tried), isCutShort: this.#hasHung };
   }
 
   #describeShortfall(tried: number): string {

@@ -1,4 +1,5 @@
-import { readFileSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { writeSubmission } from "#engine/course/chapters.ts";
@@ -7,6 +8,8 @@ import { withTempFolder } from "#engine/course/temp-folder.ts";
 import { Grader } from "#engine/runner/grader.ts";
 import { checkSandboxSupport, createSandboxCommand } from "#engine/runner/sandbox/launch.ts";
 import { deriveSeedKey } from "#engine/runner/seed-key.ts";
+import { waitForCommand } from "../grading/test-class.ts";
+import { describeConfined, useScratchFolder, writeFiles } from "../intake/test-exports.ts";
 import { OutputFolder } from "../reports/output-folder.ts";
 import { applyEdit } from "./list-changes.ts";
 import { prepareInterview } from "./prepare-interview.ts";
@@ -51,3 +54,45 @@ test.skipIf(checkSandboxSupport() !== undefined)(
     }
   },
 );
+
+describeConfined("class:interview", () => {
+  const scratch = useScratchFolder();
+  const folder = join(scratch, "class");
+  const pages = join(folder, "reports/interviews", chapter);
+  const run = (command: string, ...args: string[]) =>
+    waitForCommand(
+      spawn(process.execPath, [join(projectRoot, "grader/cli.mjs"), command, `--class=${folder}`, ...args]),
+    );
+
+  test("writes a sheet and a key for each student, and changes no mark", { timeout: 900_000 }, async () => {
+    writeFiles(scratch, {
+      "class/class.json": JSON.stringify({ chapters: { 10: { parts: ["10.2"] } }, runs: 2 }),
+      "class/roster.csv": "login,name\nada,Ada Lovelace\nbob,Bob Kahn\n",
+      "class/secret.txt": "9f86d081884c7d659a2feaa0c55ad015",
+      [`export/ada/exercises/${chapter}/participant.ts`]: participant,
+    });
+    const graded = await run("grade:class", join(scratch, "export"));
+    expect(graded.status, graded.output).toBe(0);
+    const readMarks = () => readFileSync(join(folder, "reports/gradebook.csv"), "utf8");
+    const marks = readMarks();
+
+    const { status, output } = await run("class:interview", "--chapters=10");
+    expect(status, output).toBe(0);
+    expect(output).toContain("ada: 2 questions.");
+    expect(output).toContain("bob: 0 questions. There is no graded submission");
+    const [sheets = "", keys = ""] = ["sheets", "keys"].map((kind) =>
+      readFileSync(join(pages, `${kind}.html`), "utf8"),
+    );
+    expect(sheets.match(/What breaks, and in which run/g)).toHaveLength(2);
+    expect(sheets).not.toContain("npm run replay");
+    expect(keys.match(/npm run replay/g)).toHaveLength(2);
+    expect(keys.match(/Code \w{6}\b/g)).toEqual(sheets.match(/Code \w{6}\b/g) ?? []);
+    expect(readdirSync(join(pages, "saved"))).toHaveLength(1);
+    expect(readMarks()).toBe(marks);
+
+    expect((await run("class:interview", "--chapters=10", "--only=eve")).output).toContain(
+      `"eve" isn't the login`,
+    );
+    expect((await run("class:interview")).output).toContain("Say which chapter");
+  });
+});

@@ -47,7 +47,8 @@ export async function prepareInterview(
   const release = onTerminationSignal(() => grader.killWorkers());
   try {
     const plan = await buildInterview(grader, request);
-    out.write(path, JSON.stringify(plan));
+    // The machine may only have been busy.
+    if (!plan.isCutShort) out.write(path, JSON.stringify(plan));
     return plan;
   } finally {
     release();

@@ -16,7 +16,8 @@ const nextSteps: { readonly [file: string]: string } = {
 };
 
 const plannedPolicyStep =
-  "Its deadlines follow docs/syllabus.md. Check its timeZone, and move them around any holidays and breaks.";
+  "Its deadlines follow docs/syllabus.md. Check its timeZone, and move them around any holidays and breaks.\n" +
+  '  To count exams, interviews and written work too, see "The course total" in docs/instructors.md.';
 
 const options = {
   weeks: {
