@@ -36,7 +36,7 @@ describe("steps", () => {
   test.each([
     [
       "crash.n1.1",
-      "n1 {fault:crashes} in the middle of a handler. It loses its memory and 1 unsynced write.",
+      "n1 {fault:crashes} in the middle of a handler. It loses its memory and 1 unsynced record.",
     ],
     ["crash.n1.1+survive.n1.0", "though some unsynced data reached the disk"],
     ["stop.n2.5=50", "n2 restarts with only what is on its disk."],

@@ -150,7 +150,7 @@ function describeCrash({ actor, interrupted, before, disk }: ReplayedEvent): str
   if (unsyncedCount === 0) return `${actor} {fault:crashes}${when}, and loses everything in memory.`;
   const writes = disk
     ? ", though some unsynced data reached the disk"
-    : ` and ${pluralize(unsyncedCount, "unsynced write")}`;
+    : ` and ${pluralize(unsyncedCount, "unsynced record")}`;
   return `${actor} {fault:crashes}${when}. It loses its memory${writes}.`;
 }
 
