@@ -70,7 +70,7 @@ try {
     style: ".top-bar { display: none !important } .hero { height: 100vh; padding-block: 0 !important }",
   });
 
-  const page = await openPage("01-first-node", 1280, 796, 1.5);
+  const page = await openPage("01-first-node", 1280, 886, 1.5);
   await page.locator("#page-tabs a", { hasText: "01.1" }).dispatchEvent("click");
   await page.locator("#write").dispatchEvent("click");
   await page.getByText("Hide the text", { exact: true }).dispatchEvent("click");
