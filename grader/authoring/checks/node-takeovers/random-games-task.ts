@@ -20,8 +20,6 @@ export interface RandomGames {
 
 /** The findings of the games. */
 export interface GameResults {
-  readonly gameCount: number;
-  readonly moveCount: number;
   /** The games that failed, each with its test and its moves. */
   readonly accusations: readonly string[];
 }
@@ -37,7 +35,7 @@ export const randomGamesTask = defineTask<RandomGames, GameResults>(
   import.meta.filename,
   async (input, { chapter }) => {
     setSettings({ seed: input.seed, runs: 1 });
-    const games: { readonly moveCount: number; readonly accusation: string | undefined }[] = [];
+    const accusations: string[] = [];
     for (const { name, run } of await importTests(
       chapter,
       input.part,
@@ -62,19 +60,14 @@ export const randomGamesTask = defineTask<RandomGames, GameResults>(
           const { check, series } = random.pick(group);
           const seed = random.int(1_000_000);
           const cluster = playGame(check, seed, random);
-          if (!cluster) continue;
+          if (!cluster?.failure) continue;
           const { failure, moves } = cluster;
-          const accusation =
-            failure &&
-            `${input.part} "${name}" ${series}, seed ${seed}: ${formatMoves(moves)}\n${failure.message}`;
-          games.push({ moveCount: moves.length, accusation });
+          accusations.push(
+            `${input.part} "${name}" ${series}, seed ${seed}: ${formatMoves(moves)}\n${failure.message}`,
+          );
         }
     }
-    return {
-      gameCount: games.length,
-      moveCount: games.reduce((sum, { moveCount }) => sum + moveCount, 0),
-      accusations: games.flatMap(({ accusation }) => accusation ?? []),
-    };
+    return { accusations };
   },
 );
 

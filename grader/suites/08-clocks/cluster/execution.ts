@@ -30,10 +30,6 @@ export class Execution<Ts> {
   readonly byNode = new Map<NodeId, ExecutionEvent<Ts>[]>();
   count = 0;
 
-  last(node: NodeId): ExecutionEvent<Ts> | undefined {
-    return this.byNode.get(node)?.at(-1);
-  }
-
   /** Appends an event to a node's history. */
   add(node: NodeId, kind: EventKind, ts: Ts, cause?: ExecutionEvent<Ts>, wallMs = 0): ExecutionEvent<Ts> {
     const events = this.byNode.get(node) ?? [];

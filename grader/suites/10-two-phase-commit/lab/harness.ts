@@ -206,7 +206,6 @@ export class TwoPhaseHarness {
   #participant(self: ParticipantName): PostgresParticipant {
     return new PostgresParticipant({
       self,
-      coordinator: "c",
       url: this.servers.getUrl(self),
       retryMs,
       send: (message) => this.#send(self, "c", message as Message),

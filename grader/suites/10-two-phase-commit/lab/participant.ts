@@ -1,5 +1,5 @@
 import pg from "pg";
-import { copyAndFreeze, type NodeId } from "#lib/sim";
+import { copyAndFreeze } from "#lib/sim";
 import type {
   Action,
   ParticipantMessage,
@@ -15,7 +15,6 @@ import type { ParticipantName } from "./names.ts";
 /** The configuration of a `PostgresParticipant`. */
 export interface PostgresParticipantOptions {
   readonly self: ParticipantName;
-  readonly coordinator: NodeId;
   readonly url: string;
   /** The interval between Inquire messages for a transaction that is in doubt. */
   readonly retryMs: number;

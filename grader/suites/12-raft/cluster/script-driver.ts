@@ -1,5 +1,5 @@
 import { type Scenario, scenario } from "#lib/nemesis";
-import { type Anomaly, app, type NodeId, type SimEvent, type Simulation } from "#lib/sim";
+import type { Anomaly, NodeId, SimEvent, Simulation } from "#lib/sim";
 import type { AppendEntries, Exercise, RaftMessage } from "#protocol/12-raft";
 import { anomalies } from "../rules.ts";
 import type { KvApplication, MembershipChange } from "./kv-application.ts";
@@ -202,15 +202,6 @@ export class ScriptDriver {
 
   restart(...ids: readonly NodeId[]): void {
     for (const id of ids) this.sim.restart(id);
-  }
-
-  /** Counts the matching messages that the most recent event sent to other servers. */
-  countSent(predicate: (message: RaftMessage, to: NodeId) => boolean): number {
-    if (this.event.inApp) return 0;
-    return this.event.effects.filter(
-      (effect) =>
-        effect.effect === "send" && effect.to !== app && predicate(effect.message as RaftMessage, effect.to),
-    ).length;
   }
 
   #haveApplied(commands: readonly string[], servers: readonly NodeId[]): boolean {

@@ -6,8 +6,7 @@ export interface Amplification {
   readonly written: number;
   /** Bytes on disk per byte of live data. */
   readonly kept: number;
-  /** The average number of disk reads for a Get of an existing key, and of an absent one. */
-  readonly readForFound: number;
+  /** The average number of disk reads for a Get of an absent key. */
   readonly readForMissing: number;
   /** The number of SSTables at the end, all of which a Get of an absent key would read without filters. */
   readonly sstableCount: number;
@@ -20,7 +19,7 @@ const memtableSize = 10;
 const makeValue = (i: number) => `${i} `.padEnd(94, ".");
 const makeKey = (i: number) => `k${(i * 37) % keyCount}`;
 
-/** Writes 200 keys round-robin, ten times each, then looks up each of them and 200 absent keys. */
+/** Writes 200 keys round-robin, ten times each, then looks up 200 absent keys. */
 export function measureAmplification(Store: StoreClass, maxSSTables: number): Amplification {
   const n1 = new StoreHarness(Store, { memtableSize, maxSSTables });
   const countBytes = (texts: readonly string[]) => texts.reduce((sum, text) => sum + text.length, 0);
@@ -29,16 +28,12 @@ export function measureAmplification(Store: StoreClass, maxSSTables: number): Am
     n1.put(makeKey(i), makeValue(i));
     putBytes += makeKey(i).length + makeValue(i).length;
   }
-  const averageReads = (prefix: string) => {
-    let count = 0;
-    for (let i = 0; i < keyCount; i++) count += n1.get(prefix + makeKey(i)).readCount;
-    return count / keyCount;
-  };
+  let readCount = 0;
+  for (let i = 0; i < keyCount; i++) readCount += n1.get(`x${makeKey(i)}`).readCount;
   return {
     written: countBytes(n1.written) / putBytes,
     kept: n1.disk.length / ((putBytes * keyCount) / putCount),
-    readForFound: averageReads(""),
-    readForMissing: averageReads("x"),
+    readForMissing: readCount / keyCount,
     sstableCount: n1.sstables.length,
   };
 }

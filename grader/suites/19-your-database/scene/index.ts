@@ -7,7 +7,7 @@ import {
   getGroupTone,
   type MessageReading,
   nameGroup,
-  readLogTails,
+  readLastIndexes,
   readMessage,
 } from "./layers.ts";
 
@@ -45,11 +45,13 @@ function showReply({ sent, sentBeforeCrash, replies }: ActorState): Chip[] {
 
 function showNode(state: ActorState): ActorFace {
   const led = listLedGroups(state).map((group): Chip => ({ text: group, tone: getGroupTone(group) }));
-  const tails = [...readLogTails(Object.entries(state.fixed.records))].sort((a, b) => (a[0] < b[0] ? -1 : 1));
+  const tails = [...readLastIndexes(Object.entries(state.fixed.records))].sort((a, b) =>
+    a[0] < b[0] ? -1 : 1,
+  );
   const isReplica = tails.length > 0 || state.sent.some((message) => read(message).term !== undefined);
   const role = led.length > 0 ? "leads" : "follower";
-  const disk = tails.map(([name, tail]): Chip[] => [
-    { text: `${name} #${tail.index}`, tone: getGroupTone(name), look: "plain" },
+  const disk = tails.map(([name, index]): Chip[] => [
+    { text: `${name} #${index}`, tone: getGroupTone(name), look: "plain" },
   ]);
   return {
     crown: led.length > 0,

@@ -150,20 +150,11 @@ export function readMessage(message: unknown): MessageReading {
   return read(kind, kind === "campaign" ? "Vote?" : kind === "ack" ? "stored" : "");
 }
 
-/** The end of a component's log. It has no entry if it is empty, or ends in a snapshot or a change of view. */
-export interface LogTail {
-  readonly index: number;
-  readonly entry: SceneData | undefined;
-  readonly term?: unknown;
-  /** The index up to which the disk shows that the log is committed. */
-  readonly commitIndex: number;
-}
-
 /** The keys under which `#lib/component` keeps a component's log. */
 export const componentLogKey = /^([^/]+)\/(?:log\/(\d+)|first)$/;
 
-/** Returns the end of each log that `#lib/component` keeps among a disk's records, by the component's name. */
-export function readLogTails(records: Iterable<readonly [string, unknown]>): Map<string, LogTail> {
+/** Returns the last index of each log that `#lib/component` keeps among a disk's records, by the component's name. */
+export function readLastIndexes(records: Iterable<readonly [string, unknown]>): Map<string, number> {
   const logs = new Map<string, { first: number; last: number; record?: SceneData }>();
   for (const [key, value] of records) {
     const [, name, position] = componentLogKey.exec(key) ?? [];
@@ -174,23 +165,10 @@ export function readLogTails(records: Iterable<readonly [string, unknown]>): Map
       logs.set(name, { ...log, last: Number(position), record: value as SceneData });
   }
   return new Map(
-    [...logs].map(([name, { first, last, record }]): [string, LogTail] => {
-      if (!Array.isArray(record?.operations))
-        return [
-          name,
-          { index: Math.max(last, first - 1), entry: record, term: record?.term, commitIndex: first - 1 },
-        ];
+    [...logs].map(([name, { first, last, record }]) => {
+      if (!Array.isArray(record?.operations)) return [name, Math.max(last, first - 1)];
       // The substitute stores a run of entries in each record.
-      const { operations, offset, logView, commitCount } = record;
-      return [
-        name,
-        {
-          index: Number(offset) + operations.length,
-          entry: operations.at(-1),
-          term: logView,
-          commitIndex: Number(commitCount),
-        },
-      ];
+      return [name, Number(record.offset) + record.operations.length];
     }),
   );
 }
