@@ -1,5 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -9,6 +8,7 @@ import type { ViewerData } from "#engine/replay/viewer-data.ts";
 import { pluralize } from "#lib/text";
 import { listRecordedLines } from "#lib/trace";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
+import { listSeriousViolations } from "#support/test-accessibility.ts";
 import { buildLongRun, getSampleRun, type SampleName } from "./sample-runs.ts";
 import { viewerLimits } from "./serialize.ts";
 import { renderTraceHtml } from "./trace-html.ts";
@@ -97,10 +97,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the trace viewer in a brows
       .first()
       .click();
     await expect.poll(() => selectedRow(page).locator(".event-time").innerText()).toBe(`${returnedMs} ms`);
-    await page.evaluate(readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"));
-    const audit = `axe.run().then(({ violations }) => violations
-      .filter(({ impact }) => impact === "serious" || impact === "critical").map(({ id, nodes }) => id + " " + nodes[0].html))`;
-    expect(await page.evaluate(audit)).toEqual([]);
+    expect(await listSeriousViolations(page)).toEqual([]);
     await page.emulateMedia({ media: "print" });
     expect(await page.locator(".player").isVisible()).toBe(false);
     expect((await page.locator(".printed .event-number").allInnerTexts()).map(Number)).toEqual(

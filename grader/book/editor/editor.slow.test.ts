@@ -1,7 +1,7 @@
-import { createRequire } from "node:module";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
+import { listSeriousViolations } from "#support/test-accessibility.ts";
 import { type BookServer, buildAndServeBook, gradePart, languageWorkerUrl } from "../test-server.ts";
 
 let browser: Browser;
@@ -58,11 +58,7 @@ async function checkTypeErrors(page: Page): Promise<void> {
   await poll(() => page.locator("#results").innerText()).toMatch(
     /Did you mean 'amount'\?.*Missing reply\s+[Aa] client read/s,
   );
-  await page.addScriptTag({ path: createRequire(import.meta.url).resolve("axe-core/axe.min.js") });
-  const audit = `axe.run("#workspace").then(({ violations }) => violations
-    .filter(({ impact }) => impact === "serious" || impact === "critical")
-    .flatMap(({ id, nodes }) => nodes.map(({ target }) => id + ": " + target)))`;
-  expect(await page.evaluate(audit)).toEqual([]);
+  expect(await listSeriousViolations(page, "#workspace")).toEqual([]);
   await page.getByRole("region", { name: "Type errors" }).getByRole("button").click();
   await poll(() => readActiveLine(page)).toContain("ammount");
 

@@ -1,9 +1,9 @@
-import { createRequire } from "node:module";
 import type { Locator, Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
 import { loadPuzzle, readRepairs } from "#puzzles/puzzle-files.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
+import { listSeriousViolations } from "#support/test-accessibility.ts";
 import { buildAndServeBook } from "../test-server.ts";
 
 const place = [projectRoot, "01-first-node", "one-seat-two-charges"] as const;
@@ -22,14 +22,6 @@ async function checkCode(page: Page, text: string, verdict: string | RegExp): Pr
   await page.keyboard.insertText(text);
   await page.keyboard.press("ControlOrMeta+Enter");
   await page.locator(".puzzle-verdict", { hasText: verdict }).waitFor();
-}
-
-async function checkAccessibility(page: Page): Promise<void> {
-  await page.addScriptTag({ path: createRequire(import.meta.url).resolve("axe-core/axe.min.js") });
-  const audit = `axe.run(".puzzle").then(({ violations }) => violations
-    .filter(({ impact }) => impact === "serious" || impact === "critical")
-    .flatMap(({ id, nodes }) => nodes.map(({ target }) => id + ": " + target)))`;
-  expect(await page.evaluate(audit)).toEqual([]);
 }
 
 // Skipping is safe: in CI, ../book.slow.test.ts fails if there is no browser.
@@ -67,7 +59,7 @@ test.skipIf(missingBrowserReason !== undefined)(
     await page.locator(".puzzle-caption", { hasText: /Order #1.*Ann paid \$100/ }).waitFor();
     await page.locator(".current-line", { hasText: "const dollars" }).waitFor();
     expect(listTools()).toHaveLength(3);
-    await checkAccessibility(page);
+    expect(await listSeriousViolations(page, ".puzzle")).toEqual([]);
     await checkCode(page, `${readRepairs(...place).get("intended")}// Mine.`, /Your repair holds.*a proof/);
 
     await page.goto(book.base + chapter);

@@ -1,20 +1,12 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
-import {
-  type CourseTexts,
-  createRelease,
-  createStub,
-  inChapter,
-  solve,
-  writeFiles,
-} from "../update/test-course.ts";
+import { expect, test } from "vitest";
+import { useScratchFolder, writeFiles } from "../intake/test-exports.ts";
+import { type CourseTexts, createRelease, createStub, inChapter, solve } from "../update/test-course.ts";
 import { assertProtocolsAreRecorded, collectStubs, findChangedStubs } from "./changed-stubs.ts";
 import { checkGeneratedFiles } from "./check-generated.ts";
 
-const tempFolder = mkdtempSync(join(tmpdir(), "workbook-generated-"));
-afterAll(() => rmSync(tempFolder, { recursive: true }));
+const tempFolder = useScratchFolder();
 
 const slug = "90-sums";
 const stubs = {

@@ -1,6 +1,6 @@
 /* A miniature course in two releases, and a learner's work on it, for the tests of updates. */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { formatStubFile } from "#engine/course/stub-file.ts";
 
 /** Maps relative paths to the text of files. */
@@ -43,14 +43,6 @@ export const solve = (stub: string) => stub.replace('todo("90.1")', "a + b");
 /** Converts texts to the contents of files. */
 export const toTree = (files: CourseTexts) =>
   new Map(Object.entries(files).map(([path, text]) => [path, Buffer.from(text)]));
-
-/** Writes files under a folder. */
-export function writeFiles(folder: string, files: CourseTexts): void {
-  for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), text);
-  }
-}
 
 /** Reads a file as UTF-8. */
 export const readText = (...segments: string[]) => readFileSync(join(...segments), "utf8");

@@ -1,12 +1,12 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { afterAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
 import { formatStubFile } from "#engine/course/stub-file.ts";
 import { formatManifest } from "../handout/manifest.ts";
+import { useScratchFolder, writeFiles } from "../intake/test-exports.ts";
 import { readFolder } from "./release.ts";
 import {
   type CourseTexts,
@@ -17,12 +17,10 @@ import {
   readText,
   solve,
   toTree,
-  writeFiles,
 } from "./test-course.ts";
 import { prepareUpdate, updateWorkbook } from "./update.ts";
 
-const tempFolder = mkdtempSync(join(tmpdir(), "workbook-update-"));
-afterAll(() => rmSync(tempFolder, { recursive: true }));
+const tempFolder = useScratchFolder();
 
 /** Each release rewords both stubs and the protocol, changes the library, and moves a file of the grader. */
 function getRelease(n: number): CourseTexts {

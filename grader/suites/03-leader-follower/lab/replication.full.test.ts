@@ -1,19 +1,15 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { compile } from "#engine/compiler/compile-folder.ts";
 import type { Overlay } from "#engine/compiler/overlay.ts";
 import { resolveOverlay } from "#engine/compiler/resolve-target.ts";
-import { parseMarkdown } from "#engine/course/parse-markdown.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { instantiateSubmission } from "#engine/runner/worker/module-loader.ts";
 import { buildVariantOverlay } from "#engine/variants/variants.ts";
 import { loadForLab } from "#labs/load-submission.ts";
 import { explainMissingPostgres } from "#labs/postgres/binaries.ts";
 import type { LabServers } from "#labs/postgres/servers.ts";
-import { formatScenario } from "#labs/report.ts";
 import type { ScenarioResult } from "#labs/result.ts";
+import { expectChapterToShow } from "#labs/test-output.ts";
 import type { Exercise } from "#protocol/03-leader-follower";
 import { replicationScenarios, runReplicationLab } from "./scenarios.ts";
 import { createReplicaServers } from "./servers.ts";
@@ -47,17 +43,10 @@ describe.skipIf(missing !== undefined)("the chapter 03 lab", () => {
       expect.stringMatching(/acknowledged 300 orders.* no orders were lost/),
       expect.stringMatching(/has all 100 acknowledged orders/),
     ]);
-    const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
-    const { fences } = parseMarkdown(
-      text.slice(text.indexOf("## Try it on PostgreSQL"), text.indexOf("## Break it")),
-    );
     // When both followers have the same log, `findMostUpToDate` may pick either.
-    const plain = (line: string) =>
-      stripVTControlCharacters(line)
-        .replace(/\bn[23] was promoted/, "a follower was promoted")
-        .trim();
-    const shown = fences.flatMap((fence) => fence.text.trimEnd().split("\n")).map(plain);
-    expect(shown).toEqual(results.flatMap((result) => formatScenario(result, false)).map(plain));
+    expectChapterToShow(chapter, "Try it on PostgreSQL", results, (line) =>
+      line.replace(/\bn[23] was promoted/, "a follower was promoted"),
+    );
   });
 
   test.each([

@@ -1,19 +1,15 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { compile } from "#engine/compiler/compile-folder.ts";
 import type { Overlay } from "#engine/compiler/overlay.ts";
 import { resolveOverlay } from "#engine/compiler/resolve-target.ts";
-import { parseMarkdown } from "#engine/course/parse-markdown.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { instantiateSubmission } from "#engine/runner/worker/module-loader.ts";
 import { buildVariantOverlay } from "#engine/variants/variants.ts";
 import { loadForLab } from "#labs/load-submission.ts";
 import { explainMissingPostgres } from "#labs/postgres/binaries.ts";
 import type { LabServers } from "#labs/postgres/servers.ts";
-import { formatScenario } from "#labs/report.ts";
 import type { ScenarioResult } from "#labs/result.ts";
+import { expectChapterToShow } from "#labs/test-output.ts";
 import type { Exercise } from "#protocol/15-htap";
 import { parseChange } from "./change-stream.ts";
 import { htapScenarios, runHtapLab } from "./scenarios.ts";
@@ -48,13 +44,7 @@ describe.skipIf(missing !== undefined)("the chapter 15 lab", () => {
   test("the solution passes, with the output that the chapter shows", async () => {
     const results = await runLab(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
-    const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
-    const { fences } = parseMarkdown(
-      text.slice(text.indexOf("## Try it on PostgreSQL"), text.indexOf("## Break it")),
-    );
-    const plain = (line: string) => stripVTControlCharacters(line).trim();
-    const shown = fences.flatMap((fence) => fence.text.trimEnd().split("\n")).map(plain);
-    expect(shown).toEqual(results.flatMap((result) => formatScenario(result, false)).map(plain));
+    expectChapterToShow(chapter, "Try it on PostgreSQL", results);
   });
 
   test.each([
