@@ -155,7 +155,7 @@ export const commands = {
 
   generate: {
     audience: "maintainer",
-    args: "[indexes | stubs | questions | snippets | stills | bibliography | syllabus] [NN | STUB] | chapter 20-name",
+    args: "[stubs | questions | snippets | stills | bibliography | syllabus] [NN | STUB] | chapter 20-name",
     summary: "Updates the generated files, or scaffolds a new chapter.",
     exitStatus: "0 everything is up to date, 1 a snippet is broken or --check found stale content.",
   },
