@@ -10,6 +10,8 @@ import { type Exam, toLetter } from "./build-exam.ts";
 import type { ExamQuestion } from "./question-pool.ts";
 
 const gridRows = 34;
+/** The number of lines of code that leave room on the page for the choices below them. */
+const maxShortListing = 48;
 /** The largest exam whose answer grid fits on one page. */
 export const examLimits = { questions: 100, versions: 6 } as const;
 
@@ -141,12 +143,19 @@ ${render(question.next)}</div>`;
 <h3>${label}</h3>
 <div>
 <p><span class="chapter">${topic}</span> ${escapeHtml(question.setting)}</p>
-${question.code ? `<pre class="code">${escapeHtml(question.code.join("\n"))}</pre>` : ""}
+${question.code ? renderCode(question.code) : ""}
 ${render(question.run)}
 <p class="question">${escapeHtml(question.question)}</p>
 <ol>${choices.join("")}</ol>${isKey ? explanation : ""}
 </div>
 </article>`;
+}
+
+/** Renders a listing. An empty line becomes a small gap without a number, which leaves room for a larger font. */
+function renderCode(lines: readonly string[]): string {
+  const blocks = lines.join("\n").split(/\n *\d+\n/);
+  const size = lines.length > maxShortListing ? "long" : "short";
+  return `<div class="code ${size}">${blocks.map((block) => `<pre>${escapeHtml(block)}</pre>`).join("")}</div>`;
 }
 
 /** Renders the run of a question with code, in lines that can wrap in the narrow column next to it. */
