@@ -12,6 +12,7 @@ import { listPuzzles, loadPuzzle } from "#puzzles/puzzle-files.ts";
 import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { PuzzleRun } from "./puzzle-run.ts";
+import { commonValueTables, parseValueTable, type ValueTable } from "./puzzle-values.ts";
 
 /** Replaces consecutive lines of the sound code with equally many others. */
 export interface LineEdit {
@@ -48,6 +49,8 @@ export class FlawedPuzzle {
   readonly flaws: readonly PuzzleFlaw[];
   /** Plausible mistakes that need not do any harm. */
   readonly decoys: readonly LineEdit[];
+  /** The names and values that an exam replaces. */
+  readonly valueTables: readonly ValueTable[];
   readonly loadDefinition: () => Promise<Puzzle>;
   readonly #loaded = new Map<string, Promise<object>>();
 
@@ -64,6 +67,7 @@ export class FlawedPuzzle {
     this.name = name;
     this.setting = setting;
     this.rule = rule;
+    this.valueTables = [...commonValueTables, ...readValueTables(preamble, path)];
     this.publicCode = readTextFile(getPath(puzzleCodeFile));
     this.loadDefinition = async () => (await loadPuzzle(root, slug, name)).puzzle;
     // An inline comment would either vouch for a flawed line or give it away.
@@ -121,6 +125,18 @@ export class FlawedPuzzle {
     const start = lines.findIndex(isChanged);
     return { start, lines: lines.slice(start, lines.findLastIndex(isChanged) + 1) };
   }
+}
+
+function readValueTables(preamble: string, path: string): ValueTable[] {
+  return [...preamble.matchAll(/^Values: (.*)/gm)].map(([line, text = ""]) => {
+    const table = parseValueTable(text);
+    const isValid = (row: readonly string[]) => row.length === table[0]?.length && /^\w+$/.test(row.join(""));
+    if (table.length > 1 && table.every(isValid)) return table;
+    throw createAuthoringError(
+      path,
+      `"${line}" needs two or more rows of equally many words, as in "Values: 7 8 | 3 4".`,
+    );
+  });
 }
 
 /** Reads those of a chapter's puzzles that have a flaws.md. */

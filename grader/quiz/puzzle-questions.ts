@@ -158,14 +158,15 @@ async function draftBreakIt(
     .reduce((best, lineup) => (lineup.contrasts < best.contrasts ? lineup : best));
   const winner = new PuzzleRun(puzzle, code, harmfulMoves);
   winner.deliverRest("oldest first");
+  const run = new PuzzleRun(puzzle, code, opening).format();
   return {
     edits: [flaw],
-    run: new PuzzleRun(puzzle, code, opening).format(),
+    run,
     question:
       "Which of these continuations breaks the rule? After each, all remaining messages arrive, oldest first, " +
       "and no more timers fire.",
     choices,
-    next: winner.format(opening.length),
+    next: winner.format().slice(run.length),
     explanation: `${flaw.reason} The other continuations don't break the rule.`,
   };
 }

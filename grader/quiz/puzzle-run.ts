@@ -27,9 +27,11 @@ export class PuzzleRun {
   /** Plays those of the moves that apply. */
   constructor(puzzle: Puzzle, code: object, moves: readonly Move[] = []) {
     this.game = new PuzzleGame(puzzle, code);
-    this.#initialEffects = this.game.cluster.events.flatMap((event) =>
-      describeEffects(event).map((effect) => `${event.node} ${effect}`),
-    );
+    // A puzzle may write to a disk just to set it up, so the start shows only messages.
+    this.#initialEffects = this.game.cluster.events.flatMap((event) => {
+      const effects = event.effects.filter(({ effect }) => effect === "send");
+      return describeEffects({ ...event, effects }).map((effect) => `${event.node} ${effect}`);
+    });
     for (const move of moves) this.play(move);
   }
 
@@ -67,15 +69,15 @@ export class PuzzleRun {
     return undefined;
   }
 
-  /** Formats the steps from index `start`, each followed by its effects. */
-  format(start = 0): string[] {
+  /** Formats the steps, each followed by its effects. */
+  format(): string[] {
     const formatRow = (number: number, event: string, effects: readonly string[]) => [
       `${String(number).padStart(2)}  ${event}`,
       ...effects.map((effect) => `      ${effect}`),
     ];
     return [
-      ...(start === 0 ? formatRow(0, "All nodes start", this.#initialEffects) : []),
-      ...this.steps.slice(start).flatMap(({ event, effects }, i) => formatRow(start + i + 1, event, effects)),
+      ...formatRow(0, "All nodes start", this.#initialEffects),
+      ...this.steps.flatMap(({ event, effects }, i) => formatRow(i + 1, event, effects)),
     ];
   }
 }

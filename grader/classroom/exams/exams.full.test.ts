@@ -2,6 +2,7 @@
 
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { findTarget } from "#engine/compiler/targets.ts";
+import { listChapters } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { isSingledOut } from "#quiz/continuation-cues.ts";
 import { readFlawedPuzzles } from "#quiz/puzzle-flaws.ts";
@@ -57,7 +58,7 @@ const otherCues: { readonly [name: string]: SurfaceCue } = {
   "has the most words": (choice) => choice.split(/\s/).length,
   "has a negation": (choice) => Number(/\b(no|not|none|nothing|never)\b|!/i.test(choice)),
   "has a condition": (choice) => Number(/\bif\b|depends/.test(choice)),
-  "names the most nodes": (choice) => new Set(choice.match(/\b(?:[a-z]\d|ann|bob)\b/g)).size,
+  "names the most nodes": (choice) => new Set(choice.match(/\b[a-z]\d\b|\w+(?= gets )|(?<= from )\w+/g)).size,
   "shares the most words with the setting": (choice, { setting }) =>
     choice.split(/\W+/).filter((word) => setting.split(/\W+/).includes(word)).length,
 };
@@ -79,20 +80,34 @@ test("no surface cue does better than guessing", () => {
   );
 });
 
+test("a question with code has none of its puzzle's names and values", () => {
+  const puzzles = chapters.flatMap(({ puzzles }) => puzzles);
+  for (const question of exams.flatMap(({ versions }) => versions.flat()).filter(({ kind }) => kind)) {
+    const { setting, code = [], run, choices, next, explanation } = question;
+    const { valueTables } =
+      puzzles.find(({ name }) => name === question.puzzle) ?? expect.fail("It has no puzzle.");
+    // A number may also be that of a line, or the substitute for another.
+    const names = valueTables.flatMap(([words = []]) => words).filter((word) => /\D/.test(word));
+    const text = [setting, ...code, ...run, ...choices, ...next, explanation].join("\n");
+    expect(text).not.toMatch(new RegExp(`\\b(${names.join("|")})\\b`, "i"));
+  }
+});
+
 test("the final doesn't ask for a bug in code that the midterm has printed", () => {
   const [midterm = [], final = []] = exams.map(({ versions }) => versions.flat());
-  const printed = midterm.map(({ publicCode }) => publicCode);
+  const printed = midterm.map(({ puzzle }) => puzzle);
   const withBugs = final.filter(({ kind }) => kind === "Find the bug");
   expect(withBugs).not.toEqual([]);
-  expect(withBugs.filter(({ publicCode }) => printed.includes(publicCode))).toEqual([]);
+  expect(withBugs.filter(({ puzzle }) => printed.includes(puzzle))).toEqual([]);
 });
 
 test("the quiz's questions with code give away neither a solution nor a question of an exam", async () => {
   const secrets = collectSecretLines(projectRoot, "sealed");
-  const reasons = chapters
-    .flatMap(({ puzzles }) => puzzles.flatMap(({ flaws }) => flaws))
+  const slugs = listChapters(projectRoot);
+  const reasons = slugs
+    .flatMap((slug) => readFlawedPuzzles(projectRoot, slug).flatMap(({ flaws }) => flaws))
     .flatMap(({ name, reason }) => (name === "quiz" ? [] : reason));
-  for (const { slug } of chapters) {
+  for (const slug of slugs) {
     const { all, load } = openQuestionSource(projectRoot, slug);
     const withCode = all.filter(({ kind }) => kind);
     expect(withCode).toHaveLength(2 * readFlawedPuzzles(projectRoot, slug).length);

@@ -7,17 +7,21 @@ import {
   type QuestionTemplate,
   type QuizQuestion,
 } from "#engine/course/question.ts";
+import { Stream } from "#lib/random";
 import type { ChapterImplementations } from "#quiz/chapter-variants.ts";
 import { draftQuestion, generateQuestion } from "#quiz/generate.ts";
 import { type FlawedPuzzle, type PuzzleFlaw, quizFlawName } from "#quiz/puzzle-flaws.ts";
 import { generateCodeQuestion } from "#quiz/puzzle-questions.ts";
+import { createRenamer, renameQuestion } from "#quiz/puzzle-values.ts";
 import { isPlainAddition } from "./surface-cues.ts";
 
 /** A question on an exam. It has no ID, because that would contain its seed. */
 export interface ExamQuestion extends Omit<QuizQuestion, "id" | "missed" | "runRecording" | "nextRecording"> {
   /** A hash that two questions share if one gives the other away. */
   readonly fingerprint: string;
-  /** The code of the public puzzle, if the question is about one. */
+  /** The name of the puzzle, if the question is about one. */
+  readonly puzzle?: string;
+  /** The code of that puzzle as students have seen it, but with the question's names and values. */
   readonly publicCode?: string;
 }
 
@@ -152,8 +156,15 @@ function createPuzzlePools(puzzle: FlawedPuzzle, part: string): QuestionPool[] {
           ? undefined
           : await generateCodeQuestion(puzzle, flaw, kind, getSeed(attempt));
         if (!question) continue;
+        // Two questions that differ only in their values count as one, since a neighbor could copy the answer.
         const text = [flaw.name, ...question.run, ...question.choices.toSorted()].join();
-        questions.set(text, { ...toExamQuestion(question, fingerprint), publicCode: puzzle.publicCode });
+        const random = new Stream(getSeed(attempt), "values");
+        const rename = createRenamer(puzzle.valueTables, (rowCount) => random.int(rowCount));
+        questions.set(text, {
+          ...toExamQuestion(renameQuestion(question, rename), fingerprint),
+          puzzle: puzzle.name,
+          publicCode: rename(puzzle.publicCode),
+        });
       }
       return [...questions.values()];
     },
