@@ -10,6 +10,8 @@ export interface Passage {
   /** The plain title of the top-level section that it is in, such as "10.2 The participant". */
   readonly section: string;
   readonly startsSection: boolean;
+  /** The part that it starts, if any. */
+  readonly part: CoursePart | undefined;
   readonly blocks: Element[];
 }
 
@@ -31,7 +33,7 @@ export const courseParts: { readonly [slug: string]: readonly CoursePart[] } = J
 
 /**
  * Loads a chapter, or only some of its parts. The opening goes with the first part, a puzzle with the part before it,
- * and the recap with the last required part.
+ * and the recap with the last required part, so that a lecture can end before the stretch parts.
  */
 export async function loadLectureText(slug: string, wanted?: readonly string[]): Promise<LectureText> {
   const parts = Object.hasOwn(courseParts, slug) ? courseParts[slug] : undefined;
@@ -43,20 +45,19 @@ export async function loadLectureText(slug: string, wanted?: readonly string[]):
   const page = new DOMParser().parseFromString(await response.text(), "text/html");
   let owner = parts[0];
   let isClosing = false;
-  const passages = splitPassages(page).filter(({ id }) => {
+  const byPart = new Map(parts.map((part) => [part, [] as Passage[]]));
+  for (const passage of splitPassages(page, parts)) {
+    const { id } = passage;
     isClosing ||= ["invariants", "quiz", "problems", closingSections.recap].includes(id);
-    owner = isClosing
-      ? parts.findLast(({ isStretch }) => !isStretch)
-      : (parts.find(({ anchor }) => anchor === id) ?? owner);
-    if (id.startsWith("invariants")) return false;
-    if (isClosing && !Object.values(closingSections).includes(id)) return false;
-    return !wanted || wanted.includes(owner?.part ?? "");
-  });
+    owner = isClosing ? parts.findLast(({ isStretch }) => !isStretch) : (passage.part ?? owner);
+    if (id.startsWith("invariants") || (isClosing && !Object.values(closingSections).includes(id))) continue;
+    if (owner && (!wanted || wanted.includes(owner.part))) byPart.get(owner)?.push(passage);
+  }
   const puzzleAnswers = [...page.querySelectorAll("#winning-moves ~ pre")].map((pre) => pre.textContent);
-  return { title: page.title, passages, puzzleAnswers };
+  return { title: page.title, passages: [...byPart.values()].flat(), puzzleAnswers };
 }
 
-function splitPassages(page: Document): Passage[] {
+function splitPassages(page: Document, parts: readonly CoursePart[]): Passage[] {
   // A stray click on a slide must not leave the lecture.
   for (const link of page.querySelectorAll("main a:not([data-editor], svg a)"))
     link.replaceWith(...link.childNodes);
@@ -77,7 +78,8 @@ function splitPassages(page: Document): Passage[] {
     heading.querySelector(".number")?.remove();
     const own = (heading.firstElementChild ?? heading).innerHTML.replace(/^(Step \d+:)? /, "");
     const title = parent && isReflection ? parent.title : own;
-    passages.push({ id: heading.id, title, section, startsSection, blocks: [] });
+    const part = parts.find(({ anchor }) => anchor === heading.id);
+    passages.push({ id: heading.id, title, section, startsSection, part, blocks: [] });
   }
   return passages;
 }
@@ -111,6 +113,13 @@ export function readTerms(notes: Element): { name: string; definition: string }[
     const [, name = "", definition = ""] = /^<b>(.*?)<\/b> (.*)/s.exec(innerHTML) ?? [];
     return { name, definition };
   });
+}
+
+/** Returns the code of the puzzle in a figure as HTML, with an element for each run of lines, so that a column can end between them. */
+export function readPuzzleCode(figure: Element): string {
+  const lines = figure.querySelector(".for-tablet .puzzle-code")?.innerHTML ?? "";
+  const paragraphs = lines.split("<div> </div>").map((paragraph) => `<div>${paragraph}</div>`);
+  return `<pre class="puzzle-listing">${paragraphs.join("")}</pre>`;
 }
 
 /** Returns the hints, moves and explanation of the puzzle in a figure. They start with its goal. */

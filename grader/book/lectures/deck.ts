@@ -88,7 +88,8 @@ export class Presentation {
   #addToolbar(): void {
     const toolbar = document.body.appendChild(document.createElement("nav"));
     toolbar.className = "deck-toolbar";
-    toolbar.innerHTML = `<a href="./lectures.html">Lectures</a><a href="${escapeHtml(location.search)}&print">Print</a>`;
+    const print = `${escapeHtml(location.search)}&print`;
+    toolbar.innerHTML = `<a href="./lectures.html">Lectures</a><a href="${print}">Print</a><a href="${print}&key">Print with answers</a>`;
     const actions = {
       "Notes (N)": () => this.#openNotes(),
       "Full screen (F5)": enterFullScreen,
@@ -132,7 +133,7 @@ export class Presentation {
     return key === "End" ? () => this.#show(this.#slides.length - 1) : undefined;
   }
 
-  /** Takes a step in the slide's figure, or else turns to the next slide in that direction. */
+  /** Takes a step within the slide, or else turns to the next slide in that direction. */
   async #step(direction: 1 | -1): Promise<void> {
     if (this.#isWaiting) return;
     const index = this.#index;
@@ -151,11 +152,8 @@ export class Presentation {
     history.replaceState(null, "", `#${this.#index + 1}`);
     // The next figure is loaded and rewound before anyone sees it.
     for (const i of [this.#index, this.#index + 1]) {
-      const figure = this.#elements[i]?.querySelector<HTMLElement>("[data-figure], [data-trace]");
-      if (!figure || this.#steppers.has(i)) continue;
-      // If that fails, its still remains.
-      const stepper = startFigure(figure).catch((error) => void console.error(error));
-      this.#steppers.set(i, stepper);
+      const slide = this.#elements[i];
+      if (slide && !this.#steppers.has(i)) this.#steppers.set(i, startSlide(slide));
     }
     this.#showNotes();
   }
@@ -173,9 +171,19 @@ export class Presentation {
     const next = this.#slides[this.#index + 1]?.title ?? "The end";
     this.#notes.document.title = `Notes for slide ${this.#index + 1} of ${this.#slides.length}`;
     this.#notes.document.body.innerHTML = `<style>body { margin: 1em; font: 22px/1.45 system-ui }
-pre { white-space: pre-wrap; font-size: 16px } :is(h2, h3) > * { display: block; font-weight: 400 }</style>
+pre, .margin-notes { white-space: pre-wrap; font-size: 16px } :is(h2, h3) > :not(b) { display: block; font-weight: 400 }</style>
 <h2>${title}</h2>${notes}<hr><h3>Next: ${next}</h3>`;
   }
+}
+
+/** Returns what the clicker does within a slide, if anything: it reveals an answer, or steps through a figure. */
+async function startSlide(slide: HTMLElement): Promise<FigureStepper | undefined> {
+  if (slide.matches(".is-question"))
+    return (direction) =>
+      slide.matches(".is-answered") !== slide.classList.toggle("is-answered", direction > 0);
+  const figure = slide.querySelector<HTMLElement>("[data-figure], [data-trace]");
+  // If a figure fails to load, its still remains.
+  return figure ? await startFigure(figure).catch((error) => void console.error(error)) : undefined;
 }
 
 function enterFullScreen(): void {

@@ -23,6 +23,8 @@ const slowly = { timeout: 120_000 };
 const maxWords = 90;
 /** A slide shrinks whatever doesn't fit. On 1080 lines, these leave a figure's labels 18 pixels tall, and a table's text 35. */
 const minScales = { drawing: 0.75, text: 0.85 };
+/** On 1080 lines, this makes a puzzle's code 24 pixels tall. */
+const minCodeSize = 14;
 
 /** Defines `findProblems`, which lists what is wrong with a slide as it is laid out now. */
 const defineFindProblems = `window.findProblems = (slide) => {
@@ -39,6 +41,7 @@ const defineFindProblems = `window.findProblems = (slide) => {
     (excess > 1 || body.scrollWidth > body.clientWidth + 1) && "overflows",
     !(scale >= (isDrawing ? ${minScales.drawing} : ${minScales.text})) && "is scaled to " + scale.toFixed(2),
     title.innerText.trim() === "" && "has no title",
+    slide.matches(".is-code") && scale * parseFloat(getComputedStyle(body.firstChild).fontSize) < ${minCodeSize} && "has small code",
     slide.querySelector(".retry-notice") && "shows an error",
   ].filter(Boolean).map((problem) => slide.ariaLabel + " (" + title.innerText.slice(0, 50) + ") " + problem);
 };
@@ -114,7 +117,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the lectures", () => {
       const problems = await page.evaluate<string[]>(
         '[...document.querySelectorAll(".slide")].flatMap(findProblems)',
       );
-      for (const number of await listSlides(page, ".is-figure, .is-puzzle, .is-trace")) {
+      for (const number of await listSlides(page, ".is-figure, .is-puzzle, .is-trace, .is-question")) {
         await goToSlide(page, number);
         problems.push(...(await page.evaluate<string[]>(stepThroughSlide)));
       }
@@ -156,9 +159,12 @@ describe.skipIf(missingBrowserReason !== undefined)("the lectures", () => {
     const answer = "Waiting loses no money";
     const [notes] = await Promise.all([page.waitForEvent("popup"), page.keyboard.press("n")]);
     await notes.getByText(answer).waitFor();
-    expect(await page.locator(current).textContent()).not.toContain(answer);
+    expect(await page.locator(current).innerText()).not.toContain(answer);
     await notes.keyboard.press("PageDown");
     await page.locator(current).getByText(answer).waitFor();
+    expect(await page.locator(current).innerText()).toContain("Would it be better for c to wait forever?");
+    await notes.keyboard.press("PageUp");
+    await page.locator(current).getByText(answer).waitFor({ state: "hidden" });
 
     await goToSlide(page, (await listSlides(page, ".is-puzzle"))[0]);
     for (let move = 0; move < 7; move++) await page.keyboard.press("PageDown");
@@ -167,8 +173,33 @@ describe.skipIf(missingBrowserReason !== undefined)("the lectures", () => {
     expect(await page.evaluate("JSON.stringify(localStorage)")).not.toContain("fewestMoves");
   });
 
-  test("some parts print with one slide on each page", async () => {
+  test("the notes have every paragraph that teaches, and the stretch part follows the recap", async () => {
+    const page = await openLecture(`slides=${sample}`);
+    const titles = await page.locator(".slide > h2").allTextContents();
+    expect(titles[titles.indexOf("Recap (2/2)") + 1]).toMatch(/^Stretch part 10\.7/);
+    const [notes] = await Promise.all([page.waitForEvent("popup"), page.keyboard.press("n")]);
+    let said = "";
+    for (const _ of titles) {
+      said += await notes.locator("body").textContent();
+      await page.keyboard.press("Shift+PageDown");
+    }
+    await page.goto(`${server.base}${sample}.html`);
+    const lessons = page.locator(
+      ".page:has(.part-facts) > p:not(.part-facts, :has(.grade-step, [data-editor]))",
+    );
+    const paragraphs = (await lessons.allTextContents()).filter(
+      (text) => !/^(Your turn|Other designs)/.test(text),
+    );
+    expect(paragraphs.length).toBeGreaterThan(50);
+    expect(paragraphs.filter((text) => !said.includes(text))).toEqual([]);
+  });
+
+  test("some parts print with one slide on each page, and with answers only on request", async () => {
+    const key = await openLecture(`slides=${sample}&parts=10.3&print&key`);
     const page = await openLecture(`slides=${sample}&parts=10.3&print`);
+    for (const each of [key, page]) await each.emulateMedia({ media: "print" });
+    expect(await key.locator(".slide-answer").isVisible()).toBe(true);
+    expect(await page.locator(".slide-answer").isVisible()).toBe(false);
     expect(await page.locator(".is-divider small").allTextContents()).toEqual(["10.3"]);
     const pdf = await page.pdf({ preferCSSPageSize: true });
     expect(pdf.toString("latin1").match(/\/Type \/Page\b/g)).toHaveLength(
@@ -188,8 +219,24 @@ describe.skipIf(missingBrowserReason !== undefined)("the lectures", () => {
       expect(answers).toHaveLength(titles.length);
       const text = await sheet.locator("main").textContent();
       for (const answer of answers) expect(text).not.toContain(answer);
+      const codePoints = await sheet.evaluate<number[]>(
+        '[...document.querySelectorAll("pre")].map((pre) => parseFloat(getComputedStyle(pre).fontSize) * 0.75)',
+      );
+      expect(codePoints.filter((size) => size < 8.5)).toEqual([]);
     },
   );
+
+  test("a link to a week's excerpt leads past the title slide", async () => {
+    const index = await browser.newPage();
+    onTestFinished(() => index.close());
+    await index.goto(`${server.base}lectures.html`);
+    const links = await index.locator("a[href^='?slides='][href*='#']").all();
+    expect(links.length).toBeGreaterThan(0);
+    for (const link of links) {
+      const page = await openLecture(String(await link.getAttribute("href")).slice(1));
+      expect(await page.locator(`${current} > footer`).textContent()).toContain(" · ");
+    }
+  });
 
   test("a mistaken address is explained", async () => {
     const page = await openLecture(`slides=${sample}&parts=11.1`);

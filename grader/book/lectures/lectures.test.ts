@@ -27,11 +27,12 @@ test("a handout lists only the lectures of its own chapters", () => {
   expect(html.match(/(?<=sheet=)[\d-]+(?=")/g)).toEqual(["10-4", "10-5", "14-8", "14-9"]);
 });
 
-test("sentences may start in lowercase, and don't end inside an element, parentheses or a citation", () => {
+test("sentences may start in lowercase, and don't end inside an element, parentheses or a citation, or at a quoted question", () => {
   const sentences = [
     "p1 votes.",
     "<em>Why? So.</em>",
     "It waits (see A. B) as Lee et al. say.",
+    "It asks “why?” and waits.",
     "c is <b>down.</b>",
     "Yes",
   ];

@@ -5,7 +5,7 @@ import { loadLectureText } from "./chapter-passages.ts";
 import { Presentation, renderSlides } from "./deck.ts";
 import { showRecitation } from "./recitation.ts";
 
-/** Opens `?slides=12-raft`, optionally with `&parts=12.1,12.2` and `&print`, or `?sheet=10-3`, optionally with `&key`. */
+/** Opens `?slides=12-raft`, optionally with `&parts=12.1,12.2` and `&print`, or `?sheet=10-3`. `&key` adds the answers to either. */
 export async function openLecture(): Promise<void> {
   const query = new URLSearchParams(location.search);
   const slug = query.get("slides");
@@ -15,6 +15,7 @@ export async function openLecture(): Promise<void> {
       const text = await loadLectureText(slug, query.get("parts")?.split(","));
       const slides = buildSlides(text);
       const elements = renderSlides(text.title, slides);
+      if (query.has("key")) for (const slide of elements) slide.classList.add("is-answered");
       if (!query.has("print")) new Presentation(slides, elements);
     } else if (sheet !== null) {
       const weeks: RecitationWeek[] = JSON.parse(document.querySelector("#weeks")?.textContent ?? "[]");

@@ -9,6 +9,7 @@ import {
   loadLectureText,
   type Passage,
   readPrediction,
+  readPuzzleCode,
   readTerms,
 } from "./chapter-passages.ts";
 import "./recitation.css";
@@ -145,13 +146,12 @@ function askPuzzle({ text, passage, block, before }: PlacedBlock): SheetExercise
     /\n(?=Hint \d|\d+\. )|\n\n+/,
   );
   const stage = block.querySelector(".for-tablet .stage")?.outerHTML ?? "";
-  const code = block.querySelector(".for-tablet .puzzle-code")?.innerHTML ?? "";
   const task = "Write down your moves, starting from this position.";
   return {
     title: passage.title,
     minutes: 20,
     question: `${quote(before)}<p class="sheet-question">${goal} ${task}</p>
-<div class="figure-card" inert>${stage}</div><pre class="sheet-code">${code}</pre>`,
+<div class="figure-card" inert>${stage}</div>${readPuzzleCode(block)}`,
     answer: lines.map((line) => `<p>${line}</p>`).join(""),
   };
 }

@@ -1,13 +1,13 @@
 /* Divides inline HTML into portions that are short enough for a slide. */
 
-const sentenceEnd = /(?<=[.?!][”)]?(?:<\/\w+>)*)(?<!\b(?:et al|e\.g|i\.e|vs)\.)\s+/;
+const sentenceEnd = /(?<=[.?!][”)]?(?:<\/\w+>)*)(?<!\b(?:et al|e\.g|i\.e|vs)\.)(?!(?<=\?”)\s+[a-z]{3})\s+/;
 
 /** Splits inline HTML into sentences, but never inside an element or parentheses. */
 export function splitSentences(html: string): string[] {
   const count = (text: string, pattern: RegExp) => text.match(pattern)?.length ?? 0;
   const isOpen = (text: string) => count(text, /<\w|\(/g) > count(text, /<\/|\)/g);
   const sentences: string[] = [];
-  for (const piece of html.trim().split(sentenceEnd)) {
+  for (const piece of html.trim().replaceAll("\n", " ").split(sentenceEnd)) {
     const last = sentences.at(-1);
     if (last !== undefined && isOpen(last)) sentences[sentences.length - 1] = `${last} ${piece}`;
     else sentences.push(piece);

@@ -17,7 +17,7 @@ const description =
 const keys = [
   [
     "Page Down, →, ↓, Space",
-    "Goes forward: through a figure, a puzzle’s winning moves, and on to the next slide",
+    "Goes forward: through a figure or a puzzle’s winning moves, to a question’s answer, and on to the next slide",
   ],
   ["Page Up, ←, ↑", "Goes back"],
   ["The same keys, held down or with Shift", "Move by whole slides"],
