@@ -133,7 +133,7 @@ export class Presentation {
     return key === "End" ? () => this.#show(this.#slides.length - 1) : undefined;
   }
 
-  /** Takes a step within the slide, or else turns to the next slide in that direction. */
+  /** Takes a step within the slide, or else turns to the next slide in that direction. After the last, the screen goes blank. */
   async #step(direction: 1 | -1): Promise<void> {
     if (this.#isWaiting) return;
     const index = this.#index;
@@ -143,6 +143,7 @@ export class Presentation {
     this.#isWaiting = false;
     if (index !== this.#index) return;
     if (stepper?.(direction)) this.#elements[index]?.classList.add("is-started");
+    else if (index + direction === this.#slides.length) document.body.classList.add("is-blank");
     else this.#show(index + direction);
   }
 

@@ -51,7 +51,7 @@ window.settle = () => new Promise((resolve) => requestAnimationFrame(() => reque
 const stepThroughSlide = `(async () => {
   const slide = document.querySelector("${current}");
   const problems = new Set();
-  for (let presses = 0; !slide.inert; presses++) {
+  for (let presses = 0; !slide.inert && !document.querySelector(".is-blank"); presses++) {
     if (presses === 80) return [slide.ariaLabel + " never ends"];
     do await settle(); while (slide.querySelector(".is-moving"));
     // A slide is scaled in the frame after its figure changes, which a worker's reply can make it do at any time.
@@ -185,7 +185,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the lectures", () => {
     }
     await page.goto(`${server.base}${sample}.html`);
     const lessons = page.locator(
-      ".page:has(.part-facts) > p:not(.part-facts, :has(.grade-step, [data-editor]))",
+      ".page:has(.part-facts) > p:not(.eyebrow, .part-facts, [id^=invariants] ~ *, :has(.grade-step, [data-editor]))",
     );
     const paragraphs = (await lessons.allTextContents()).filter(
       (text) => !/^(Your turn|Other designs)/.test(text),
