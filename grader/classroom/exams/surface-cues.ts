@@ -58,6 +58,10 @@ const scores: { readonly [name: string]: SurfaceCue } = {
     const words = new Set(listWords(run.join(" ")));
     return listWords(choice).filter((word) => words.has(word)).length;
   },
+  "has the most words of the rule": (choice, { setting }) => {
+    const words = new Set(listWords(choice));
+    return new Set(listWords(setting.split("Rule: ")[1] ?? "").filter((word) => words.has(word))).size;
+  },
   "mentions a fault": (choice) => Number(/crash|duplicate|timer|lost/.test(choice)),
   "has a message that no other has": (choice, { choices }) => Number(hasOwnMessage(choice, choices)),
   "is a permutation of another": (choice, { choices }) => Number(hasPermutation(choice, choices)),

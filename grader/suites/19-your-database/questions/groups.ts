@@ -188,8 +188,8 @@ export const movedGroup: QuestionTemplate<Exercise> = {
       distractors: random.shuffle(victims.slice(1)),
       next: [`the members are ${formatSet(members)}`],
       explanation:
-        "The group stops when it loses a second current member: " +
-        "a removed replica has no vote, and a duplicate of a finished move changes nothing.",
+        "The group stops when it loses a second current member: a removed replica has no vote" +
+        (duplicates.length > 0 ? ", and a duplicate of a finished move changes nothing." : "."),
     };
   },
 };

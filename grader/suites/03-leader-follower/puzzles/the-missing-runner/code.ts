@@ -7,7 +7,7 @@ export type Message =
   | { type: "Ship" | "Frozen" | "Leading"; log: Entry[] };
 type Ctx = Context<Message, "timeout">;
 
-/** m freezes two servers, and promotes the fuller one. */
+/** mgr freezes two servers, and promotes the fuller one. */
 export class Manager {
   best = { id: "", log: [] as Entry[] };
   frozen = new Set<string>();

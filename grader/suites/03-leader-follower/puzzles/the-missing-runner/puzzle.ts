@@ -45,10 +45,10 @@ export const puzzle = definePuzzle({
       n1: () => Object.assign(new Server(), { log: listLeftovers() }),
       n2: () => new Server(),
       n3: () => new Server(),
-      m: () => new Manager(),
+      mgr: () => new Manager(),
     },
     clients: { ann: () => new Runner() },
-    requests: { m: [{ type: "Failover" }] },
+    requests: { mgr: [{ type: "Failover" }] },
   }),
   findHarm(facts) {
     const leader = listNewLeaders(facts).find(({ hasAnn }) => !hasAnn);
@@ -61,15 +61,15 @@ export const puzzle = definePuzzle({
       : "Ann must be confirmed, and the failover must produce a leader.",
   setbacks: ["n2", "n3"].map(
     (id) =>
-      `deliver.ann.n2.SignUp deliver.n2.n1.Ship deliver.n2.n3.Ship request.m.Failover drop.m.${id}.Freeze`,
+      `deliver.ann.n2.SignUp deliver.n2.n1.Ship deliver.n2.n3.Ship request.mgr.Failover drop.mgr.${id}.Freeze`,
   ),
   hints: [
-    "Any two servers include one that has Ann's entry. Does m have to choose that one?",
-    "Get Ann confirmed without letting n1 catch up. Then let n1 be one of the two that m hears from.",
+    "Any two servers include one that has Ann's entry. Does mgr have to choose that one?",
+    "Get Ann confirmed without letting n1 catch up. Then let n1 be one of the two that mgr hears from.",
   ],
   solution: `deliver.ann.n2.SignUp deliver.n2.n3.Ship deliver.n3.n2.Stored deliver.n2.ann.Confirmed
-    request.m.Failover fire.m.timeout deliver.m.n1.Freeze deliver.m.n3.Freeze deliver.n1.m.Frozen
-    deliver.n3.m.Frozen deliver.m.n1.Promote`,
+    request.mgr.Failover fire.mgr.timeout deliver.mgr.n1.Freeze deliver.mgr.n3.Freeze deliver.n1.mgr.Frozen
+    deliver.n3.mgr.Frozen deliver.mgr.n1.Promote`,
   anomaly: "log divergence",
   explanation:
     "A longer log includes a shorter one only if the same leader wrote both. These logs had diverged, and two entries " +
@@ -78,7 +78,7 @@ export const puzzle = definePuzzle({
     rows: { memory: 1, disk: 0 },
     show({ id, node, reports }) {
       if (id === "ann") return undefined;
-      if (id === "m") {
+      if (id === "mgr") {
         const { best } = node as code.Manager;
         return { memory: [[{ text: best.id ? `best: ${best.id}` : "manager", look: "plain" }]] };
       }
