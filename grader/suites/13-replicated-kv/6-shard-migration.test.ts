@@ -1,7 +1,12 @@
 import { describe, test } from "vitest";
-import { checkModel, fuzz, runScenario } from "#engine/testkit/index.ts";
+import { checkInTurn, checkModel, fuzz, runScenario } from "#engine/testkit/index.ts";
 import * as work from "#work/13-replicated-kv";
-import { checkDuplicateEntries, checkShardRestarts, checkShardSnapshots } from "./directed/shards.ts";
+import {
+  checkDuplicateEntries,
+  checkShardRestarts,
+  checkShardSeparation,
+  checkShardSnapshots,
+} from "./directed/shards.ts";
 import { type ShardFeatures, ShardsModel } from "./model/shards.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -53,8 +58,12 @@ describe("Step 4: Fail over in mid-move", () => {
 
 describe("Costs and conventions", () => {
   test("a group hands over only the shard that moves, and then deletes it", () =>
-    checkShards(
-      { moves: true, duplicates: true, failovers: true, snapshots: true, gradesMinorRules: true },
-      10,
+    checkInTurn(
+      () => checkShardSeparation(work),
+      () =>
+        checkShards(
+          { moves: true, duplicates: true, failovers: true, snapshots: true, gradesMinorRules: true },
+          10,
+        ),
     ));
 });

@@ -12,7 +12,7 @@ import { app } from "#lib/sim";
 import type { Exercise, ReaderMessage } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
 import { type ReaderFeatures, ReaderModel } from "./model/reader.ts";
-import { checkReadIndexes } from "./model/reader-scripts.ts";
+import { checkReadIndexes, checkRotation } from "./model/reader-scripts.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -77,5 +77,8 @@ describe("Step 2: The read index", () => {
 
 describe("Costs and conventions", () => {
   test("retries come every retryMs, rotate through the column stores, and stop with the result", () =>
-    checkReader({ engines: ["columns", "columns", "rows"], gradesMinorRules: true }, 60));
+    checkInTurn(
+      () => checkRotation(exercise),
+      () => checkReader({ engines: ["columns", "columns", "rows"], gradesMinorRules: true }, 60),
+    ));
 });

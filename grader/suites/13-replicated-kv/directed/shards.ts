@@ -208,3 +208,25 @@ export function checkShardSnapshots(work: Exercise): void {
     }),
   );
 }
+
+/** Moves one of a group's initial shards, and looks for its values in the snapshot, and for another's in the Handover. */
+export function checkShardSeparation(work: Exercise): void {
+  checkDirectedRuns(
+    [1, 2].map((keyCount) => (run) => {
+      const keys = [vary("k1"), vary("k2")].slice(0, keyCount);
+      const owners = new Map(Array.from({ length: shardCount }, (_, shard) => [shard, "A"]));
+      const layout = { groups: { A: ["a1", "a2"], B: ["b1", "b2"] }, keys, clients: ["c1"], owners };
+      const features = { moves: true, gradesMinorRules: true } as const;
+      const model = new ShardsModel(work, run.fixedChoices, run.trace, features, layout);
+      const source = model.getGroup("A");
+      for (const [i, key] of keys.entries()) {
+        const value = vary(`value${i}.`);
+        model.contract.unread.add(value);
+        model.commitProbe(source, { op: "put", key, value });
+      }
+      run.step("A started with every shard, and moved one of them to B");
+      model.completeMove(model.startMove(shardOf(keys[0] as string), "B"));
+      model.contract.checkSnapshot(source);
+    }),
+  );
+}

@@ -39,3 +39,28 @@ export function checkReadIndexes(work: Exercise, crashes: boolean): void {
     listOverlaps(crashes),
   );
 }
+
+/** Tests that a duplicate of the ReadState leaves a query's rotation alone, whichever store it has reached. */
+export function checkRotation(work: Exercise): void {
+  const storeCount = 4;
+  const scripts = [0, 1, 2, 3].map(
+    (retryCount): ReaderRun => ({
+      situation: `no column store replies, and a duplicate of the ReadState arrives after ${pluralize(retryCount, "timeout")}`,
+      run(r1, node) {
+        node.gradesMinorRules = true;
+        r1.events.query.run();
+        const findReadState = () =>
+          node.network.delivered.find(({ message }) => message.type === "ReadState");
+        node.runHealthy(r1.timeScaleMs, () => findReadState() !== undefined);
+        node.advance((retryCount + 0.5) * r1.timeScaleMs);
+        const readState = findReadState();
+        if (readState) node.transmit(readState);
+        node.advance(storeCount * r1.timeScaleMs);
+      },
+    }),
+  );
+  checkScriptedRuns<ReaderMessage, ReaderModel>(
+    (random, node) => new ReaderModel(work, random, node, { engines: ["columns"], storeCount }),
+    scripts,
+  );
+}

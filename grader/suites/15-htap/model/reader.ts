@@ -34,6 +34,8 @@ export interface ReaderFeatures {
   /** Ends the run with an outage that interrupts a query at each of its steps. */
   readonly longOutage?: boolean;
   readonly hasNoDownStores?: boolean;
+  /** The number of column stores, which is otherwise drawn from the seed. */
+  readonly storeCount?: number;
   readonly gradesMinorRules?: boolean;
 }
 
@@ -100,7 +102,7 @@ export class ReaderModel
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<ReaderMessage>, features: ReaderFeatures) {
     super(work, random, node, features);
-    const columnStores = drawNodeIds(random, random.between(1, 5), "col");
+    const columnStores = drawNodeIds(random, features.storeCount ?? random.between(1, 5), "col");
     this.#config = {
       rowStore: random.pick(["db", "db2"]),
       columnStores,
