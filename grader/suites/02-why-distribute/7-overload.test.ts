@@ -34,7 +34,9 @@ describe("Step 1: Retry budgets", () => {
       (random, trace) => {
         const config = { timeoutMs: 200, backoffMs: 20, maxAttempts: 2, maxTokens: 3_000, retryCost: 10 };
         const client = new BudgetedClientModel(work, random, trace, { config });
-        for (let id = 0; id < largeCount; id++) client.call(id);
+        // With fixed IDs, a recording of someone else's solution would pass.
+        const firstId = 10_000 * random.between(1, 1_000);
+        for (let id = firstId; id < firstId + largeCount; id++) client.call(id);
         client.finish();
         const { backoffsMs } = client;
         const [delayMs, count] = backoffsMs
