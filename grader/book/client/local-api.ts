@@ -22,6 +22,6 @@ export function onFileSaved(listener: (file: string) => void): () => void {
 }
 
 /** Calls the listener whenever the terminal or a page has recorded a verdict, or chosen a path. */
-export function onReport(listener: () => void): void {
-  addEventListener("workbook:report", listener);
+export function onReport(listener: (subject: "progress" | "path") => void): void {
+  addEventListener("workbook:report", (event) => listener((event as CustomEvent).detail.subject));
 }

@@ -60,14 +60,11 @@ addEventListener("storage", ({ key }) => key?.startsWith(puzzleKeyPrefix) && sho
 for (const input of document.querySelectorAll<HTMLInputElement>(".path-choice input"))
   input.addEventListener("change", () => syncPath(input.value as PathChoice));
 if (isLocalServer) {
-  const sync = () => {
-    syncProgress();
-    syncPath();
-  };
-  onReport(sync);
+  onReport((subject) => (subject === "path" ? syncPath() : syncProgress()));
   // An edit can take a pass away, and undoing it brings the pass back.
   onFileSaved(() => syncProgress());
-  sync();
+  syncProgress();
+  syncPath();
 }
 // Reading online must work even if the cache doesn't.
 const offlineSetup = enableOfflineUse().catch(console.warn);

@@ -94,17 +94,26 @@ export function retryFigures(): void {
   dispatchEvent(new Event("retry-figures"));
 }
 
+/** Grading saves the code, so once the server is known to report that, a verdict would only rerun the same code. */
+let areSavesReported = false;
+
 /**
  * Calls the listener when a file is saved, the editor's code is graded, or the reader asks for a retry. Returns a
  * function that unsubscribes.
  */
 export function onCodeChange(listener: () => void): () => void {
-  const stop = onFileSaved(listener);
-  addEventListener("graded", listener);
+  const stop = onFileSaved(() => {
+    areSavesReported = true;
+    listener();
+  });
+  const onGraded = () => {
+    if (!areSavesReported) listener();
+  };
+  addEventListener("graded", onGraded);
   addEventListener("retry-figures", listener);
   return () => {
     stop();
-    removeEventListener("graded", listener);
+    removeEventListener("graded", onGraded);
     removeEventListener("retry-figures", listener);
   };
 }

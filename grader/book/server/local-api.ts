@@ -43,11 +43,13 @@ export function localApiPlugin(root: string): Plugin {
     name: "workbook:local-api",
     apply: "serve",
     configureServer(server) {
-      const reports = [getProgressPath(root), getPathSettingsFile(root)];
-      server.watcher.add([exercisePath(root), ...reports]);
-      const onReport = (file: string) =>
-        reports.some((report) => toProjectPath(root, file) === toProjectPath(root, report)) &&
-        server.ws.send("workbook:report", {});
+      const reports = { progress: getProgressPath(root), path: getPathSettingsFile(root) };
+      server.watcher.add([exercisePath(root), ...Object.values(reports)]);
+      const onReport = (file: string) => {
+        for (const [subject, report] of Object.entries(reports))
+          if (toProjectPath(root, file) === toProjectPath(root, report))
+            server.ws.send("workbook:report", { subject });
+      };
       server.watcher.on("add", onReport).on("change", onReport);
       server.middlewares.use(rejectCrossOrigin);
       server.middlewares.use(serveFiles(root));

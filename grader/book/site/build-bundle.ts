@@ -21,6 +21,16 @@ const simulatorChunk = {
   test: /[\\/]lib[\\/](check|exercise|history|nemesis|random|sim|trace)[\\/]index\.ts$/,
 };
 const playerChunk = { name: "player", test: /[\\/]drawing[\\/](player[\\/]player|event-list)\.tsx?$/ };
+/** Each of these has a kilobyte or two, and the figures of most chapters use several. */
+const figurePartsChunk = {
+  name: "figure-parts",
+  test: /[\\/](figures[\\/](message-on-link|score)|drawing[\\/]scenes[\\/](tracking|values))\.tsx?$/,
+};
+/** The same goes for the helpers of scenes, in a worker. */
+const sceneHelpersChunk = {
+  name: "scene-helpers",
+  test: /[\\/]drawing[\\/](chip|find-strings|summarize|scenes[\\/](tracking|values))\.ts$/,
+};
 
 const needsImporter = (source: string) => /(worker\.ts|\.css)$/.test(source);
 
@@ -91,7 +101,7 @@ async function bundle(root: string, { source, entries }: Job): Promise<BookFiles
           entryFileNames: path,
           chunkFileNames: `${stem}.js`,
           assetFileNames: `${stem}[extname]`,
-          codeSplitting: { groups: [simulatorChunk] },
+          codeSplitting: { groups: [simulatorChunk, sceneHelpersChunk] },
         },
         // A worker imports modules of lib on demand, so that warning is expected.
         checks: { ineffectiveDynamicImport: false, bundlerTimings: false },
@@ -109,7 +119,7 @@ async function bundle(root: string, { source, entries }: Job): Promise<BookFiles
         input: needsImporter(source) ? "importer" : `/${source}`,
         output: {
           entryFileNames: needsImporter(source) ? "importer.js" : path,
-          codeSplitting: { groups: [playerChunk] },
+          codeSplitting: { groups: [playerChunk, figurePartsChunk] },
         },
         checks: { bundlerTimings: false },
       },

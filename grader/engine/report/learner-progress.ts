@@ -51,7 +51,8 @@ export function recordSummaries(root: string, summaries: readonly PartSummary[])
   const store = new ProgressStore(root);
   const scores = store.listScores();
   const latest = findLatestPart(summaries, (id) => scores.find(({ part }) => part === id)?.points);
-  if (latest !== undefined) updatePathSettings(root, { latest });
+  // Every open page fetches the settings again when their file is written.
+  if (latest !== undefined && latest !== readPathSettings(root).latest) updatePathSettings(root, { latest });
   store.record(summaries);
 }
 
