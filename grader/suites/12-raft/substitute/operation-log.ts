@@ -37,6 +37,11 @@ export class OperationLog {
   readonly #operations: LogOperation[] = [];
   #reconfigurations: Reconfiguration[] = [];
 
+  /** The number of operations that the checkpoint replaces. */
+  get discardedCount(): number {
+    return this.#discardedCount;
+  }
+
   get length(): number {
     return this.#discardedCount + this.#operations.length;
   }

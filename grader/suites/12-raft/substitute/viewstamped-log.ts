@@ -26,6 +26,11 @@ export class ViewstampedLog implements Node<Message, Timer> {
   /** The server whose StartViewChange made this incarnation join the view. No other gets a DoViewChange in it. */
   #initiator: NodeId | null = null;
   #reportedCount = 0;
+  /**
+   * Whether this incarnation has followed a primary, or led a majority. Until then it reports only its checkpoint, as a
+   * restarted Raft does, so that an application's mistakes about stale state show on both.
+   */
+  #hasRejoined = false;
   /** The servers that have responded since this one took its role and, for a primary, the length of their logs. */
   readonly #responses = new Map<NodeId, number>();
   /** The updates of this view that overtook an earlier one, by offset. */
@@ -172,6 +177,7 @@ export class ViewstampedLog implements Node<Message, Timer> {
       if (log.merge(ctx.disk, early)) this.#earlySuffixes.delete(offset);
     ctx.send(primary, { type: "PrepareOk", view, count: log.length });
     log.commitCount = Math.max(log.commitCount, commitCount);
+    this.#hasRejoined = true;
     this.#reportCommitted(ctx);
   }
 
@@ -188,6 +194,7 @@ export class ViewstampedLog implements Node<Message, Timer> {
     if (this.#role !== "primary") return;
     this.#responses.set(sender, Math.max(count, this.#responses.get(sender) ?? 0));
     while (this.#majorityHas(this.#log.commitCount + 1)) this.#log.commitCount++;
+    this.#hasRejoined ||= this.#majorityHas(this.#log.commitCount);
     this.#reportCommitted(ctx);
     if (!this.#isReconfiguring && !this.#roster.includes(ctx.self)) this.#role = "backup";
   }
@@ -198,7 +205,8 @@ export class ViewstampedLog implements Node<Message, Timer> {
   }
 
   #reportCommitted(ctx: LogContext): void {
-    const { checkpoint, offset, operations } = this.#log.read(this.#reportedCount, this.#log.commitCount);
+    const end = this.#hasRejoined ? this.#log.commitCount : this.#log.discardedCount;
+    const { checkpoint, offset, operations } = this.#log.read(this.#reportedCount, end);
     if (checkpoint) ctx.send(app, { type: "Restore", lastIncludedIndex: offset, data: checkpoint.data });
     this.#reportedCount = offset;
     for (const operation of operations) {
