@@ -58,11 +58,21 @@ export class Peers {
   }
 
   #createRow(key: string, version: Version, isTombstone: boolean): Row {
-    const earlier = this.#written.find((row) => row.key === key && versionsEqual(row.version, version));
-    if (earlier) return earlier;
-    const row = { key, version, value: isTombstone ? null : drawString(this.#setup.random) };
-    this.#written.push(row);
-    return row;
+    return (
+      this.#findWritten(key, version) ??
+      this.register({ key, version, value: isTombstone ? null : drawString(this.#setup.random) })
+    );
+  }
+
+  #findWritten(key: string, version: Version): Row | undefined {
+    return this.#written.find((row) => row.key === key && versionsEqual(row.version, version));
+  }
+
+  /** Records a script's row, so that no later write has another value for its version. Returns the row that has it. */
+  register(row: Row): Row {
+    const earlier = this.#findWritten(row.key, row.version);
+    if (!earlier) this.#written.push(row);
+    return earlier ?? row;
   }
 
   /** Stores a row on a random subset of the other replicas. */

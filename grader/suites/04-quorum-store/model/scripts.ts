@@ -30,7 +30,7 @@ export class Scripts {
   }
 
   #createRow(counter: number, writer: NodeId, key = this.#key): Row {
-    return makeRow(key, counter, writer, vary(`${writer}.${counter}`));
+    return this.#cluster.register(makeRow(key, counter, writer, vary(`${writer}.${counter}`)));
   }
 
   /** Returns three rows. The second beats the first on its node ID alone, and the last is the oldest. */
