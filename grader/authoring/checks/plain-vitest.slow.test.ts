@@ -24,6 +24,8 @@ async function runVitest(slug: string, folder: string, filter: string, title?: s
       done();
     },
   });
+  // Vitest pipes each worker's output to the stream, so the first one to exit would close it.
+  stream.end = () => stream;
   const alias = [
     { find: `#work/${slug}`, replacement: join(folder, "index.ts") },
     { find: /^#work\/(.+)$/, replacement: solutionPath(projectRoot, "$1", "index.ts") },
@@ -89,7 +91,8 @@ describe.each(isFull ? await listCoreChapters(projectRoot) : ["10-two-phase-comm
 
   const failingTests = readFailingTests(projectRoot, slug);
   const wrong = listVariants(projectRoot, slug).filter(
-    ({ name, expect }) =>
+    ({ kind, name, expect }) =>
+      kind === "wrong" &&
       // Vitest has no step limit, and can't run the model checker.
       failingTests.has(name) &&
       !needsGrader.includes(expect?.anomalyName ?? "") &&
