@@ -125,6 +125,16 @@ test("a 0 ms timer that keeps setting itself fails the run instead of hanging", 
   );
 });
 
+test("events are no livelock if the caller advances the clock between them", () => {
+  const sim = new Simulation({ seed: 1, nodes: { n1: () => new Server() } });
+  for (let ms = 1; ms <= 60_000; ms++) {
+    sim.runUntil(ms);
+    sim.at(ms, () => {});
+    sim.runUntil(ms);
+  }
+  expect(sim.failure).toBeUndefined();
+});
+
 test("a message flood fails the run and names the message types", () => {
   // Each Ball triggers two more, so the traffic grows exponentially.
   const player = (other: NodeId): Node<{ type: string }> => ({

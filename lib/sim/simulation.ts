@@ -60,6 +60,8 @@ export class Simulation {
   /** The event that `next` returned and that is waiting for `apply`. */
   #event: MutableSimEvent | undefined;
   #entry: QueueEntry | undefined;
+  /** The time of the latest event. `now` is later if the caller has advanced the clock since. */
+  #lastEventMs = 0;
   #eventsThisInstant = 0;
 
   /** Creates a simulation in which every node and application is scheduled to start at time 0. */
@@ -149,7 +151,8 @@ export class Simulation {
     while (this.failure === undefined) {
       const entry = this.#queue.pop(untilMs);
       if (entry === undefined) return undefined;
-      this.#eventsThisInstant = entry.ms === this.now ? this.#eventsThisInstant + 1 : 0;
+      this.#eventsThisInstant = entry.ms === this.#lastEventMs ? this.#eventsThisInstant + 1 : 0;
+      this.#lastEventMs = entry.ms;
       this.#queue.now = entry.ms;
       if (this.#eventsThisInstant > maxEventsPerInstant) return this.#failOnLivelock(entry);
       this.#entry = entry;

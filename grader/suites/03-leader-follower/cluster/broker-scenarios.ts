@@ -105,9 +105,6 @@ function createRandomScenario(name: string, faults: readonly FaultKind[], isPerm
 /** The number of records in the workload that costs are measured on. */
 export const loadRecordCount = 1_200;
 
-const noTakeoverUnderLoad =
-  "Its clients retry a thousand appends, so a long pause would look like an endless exchange of messages.";
-
 /** Plans a steady stream of appends from two producers, and a consumer that polls and commits. */
 export function planLoad(setting: ScenarioContext): LogClusterOptions {
   const random = setting.random("values");
@@ -187,7 +184,6 @@ export const brokerScenarios = {
   logAllFaults: createRandomScenario("03/log-all-faults", faultKinds, true),
   logLoad: scenario<Exercise>({
     name: "03/log-load",
-    noTakeover: noTakeoverUnderLoad,
     faultsMs: 0,
     healMs,
     build: (setting) => createLogCluster(setting, planLoad(setting)),
@@ -195,7 +191,6 @@ export const brokerScenarios = {
   /** A broker is lost late in the measured workload, the others restart, and then the oldest appends are repeated. */
   logLoadLoss: scenario<Exercise>({
     name: "03/log-load-loss",
-    noTakeover: noTakeoverUnderLoad,
     faultsMs: 0,
     healMs: 3 * healMs,
     build(setting) {
