@@ -2,6 +2,7 @@
 
 import { transformSync } from "esbuild";
 import { describe, expect, test } from "vitest";
+import { findImports } from "#engine/compiler/find-imports.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { projectRoot, suiteFolders, suitePath } from "#engine/course/paths.ts";
 import { codeQuestionKinds, type QuizQuestion } from "#engine/course/question.ts";
@@ -55,7 +56,7 @@ async function loadRenamedPuzzle(
   const source = readTextFile(suitePath(projectRoot, slug, suiteFolders.puzzles, material.name, "puzzle.ts"));
   const publicCode = rename(material.publicCode);
   const imports = new Map([["./code.ts", await loadPuzzleCode(compilePuzzleCode(publicCode))]]);
-  for (const [, path = ""] of source.matchAll(/ from "(#.+)";$/gm)) imports.set(path, await import(path));
+  for (const path of findImports(source)) if (!imports.has(path)) imports.set(path, await import(path));
   const { code } = transformSync(rename(source), { loader: "ts", format: "cjs" });
   const module = { exports: {} as { puzzle: Puzzle } };
   new Function("module", "require", code)(module, (path: string) => imports.get(path));

@@ -23,6 +23,8 @@ export interface ExamQuestion extends Omit<QuizQuestion, "id" | "missed" | "runR
   readonly puzzle?: string;
   /** The code of that puzzle as students have seen it, but with the question's names and values. */
   readonly publicCode?: string;
+  /** The rule of that puzzle, likewise. */
+  readonly rule?: string;
 }
 
 /** A part that an exam may ask about. */
@@ -164,6 +166,7 @@ function createPuzzlePools(puzzle: FlawedPuzzle, part: string): QuestionPool[] {
           ...toExamQuestion(renameQuestion(question, rename), fingerprint),
           puzzle: puzzle.name,
           publicCode: rename(puzzle.publicCode),
+          rule: rename(puzzle.rule),
         });
       }
       return [...questions.values()];

@@ -8,6 +8,8 @@ export interface CuedQuestion
   extends Pick<QuizQuestion, "setting" | "run" | "question" | "code" | "choices" | "answer"> {
   /** The code of the public puzzle, if the question is about one. */
   readonly publicCode?: string;
+  /** The rule that such a question's setting ends with. */
+  readonly rule?: string;
 }
 
 /** Scores a choice. A student who follows the cue picks one of the choices with the highest score. */
@@ -58,9 +60,9 @@ const scores: { readonly [name: string]: SurfaceCue } = {
     const words = new Set(listWords(run.join(" ")));
     return listWords(choice).filter((word) => words.has(word)).length;
   },
-  "has the most words of the rule": (choice, { setting }) => {
+  "has the most words of the rule": (choice, { rule = "" }) => {
     const words = new Set(listWords(choice));
-    return new Set(listWords(setting.split("Rule: ")[1] ?? "").filter((word) => words.has(word))).size;
+    return new Set(listWords(rule).filter((word) => words.has(word))).size;
   },
   "mentions a fault": (choice) => Number(/crash|duplicate|timer|lost/.test(choice)),
   "has a message that no other has": (choice, { choices }) => Number(hasOwnMessage(choice, choices)),
