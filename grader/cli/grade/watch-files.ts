@@ -8,6 +8,13 @@ export interface FileChange {
   readonly file?: string;
 }
 
+/** Controls the watching that {@link watchFolders} has started. */
+export interface FolderWatcher {
+  /** Reports a change at once, without waiting for its event or the next poll. */
+  scan(): void;
+  stop(): void;
+}
+
 interface FileStamp {
   readonly mtimeMs: number;
   readonly size: number;
@@ -17,10 +24,10 @@ const pollMs = 500;
 const debounceMs = 30;
 
 /**
- * Calls `onChange` when a TypeScript file in the overlay changes, and returns a function that stops watching. It also
- * polls twice a second, because network drives, containers and WSL don't always deliver file system events.
+ * Calls `onChange` when a TypeScript file in the overlay changes. It also polls twice a second, because network drives,
+ * containers and WSL don't always deliver file system events.
  */
-export function watchFolders(overlay: Overlay, onChange: (change: FileChange) => void): () => void {
+export function watchFolders(overlay: Overlay, onChange: (change: FileChange) => void): FolderWatcher {
   let previous = readStamps(overlay);
   let debounceTimer: NodeJS.Timeout | undefined;
   const scan = () => {
@@ -44,10 +51,13 @@ export function watchFolders(overlay: Overlay, onChange: (change: FileChange) =>
   };
   const watchers = overlay.flatMap((folder) => tryWatch(folder, scheduleScan) ?? []);
   const poll = setInterval(scan, pollMs);
-  return () => {
-    clearInterval(poll);
-    clearTimeout(debounceTimer);
-    for (const watcher of watchers) watcher.close();
+  return {
+    scan,
+    stop() {
+      clearInterval(poll);
+      clearTimeout(debounceTimer);
+      for (const watcher of watchers) watcher.close();
+    },
   };
 }
 

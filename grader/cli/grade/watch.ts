@@ -36,7 +36,7 @@ import {
   snapshotCode,
 } from "./run.ts";
 import { addWarnings } from "./warnings.ts";
-import { type FileChange, watchFolders } from "./watch-files.ts";
+import { type FileChange, type FolderWatcher, watchFolders } from "./watch-files.ts";
 
 /**
  * Regrades a chapter on every save, starting with the step and the part that the learner is working on. The
@@ -56,6 +56,7 @@ class WatchSession {
   readonly #request: GradeRequest;
   readonly #target: ChapterTarget;
   #status = 1;
+  #watcher: FolderWatcher | undefined;
   /** Cancels the run that is in progress, if there is one. */
   #running: AbortController | undefined;
   #pendingChange: FileChange | undefined;
@@ -74,7 +75,7 @@ class WatchSession {
       this.#finish = done;
     });
     const overlay = resolveOverlay(root, this.#target.slug, against);
-    const stopWatching = watchFolders(
+    this.#watcher = watchFolders(
       [...overlay, ...listLayerSlugs(this.#target.slug).flatMap((layer) => getLayerOverlay(overlay, layer))],
       (change) => void this.#grade(change),
     );
@@ -82,7 +83,7 @@ class WatchSession {
     await this.#grade({});
     const status = await ended;
     stopListening();
-    stopWatching();
+    this.#watcher.stop();
     release();
     await this.#grader.close();
     return status;
@@ -200,6 +201,9 @@ class WatchSession {
         }),
       );
     }
+    // A short run can load a newer save and end before the event arrives, and would credit the code from before it.
+    this.#watcher?.scan();
+    signal.throwIfAborted();
     return finishGrading(request, [show([])]);
   }
 
