@@ -23,7 +23,7 @@ export interface ExamQuestion extends Omit<QuizQuestion, "id" | "missed" | "runR
   readonly puzzle?: string;
   /** The code of that puzzle as students have seen it, but with the question's names and values. */
   readonly publicCode?: string;
-  /** The rule of that puzzle, likewise. */
+  /** The rule that the puzzle's protocol must keep, with the question's names and values. */
   readonly rule?: string;
 }
 
