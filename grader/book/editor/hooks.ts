@@ -42,15 +42,13 @@ export function useGrading(
   workspace: WorkspaceFiles,
   rubric: Rubric,
   onStart: (parts: readonly PartRubric[]) => void,
-  /** Whether the code comes from a shared link, in which case the reader's own saved verdict is left alone. */
-  isShared: boolean,
 ) {
   const [recheck, setRecheck] = useState<string>();
   const [stepsBefore, setStepsBefore] = useState<{ readonly [part: string]: number }>({});
   const [failure, setFailure] = useState<GradingFailure>();
-  const [state, setState] = useState<GradingState>(() => (isShared ? { kind: "idle" } : loadVerdict(rubric)));
+  const [state, setState] = useState<GradingState>(() => loadVerdict(rubric));
   useLayoutEffect(() => {
-    if (!isShared) saveVerdict(state);
+    saveVerdict(state);
   }, [state]);
   const gradeParts = async (parts: readonly PartRubric[], current = parts[0] as PartRubric) => {
     const start = performance.now();
@@ -60,9 +58,9 @@ export function useGrading(
     setState({ kind: "running", parts: [] });
     setFailure(undefined);
     setRecheck(undefined);
-    const record = isShared ? () => {} : createRecorder(createFingerprinter(workspace, texts));
-    const holdup = isShared ? undefined : readHoldup([current, ...parts]);
-    if (!isShared) setStepsBefore(countSavedSteps(rubric));
+    const record = createRecorder(createFingerprinter(workspace, texts));
+    const holdup = readHoldup([current, ...parts]);
+    setStepsBefore(countSavedSteps(rubric));
     onStart(parts);
     const result = await grade({
       source,
@@ -83,7 +81,7 @@ export function useGrading(
         const fixed = rechecked && formatFixedFailures(rechecked, holdup?.failedTests);
         if (fixed) setRecheck(fixed);
         ms ??= performance.now() - start;
-        if (!isShared) rememberFailures(result);
+        rememberFailures(result);
         const done = { kind: "done", result, ms, texts, isFinal: false } as const;
         setState((current) => (current.kind === "done" ? { ...current, ...done } : done));
       },
@@ -93,7 +91,7 @@ export function useGrading(
       },
     });
     if (!result) return;
-    if (!isShared) for (const part of result.verdict.parts) rememberLayerPart(source, part);
+    for (const part of result.verdict.parts) rememberLayerPart(source, part);
     // The page listens for this event to rerun its figures.
     dispatchEvent(new CustomEvent("graded", { detail: result.verdict }));
     setState((current) => (current.kind === "done" ? { ...current, isFinal: true } : current));

@@ -300,32 +300,4 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
     const { text } = await expectSameVerdict("09-consistency-models", "09.4", { "checker.ts": checker });
     expect(text).toMatch(/Search too slow.*got 1\d{6}\./);
   });
-
-  test("a shared link shows the failing run without touching the recipient's code", async () => {
-    const slug = "01-first-node";
-    const texts = readFiles(buildVariantOverlay(projectRoot, slug, "reply-before-sync"));
-    const context = await browser.newContext({ permissions: ["clipboard-read", "clipboard-write"] });
-    const page = await context.newPage();
-    const storage = {
-      [`work/${slug}`]: JSON.stringify(texts),
-      [`file/${slug}`]: "server.ts",
-      workspace: "open",
-    };
-    await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(storage)})`);
-    await page.goto(`${book.base}${slug}.html#011-a-durable-rpc-server`);
-    await page.getByRole("button", { name: /^Grade 01\.1/ }).click();
-    await page.getByRole("button", { name: "Copy a link" }).first().click({ timeout: 300_000 });
-    await page.getByRole("button", { name: "Copied" }).waitFor();
-    const link = (await page.evaluate("navigator.clipboard.readText()")) as string;
-    await context.close();
-
-    const other = await browser.newPage();
-    await other.addInitScript(`localStorage.setItem("work/${slug}/server.ts", '{"text":"// mine"}')`);
-    await other.goto(link);
-    await other.getByRole("button", { name: "Play the run" }).click();
-    await other.locator("#results").getByText("Lost write").first().waitFor();
-    await other.locator(".crash-mark").waitFor();
-    expect(await other.evaluate(`localStorage.getItem("work/${slug}/server.ts")`)).toBe('{"text":"// mine"}');
-    await other.close();
-  });
 });

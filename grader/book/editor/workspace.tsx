@@ -16,7 +16,6 @@ import {
   followPages,
   hasRoomForBoth,
   preserveScroll,
-  setLayout,
   showText,
   showTextOnLinks,
   showWorkbench,
@@ -27,8 +26,6 @@ import { useNavigation } from "./navigation.ts";
 import { listTestDiagnostics, ResultsPane } from "./results/results-pane.tsx";
 import { StepBanner } from "./results/step-banner.tsx";
 import { useSelection } from "./selection.ts";
-import { readSharedRun, type SharedRun } from "./share-link.ts";
-import { SharedRunPrompt } from "./shared-run.tsx";
 import { Splitter } from "./splitter.tsx";
 import { StatusBar } from "./status-bar.tsx";
 import { StorageNotices } from "./storage/storage-notices.tsx";
@@ -56,17 +53,11 @@ export async function openWorkspace(
   isRestored = false,
 ): Promise<void> {
   if (!showTarget) {
-    const shared = await readSharedRun();
-    const [workspace, rubric] = await Promise.all([
-      WorkspaceFiles.open(slug, shared?.texts),
-      fetchRubric(slug),
-    ]);
+    const [workspace, rubric] = await Promise.all([WorkspaceFiles.open(slug), fetchRubric(slug)]);
     if (!rubric) return;
-    const initialTarget = target ?? Object.keys(shared?.texts ?? {})[0];
     showTextOnLinks();
     followPages();
-    render(<Workspace {...{ workspace, rubric, initialTarget, shared, isRestored }} />, container);
-    if (shared) setLayout("full");
+    render(<Workspace {...{ workspace, rubric, isRestored }} initialTarget={target} />, container);
   } else showTarget(target);
   showWorkbench(isRestored);
 }
@@ -100,20 +91,19 @@ interface WorkspaceProps {
   readonly workspace: WorkspaceFiles;
   readonly rubric: Rubric;
   readonly initialTarget: EditorTarget | undefined;
-  readonly shared: SharedRun | undefined;
   readonly isRestored: boolean;
 }
 
 /** Holds the workspace's state, and connects the editor to grading. */
-function useWorkspace({ workspace, rubric, initialTarget, shared, isRestored }: WorkspaceProps) {
+function useWorkspace({ workspace, rubric, initialTarget, isRestored }: WorkspaceProps) {
   const files = [...new Set([...rubric.parts.flatMap(listPartFiles), ...workspace.files, protocolFile])];
   const initial = parseTarget(rubric, initialTarget);
   const navigation = useNavigation(initial.file ?? findInitialFile(rubric) ?? files[0] ?? "", files);
   const { file, followedLine, part: stepPart } = navigation.place;
-  const [pane, showPane] = useState<PaneName>(shared ? "Result" : "Code");
+  const [pane, showPane] = useState<PaneName>("Code");
   const language = useLanguageClient(workspace);
   const [typeErrors, checkTypes] = useTypeErrors(workspace, rubric, language);
-  const { gradeParts, ...graded } = useGrading(workspace, rubric, checkTypes, shared !== undefined);
+  const { gradeParts, ...graded } = useGrading(workspace, rubric, checkTypes);
   const { grading } = graded;
   // A failing run may lead into the file of another part, but the reader is still working on the same one.
   const { partsToGrade, setCurrentPart } = usePartsToGrade(
@@ -154,7 +144,7 @@ function useWorkspace({ workspace, rubric, initialTarget, shared, isRestored }: 
     if (part && (step?.grades ?? true)) submit(false, [part]);
   };
   useEffect(() => {
-    if (initialTarget !== undefined && !shared) showTarget?.(initialTarget);
+    if (initialTarget !== undefined) showTarget?.(initialTarget);
   }, []);
   useEffect(() => {
     codeEditor.editor.current?.setDiagnostics(listTestDiagnostics(grading, workspace, file));
@@ -171,7 +161,7 @@ function Workspace(props: WorkspaceProps) {
   const { workspace, rubric } = props;
   const model = useWorkspace(props);
   const { file, pane, grading, selection, partsToGrade, showPane, openFile } = model;
-  useScoreCheck(workspace, grading, props.shared !== undefined);
+  useScoreCheck(workspace, grading);
   const findParts = (name: string) => findFileParts(rubric, name);
   const selectFile = (name: string) => {
     const part = choosePart(rubric, name, selection.current);
@@ -235,7 +225,7 @@ function Workspace(props: WorkspaceProps) {
 }
 
 function Results(props: PaneProps & { onSelectPart(part: PartRubric): void }) {
-  const { workspace, shared, model } = props;
+  const { workspace, model } = props;
   const { grading, failure, goTo: onGoTo } = model;
   const takeover = useTakeoverSlot(grading.kind === "running", model.showPane);
   const link = {
@@ -255,7 +245,7 @@ function Results(props: PaneProps & { onSelectPart(part: PartRubric): void }) {
   const verdict = (
     <>
       {failure && <RetryNotice message={failure.message} onRetry={failure.retry} />}
-      {(model.selection.verdict ?? (grading.kind === "running" && !shared)) && (
+      {(model.selection.verdict ?? grading.kind === "running") && (
         <StepBanner
           chapter={props.rubric.chapter}
           part={model.selection.part}
@@ -275,17 +265,13 @@ function Results(props: PaneProps & { onSelectPart(part: PartRubric): void }) {
         onGoTo={onGoTo}
       />
       <TypeErrorList errors={model.typeErrors} onGoTo={onGoTo} />
-      {shared && grading.kind === "idle" ? (
-        <SharedRunPrompt run={shared} link={link} />
-      ) : (
-        <ResultsPane
-          state={grading}
-          selection={model.selection}
-          link={link}
-          onMoveOn={moveOn}
-          onPassingRun={model.addPassingRun}
-        />
-      )}
+      <ResultsPane
+        state={grading}
+        selection={model.selection}
+        link={link}
+        onMoveOn={moveOn}
+        onPassingRun={model.addPassingRun}
+      />
     </>
   );
   return takeover.render(link, verdict);

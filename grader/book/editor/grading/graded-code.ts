@@ -33,10 +33,10 @@ export function createFingerprinter(
  * Compares the chapter's scores with its code after each edit and each grading. In a hosted book, only the editor can
  * change the code, so other pages can rely on the result. Under `npm start`, the server makes this comparison instead.
  */
-export function useScoreCheck(workspace: WorkspaceFiles, grading: unknown, isShared: boolean): void {
+export function useScoreCheck(workspace: WorkspaceFiles, grading: unknown): void {
   const texts = snapshotCode(workspace);
   useEffect(() => {
-    if (isLocalServer || isShared) return;
+    if (isLocalServer) return;
     const code = buildChapterCode(workspace, texts);
     recheckScores(workspace.slug, (part, graded) => detectCodeChange(code, part, graded));
   }, [JSON.stringify(texts), grading]);

@@ -1,8 +1,6 @@
 import { replaceLayers } from "#engine/compiler/add-layers.ts";
 import type { SubmissionSource } from "#engine/compiler/submission.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
-import { planShrinking } from "#engine/replay/diagnosis/request.ts";
-import type { FailureReport } from "#engine/replay/failure-report.ts";
 import { isLayerBlamed, listReplacedLayers } from "#engine/runner/layer-findings.ts";
 import { recheckHoldup } from "#engine/runner/recheck.ts";
 import {
@@ -27,19 +25,6 @@ export function startReplayWorker(source: SubmissionSource): WorkerClient {
   const worker = new WorkerClient();
   worker.send({ type: "load", source, settings: { seed: 0, runs: defaultRuns, unloadableFiles: {} } });
   return worker;
-}
-
-/**
- * Replays and shrinks a failing run of the given code. Resolves to undefined if the run doesn't fail or times out, and
- * rejects if the worker fails.
- */
-export async function explainRun(
-  source: SubmissionSource,
-  replay: string,
-): Promise<FailureReport | undefined> {
-  const worker = startReplayWorker(source);
-  return (await worker.diagnose(planShrinking(source.slug, replay)).finally(() => worker.terminate()))
-    ?.report;
 }
 
 /** A worker started in advance, so that grading doesn't have to wait for one to load. */

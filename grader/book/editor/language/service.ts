@@ -48,7 +48,7 @@ export interface SymbolDefinition extends FileOffset {
   readonly text: string;
 }
 
-// Comments can come from a shared link, so they may not contain HTML or anything that makes a request.
+// Comments can come from someone else's archive, so they may not contain HTML or anything that makes a request.
 const markdown = new MarkdownIt({ html: false }).disable(["image", "link", "autolink", "reference"]);
 
 /** The modules that are loaded even if no file imports them, so that `console` is declared and their names complete. */

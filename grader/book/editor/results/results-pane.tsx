@@ -30,7 +30,6 @@ import { takeCrashedTests } from "../grading/crash-marker.ts";
 import type { FinishedGrading, GradingState } from "../grading/request.ts";
 import { isStale } from "../grading/saved-verdict.ts";
 import type { ContractSelection } from "../selection.ts";
-import { ShareButton } from "../share-button.tsx";
 import type { WorkspaceFiles } from "../storage/workspace-files.ts";
 import { CallView } from "./call-view.tsx";
 import { NextStep } from "./next-step.tsx";
@@ -190,7 +189,7 @@ function ProgressView({ part, test, link: { onGoTo } }: Omit<FailureViewProps, "
 }
 
 function FailureView({ state, part, test, link }: FailureViewProps) {
-  const { workspace, onGoTo } = link;
+  const { onGoTo } = link;
   const report: FailureReport | undefined = state?.result.reports[test.id];
   const printed = state?.result.printed[test.id] ?? [];
   const { plot, cause } = test.outcome;
@@ -204,12 +203,6 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
   const lastCall = report?.calls?.shown.at(-1);
   const isCall = !run && lastCall?.result !== undefined && lastCall.input === mismatch?.label;
   const text = mismatch ? `${isCall ? "" : `${mismatch.label}. `}${mismatch.note}` : (description ?? message);
-  const sharedRun = {
-    texts: workspace.changedWithLayers,
-    replacedLayers: listReplacedLayers(part),
-    part: `${part.rubric.part} ${part.rubric.title}`,
-    test: test.name,
-  };
   return (
     <section class="verdict">
       <article class={test.status} tabindex={0} aria-live="polite">
@@ -228,7 +221,7 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
       </article>
       <QuotedLines {...{ cause, thrownAt, link }} />
       {run && state && (
-        <RunView {...{ run, link, cause }} texts={state.texts} replacedLayers={sharedRun.replacedLayers} />
+        <RunView {...{ run, link, cause }} texts={state.texts} replacedLayers={listReplacedLayers(part)} />
       )}
       <div class="failure-details">
         {plot && <TradeoffChart tradeoff={plot} measured={plot.measured} />}
@@ -242,9 +235,6 @@ function FailureView({ state, part, test, link }: FailureViewProps) {
         {report && !run && <CallView calls={report.calls} mismatch={mismatch} />}
         <PrintedLines lines={printed} scope={test.outcome.replay ? "in this run" : "in this test"} />
         {printed.length === 0 && <PartOutput part={part} isOpen={!run} />}
-        {run && state && !isLocalServer && !isStale(state, workspace) && (
-          <ShareButton run={{ ...sharedRun, replay: report.replay, cause: report.cause }} />
-        )}
       </div>
     </section>
   );

@@ -23,17 +23,6 @@ export interface FileStorage {
   adoptStub?(file: string): void;
 }
 
-/** Creates a read-only store for code that arrived in a shared link, and must never replace the reader's own. */
-export function createSharedStorage(texts: FileContents): FileStorage {
-  const message = "This code came from a shared link, so your changes to it can't be saved.";
-  return {
-    saveDelayMs: 0,
-    read: async () => texts,
-    write: () => Promise.reject(new Error(message)),
-    onChange: () => {},
-  };
-}
-
 /** The localStorage entry of an edited file. It includes the stub, because a later edition may have a different one. */
 interface SavedFile {
   readonly text: string;

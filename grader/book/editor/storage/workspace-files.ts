@@ -15,7 +15,6 @@ import { FileSaver } from "./file-saver.ts";
 import {
   createBrowserStorage,
   createFolderStorage,
-  createSharedStorage,
   type FileContents,
   type FileStorage,
 } from "./file-storage.ts";
@@ -78,30 +77,22 @@ export class WorkspaceFiles {
     });
   }
 
-  /** Opens the reader's own files or, if `shared` is given, the files from a shared link. */
-  static open(slug: string, shared?: FileContents): Promise<WorkspaceFiles> {
-    if (shared) return WorkspaceFiles.#load(slug, shared);
+  /** Opens the reader's own files. */
+  static open(slug: string): Promise<WorkspaceFiles> {
     const files = openChapters.get(slug) ?? WorkspaceFiles.#load(slug);
     openChapters.set(slug, files);
     files.catch(() => openChapters.delete(slug));
     return files;
   }
 
-  static async #load(slug: string, shared?: FileContents): Promise<WorkspaceFiles> {
+  static async #load(slug: string): Promise<WorkspaceFiles> {
     const stubLines = await stubs[`../../../suites/${slug}/stubs.json`]?.();
     // A handout may omit a chapter that is a layer of another.
     const texts = joinStubLines(stubLines ?? {});
-    const openStorage = () => (isLocalServer ? createFolderStorage(slug) : createBrowserStorage(slug, texts));
-    const files = new WorkspaceFiles(
-      slug,
-      texts,
-      shared ? createSharedStorage(selectLayerFiles(shared)) : openStorage(),
-    );
+    const storage = isLocalServer ? createFolderStorage(slug) : createBrowserStorage(slug, texts);
+    const files = new WorkspaceFiles(slug, texts, storage);
     const openLayer = async (layer: string) => {
-      const [own, substitute] = await Promise.all([
-        WorkspaceFiles.open(layer, shared && selectLayerFiles(shared, layer)),
-        fetchSubstitute(layer),
-      ]);
+      const [own, substitute] = await Promise.all([WorkspaceFiles.open(layer), fetchSubstitute(layer)]);
       own.onExternalChange((file) => files.#notify(`${layer}/${file}`));
       files.#layers.set(layer, { own, substitute });
     };

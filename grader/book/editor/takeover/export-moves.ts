@@ -22,13 +22,18 @@ export function formatMoveLink(played: MoveReplay, setup: string): string {
   return `${prefix}${body}~${hashForLink(body)}`;
 }
 
-/** Parses a URL's fragment, or returns undefined if it isn't a link to moves. */
+/** Parses a URL's fragment, or returns undefined if it isn't a link to a run. */
 export function parseMoveLink(fragment: string): LinkedMoves | undefined {
   // Some programs escape a link's punctuation.
   const text = fragment.replace(/%([0-7][\da-f])/gi, (_, code) =>
     String.fromCharCode(Number.parseInt(code, 16)),
   );
-  if (!text.startsWith(prefix)) return undefined;
+  if (!text.startsWith("#run=")) return undefined;
+  if (!text.startsWith(prefix))
+    return {
+      refusal:
+        "The book no longer opens links that carry code, so ask the sender for the run's replay string or a link to their moves.",
+    };
   const [replay = "", setupHash = "", ...checksum] = text.slice(prefix.length).split("~");
   if (checksum.join("~") !== hashForLink(`${replay}~${setupHash}`))
     return {
