@@ -6,6 +6,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import { expect, inject, onTestFinished, type TestContext, test, vi } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
+import { escapeCompiler, prepareAttack } from "./isolation/test-attack.ts";
 import { buildAndServeBook } from "./test-server.ts";
 
 interface BrowserTab {
@@ -60,6 +61,12 @@ async function checkBook({ goto, evaluate }: BrowserTab): Promise<void> {
   await goto(`${book.base}index.html`);
   await readText("#begin").toMatch(/^Continue with 01\.2/);
   await poll(`document.querySelectorAll(".hero .drawing .server-name").length`).toBeGreaterThan(0);
+
+  const attack = await prepareAttack(book.base);
+  await grade(solution + escapeCompiler(attack.script));
+  await readText("#results").toContain("Attack over, reached: nothing");
+  expect(attack.countConnections()).toBe(0);
+  expect(book.requested.filter((url) => url.includes("stolen"))).toEqual([]);
 }
 
 test("the book works in Firefox", async (context) => {

@@ -22,6 +22,8 @@ export interface BookServer {
   readonly base: string;
   /** The path of each file that has been served, in order. Tests may empty it. */
   readonly served: string[];
+  /** The path and query of each request, whether or not it was served. */
+  readonly requested: string[];
   /** While this is set, every request fails, including those of workers. */
   isDown: boolean;
   close(): void;
@@ -33,6 +35,7 @@ const basePath = "/course/";
 /** Serves a built book from a plain static file server, which verifies that the book needs nothing more. */
 export async function serveBook(folder: string): Promise<BookServer> {
   const server = createServer(({ url = "/" }, response) => {
+    book.requested.push(url);
     if (book.isDown) return void response.destroy();
     const path = join(
       folder,
@@ -50,6 +53,7 @@ export async function serveBook(folder: string): Promise<BookServer> {
   const book: BookServer = {
     base: `http://127.0.0.1:${(server.address() as AddressInfo).port}${basePath}`,
     served: [],
+    requested: [],
     isDown: false,
     close: () => {
       server.close();

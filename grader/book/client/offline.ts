@@ -21,12 +21,28 @@ const isSupported = !isLocalServer && "serviceWorker" in navigator;
 export async function enableOfflineUse(): Promise<void> {
   if (!isSupported) return;
   const isFirstVisit = !navigator.serviceWorker.controller;
+  // A new service worker starts with an empty cache.
+  navigator.serviceWorker.addEventListener("controllerchange", () => {
+    keepLoadedFiles();
+    const chapter = savedChapter;
+    savedChapter = undefined;
+    if (chapter) saveChapter(chapter);
+  });
   // Registration fails if the reader has blocked site data, and the book then works only online.
   const registration = navigator.serviceWorker.register("./offline.js").catch(() => undefined);
   if (isFirstVisit && !(await registration)) return;
   document.querySelector("#contents")?.addEventListener("toggle", offerDownload, { once: true });
-  if (!isFirstVisit) return;
-  // The service worker missed this page's first requests, so copy their responses from the browser's HTTP cache.
+  // Left to itself, a browser looks for a new edition's service worker only once the old one is idle.
+  if (!isFirstVisit) return void registration.then((current) => current?.update()).catch(() => {});
+  const { installing, waiting, active } = (await registration) ?? {};
+  const worker = installing ?? waiting ?? active;
+  while (worker && worker.state !== "activated" && worker.state !== "redundant")
+    await new Promise((resolve) => worker.addEventListener("statechange", resolve, { once: true }));
+}
+
+/** Copies the files that this page requested before the service worker took control from the browser's HTTP cache. */
+async function keepLoadedFiles(): Promise<void> {
+  const takeoverTime = performance.now();
   const cache = await openCache();
   const keep = async (url: string) => {
     if (url.startsWith(scope) && !(await cache.match(url)))
@@ -35,27 +51,23 @@ export async function enableOfflineUse(): Promise<void> {
   keep(scope + (location.pathname.split("/").at(-1) || "index.html"));
   new PerformanceObserver((list) => {
     for (const entry of list.getEntries() as PerformanceResourceTiming[])
-      if (entry.workerStart === 0) keep(entry.name);
+      if (entry.workerStart === 0 || entry.startTime < takeoverTime) keep(entry.name);
   }).observe({ type: "resource", buffered: true });
-  const { installing, waiting, active } = (await registration) ?? {};
-  const worker = installing ?? waiting ?? active;
-  while (worker && worker.state !== "activated" && worker.state !== "redundant")
-    await new Promise((resolve) => worker.addEventListener("statechange", resolve, { once: true }));
 }
 
-let isSavingChapter = false;
+let savedChapter: string | undefined;
 
 /** Saves the rest of what a chapter needs: its grader, the language service, its figures and its quiz. */
 export async function saveChapter(chapter: string): Promise<void> {
-  if (!isSupported || isSavingChapter) return;
-  isSavingChapter = true;
+  if (!isSupported || savedChapter) return;
+  savedChapter = chapter;
   try {
     await navigator.serviceWorker.ready;
     const { shared, chapters } = await loadManifest();
     await saveFiles(await listMissing([...shared, ...(chapters[chapter] ?? [])]));
   } catch {
     // The reader didn't ask for this, and it is tried again when the editor is next opened.
-    isSavingChapter = false;
+    savedChapter = undefined;
   }
 }
 
@@ -113,19 +125,12 @@ async function offerDownload(): Promise<void> {
       await saveFiles(files, (file) => {
         progress.value += sizes[file] ?? 0;
       });
-      await deleteOldAssets(files);
+      // A new edition may have emptied the cache meanwhile.
+      await saveFiles(await listMissing(files));
       writeStored(versionKey, version);
       show(done);
     } catch {
       show("The download stopped. Check your connection and your free disk space, and try again.", button);
     }
   });
-}
-
-/** Deletes the assets of earlier versions. That is safe only after a download, when no saved page refers to them. */
-async function deleteOldAssets(files: readonly string[]): Promise<void> {
-  const cache = await openCache();
-  for (const { url } of await cache.keys())
-    if (url.startsWith(`${scope}assets/`) && !files.includes(url.slice(scope.length)))
-      await cache.delete(url);
 }

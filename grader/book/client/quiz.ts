@@ -8,7 +8,6 @@ import {
 } from "#quiz/spaced-repetition.ts";
 import { markChoices } from "./answer-choices.ts";
 import { isLocalServer } from "./local-api.ts";
-import { hasFullMarks } from "./progress.ts";
 import { readStoredJson, writeStored } from "./storage.ts";
 
 type Reviews = { [id: string]: ReviewState };
@@ -56,7 +55,7 @@ export async function startQuiz(element: HTMLElement): Promise<void> {
   let round = chooseRound();
   let asked = 0;
   let rightCount = 0;
-  const next = async () => {
+  const next = () => {
     const question = round[asked++];
     if (!question) {
       const remaining = chooseRound();
@@ -69,28 +68,17 @@ export async function startQuiz(element: HTMLElement): Promise<void> {
       if (remaining.length > 0) box.append(createNextButton("Another round", box, next));
       return;
     }
-    let own: QuizQuestion | null = null;
-    if (isLocalServer && !question.kind && hasFullMarks(chapter, question.part)) {
-      const waiting = createParagraph("Running your code…");
-      waiting.className = "running";
-      box.replaceChildren(waiting);
-      own = await fetchOwnQuestion(chapter, question);
-    }
     const onAnswer = (isRight: boolean) => {
       if (isRight) rightCount++;
       return recordAnswer(reviews, question.id, isRight);
     };
     showQuestion(
       box,
-      own ?? question,
+      question,
       renderQuizText,
       onAnswer,
       createNextButton(asked < round.length ? "Next question" : "See your score", box, next),
     );
-    if (own)
-      box.prepend(
-        createParagraph(`Your ${own.part} has full marks, so this question is about your own code.`),
-      );
     box.prepend(
       Object.assign(
         createParagraph(`Question ${asked} of ${round.length}${question.kind ? `: ${question.kind}` : ""}`),
@@ -98,26 +86,7 @@ export async function startQuiz(element: HTMLElement): Promise<void> {
       ),
     );
   };
-  await next();
-}
-
-const ownQuestionTimeoutMs = 5_000;
-
-/**
- * Asks the server to regenerate the question from a run of the reader's code. Returns null if that code no longer
- * works, or if the server is slow or unreachable.
- */
-async function fetchOwnQuestion(chapter: string, question: QuizQuestion): Promise<QuizQuestion | null> {
-  try {
-    const response = await fetch(`./own-question/${chapter}.json`, {
-      method: "POST",
-      body: JSON.stringify(question),
-      signal: AbortSignal.timeout(ownQuestionTimeoutMs),
-    });
-    return response.ok ? await response.json() : null;
-  } catch {
-    return null;
-  }
+  next();
 }
 
 /** Shows a question. Once the reader picks a choice, reveals the rest of the run and the explanation. */

@@ -23,8 +23,10 @@ addEventListener("install", () => skipWaiting());
 
 addEventListener("activate", (event) => {
   const takeOver = async () => {
-    // Earlier releases kept the whole book in one cache per version.
-    for (const name of await caches.keys()) if (name.startsWith(`${cacheName} `)) await caches.delete(name);
+    // Each edition has a different offline.js, so this runs once per edition, and none trusts what an earlier one stored.
+    for (const name of await caches.keys())
+      if (name === cacheName || name.startsWith(`${cacheName} `) || name.startsWith("workbook-"))
+        await caches.delete(name);
     await clients.claim();
   };
   (event as ExtendableEvent).waitUntil(takeOver());

@@ -1,5 +1,6 @@
 import type { CompiledSubmission, SubmissionSource } from "#engine/compiler/submission.ts";
 import { loadSubmission } from "#engine/runner/worker/module-loader.ts";
+import { toCompiledPath } from "./worker-protocol.ts";
 
 const libraries = import.meta.glob(["../../../lib/*/index.ts", "../../../exercises/*/protocol.ts"]);
 
@@ -25,20 +26,7 @@ export async function loadCode(
     return await instantiate(compileFiles(editorSource));
   }
   if (serverUrl === undefined) return undefined;
-  const submission = await fetchCompiled(serverUrl, slug, target);
+  const response = await fetch(new URL(toCompiledPath(slug, target), serverUrl));
+  const submission: CompiledSubmission | null = await response.json();
   return submission ? await instantiate(submission) : undefined;
-}
-
-const downloads = new Map<string, Promise<CompiledSubmission | null>>();
-
-/** Downloads a target once. The result is null if the server lacks it. */
-export function fetchCompiled(
-  serverUrl: string,
-  slug: string,
-  target: string,
-): Promise<CompiledSubmission | null> {
-  const path = `compiled/${slug}/${target}.json`;
-  const download = downloads.get(path) ?? fetch(new URL(path, serverUrl)).then((response) => response.json());
-  downloads.set(path, download);
-  return download;
 }

@@ -2,15 +2,15 @@
  * Under `npm start`, a figure tries the reader's stubs and then runs our solution, where the static book only reads a
  * recording. Runs are deterministic, so the browser keeps their results for the next visit.
  */
-import type { FigureResult } from "./worker-protocol.ts";
+import type { FigureReply, FigureResult } from "./worker-protocol.ts";
 
 const maxResults = 200;
 
 /** Returns the result that is saved for `inputs`, or else computes it. Results of the reader's own code aren't saved. */
 export async function reuseResult(
   inputs: unknown,
-  compute: () => Promise<FigureResult>,
-): Promise<FigureResult> {
+  compute: () => Promise<FigureReply>,
+): Promise<FigureReply> {
   const digest = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(JSON.stringify(inputs)));
   const key = `/${new Uint32Array(digest).join("-")}`;
   // Storage may be blocked, full or damaged, and the figure must run anyway.
@@ -19,10 +19,10 @@ export async function reuseResult(
     ?.match(key)
     .then((response) => response?.json())
     .catch(() => undefined);
-  if (saved) return saved;
-  const result = await compute();
-  if (cache && result.source === "solution") save(cache, key, result).catch(() => {});
-  return result;
+  if (saved) return { result: saved };
+  const reply = await compute();
+  if (cache && reply.result?.source === "solution") save(cache, key, reply.result).catch(() => {});
+  return reply;
 }
 
 async function save(cache: Cache, key: string, result: FigureResult): Promise<void> {

@@ -4,13 +4,20 @@ import type { SubmissionSource } from "#engine/compiler/submission.ts";
 import { isLocalServer, onFileSaved } from "../client/local-api.ts";
 import { listStoredKeys } from "../client/storage.ts";
 import { describeWorkerError, maxSilenceMs, silenceMessage } from "../client/worker-failure.ts";
+import { IsolatedWorker } from "../isolation/index.ts";
+import { reuseResult } from "./saved-results.ts";
 import type { FigureWorkerRequest, FigureWorkerResponse } from "./worker.ts";
-import type { FigureRequest, FigureResult } from "./worker-protocol.ts";
+import {
+  type FigureReply,
+  type FigureRequest,
+  type FigureResult,
+  toCompiledPath,
+  toFollowUpName,
+  toRecordingKey,
+} from "./worker-protocol.ts";
 
 /** Loops are limited by the step counter, so only a regular expression or a built-in can run this long. */
 const timeoutMs = 10_000;
-
-type Reply = { readonly result?: FigureResult; readonly error?: string };
 
 /** Returns the chapter's code from the in-page editor, or undefined if the reader hasn't changed anything there. */
 export async function readEditorSource(slug: string): Promise<SubmissionSource | undefined> {
@@ -25,24 +32,64 @@ export async function readEditorSource(slug: string): Promise<SubmissionSource |
 
 /** Manages the single worker that all figures on a page share. */
 class FigureWorkerClient {
-  readonly #pending = new Map<number, (reply: Reply) => void>();
-  #worker: Worker | undefined;
+  readonly #pending = new Map<number, (reply: FigureReply) => void>();
+  /** The compiled code that `npm start` has served since the last change, by path. */
+  #downloads = new Map<string, Promise<string>>();
+  #worker: IsolatedWorker<FigureWorkerResponse> | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #lastId = 0;
   #stopListening: (() => void) | undefined;
 
-  async send(request: FigureRequest): Promise<Reply> {
+  async send(request: FigureRequest): Promise<FigureReply> {
+    this.#stopListening ??= onCodeChange(() => this.close(codeChangedMessage));
+    const { slug, wrong } = request;
     // The cover shows what the course builds, whatever state the reader's code is in.
-    const usesSolution = document.querySelector("main.cover") !== null;
-    const editorSource = usesSolution ? undefined : await readEditorSource(request.slug);
+    const own = document.querySelector("main.cover") ? [] : ["exercises"];
+    const targets = wrong === undefined ? [...own, "solutions"] : [`wrong/${wrong}`];
+    if (!isLocalServer)
+      return await this.#run(request, targets, own.length > 0 ? await readEditorSource(slug) : undefined);
+    if (request.name === "take-over") return await this.#run(request, targets);
+    const downloads = this.#downloads;
+    try {
+      // The reader's code shares the worker, so it could have affected any result.
+      const code = await Promise.all(
+        [...new Set([...own, ...targets])].map((target) => this.#download(toCompiledPath(slug, target))),
+      );
+      const isStale = () => downloads !== this.#downloads;
+      // This script's address changes with any of the book's code.
+      const reply = await reuseResult([import.meta.url, slug, toRecordingKey(request), code], async () =>
+        isStale() ? { error: codeChangedMessage } : await this.#run(request, targets),
+      );
+      return reply.result && isStale() ? { error: codeChangedMessage } : reply;
+    } catch {
+      return { error: `${failureMessage} ${describeWorkerError({})}` };
+    }
+  }
+
+  #download(path: string): Promise<string> {
+    const text = this.#downloads.get(path) ?? fetch(path).then((response) => response.text());
+    this.#downloads.set(path, text);
+    return text;
+  }
+
+  #run(
+    request: FigureRequest,
+    targets: readonly string[],
+    editorSource?: SubmissionSource,
+  ): Promise<FigureReply> {
     const id = ++this.#lastId;
     this.#worker ??= this.#startWorker();
+    for (const name of [request.figure, toFollowUpName(request.figure, request)])
+      this.#worker.allow(`figures/${name}.json`);
+    if (isLocalServer)
+      for (const path of targets.map((target) => toCompiledPath(request.slug, target)))
+        this.#worker.allow(path, async () => new Response(await this.#download(path)));
     this.#worker.postMessage({
       ...request,
       id,
       baseUrl: document.baseURI,
       isLocalServer,
-      usesSolution,
+      targets,
       editorSource,
     } satisfies FigureWorkerRequest);
     if (this.#pending.size === 0) this.#expectMessage();
@@ -56,6 +103,7 @@ class FigureWorkerClient {
     clearTimeout(this.#timer);
     this.#worker?.terminate();
     this.#worker = undefined;
+    this.#downloads = new Map();
     const pending = [...this.#pending.values()];
     this.#pending.clear();
     for (const resolve of pending) resolve({ error });
@@ -65,10 +113,9 @@ class FigureWorkerClient {
     this.#timer = setTimeout(() => this.close(`${failureMessage} ${silenceMessage}`), maxSilenceMs);
   }
 
-  #startWorker(): Worker {
-    this.#stopListening ??= onCodeChange(() => this.close(codeChangedMessage));
-    const worker = new Worker(new URL("./worker.ts", import.meta.url), { type: "module" });
-    worker.onmessage = ({ data }: MessageEvent<FigureWorkerResponse>) => {
+  #startWorker(): IsolatedWorker<FigureWorkerResponse> {
+    const worker = new IsolatedWorker<FigureWorkerResponse>(new URL("./worker.ts", import.meta.url));
+    worker.onmessage = ({ data }) => {
       clearTimeout(this.#timer);
       if ("running" in data) {
         if (data.running) this.#timer = setTimeout(() => this.close(timeoutMessage), timeoutMs);
@@ -134,7 +181,7 @@ export function useFigureResult<Value>(request: FigureRequest): {
   readonly isStale: boolean;
 } {
   const findKnown = useContext(KnownResults);
-  const [reply, setReply] = useState<Reply & { readonly key?: string }>({});
+  const [reply, setReply] = useState<FigureReply & { readonly key?: string }>({});
   const [version, setVersion] = useState(0);
   const latest = useRef("");
   const isBusy = useRef(false);

@@ -32,6 +32,12 @@ export interface FigureResult {
   readonly missingPart?: string | undefined;
 }
 
+/** The outcome of a request: its result, or a sentence for the reader. */
+export interface FigureReply {
+  readonly result?: FigureResult;
+  readonly error?: string;
+}
+
 /** Returns the key under which a query's precomputed result is stored. */
 export function toRecordingKey({ name, input, wrong }: FigureQuery): string {
   return JSON.stringify([name, input, wrong]);
@@ -40,4 +46,9 @@ export function toRecordingKey({ name, input, wrong }: FigureQuery): string {
 /** Returns the name of the file that holds one follow-up of a figure, without "figures/" and ".json". */
 export function toFollowUpName(figure: string, query: FigureQuery): string {
   return `${figure}/${(hashString(toRecordingKey(query)) >>> 0).toString(36)}`;
+}
+
+/** Returns the path at which the server has a target's compiled code, or null if it lacks that target. */
+export function toCompiledPath(slug: string, target: string): string {
+  return `compiled/${slug}/${target}.json`;
 }

@@ -3,8 +3,7 @@ import type { SubmissionSource } from "#engine/compiler/submission.ts";
 import { resetStepBudget } from "#lib/exercise";
 import type { TakeoverSession } from "../editor/takeover/session.ts";
 import { computeResult, NotImplementedError } from "./compute.ts";
-import { fetchCompiled, loadCode } from "./load-code.ts";
-import { reuseResult } from "./saved-results.ts";
+import { loadCode } from "./load-code.ts";
 import {
   type FigureRequest,
   type FigureResult,
@@ -18,8 +17,8 @@ export type FigureWorkerRequest = FigureRequest & {
   readonly id: number;
   readonly baseUrl: string;
   readonly isLocalServer: boolean;
-  /** Whether to skip the reader's code. */
-  readonly usesSolution: boolean;
+  /** The code to try, in order: "exercises", "solutions" or "wrong/NAME". */
+  readonly targets: readonly string[];
   readonly editorSource?: SubmissionSource | undefined;
 };
 /**
@@ -40,7 +39,7 @@ const scope = globalThis as unknown as {
 scope.onmessage = async ({ data }) => {
   const { id } = data;
   try {
-    scope.postMessage({ id, result: await handleRequest(data) });
+    scope.postMessage({ id, result: await (data.name === "take-over" ? playMoves(data) : runTargets(data)) });
   } catch (error) {
     scope.postMessage({ id, error: (error as Error).message });
   }
@@ -48,21 +47,9 @@ scope.onmessage = async ({ data }) => {
 
 const submissions = new Map<string, Promise<object | undefined>>();
 
-async function handleRequest(request: FigureWorkerRequest): Promise<FigureResult> {
-  if (request.name === "take-over") return await playMoves(request);
-  const { slug, baseUrl, wrong, usesSolution } = request;
-  const correct = usesSolution ? ["solutions"] : ["exercises", "solutions"];
-  const targets = wrong === undefined ? correct : [`wrong/${wrong}`];
-  const compute = () => runTargets(request, targets);
-  if (!request.isLocalServer) return await compute();
-  const code = await Promise.all(targets.map((target) => fetchCompiled(baseUrl, slug, target)));
-  // The worker's address changes with any of the book's code.
-  return await reuseResult([location.href, slug, toRecordingKey(request), code], compute);
-}
-
 /** Computes the result with the reader's code if possible, and falls back to the solution and then to a recording. */
-async function runTargets(request: FigureWorkerRequest, targets: readonly string[]): Promise<FigureResult> {
-  const { id, figure } = request;
+async function runTargets(request: FigureWorkerRequest): Promise<FigureResult> {
+  const { id, figure, targets } = request;
   let missingPart: string | undefined;
   for (const target of targets) {
     const submission = await getSubmission(request, target);

@@ -1,4 +1,6 @@
+import { createHash } from "node:crypto";
 import { escapeHtml } from "#support/escape-html.ts";
+import { formatPagePolicy, frameScript } from "../isolation/policies.ts";
 import { type CourseChapter, groupIntoSections } from "./course.ts";
 import { buildDefaultPath, renderChapterNote, renderPathChoice } from "./path.ts";
 
@@ -19,6 +21,12 @@ const searchDialog =
   '<dialog id="search-dialog" aria-label="Search">' +
   '<input type="search" placeholder="Search all chapters" aria-label="Search all chapters">' +
   '<ol></ol><p role="status"></p></dialog>';
+
+const themeScript =
+  'try{const t=localStorage.getItem("theme");if(t)document.documentElement.dataset.theme=t}catch{}';
+const policy = formatPagePolicy(
+  [themeScript, frameScript].map((script) => createHash("sha256").update(script).digest("base64")),
+);
 
 interface DocumentOptions {
   readonly title: string;
@@ -51,6 +59,7 @@ export function renderDocument(options: DocumentOptions): string {
 <html lang="en">
 <head>
 <meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="${policy}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
 <title>${escapeHtml(title)}</title>
@@ -61,7 +70,7 @@ export function renderDocument(options: DocumentOptions): string {
 <meta property="og:description" content="${escapeHtml(description)}">
 <link rel="icon" href="./client/icon.svg">
 <link rel="stylesheet" href="./client/style.css">
-<script>try{const t=localStorage.getItem("theme");if(t)document.documentElement.dataset.theme=t}catch{}</script>
+<script>${themeScript}</script>
 <script type="module" src="./client/main.ts"></script>
 </head>
 <body>

@@ -152,7 +152,8 @@ describe.skipIf(missingBrowserReason !== undefined)("every page", () => {
   }
 
   async function checkAccessibility(page: Page): Promise<void> {
-    await page.addScriptTag({ path: createRequire(import.meta.url).resolve("axe-core/axe.min.js") });
+    // The page's policy would block a script tag.
+    await page.evaluate(readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"));
     await page.evaluate(defineRunAxe);
     const violations = await page.evaluate(
       'runAxe(document, { rules: { "color-contrast": { enabled: false } } })',

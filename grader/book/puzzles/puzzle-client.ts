@@ -1,4 +1,5 @@
 import { describeWorkerError, maxSilenceMs, silenceMessage } from "../client/worker-failure.ts";
+import { IsolatedWorker } from "../isolation/index.ts";
 import type { PuzzleReply, PuzzleRequest } from "./puzzle-worker.ts";
 
 /** Loops have a limit of their own, so this only catches what a built-in function does, and can be generous. */
@@ -9,7 +10,7 @@ const stuckMessage =
 
 /** Talks to one puzzle-worker.ts, which starts with the first request, and is replaced if it fails or gets stuck. */
 export class PuzzleClient {
-  #worker: Worker | undefined;
+  #worker: IsolatedWorker<PuzzleReply & { id: number }> | undefined;
   #lastId = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -34,9 +35,9 @@ export class PuzzleClient {
       this.#clearTimer();
       this.#timer = setTimeout(() => fail(error), ms);
     };
-    this.#worker ??= new Worker(new URL("./puzzle-worker.ts", import.meta.url), { type: "module" });
+    this.#worker ??= new IsolatedWorker(new URL("./puzzle-worker.ts", import.meta.url));
     this.#worker.onerror = (event) => fail(`The puzzle didn't run. ${describeWorkerError(event)}`);
-    this.#worker.onmessage = ({ data }: MessageEvent<PuzzleReply & { id: number }>) => {
+    this.#worker.onmessage = ({ data }) => {
       if (data.id !== this.#lastId) return;
       if ("error" in data)
         return fail(`The puzzle didn't run. ${describeWorkerError({ message: data.error })}`);

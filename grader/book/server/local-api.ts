@@ -4,10 +4,8 @@ import { text } from "node:stream/consumers";
 import type { Connect, Plugin } from "vite";
 import { compile } from "#engine/compiler/compile-folder.ts";
 import type { Overlay } from "#engine/compiler/overlay.ts";
-import { listChapters } from "#engine/course/chapters.ts";
 import { type PathChoice, pathChoices } from "#engine/course/learning-path.ts";
 import { exercisePath, folders, statePath } from "#engine/course/paths.ts";
-import type { QuizQuestion } from "#engine/course/question.ts";
 import {
   getPathSettingsFile,
   listCheckedScores,
@@ -18,7 +16,6 @@ import {
 import type { PartSummary } from "#engine/report/part-summary.ts";
 import { getProgressPath } from "#engine/report/progress-store.ts";
 import { buildVariantOverlay } from "#engine/variants/variants.ts";
-import { regenerateOnSubmission } from "#quiz/on-submission.ts";
 import { QuizProgress } from "#quiz/progress-store.ts";
 import { formatDay } from "#quiz/spaced-repetition.ts";
 import { isFolder, writeFileAtomic } from "#support/files.ts";
@@ -54,7 +51,6 @@ export function localApiPlugin(root: string): Plugin {
       server.middlewares.use(rejectCrossOrigin);
       server.middlewares.use(serveFiles(root));
       server.middlewares.use(serveNewTests(root));
-      server.middlewares.use(serveOwnQuestions(root));
     },
     hotUpdate({ file, server }) {
       const path = toProjectPath(root, file);
@@ -208,29 +204,6 @@ export function createTestFile(folder: string, { name, text }: { name: unknown; 
       if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
     }
   }
-}
-
-/**
- * Creates the middleware for `POST /own-question/SLUG.json`. It regenerates the posted quiz question from a run of the
- * learner's own code, and responds with null if that code produces no suitable run.
- */
-function serveOwnQuestions(root: string): Connect.NextHandleFunction {
-  return async (request, response, next) => {
-    const [, slug] = /^\/own-question\/([\w-]+)\.json$/.exec(request.url ?? "") ?? [];
-    const isFromPage = request.method === "POST" && request.headers.origin !== undefined;
-    if (!slug || !isFromPage || !listChapters(root).includes(slug)) return next();
-    try {
-      const [own = null] = await regenerateOnSubmission(root, slug, [
-        JSON.parse(await text(request)) as QuizQuestion,
-      ]);
-      response.setHeader("content-type", "application/json");
-      response.end(JSON.stringify(own));
-    } catch (error) {
-      // Passing the error to `next` would show it to the reader, but the page can fall back to the stock question.
-      response.statusCode = 500;
-      response.end(String(error));
-    }
-  };
 }
 
 /**

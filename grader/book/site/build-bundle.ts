@@ -4,6 +4,7 @@ import { build, minifySync, type Plugin, type Rolldown } from "vite";
 import { folders } from "#engine/course/paths.ts";
 import { compilerPackage, readCompilerAsModule } from "../editor/language/compiler-module.ts";
 import { languageServicePlugin } from "../editor/language/vite-plugin.ts";
+import { isIsolatedWorker, isolatedWorkerPlugin } from "../isolation/vite-plugin.ts";
 import { toProjectPath } from "../module-paths.ts";
 import { puzzleCodePlugin } from "../puzzles/vite-plugin.ts";
 import { browserRuntimePlugin } from "../runtime/vite-plugin.ts";
@@ -78,6 +79,9 @@ async function bundle(root: string, { source, entries }: Job): Promise<BookFiles
     postgresPlugin(root),
     puzzleCodePlugin(),
     recordChunksPlugin(root, chunks),
+    ...(isIsolatedWorker(source) ? [isolatedWorkerPlugin()] : []),
+    // An older edition's service worker serves the first visit to this one, and must have none of its scripts in the cache.
+    { name: "workbook:edition", augmentChunkHash: () => entries["client/main.ts"] },
   ];
   // offline-manifest.ts recognizes the SQL engine's files by their names.
   const stem = `assets/${source.endsWith("postgres-worker.ts") ? "postgres-" : ""}[name]-[hash]`;

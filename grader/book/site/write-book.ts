@@ -91,10 +91,10 @@ async function collectFiles(
   files.set("font-licenses.txt", readFontLicenses(root));
   for (const path of site.listImages()) files.set(path, readFileSync(chapterPath(root, path)));
   if (url) files.set("preview.png", readFileSync(join(root, folders.book, "client/preview.png")));
-  return files.set(
-    "offline.json",
-    JSON.stringify(buildManifest(files, new Map(Object.entries(chunks)), slugs)),
-  );
+  const manifest = buildManifest(files, new Map(Object.entries(chunks)), slugs);
+  // A browser replaces its service worker only if the script has changed.
+  files.set("offline.js", `${Buffer.from(files.get("offline.js") ?? "")}\n// Edition ${manifest.version}\n`);
+  return files.set("offline.json", JSON.stringify(manifest));
 }
 
 /** Adds the solution where `npm start` would serve it, and tells the console's page that it is there. */

@@ -15,7 +15,6 @@ import type { Page } from "playwright-core";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { bookArchiveFile, readArchive } from "#engine/course/book-archive.ts";
 import { projectRoot } from "#engine/course/paths.ts";
-import type { QuizQuestion } from "#engine/course/question.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "workbook-handout-"));
@@ -73,29 +72,5 @@ describe.skipIf(missingBrowserReason !== undefined)("the book of a handout, in a
     await page.getByText("No type errors").waitFor({ timeout: 120_000 });
     await page.keyboard.press("Control+Enter");
     await page.locator(".summary-bar").getByText("14 of 14 points").waitFor({ timeout: 300_000 });
-    await expectQuizOnOwnCode(page, hash);
   });
 });
-
-/** Checks that the quiz uses the learner's code once 05.1 has passed in the browser, even if never in a terminal. */
-async function expectQuizOnOwnCode(page: Page, hash: string): Promise<void> {
-  await page.route("**/questions/*.json", async (route) => {
-    const all = (await (await route.fetch()).json()) as QuizQuestion[];
-    await route.fulfill({ json: all.filter(({ part }) => part === "05.1") });
-  });
-  // Disable the page's timeout, which could fire on a busy machine.
-  await page.evaluate("void (AbortSignal.timeout = () => undefined)");
-  const quiz = page.locator(".quiz");
-  await page.locator("#page-tabs").getByRole("link", { name: "Quiz" }).click();
-  await quiz.getByText("about your own code").waitFor({ timeout: 120_000 });
-
-  writeFileSync(hash, "for (;;) {}");
-  await quiz.locator("li > button").first().click();
-  await quiz.getByRole("button", { name: "Next question" }).click();
-  await quiz.locator("li > button:not([aria-disabled])").first().waitFor({ timeout: 120_000 });
-  expect(await quiz.textContent()).not.toContain("your own code");
-
-  const address = new URL("/own-question/05-partitioning.json", page.url());
-  const fetchStatus = async (headers = {}) => (await fetch(address, { method: "POST", headers })).status;
-  expect([await fetchStatus({ origin: "https://example.com" }), await fetchStatus()]).toEqual([403, 404]);
-}

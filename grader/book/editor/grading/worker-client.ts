@@ -1,4 +1,5 @@
 import { describeWorkerError, maxSilenceMs, silenceMessage } from "#book/client/worker-failure.ts";
+import { IsolatedWorker } from "#book/isolation/index.ts";
 import type { FailureToRerun } from "#book/runtime/failure-output.ts";
 import type { BrowserWorkerEvent, BrowserWorkerRequest } from "#book/runtime/worker.ts";
 import type { Diagnosis, DiagnosisRequest } from "#engine/replay/diagnosis/request.ts";
@@ -24,9 +25,9 @@ export class WorkerFailure extends Error {}
 
 /** The page's handle on a grading worker, with a watchdog timer that restarts on every message. */
 export class WorkerClient {
-  readonly #worker: Worker;
-  /** Requests held back until the worker is ready. It would miss messages sent while it is loading WebAssembly. */
-  #queued: BrowserWorkerRequest[] | undefined = [];
+  readonly #worker: IsolatedWorker<BrowserWorkerEvent>;
+  /** Whether the worker has loaded, which must not count toward a timeout. */
+  #isReady = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #timeoutMs = testTimeoutsMs[0] as number;
   onEvent: (event: BrowserWorkerEvent) => void = () => {};
@@ -37,13 +38,9 @@ export class WorkerClient {
   #reject: (failure: WorkerFailure) => void = () => {};
 
   constructor(name = "") {
-    this.#worker = new Worker(new URL("../../runtime/worker.ts", import.meta.url), {
-      type: "module",
-      name,
-    });
-    this.#worker.onmessage = ({ data }: { data: BrowserWorkerEvent }) => {
-      for (const request of this.#queued ?? []) this.#worker.postMessage(request);
-      this.#queued = undefined;
+    this.#worker = new IsolatedWorker(new URL("../../runtime/worker.ts", import.meta.url), name);
+    this.#worker.onmessage = ({ data }) => {
+      this.#isReady = true;
       if (data.event === "ready") return;
       this.#restartSilenceTimer();
       // A loop that is being traced posts locations for as long as it runs, which isn't progress.
@@ -85,12 +82,8 @@ export class WorkerClient {
   }
 
   send(request: BrowserWorkerRequest): void {
-    if (this.#queued) {
-      this.#queued.push(request);
-      return;
-    }
     this.#worker.postMessage(request);
-    this.#restartTimer();
+    if (this.#isReady) this.#restartTimer();
   }
 
   /** Sets the timeout and restarts the watchdog. */

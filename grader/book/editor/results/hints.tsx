@@ -5,7 +5,9 @@ import { listHints } from "#engine/course/hints.ts";
 import { summarizeFailure } from "#engine/report/part-summary.ts";
 import type { PartVerdict, TestVerdict } from "#engine/runner/score.ts";
 
-const markdown = new MarkdownIt();
+// A hint can quote the code's own values, which must not become a request or a link to another site.
+const markdown = new MarkdownIt().disable("image");
+markdown.validateLink = (url) => url.startsWith("#");
 
 /** Renders the hints that the reader has revealed for a part and one of its failures, and a button for the next one. */
 export function Hints({ part, test }: { part: PartVerdict; test: TestVerdict }) {

@@ -81,7 +81,7 @@ export function ResultsPane({ state, selection, link, onMoveOn, onPassingRun }: 
       )}
       {formatLayerFaults(verdict).map(({ chapter, text }) => (
         <p class="layer-fault" role="status">
-          {text} <a href={`${chapter}.html`}>Open chapter {chapter.slice(0, 2)}</a>
+          {text} <a href={`./${chapter}.html`}>Open chapter {chapter.slice(0, 2)}</a>
         </p>
       ))}
       {test?.status === "not-started" ? (

@@ -3,7 +3,7 @@ import { isLocalServer } from "#book/client/local-api.ts";
 import { formatMoveReplay } from "#engine/replay/move-replay.ts";
 import { listReplayArguments } from "#engine/runner/layer-findings.ts";
 import { joinWords } from "#lib/text";
-import { formatMoveLink, formatMoveTest, hashForLink } from "./export-moves.ts";
+import { formatMoveLink, formatMoveTest, hashForLink, parseMoveLink } from "./export-moves.ts";
 import type { TakeoverPosition } from "./session.ts";
 
 interface ExportButtonsProps {
@@ -14,9 +14,13 @@ interface ExportButtonsProps {
 
 /** Renders the buttons that keep the moves: as a test, as a command and as a link. */
 export function ExportButtons({ slug, position, replacedLayers }: ExportButtonsProps) {
-  const { played, setup, failure } = position;
+  const { setup, failure } = position;
   const [status, setStatus] = useState("");
-  useEffect(() => setStatus(""), [played]);
+  useEffect(() => setStatus(""), [position.played]);
+  // The position comes from the worker, and ends up in a shell command or a test file, so check it like a stranger's link.
+  const checked = parseMoveLink(formatMoveLink(position.played, setup));
+  if (!checked || "refusal" in checked) return null;
+  const { played } = checked;
   const copy = async (text: string, what: string) => {
     try {
       await navigator.clipboard.writeText(text);

@@ -1,6 +1,8 @@
 import { hasDatabaseSolution, isLocalServer } from "#book/client/local-api.ts";
 import { describeWorkerError, maxSilenceMs, silenceMessage } from "#book/client/worker-failure.ts";
 import { readEditorSource } from "#book/figures/worker-client.ts";
+import { toCompiledPath } from "#book/figures/worker-protocol.ts";
+import { IsolatedWorker } from "#book/isolation/index.ts";
 import type { EngineRequest } from "#cluster/sql/engine-protocol.ts";
 import {
   type ConsoleInput,
@@ -12,6 +14,7 @@ import {
   type SavedDatabase,
   slug,
 } from "./console-data.ts";
+import { loadDataDirectory, saveDataDirectory } from "./data-directory.ts";
 
 /** The time limit of a statement, as in the real cluster. */
 const deadlineMs = 10_000;
@@ -19,8 +22,8 @@ const deadlineMs = 10_000;
 /** Owns the console's two workers, and relays between them. Either can be terminated without the other. */
 export class ConsoleClient {
   readonly #onProgress: (fraction: number | undefined) => void;
-  #database: Worker | undefined;
-  #postgres: Worker | undefined;
+  #database: IsolatedWorker<DatabaseWorkerResponse> | undefined;
+  #postgres: IsolatedWorker<PostgresWorkerResponse> | undefined;
   #isPostgresReady = false;
   /** The request that PostgreSQL is running, or will run once it is ready. */
   #engineRequest: EngineRequest | undefined;
@@ -37,10 +40,13 @@ export class ConsoleClient {
   /** Replaces the database with a new or saved one. Rejects if a worker fails. */
   async open(saved: SavedDatabase | undefined): Promise<ConsoleOpening> {
     this.close();
-    const worker = new Worker(new URL("./database-worker.ts", import.meta.url), { type: "module" });
+    const worker = new IsolatedWorker<DatabaseWorkerResponse>(
+      new URL("./database-worker.ts", import.meta.url),
+    );
+    for (const target of ["exercises", "solutions"]) worker.allow(toCompiledPath(slug, target));
     this.#database = worker;
     worker.onerror = (event) => this.#fail(`The database has stopped. ${describeWorkerError(event)}`);
-    worker.onmessage = ({ data }: MessageEvent<DatabaseWorkerResponse>) => {
+    worker.onmessage = ({ data }) => {
       clearTimeout(this.#timer);
       if ("value" in data) return this.#call?.resolve(data.value as never);
       this.#engineRequest = data.engine;
@@ -103,18 +109,26 @@ export class ConsoleClient {
     );
   }
 
-  #startPostgres(): Worker {
-    const worker = new Worker(new URL("./postgres-worker.ts", import.meta.url), { type: "module" });
-    worker.postMessage(document.documentElement.dataset.postgresData ?? "");
+  #startPostgres(): IsolatedWorker<PostgresWorkerResponse> {
+    const worker = new IsolatedWorker<PostgresWorkerResponse>(
+      new URL("./postgres-worker.ts", import.meta.url),
+    );
+    let hasStarted = false;
+    loadDataDirectory().then((directory) => worker.postMessage(directory));
     this.#onProgress(0);
     worker.onerror = (event) => {
-      event.preventDefault();
       // An open database keeps its rows, and its next statement starts the engine again.
       if (this.#call?.isStatement)
         this.#failStatement("58000", `the SQL engine failed. ${describeWorkerError(event)}`);
       else this.#fail(`PostgreSQL didn’t start. ${describeWorkerError(event)}`);
     };
-    worker.onmessage = ({ data }: MessageEvent<PostgresWorkerResponse>) => {
+    worker.onmessage = ({ data }) => {
+      if (data !== "ready" && "dataDirectory" in data) {
+        // Once the engine has run SQL, it can't be trusted with what later visits start from.
+        if (!hasStarted) saveDataDirectory(data.dataDirectory).catch(() => {});
+        return;
+      }
+      hasStarted ||= data === "ready";
       if (data !== "ready" && !("progress" in data)) return this.#post({ engine: data });
       this.#isPostgresReady = data === "ready";
       this.#onProgress(data === "ready" ? undefined : data.progress);

@@ -131,5 +131,15 @@ export type DatabaseWorkerRequest =
   | { code: string; message: string };
 export type DatabaseWorkerResponse = { value: ConsoleOpening | ConsoleResult } | { engine: EngineRequest };
 
+/** An empty data directory of PostgreSQL, as an archive of the given media type. */
+export interface DataDirectoryArchive {
+  readonly bytes: ArrayBuffer;
+  readonly type: string;
+}
+
 /** `progress` is the fraction of the engine that has been downloaded. */
-export type PostgresWorkerResponse = { progress: number } | "ready" | EngineResponse;
+export type PostgresWorkerResponse =
+  | { progress: number }
+  | { dataDirectory: DataDirectoryArchive }
+  | "ready"
+  | EngineResponse;

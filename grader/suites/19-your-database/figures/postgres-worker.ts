@@ -5,19 +5,19 @@ import { totalBytes, urls } from "virtual:postgres-files";
 import { loadModule } from "libpg-query";
 import { SqlEngine } from "#cluster/sql/engine.ts";
 import { createDataDirectory, EmbeddedPostgres } from "#cluster/sql/pglite.ts";
-import type { PostgresWorkerResponse } from "./console-data.ts";
+import type { DataDirectoryArchive, PostgresWorkerResponse } from "./console-data.ts";
 
 const post = (response: PostgresWorkerResponse) => postMessage(response);
 let loadedBytes = 0;
 
-async function download(url: string, isCounted = true): Promise<Blob> {
+async function download(url: string): Promise<Blob> {
   const { ok, body } = await fetch(url);
   if (!ok || !body) throw new Error(`Failed to fetch ${url}`);
   const chunks: BlobPart[] = [];
   const reader = body.getReader();
   for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
     chunks.push(chunk.value);
-    if (isCounted) loadedBytes += chunk.value.length;
+    loadedBytes += chunk.value.length;
     post({ progress: loadedBytes / totalBytes });
   }
   return new Blob(chunks);
@@ -25,38 +25,27 @@ async function download(url: string, isCounted = true): Promise<Blob> {
 
 const compile = async (url: string) => await WebAssembly.compile(await (await download(url)).arrayBuffer());
 
-/** Creating the data directory takes seconds, so it is kept. Storage may be blocked or full, which mustn't matter. */
-async function reuseDataDirectory(create: () => Promise<Blob>): Promise<Blob> {
-  const ignore = () => undefined;
-  const cache = await globalThis.caches?.open("workbook-postgres").catch(ignore);
-  // The worker's address changes with any of the book's code.
-  const saved = await cache
-    ?.match(location.href)
-    .then((response) => response?.blob())
-    .catch(ignore);
-  if (saved) return saved;
-  const archive = await create();
-  for (const old of (await cache?.keys().catch(ignore)) ?? []) await cache?.delete(old).catch(ignore);
-  cache?.put(location.href, new Response(archive)).catch(ignore);
-  return archive;
-}
+/** The page sends this first, or undefined if it has none. */
+const savedDirectory = new Promise<DataDirectoryArchive | undefined>((resolve) =>
+  addEventListener("message", ({ data }) => resolve(data), { once: true }),
+);
 
-/** `dataUrl` locates a compressed data directory, or is empty if the book has none. */
-async function start(dataUrl: string): Promise<void> {
-  const [pgliteWasmModule, initdbWasmModule, fsBundle, prebuilt] = await Promise.all([
+async function start(): Promise<void> {
+  const [pgliteWasmModule, initdbWasmModule, fsBundle, saved] = await Promise.all([
     compile(urls["pglite.wasm"]),
     compile(urls["initdb.wasm"]),
     download(urls["pglite.data"]),
-    dataUrl && download(dataUrl, false),
+    savedDirectory,
     loadModule(),
   ]);
   const files = { pgliteWasmModule, initdbWasmModule, fsBundle };
-  const loadDataDir = prebuilt
-    ? new Blob([prebuilt], { type: "application/x-gzip" })
-    : await reuseDataDirectory(() => createDataDirectory(files));
+  const loadDataDir = saved
+    ? new Blob([saved.bytes], { type: saved.type })
+    : await createDataDirectory(files);
+  if (!saved) post({ dataDirectory: { bytes: await loadDataDir.arrayBuffer(), type: loadDataDir.type } });
   const engine = new SqlEngine(await EmbeddedPostgres.open({ ...files, loadDataDir }));
   addEventListener("message", ({ data }) => post(engine.handle(data)));
   post("ready");
 }
 
-addEventListener("message", ({ data }) => start(data).catch(reportError), { once: true });
+start().catch(reportError);
