@@ -10,6 +10,7 @@ import {
   buildBook,
   gradePart,
   languageWorkerUrl,
+  onPageError,
   serveBook,
 } from "./test-server.ts";
 
@@ -104,7 +105,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
     });
     problems = [];
     page.on("console", (message) => message.type() === "error" && problems.push(message.text()));
-    page.on("pageerror", (error) => problems.push(error.message));
+    onPageError(page, (message) => problems.push(message));
     page.on("request", (request) => {
       if (!/^(data|blob):/.test(request.url()) && !request.url().startsWith(server.base))
         problems.push(request.url());

@@ -102,3 +102,10 @@ export async function gradePart(page: Page, part: string): Promise<void> {
   await link.dispatchEvent("click");
   await page.getByText("Hide the text", { exact: true }).dispatchEvent("click");
 }
+
+/** Calls the listener with each uncaught error, apart from those that a test's own scripts cause in a worker's sandboxed frame. */
+export function onPageError(page: Page, listener: (message: string) => void): void {
+  page.on("pageerror", ({ message }) => {
+    if (!message.includes("is sandboxed and lacks the 'allow-same-origin' flag")) listener(message);
+  });
+}

@@ -30,7 +30,12 @@ export class QuizProgress {
 
   /** Records an answer, schedules the next review and saves the file. */
   recordAnswer(id: string, isRight: boolean, today: string): void {
-    this.#reviews[id] = nextReview(this.#reviews[id], isRight, today);
+    this.saveReviews({ [id]: nextReview(this.#reviews[id], isRight, today) });
+  }
+
+  /** Replaces the state of some questions, and saves the file. */
+  saveReviews(reviews: { readonly [id: string]: ReviewState }): void {
+    Object.assign(this.#reviews, reviews);
     writeFileAtomic(this.#path, `${JSON.stringify(this.#reviews, null, 1)}\n`);
   }
 }

@@ -22,7 +22,8 @@ async function recordAnswer(reviews: Reviews, id: string, isRight: boolean): Pro
   reviews[id] = nextReview(reviews[id], isRight, formatDay(new Date()));
   if (isLocalServer)
     await fetch("./quiz-progress.json", { method: "POST", body: JSON.stringify({ id, isRight }) });
-  else writeStored("quiz-progress", reviews);
+  // Another tab or an import may have added reviews since these were loaded.
+  else writeStored("quiz-progress", { ...(await loadReviews()), [id]: reviews[id] });
 }
 
 /** Shows each chapter's quiz score in the table of contents. */

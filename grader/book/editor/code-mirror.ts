@@ -1,5 +1,5 @@
 import { acceptCompletion, closeBrackets } from "@codemirror/autocomplete";
-import { defaultKeymap, history, historyKeymap, indentWithTab } from "@codemirror/commands";
+import { defaultKeymap, history, historyKeymap, indentWithTab, isolateHistory } from "@codemirror/commands";
 import { javascript } from "@codemirror/lang-javascript";
 import { bracketMatching, indentOnInput, indentUnit, syntaxHighlighting } from "@codemirror/language";
 import {
@@ -105,12 +105,21 @@ export class CodeEditor {
     return this.#file;
   }
 
-  /** Switches to a file. Its undo history is kept unless the text has changed since the file was last shown. */
+  /** Switches to a file. If its text has been replaced since it was last shown, Undo brings the old text back. */
   show(file: string, text: string, isReadOnly: boolean): void {
     if (this.#file !== "") this.#states.set(this.#file, this.#view.state);
     this.#file = file;
-    const saved = this.#states.get(file);
-    const state = saved?.doc.eq(saved.toText(text)) ? saved : this.#createState(file, text, isReadOnly);
+    let state = this.#states.get(file) ?? this.#createState(file, text, isReadOnly);
+    if (state.readOnly !== isReadOnly) state = this.#createState(file, text, isReadOnly);
+    if (!state.doc.eq(state.toText(text))) {
+      const changes = { from: 0, to: state.doc.length, insert: text };
+      state = state.update({
+        changes,
+        selection: { anchor: 0 },
+        annotations: isolateHistory.of("full"),
+      }).state;
+      state = state.update(setDiagnostics(state, []), { effects: setLineMarks.of([]) }).state;
+    }
     if (state === this.#view.state) return;
     this.#view.setState(state);
     this.#view.dispatch({ effects: EditorView.scrollIntoView(state.selection.main.head, { y: "center" }) });

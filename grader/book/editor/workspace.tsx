@@ -96,7 +96,8 @@ interface WorkspaceProps {
 
 /** Holds the workspace's state, and connects the editor to grading. */
 function useWorkspace({ workspace, rubric, initialTarget, isRestored }: WorkspaceProps) {
-  const files = [...new Set([...rubric.parts.flatMap(listPartFiles), ...workspace.files, protocolFile])];
+  const readOnly = workspace.isChanged("index.ts") ? ["index.ts", protocolFile] : [protocolFile];
+  const files = [...new Set([...rubric.parts.flatMap(listPartFiles), ...workspace.files, ...readOnly])];
   const initial = parseTarget(rubric, initialTarget);
   const navigation = useNavigation(initial.file ?? findInitialFile(rubric) ?? files[0] ?? "", files);
   const { file, followedLine, part: stepPart } = navigation.place;

@@ -7,14 +7,14 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from "vitest";
-import { compile } from "#engine/compiler/compile-folder.ts";
+import { compile, readSubmissionSource } from "#engine/compiler/compile-folder.ts";
 import { buildVariantOverlay } from "#engine/variants/variants.ts";
 import type { Recording } from "#lib/trace";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 import { getContentType } from "../server/pages.ts";
 import { copyBookCache, copyProject, startBook } from "../server/test-checkout.ts";
 import { addDatabaseSolution } from "../site/write-book.ts";
-import { buildAndServeBook } from "../test-server.ts";
+import { buildAndServeBook, onPageError } from "../test-server.ts";
 import { computeResult } from "./compute.ts";
 import { instantiate } from "./load-code.ts";
 import type { FigureRequest } from "./worker-protocol.ts";
@@ -65,7 +65,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     });
     problems = [];
     page.on("console", (message) => message.type() === "error" && problems.push(message.text()));
-    page.on("pageerror", (error) => problems.push(error.message));
+    onPageError(page, (message) => problems.push(message));
     await page.goto(`${site}${slug}.html?all`, { waitUntil: "load" });
   }
   /** Scrolls to a figure and waits for its first result. */
@@ -236,7 +236,9 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
 
   test("the console loads PostgreSQL on demand, and a transfer survives its leader", async () => {
     const { container, click, type, waitForReply } = await openConsole();
-    expect(page.workers().filter((worker) => worker.url().includes("postgres"))).toEqual([]);
+    expect(
+      await page.evaluate('performance.getEntriesByType("resource").map(({ name }) => name).join()'),
+    ).not.toContain("postgres");
     await click("Kill a leader");
     for (const reply of ["will be killed", "is killed"]) {
       await click("Run");
@@ -425,14 +427,23 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
       ["12-raft", "12/figure-8:1"],
     ];
     await open("01-first-node");
-    await figure("01/lost-message");
+    // A worker has no address to start it by, so the test takes over the port of the page's own.
+    await page.addInitScript(`const post = MessagePort.prototype.postMessage;
+      MessagePort.prototype.postMessage = function (message) {
+        if (message.targets) window.worker = this;
+        if (!message.figure) post.call(this, message);
+      };`);
+    await page.evaluate('caches.delete("workbook-figures")');
+    await page.reload();
+    await page.locator('[data-live="01/lost-message"]').scrollIntoViewIfNeeded();
+    await page.waitForFunction("window.worker");
     for (const [slug, replay] of runs) {
       const request: FigureRequest = { slug, figure: "", name: "record", input: { replay, untilMs: 4_000 } };
       const submission = await instantiate(compile(slug, [join(root, "solutions", slug)]));
       const inNode = (await computeResult(submission, request)) as Recording;
-      const message = { ...request, id: 1, baseUrl: base, isLocalServer: true };
+      const editorSource = readSubmissionSource(slug, [join(root, "solutions", slug)]);
+      const message = { ...request, id: -1, targets: ["exercises"], editorSource };
       const script = `new Promise((resolve, reject) => {
-        window.worker ??= new Worker("${page.workers()[0]?.url()}", { type: "module" });
         worker.onmessage = ({ data }) => data.result ? resolve(JSON.stringify(data.result.value)) : data.error && reject(data.error);
         worker.postMessage(${JSON.stringify(message)});
       })`;

@@ -29,7 +29,8 @@ export async function prepareAttack(bookUrl: string) {
     MessagePort.prototype.postMessage = function (message) { if (message.url) post.call(this, message); };
     const settle = (target, event) => new Promise((resolve, reject) => Object.assign(target, { [event]: resolve, onerror: reject }));
     const attempts = {
-      caches: () => caches.open("stolen"),
+      // WebKit gives an opaque origin caches of its own, instead of an error.
+      caches: async () => (await caches.open("stolen").then(() => caches.keys())).length > 1 || Promise.reject(),
       indexedDB: () => settle(indexedDB.open("stolen"), "onsuccess"),
       files: () => navigator.storage.getDirectory(),
       origin: () => self.origin !== "null" || Promise.reject(),

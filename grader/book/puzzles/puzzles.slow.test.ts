@@ -4,7 +4,7 @@ import { projectRoot } from "#engine/course/paths.ts";
 import { loadPuzzle, readRepairs } from "#puzzles/puzzle-files.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 import { listSeriousViolations } from "#support/test-accessibility.ts";
-import { buildAndServeBook } from "../test-server.ts";
+import { buildAndServeBook, onPageError } from "../test-server.ts";
 
 const place = [projectRoot, "01-first-node", "one-seat-two-charges"] as const;
 
@@ -33,7 +33,7 @@ test.skipIf(missingBrowserReason !== undefined)(
     const viewport = { width: 1280, height: 720 };
     const page = await browser.newPage({ viewport, reducedMotion: "reduce", serviceWorkers: "block" });
     const errors: string[] = [];
-    page.on("pageerror", ({ message }) => errors.push(message));
+    onPageError(page, (message) => errors.push(message));
     const getButton = (name: string | RegExp) => page.getByRole("button", { name });
     const listTools = () =>
       ["code-mirror", "check-repair", ".wasm"].filter((name) =>

@@ -1,11 +1,13 @@
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { Connect, Plugin } from "vite";
 import { compile } from "#engine/compiler/compile-folder.ts";
 import type { Overlay } from "#engine/compiler/overlay.ts";
+import { readBackups, writeBackup } from "#engine/course/backups.ts";
+import { toExercisePath } from "#engine/course/layers.ts";
 import { type PathChoice, pathChoices } from "#engine/course/learning-path.ts";
-import { exercisePath, folders, statePath } from "#engine/course/paths.ts";
+import { exercisePath, folders } from "#engine/course/paths.ts";
 import {
   getPathSettingsFile,
   listCheckedScores,
@@ -18,11 +20,12 @@ import { getProgressPath } from "#engine/report/progress-store.ts";
 import { buildVariantOverlay } from "#engine/variants/variants.ts";
 import { QuizProgress } from "#quiz/progress-store.ts";
 import { formatDay } from "#quiz/spaced-repetition.ts";
-import { isFolder, writeFileAtomic } from "#support/files.ts";
-import { readTextFile } from "#support/text-file.ts";
+import { isFolder } from "#support/files.ts";
 import { toProjectPath } from "../module-paths.ts";
+import { compareAndWrite, readExercise, readExercises } from "./exercise-files.ts";
 import { pageScriptPath } from "./page-script.ts";
-import { markSectionRead, type ReadingProgress, type ReadSection } from "./reading-progress.ts";
+import { markSectionRead, type ReadSection } from "./reading-progress.ts";
+import { readReadingProgress, writeReadingProgress } from "./saved-progress.ts";
 
 /** Marks a page as served by `npm start`, and subscribes it to the server's events. */
 export function connectPage(html: string): string {
@@ -50,6 +53,7 @@ export function localApiPlugin(root: string): Plugin {
       server.watcher.on("add", onReport).on("change", onReport);
       server.middlewares.use(rejectCrossOrigin);
       server.middlewares.use(serveFiles(root));
+      server.middlewares.use(serveBackups(root));
       server.middlewares.use(serveNewTests(root));
     },
     hotUpdate({ file, server }) {
@@ -134,10 +138,7 @@ function serveFiles(root: string): Connect.NextHandleFunction {
       if (url === "/reading.json") {
         if (method !== "POST") return sendJson(readReadingProgress(root));
         const read = JSON.parse(await text(request)) as ReadSection;
-        writeFileAtomic(
-          getReadingPath(root),
-          JSON.stringify(markSectionRead(readReadingProgress(root), read)),
-        );
+        writeReadingProgress(root, markSectionRead(readReadingProgress(root), read));
         return response.end();
       }
       const [, compiledSlug = "", target = ""] = /^\/compiled\/([\w-]+)\/([\w/-]+)\.json$/.exec(url) ?? [];
@@ -146,32 +147,37 @@ function serveFiles(root: string): Connect.NextHandleFunction {
         return sendJson(overlay ? compile(compiledSlug, overlay) : null);
       }
       const [, slug = "", file] = /^\/exercises\/(\d\d-[\w-]+)(?:\.json|\/([\w-]+\.ts))$/.exec(url) ?? [];
-      const folder = exercisePath(root, slug);
-      if (slug === "" || !existsSync(folder)) return next();
-      if (file === undefined) {
-        const names = readdirSync(folder).filter((name) => /^[\w-]+\.ts$/.test(name));
-        const texts = names.map((name) => [name, readTextFile(join(folder, name))]);
-        return sendJson(Object.fromEntries(texts));
-      }
+      if (slug === "" || !existsSync(exercisePath(root, slug))) return next();
+      if (file === undefined) return sendJson(readExercises(root, slug));
       if (method !== "PUT" || request.headers.origin === undefined) return next();
-      sendJson(compareAndWrite(join(folder, file), JSON.parse(await text(request))));
+      sendJson(compareAndWrite(root, toExercisePath(slug, file), JSON.parse(await text(request))));
     } catch (error) {
       next(error);
     }
   };
 }
 
-/**
- * Writes a file, unless another program has changed it since the page read `expected`. Returns the text that the file
- * has afterward.
- */
-function compareAndWrite(path: string, { text, expected }: { text: unknown; expected: unknown }): string {
-  if (typeof text !== "string" || typeof expected !== "string")
-    throw new Error(`A request to write ${path} must have the strings "text" and "expected".`);
-  const current = existsSync(path) ? readTextFile(path) : expected;
-  if (current !== expected) return current;
-  writeFileAtomic(path, text);
-  return text;
+/** Creates the middleware for `GET /backups/SLUG/FILE.ts`, which lists each `FileBackup`, and `POST`, which adds `{ text, reason }`. */
+function serveBackups(root: string): Connect.NextHandleFunction {
+  return async (request, response, next) => {
+    const [, slug, file] = /^\/backups\/(\d\d-[\w-]+)\/([\w-]+\.ts)$/.exec(request.url ?? "") ?? [];
+    if (!slug || !file || (request.method !== "GET" && request.headers.origin === undefined)) return next();
+    try {
+      const path = toExercisePath(slug, file);
+      // This backs up the book's last save, if another program has replaced it.
+      readExercise(root, path);
+      if (request.method === "POST") {
+        const backup = JSON.parse(await text(request));
+        if (typeof backup?.text !== "string" || typeof backup.reason !== "string")
+          throw new Error(`A request to back up ${path} must have the strings "text" and "reason".`);
+        writeBackup(root, [[path, backup.text]], backup.reason);
+      }
+      response.setHeader("content-type", "application/json");
+      response.end(JSON.stringify(readBackups(root, path)));
+    } catch (error) {
+      next(error);
+    }
+  };
 }
 
 /** Creates the middleware for `POST /new-test/SLUG.json`, which saves `{ name, text }` and responds with the file's name. */
@@ -214,17 +220,6 @@ export function findOverlay(root: string, slug: string, target: string): Overlay
   const [kind = "", name] = target.split("/");
   if (!isFolder(join(root, name ? folders.solutions : kind, slug))) return undefined;
   return name ? buildVariantOverlay(root, slug, name) : [join(root, kind, slug)];
-}
-
-const getReadingPath = (root: string) => statePath(root, "reading-progress.json");
-
-/** Reads the saved progress. A missing or corrupt file counts as empty, and the next update overwrites it. */
-function readReadingProgress(root: string): ReadingProgress {
-  try {
-    return JSON.parse(readFileSync(getReadingPath(root), "utf8")) as ReadingProgress;
-  } catch {
-    return {};
-  }
 }
 
 function parseChoice(body: string): PathChoice {

@@ -152,7 +152,7 @@ export function rankLocation(path: string, chapter: string, { stubs }: ChapterCa
 }
 
 /** Returns true if `file` is called `name`, apart from case, ".txt", and the "-1" or " (1)" of a repeated upload. */
-function isNamedLike({ path }: UploadedFile, name: string): boolean {
+export function isNamedLike({ path }: Pick<UploadedFile, "path">, name: string): boolean {
   const actual = posix
     .basename(path)
     .toLowerCase()

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { bundleProgram } from "#engine/build/bundle-cache.mjs";
+import { writeBackup } from "#engine/course/backups.ts";
 import { handoutManifestFile } from "#engine/course/chapters.ts";
 import { folders } from "#engine/course/paths.ts";
 import { writeFileAtomic } from "#support/files.ts";
@@ -80,8 +81,12 @@ export async function prepareUpdate(
   if (isDryRun) return formatSummary(root, release.origin, plan, undefined);
   const history =
     repository && release.commit ? prepareHistory(repository, release, release.commit, base) : undefined;
-  const backupFolder = `${folders.state}/backups/${now.toISOString().replace(/[:.]/g, "-")}`;
-  writeBackup(join(root, backupFolder), files, plan, history?.replacedStaged);
+  const backupFolder = writeBackup(
+    root,
+    listBackupFiles(files, plan, history?.replacedStaged),
+    "before the update",
+    now,
+  );
   const gitNotes =
     repository && !history
       ? ["Git sees the update as uncommitted changes, which you can now commit."]
@@ -116,20 +121,16 @@ function addUpstream(repository: GitRepository, url: string): string[] {
   return ["That address is now the git remote `upstream`, so next time `npm run update` is enough."];
 }
 
-/** Copies all the exercises, and whatever else of the learner's the update replaces. */
-function writeBackup(
-  folder: string,
-  files: FileTree,
-  plan: UpdatePlan,
-  replacedStaged: FileTree = new Map(),
-): void {
+/** Returns all the exercises, and whatever else of the learner's the update replaces. */
+function listBackupFiles(files: FileTree, plan: UpdatePlan, replacedStaged: FileTree = new Map()) {
+  const backup = new Map<string, string | Buffer>();
   const replaced = new Set([...plan.edited, ...plan.unknown]);
   for (const [path, content] of files)
-    if (replaced.has(path) || path.startsWith(`${folders.exercises}/`))
-      writeFileAtomic(join(folder, path), content);
+    if (replaced.has(path) || path.startsWith(`${folders.exercises}/`)) backup.set(path, content);
   for (const [path, content] of replacedStaged)
-    if (!files.get(path)?.equals(content)) writeFileAtomic(join(folder, "staged", path), content);
-  if (plan.skipped.size > 0) writeFileAtomic(join(folder, skippedChangesFile), formatSkippedChanges(plan));
+    if (!files.get(path)?.equals(content)) backup.set(`staged/${path}`, content);
+  if (plan.skipped.size > 0) backup.set(skippedChangesFile, formatSkippedChanges(plan));
+  return backup;
 }
 
 async function writeJournal(

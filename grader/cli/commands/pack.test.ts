@@ -19,23 +19,26 @@ beforeEach(() => {
     });
 });
 
-test("packs the changed files and their helpers, and names what it leaves out", async () => {
+test("packs the changed and added files, and names those that aren't graded", async () => {
   const add = 'export { add } from "./helper.ts";\n';
   writeFiles(folder, {
     "add.ts": add.replace("\n", "\r\n"),
     "helper.ts": "export const add = 1;",
     "old.ts": "(",
+    "counter (1).ts": "// This must not stand in for the untouched counter.ts.",
   });
   const { lines, hasErrors } = await pack();
   const files = await listArchive(readFileSync(archive));
   expect(files.map(({ path }) => path)).toEqual([
     "exercises/90-counter/add.ts",
     "exercises/90-counter/helper.ts",
+    "exercises/90-counter/old.ts",
+    ".workbook/archived-progress.json",
   ]);
   expect(String(await files[0]?.read())).toBe(add);
   expect(hasErrors).toBe(false);
   expect(lines.join("\n")).toMatch(
-    /helper\.ts \(1 line\)\nNot started.*counter\.ts\.\nIgnored exercises\/90-counter\/old\.ts/,
+    /old\.ts \(1 line\)\nNot started.*counter\.ts\.\nIgnored .*old\.ts.*\nLeft out .*counter \(1\)\.ts/,
   );
 });
 

@@ -1,9 +1,10 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { buffer } from "node:stream/consumers";
-import { ZipFile } from "yazl";
+import { readWorkProgress } from "#book/server/saved-progress.ts";
 import { getDeadlineEndMs } from "#classroom/gradebook/class-time.ts";
 import {
+  type ChapterCatalog,
+  isNamedLike,
   readChapterCatalog,
   type SelectedWork,
   selectFiles,
@@ -19,30 +20,48 @@ import type { SubmissionSource } from "#engine/compiler/submission.ts";
 import { findTarget } from "#engine/compiler/targets.ts";
 import { readPathDefinition, readSubmissionStubs } from "#engine/course/chapters.ts";
 import { listLayerSlugs, selectLayerFiles, toExercisePath } from "#engine/course/layers.ts";
-import { chaptersRoot, exercisePath } from "#engine/course/paths.ts";
+import { chaptersRoot, exercisePath, folders } from "#engine/course/paths.ts";
+import { formatArchiveName, packWork } from "#engine/course/work-archive.ts";
 import { formatLayerNotices } from "#engine/runner/layer-findings.ts";
 import { pluralize } from "#lib/text";
 import { displayPath, writeFileAtomic } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { wrapOutput } from "#support/wrap.ts";
 import { parseArguments } from "../args.ts";
+import { readWorkFiles } from "../work-files.ts";
 
-/** Packs the work on some chapters into an archive to hand in. */
+/** Packs all the work into an archive, or that on some chapters into one to hand in. */
 export async function command(args: string[]): Promise<number> {
   const { positionals } = parseArguments("pack", args, {}, Number.POSITIVE_INFINITY);
-  if (positionals.length === 0) throw new UsageError("Specify the chapter to hand in: npm run pack 01");
   const slugs = positionals.map((argument) => {
     const { slug, parts, file } = findTarget(chaptersRoot, argument);
     if (parts === undefined && file === undefined) return slug;
     throw new UsageError(`An archive holds whole chapters. Run: npm run pack ${slug.slice(0, 2)}`);
   });
-  const { lines, hasErrors } = await packChapters(chaptersRoot, [...new Set(slugs)].sort());
+  const { lines, hasErrors } =
+    slugs.length === 0
+      ? packEverything(chaptersRoot)
+      : await packChapters(chaptersRoot, [...new Set(slugs)].sort());
   for (const line of wrapOutput(lines)) console.log(line);
   return hasErrors ? 1 : 0;
 }
 
+/** Writes an archive of every changed or added file and all progress to `root`, and returns the lines to print. */
+export function packEverything(root: string, now = new Date()): { lines: string[]; hasErrors: boolean } {
+  const { files, skipped } = readWorkFiles(root, [folders.exercises]);
+  const path = join(root, formatArchiveName(now));
+  writeFileAtomic(path, Buffer.from(packWork({ files, progress: readWorkProgress(root) })));
+  const lines = [
+    `Packed ${pluralize(files.size, "file")} and your progress into ${displayPath(path)}.`,
+    ...skipped,
+    "Open it with npm run unpack in another workbook, or with “Import work” in a hosted book's editor.",
+    "To check a chapter and hand it in, name it: npm run pack 01",
+  ];
+  return { lines, hasErrors: false };
+}
+
 /**
- * Writes the archive to `root`, and returns the lines to print. A file that doesn't compile is packed anyway, so that
+ * Writes a submission to `root`, and returns the lines to print. A file that doesn't compile is packed anyway, so that
  * nobody is left without a submission at the deadline.
  */
 export async function packChapters(
@@ -51,15 +70,11 @@ export async function packChapters(
   now = new Date(),
 ): Promise<{ lines: string[]; hasErrors: boolean }> {
   const catalog = readChapterCatalog(root, slugs);
+  const included = [...new Set([...slugs, ...slugs.flatMap(listLayerSlugs)])];
   const { works, notes } = await selectFiles(
-    [
-      [...new Set([...slugs, ...slugs.flatMap(listLayerSlugs)])].flatMap((slug) =>
-        listExerciseFiles(root, slug),
-      ),
-    ],
+    [included.flatMap((slug) => listExerciseFiles(root, slug))],
     catalog,
   );
-  const zip = new ZipFile();
   const packed = new Map<string, string>();
   const errors: string[] = [];
   const notices: string[] = [];
@@ -75,10 +90,13 @@ export async function packChapters(
     errors.push(...compiled.files.flatMap(({ error }) => error ?? []));
     notices.push(...formatLayerNotices(compiled));
   }
-  for (const [name, text] of packed) zip.addBuffer(Buffer.from(text), name);
-  zip.end();
+  const skipped = addUngradedFiles(root, included, catalog, packed);
+  // Quizzes and reading are no business of whoever collects the archive.
+  const scores = readWorkProgress(root).scores.filter(({ part }) =>
+    included.some((slug) => slug.startsWith(part.slice(0, 2))),
+  );
   const path = join(root, `submission-${slugs.map((slug) => slug.slice(0, 2)).join("-")}.zip`);
-  writeFileAtomic(path, await buffer(zip.outputStream));
+  writeFileAtomic(path, Buffer.from(packWork({ files: packed, progress: { scores } })));
   const stubs = works.flatMap(({ chapter, files }) =>
     Object.entries(catalog.stubs[chapter] ?? {}).flatMap(([name, stub]) =>
       name in files || listTodoParts(stub).length === 0 ? [] : name,
@@ -91,6 +109,7 @@ export async function packChapters(
     ),
     ...(stubs.length > 0 ? [`Not started, and so not included: ${stubs.join(", ")}.`] : []),
     ...new Set(notes.map(({ text }) => text)),
+    ...skipped,
     ...notices,
     "",
     ...(errors.length > 0
@@ -102,6 +121,28 @@ export async function packChapters(
     ...describeDeadlines(root, slugs, now),
   ];
   return { lines, hasErrors: errors.length > 0 };
+}
+
+/** Adds the learner's tests, notes and unused helpers to `packed`, and returns a sentence for each file that it leaves out. */
+function addUngradedFiles(
+  root: string,
+  slugs: readonly string[],
+  { stubs }: ChapterCatalog,
+  packed: Map<string, string>,
+): string[] {
+  const { files, skipped } = readWorkFiles(
+    root,
+    slugs.map((slug) => `${folders.exercises}/${slug}`),
+  );
+  for (const [path, text] of files) {
+    const [, slug = "", ...names] = path.split("/");
+    // Outside a chapter's own folder, a file could be taken for any chapter's.
+    const rivals = names.length > 1 ? Object.values(stubs) : [stubs[slug] ?? {}];
+    if (!rivals.flatMap(Object.keys).some((name) => isNamedLike({ path }, name))) packed.set(path, text);
+    else if (!packed.has(path))
+      skipped.push(`Left out ${path}, because grading could mistake it for an exercise.`);
+  }
+  return skipped;
 }
 
 /** Says when the chapters are due in a class's handout, and what that costs if it has passed. */

@@ -48,7 +48,7 @@ function createCourse(name: string, counter = solved) {
   mkdirSync(folder, { recursive: true });
   const files = { "add.ts": "export const add = () => 1;\n", "counter.ts": counter, "mine.ts": "// mine" };
   for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text);
-  const backups = join(root, ".workbook/backups/2026-01-02T03-04-05-000Z", slug);
+  const backups = join(root, ".workbook/backups/2026-01-02T03-04-05-000Z/exercises", slug);
   const read = (file: string, from = folder) => readFileSync(join(from, file), "utf8");
   return { root, folder, files, backups, read };
 }

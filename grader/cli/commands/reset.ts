@@ -1,13 +1,15 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { listTodoParts } from "#engine/compiler/find-todos.ts";
 import { restorePart } from "#engine/compiler/restore-part.ts";
 import { type ChapterTarget, findTarget } from "#engine/compiler/targets.ts";
+import { replaceFiles } from "#engine/course/backups.ts";
 import { getSuiteMode, loadRubric, readPristineStubs } from "#engine/course/chapters.ts";
-import { chaptersRoot, exercisePath, statePath } from "#engine/course/paths.ts";
+import { toExercisePath } from "#engine/course/layers.ts";
+import { chaptersRoot, exercisePath } from "#engine/course/paths.ts";
 import { listPartFiles } from "#engine/course/rubric.ts";
 import { pluralize } from "#lib/text";
-import { displayPath, writeFileAtomic } from "#support/files.ts";
+import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { wrapOutput } from "#support/wrap.ts";
@@ -42,11 +44,9 @@ export async function resetTarget(root: string, target: ChapterTarget, now: Date
   const changes = (await planReset(root, target, read)).filter(({ file, text }) => text !== read(file));
   const name = target.file ?? target.parts?.[0] ?? `Chapter ${slug}`;
   if (changes.length === 0) return [`${name} is unchanged, so there is nothing to reset.`];
-  const backupFolder = statePath(root, "backups", now.toISOString().replace(/[:.]/g, "-"), slug);
   const existing = changes.filter(({ file }) => read(file) !== undefined);
-  for (const { file } of existing)
-    writeFileAtomic(join(backupFolder, file), readFileSync(join(folder, file)));
-  for (const { file, text } of changes) writeFileAtomic(join(folder, file), text);
+  const texts = new Map(changes.map(({ file, text }) => [toExercisePath(slug, file), text]));
+  const backupFolder = replaceFiles(root, texts, "before the reset", now) ?? "";
   return [
     `Restored ${pluralize(changes.length, "file")}:`,
     ...changes.map(
@@ -54,7 +54,7 @@ export async function resetTarget(root: string, target: ChapterTarget, now: Date
         `  ${displayPath(join(folder, file))}${isPartial ? ` (only the functions of ${name})` : ""}`,
     ),
     ...(existing.length > 0 ? ["Your code was backed up to:"] : []),
-    ...existing.map(({ file }) => `  ${displayPath(join(backupFolder, file))}`),
+    ...existing.map(({ file }) => `  ${displayPath(join(root, backupFolder, toExercisePath(slug, file)))}`),
   ];
 }
 

@@ -86,9 +86,15 @@ export const commands = {
   pack: {
     audience: "learner",
     bundled: true,
-    args: "NN …",
-    summary: "Packs your work on one or more chapters into a zip archive to hand in, and checks it.",
+    args: "[NN …]",
+    summary: "Packs all your work into a zip archive, or checks and packs some chapters to hand in.",
     exitStatus: "0 the archive is ready, 1 it has a file that doesn't compile, 2 no archive was written.",
+  },
+  unpack: {
+    audience: "learner",
+    bundled: true,
+    args: "FILE",
+    summary: "Adds the work in an archive from the book or from pack, after backing up your code.",
   },
   update: {
     audience: "learner",

@@ -1,17 +1,15 @@
+/* The backups that the browser keeps: all of a hosted book's, and those that `npm start` couldn't take. */
 import { listStoredKeys, readStoredJson, removeStored, writeStored } from "#book/client/storage.ts";
+import type { FileBackup } from "#engine/course/backups.ts";
 
-/** A version of a file that was replaced by something other than typing, and that the reader can restore. */
-export interface FileBackup {
-  readonly text: string;
-  /** The time of the backup, in milliseconds since the epoch. */
-  readonly time: number;
-  /** A phrase such as "before the reset". */
-  readonly reason: string;
-}
+/** The number of backups of one file that the browser keeps, and that the menu lists. */
+export const maxBackupsPerFile = 20;
 
-const maxBackupsPerFile = 5;
-
-const listKeys = (slug: string, file: string) => listStoredKeys(`backup/${slug}/${file}/`);
+const listKeys = (slug: string, file: string) => {
+  const prefix = `backup/${slug}/${file}/`;
+  // An imported folder could have the same name as the file.
+  return listStoredKeys(prefix).filter((key) => !key.includes("/", prefix.length));
+};
 
 /** Returns a file's backups, newest first. */
 export function listBackups(slug: string, file: string): FileBackup[] {

@@ -1,5 +1,4 @@
 import { listStoredKeys, readStoredJson, removeStored, writeStored } from "#book/client/storage.ts";
-import { addBackup } from "./backups.ts";
 import type { FileContents, FileStorage } from "./file-storage.ts";
 
 /** An edit that hasn't reached the store yet, and the stored text that it replaces. */
@@ -12,8 +11,8 @@ interface UnsavedEdit {
 export interface FileSaverListener {
   /** Reports that another tab or program changed a file. */
   onExternalChange(file: string): void;
-  /** Reports that an unsaved edit conflicted with an external change, and was moved to the file's backups. */
-  onConflict(file: string): void;
+  /** Reports that an external change displaced `text`, which was typed here, and is now among the file's backups. */
+  onConflict(file: string, text: string): void;
   /** Reports that `failure` has changed. */
   onStatusChange(): void;
 }
@@ -36,6 +35,8 @@ export class FileSaver {
   /** The last text that the store is known to have held. */
   readonly #saved = new Map<string, string>();
   readonly #unsaved = new Map<string, string>();
+  /** The files whose saved text came from this tab. */
+  readonly #written = new Set<string>();
   /** This tab's prefix in the write-ahead log. */
   readonly #logPrefix: string;
   /** Reads and writes run one at a time, so that a slow read can't undo a later write. */
@@ -52,7 +53,7 @@ export class FileSaver {
   /** Reads the files, and starts following the store. Rejects if the store can't be read. */
   async start(): Promise<void> {
     for (const [file, text] of Object.entries(await this.#storage.read())) this.#saved.set(file, text);
-    if (this.#storage.saveDelayMs > 0) this.#recoverEdits();
+    if (this.#storage.saveDelayMs > 0) await this.#recoverEdits();
     this.#storage.onChange(() => this.#enqueue(() => this.#refresh()));
     // A page in the background may be closed without notice, and one that was suspended has missed events.
     document.addEventListener("visibilitychange", () =>
@@ -66,10 +67,20 @@ export class FileSaver {
     return Object.fromEntries([...this.#saved, ...this.#unsaved]);
   }
 
+  /** The edits that the store doesn't have yet. */
+  get unsaved(): FileContents {
+    return Object.fromEntries(this.#unsaved);
+  }
+
   write(file: string, text: string): void {
     this.#unsaved.set(file, text);
     this.#updateLog(file);
     this.#scheduleSave(this.#storage.saveDelayMs);
+  }
+
+  /** Resolves once the saves that have begun are over. */
+  async waitForSaves(): Promise<void> {
+    await this.#queue;
   }
 
   #scheduleSave(delayMs: number): void {
@@ -89,9 +100,11 @@ export class FileSaver {
       try {
         const stored = await this.#storage.write(file, text, this.#saved.get(file) ?? "");
         this.#saved.set(file, stored);
+        if (stored === text) this.#written.add(file);
+        else this.#written.delete(file);
         const latest = this.#unsaved.get(file) as string;
         if (stored !== text || stored === latest) this.#unsaved.delete(file);
-        if (stored !== text && stored !== latest) this.#reportConflict(file, latest);
+        if (stored !== text && stored !== latest) await this.#reportConflict(file, latest);
         this.#updateLog(file);
       } catch (error) {
         failure = (error as Error).message;
@@ -109,14 +122,20 @@ export class FileSaver {
     for (const [file, text] of Object.entries<string>(texts)) {
       // For a file with an unsaved edit, the compare-and-set will detect the change.
       if (this.#unsaved.has(file) || text === this.#saved.get(file)) continue;
+      const written = this.#written.delete(file) ? this.#saved.get(file) : undefined;
       this.#saved.set(file, text);
       this.#listener.onExternalChange(file);
+      if (written === undefined) continue;
+      // Typing in another tab builds on our text, and leaves no backup. Whatever else replaces it does.
+      const backups = await this.#storage.listBackups(file);
+      if (backups.some((backup) => backup.text === written)) this.#listener.onConflict(file, written);
     }
   }
 
-  #reportConflict(file: string, text: string): void {
-    addBackup(this.#slug, file, text, "your edit that conflicted");
-    this.#listener.onConflict(file);
+  async #reportConflict(file: string, text: string): Promise<void> {
+    // The editor must show the stored text at once, or the next keystroke would overwrite it.
+    this.#listener.onConflict(file, text);
+    await this.#storage.addBackup(file, text, "your edit that conflicted");
   }
 
   #updateLog(file: string): void {
@@ -128,13 +147,13 @@ export class FileSaver {
   }
 
   /** Takes over the edits that earlier pages logged but didn't save, oldest first. */
-  #recoverEdits(): void {
+  async #recoverEdits(): Promise<void> {
     for (const key of listStoredKeys(`unsaved/${this.#slug}/`)) {
       const file = key.slice(key.lastIndexOf("/") + 1);
       const edit = readStoredJson<UnsavedEdit>(key);
       const current = this.texts[file] ?? "";
       if (edit?.expected === current) this.write(file, edit.text);
-      else if (edit && edit.text !== current) this.#reportConflict(file, edit.text);
+      else if (edit && edit.text !== current) await this.#reportConflict(file, edit.text);
       removeStored(key);
     }
   }

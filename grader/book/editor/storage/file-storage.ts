@@ -1,6 +1,7 @@
 import { onFileSaved } from "#book/client/local-api.ts";
 import { listStoredKeys, readStoredJson, removeStored } from "#book/client/storage.ts";
-import { addBackup } from "./backups.ts";
+import type { FileBackup } from "#engine/course/backups.ts";
+import { addBackup, listBackups } from "./backups.ts";
 
 /** The text of each file, keyed by file name. */
 export type FileContents = { readonly [file: string]: string };
@@ -15,6 +16,10 @@ export interface FileStorage {
    * store holds afterward. If the store can't be written, it rejects with a message for the reader.
    */
   write(file: string, text: string, expected: string): Promise<string>;
+  /** Keeps a version of a file, and returns whether it will outlive the page. */
+  addBackup(file: string, text: string, reason: string): Promise<boolean>;
+  /** Returns a file's backups, in no particular order. */
+  listBackups(file: string): Promise<FileBackup[]>;
   /** Calls the listener when another tab or program may have changed a file. */
   onChange(listener: () => void): void;
   /** Returns the stub that the saved file started from, if the store knows it. */
@@ -52,12 +57,24 @@ export function createBrowserStorage(slug: string, stubs: FileContents): FileSto
       hasRequestedPersistence = true;
       return text;
     },
+    addBackup: async (file, text, reason) => addBackup(slug, file, text, reason),
+    listBackups: async (file) => listBackups(slug, file),
     onChange: (listener) => addEventListener("storage", ({ key }) => key?.startsWith(prefix) && listener()),
     getOriginalStub: (file) => readFile(file)?.stub,
     adoptStub: (file) => {
       if (readFile(file)) saveFile(prefix + file, { text: readText(file), stub: stubs[file] });
     },
   };
+}
+
+/** Returns every file that this browser has saved, by its path in a clone. It needs no stubs, so it works offline. */
+export function readBrowserFiles(): Map<string, string> {
+  const files = new Map<string, string>();
+  for (const key of listStoredKeys("work/")) {
+    const text = readStoredJson<SavedFile>(key)?.text;
+    if (typeof text === "string") files.set(key.replace(/^work\/+/, "exercises/"), text);
+  }
+  return files;
 }
 
 /** Writes an entry to localStorage, and throws a message for the reader if that fails. */
@@ -99,7 +116,7 @@ const maxKeepaliveLength = 21_000;
 /** Creates a store backed by exercises/ through the local server, so the page and an external editor share files. */
 export function createFolderStorage(slug: string): FileStorage {
   const request = async <T>(path: string, options?: RequestInit): Promise<T> => {
-    const response = await fetch(`./exercises/${path}`, options).catch((cause) => {
+    const response = await fetch(`./${path}`, options).catch((cause) => {
       throw new Error("The book's server isn't responding. Run npm start again.", { cause });
     });
     if (response.ok) return (await response.json()) as T;
@@ -109,12 +126,25 @@ export function createFolderStorage(slug: string): FileStorage {
   return {
     // Every save reruns the page's figures, so saving on each keystroke would be wasteful.
     saveDelayMs: 400,
-    read: () => request(`${slug}.json`),
+    read: () => request(`exercises/${slug}.json`),
     write: (file, text, expected) => {
       const body = JSON.stringify({ text, expected });
       // With `keepalive`, the request completes even if the page closes.
-      return request(`${slug}/${file}`, { method: "PUT", body, keepalive: body.length < maxKeepaliveLength });
+      return request(`exercises/${slug}/${file}`, {
+        method: "PUT",
+        body,
+        keepalive: body.length < maxKeepaliveLength,
+      });
     },
+    addBackup: (file, text, reason) =>
+      request(`backups/${slug}/${file}`, { method: "POST", body: JSON.stringify({ text, reason }) }).then(
+        () => true,
+        () => addBackup(slug, file, text, reason),
+      ),
+    listBackups: async (file) => [
+      ...(await request<FileBackup[]>(`backups/${slug}/${file}`).catch(() => [])),
+      ...listBackups(slug, file),
+    ],
     onChange: (listener) => void onFileSaved((file) => file.startsWith(`exercises/${slug}/`) && listener()),
   };
 }

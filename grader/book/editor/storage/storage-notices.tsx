@@ -1,8 +1,7 @@
 import { diffComm } from "node-diff3";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { mergeStub } from "#engine/course/merge-stub.ts";
-import { exportFiles } from "../menu.tsx";
-import { listBackups } from "./backups.ts";
+import { exportWork } from "./transfer.ts";
 import type { StubUpdate, WorkspaceFiles } from "./workspace-files.ts";
 
 interface NoticeProps {
@@ -22,12 +21,12 @@ export function StorageNotices({ workspace }: { readonly workspace: WorkspaceFil
           <p>
             <b>Not saved.</b> {workspace.saveFailure} Keep this tab open, or download your work.
           </p>
-          <button type="button" onClick={() => exportFiles(workspace)}>
+          <button type="button" onClick={exportWork}>
             Download
           </button>
         </div>
       )}
-      {[...workspace.conflicts].map((file) => (
+      {[...workspace.conflicts.keys()].map((file) => (
         <ConflictNotice key={file} workspace={workspace} file={file} onResolved={rerender} />
       ))}
       {workspace.files.map((file) => {
@@ -39,7 +38,7 @@ export function StorageNotices({ workspace }: { readonly workspace: WorkspaceFil
 }
 
 function ConflictNotice({ workspace, file, onResolved }: NoticeProps & { onResolved(): void }) {
-  const [ours] = listBackups(workspace.slug, file);
+  const ours = workspace.conflicts.get(file);
   const resolve = (text: string) => {
     workspace.conflicts.delete(file);
     workspace.replace(file, text, "from another tab or program");
@@ -48,10 +47,10 @@ function ConflictNotice({ workspace, file, onResolved }: NoticeProps & { onResol
   return (
     <div role="alert">
       <p>
-        <b>{file} was changed elsewhere</b> before your edit was saved, and the editor now shows that version.
-        Whichever you choose, the other stays in the ⋯ menu.
+        <b>{file} was changed elsewhere,</b> and the editor now shows that version instead of your last edit
+        here. Whichever you choose, the other stays in the ⋯ menu.
       </p>
-      <button type="button" onClick={() => resolve(ours?.text ?? workspace.text(file))}>
+      <button type="button" onClick={() => resolve(ours ?? workspace.text(file))}>
         Restore my edit
       </button>
       <button type="button" onClick={() => resolve(workspace.text(file))}>
@@ -65,13 +64,12 @@ function StubUpdateNotice({ workspace, file, update }: NoticeProps & { readonly 
   const oldLines = update.oldStub.split("\n");
   const newLines = update.newStub.split("\n");
   const merge = () => mergeStub(workspace.text(file), update.oldStub, update.newStub);
-  const apply = () => {
+  const apply = async () => {
     const { text, skipped } = merge();
     // The reader may have edited the changed lines since the button was rendered.
     if (skipped.length > 0)
       return alert(`You have edited the same lines of ${file}, so please apply the changes by hand.`);
-    workspace.replace(file, text, "before the new edition's changes");
-    workspace.adoptStub(file);
+    if (await workspace.replace(file, text, "before the new edition's changes")) workspace.adoptStub(file);
   };
   const isRemoved = update.newStub === "";
   const canMerge = !isRemoved && merge().skipped.length === 0;

@@ -6,11 +6,17 @@ import type { Browser, BrowserContext, Page } from "playwright-core";
 import { createServer, type ViteDevServer } from "vite";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { createServerConfig } from "#book/server/pages.ts";
-import { type BookServer, buildAndServeBook, builtBookFolder, languageWorkerUrl } from "#book/test-server.ts";
+import {
+  type BookServer,
+  buildAndServeBook,
+  builtBookFolder,
+  languageWorkerUrl,
+  onPageError,
+} from "#book/test-server.ts";
 import { readPristineStubs } from "#engine/course/chapters.ts";
 import { exercisePath, projectRoot } from "#engine/course/paths.ts";
+import { packWork, unpackWork } from "#engine/course/work-archive.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
-import { unpackTar } from "./tar.ts";
 
 const slug = "01-first-node";
 const stubs = readPristineStubs(projectRoot, slug);
@@ -24,7 +30,7 @@ let pageErrors: string[];
 
 async function openEditor(base = book.base): Promise<Page> {
   const page = await context.newPage();
-  page.on("pageerror", ({ message }) => pageErrors.push(message));
+  onPageError(page, (message) => pageErrors.push(message));
   await page.goto(`${base}${slug}.html`);
   await page.evaluate("document.querySelector('#write').click()");
   await selectFile(page, "server");
@@ -103,7 +109,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor never loses work
     await expectCode(page, "// theirs");
   });
 
-  test("a reset and an import can be undone, and an import names the files that it skips", async () => {
+  test("a reset and an import can be undone, and an import can add a file", async () => {
     const page = await openEditor();
     await replaceCode(page, "// before the reset");
     await chooseFromMenu(page, /^Reset server.ts/);
@@ -113,11 +119,53 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor never loses work
     const alerts: string[] = [];
     page.on("dialog", (dialog) => dialog.accept().then(() => alerts.push(dialog.message())));
     const upload = (name: string) => ({ name, mimeType: "text/plain", buffer: Buffer.from("// imported") });
-    await page.locator("input[type=file]").setInputFiles([upload("server.ts"), upload("sever.ts")]);
+    await page.locator("input[type=file]").setInputFiles([upload("server.ts"), upload("helpers.ts")]);
     await expectCode(page, "// imported");
-    await expect.poll(() => alerts.join(), pollOptions).toContain("Not imported: sever.ts.");
+    await expect
+      .poll(() => alerts.join(), pollOptions)
+      .toMatch(/Replace your work in 1 file.*Imported 2 changed files/s);
+    await page.getByRole("tab", { name: /^helpers/ }).waitFor();
     await chooseFromMenu(page, /before the import/);
     await expectCode(page, "// before the reset");
+  });
+
+  test("an archive carries the work of every chapter and its ticks to another browser", async () => {
+    const upload = async (page: Page, buffer: Buffer) => {
+      const dialog = page.waitForEvent("dialog").then((shown) => shown.accept().then(() => shown.message()));
+      await page
+        .locator("input[type=file]")
+        .setInputFiles({ name: "work.zip", mimeType: "application/zip", buffer });
+      return await dialog;
+    };
+    const files = new Map([
+      [
+        `exercises/${slug}/server.ts`,
+        readFileSync(join(projectRoot, "solutions", slug, "server.ts"), "utf8"),
+      ],
+      [`exercises/${slug}/mine.test.ts`, 'import "vitest";'],
+      ["exercises/12-raft/helpers.ts", "// helpers"],
+      ["exercises/notes.md", "# Notes"],
+    ]);
+    const first = await openEditor();
+    await upload(first, Buffer.from(packWork({ files })));
+    await first.keyboard.press("ControlOrMeta+Enter");
+    const tick = '#page-tabs [href^="#011"][data-state="full"]';
+    await first.locator(tick).waitFor({ state: "attached" });
+    const download = first.waitForEvent("download");
+    await chooseFromMenu(first, /^Export/);
+    const archive = readFileSync(await (await download).path());
+    expect(unpackWork("work.zip", archive, [slug, "12-raft"]).files).toEqual(files);
+
+    await first.goto(`${book.base}offline.js`);
+    await first.evaluate("localStorage.clear()");
+    const second = await openEditor();
+    await selectFile(second, "client");
+    await replaceCode(second, "// only in this browser");
+    const huge = packWork({ files: new Map([["exercises/huge.md", " ".repeat(5_100_000)]]) });
+    expect(await upload(second, Buffer.from(huge))).toMatch(/^Nothing was imported.*no room/);
+    expect(await upload(second, archive)).toContain("Imported 4 changed files and the progress");
+    await second.locator(tick).waitFor({ state: "attached" });
+    await expectCode(second, "// only in this browser");
   });
 
   test("with full storage, the editor warns, guards the tab, and saves as soon as there is room", async () => {
@@ -144,8 +192,8 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor never loses work
     await page.locator(".summary-bar").getByText("9 of 9 points").waitFor({ timeout: 300_000 });
     const download = page.waitForEvent("download");
     await page.getByRole("button", { name: "Download" }).click();
-    const files = unpackTar(new Uint8Array(readFileSync(await (await download).path())));
-    expect(files[`exercises/${slug}/server.ts`]).toBe(solution);
+    const { files } = unpackWork("work.zip", readFileSync(await (await download).path()), [slug]);
+    expect([...files]).toEqual([[`exercises/${slug}/server.ts`, solution]]);
   });
 
   test("a new edition keeps old work, offers its changes to the stubs, and survives corrupt entries", async () => {
@@ -214,6 +262,29 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor never loses work
       await replaceCode(page, text);
       await page.reload();
       await expectOnDisk(text);
+    });
+
+    test("what was typed survives another editor's stale buffer, even if the book is closed by then", async () => {
+      const page = await openLocalEditor();
+      await replaceCode(page, "// typed first");
+      await expectOnDisk("// typed first");
+      writeFileSync(getPath(), "// stale");
+      await page.getByText("server.ts was changed elsewhere").waitFor();
+      await page.keyboard.press("ControlOrMeta+z");
+      await expectOnDisk("// typed first");
+      await replaceCode(page, "// typed last");
+      await expectOnDisk("// typed last");
+      // The next visit may be on another port, which has none of this page's storage.
+      await page.goto(new URL("offline.js", page.url()).href);
+      await page.evaluate("localStorage.clear()");
+      writeFileSync(getPath(), "// stale");
+      const later = await openLocalEditor();
+      await later.getByLabel("More").click();
+      await later
+        .getByRole("button", { name: /before another program changed it/ })
+        .first()
+        .click();
+      await expectOnDisk("// typed last");
     });
 
     test("a delayed save doesn't overwrite what another editor wrote in the meantime", async () => {

@@ -1,16 +1,11 @@
 import { isLocalServer } from "#book/client/local-api.ts";
 import { addLayers, type LayerReader } from "#engine/compiler/add-layers.ts";
 import type { SourceFile, SubmissionSource } from "#engine/compiler/submission.ts";
-import {
-  getFileLayer,
-  listLayerSlugs,
-  selectLayerFiles,
-  toExercisePath,
-  toLayerFiles,
-} from "#engine/course/layers.ts";
+import type { FileBackup } from "#engine/course/backups.ts";
+import { getFileLayer, listLayerSlugs, selectLayerFiles, toExercisePath } from "#engine/course/layers.ts";
 import { joinStubLines, type StubLines } from "#engine/course/stub-file.ts";
 import type { LayerSources } from "../grading/request.ts";
-import { addBackup } from "./backups.ts";
+import { maxBackupsPerFile } from "./backups.ts";
 import { FileSaver } from "./file-saver.ts";
 import {
   createBrowserStorage,
@@ -54,8 +49,8 @@ export interface StubUpdate {
 /** A chapter's files as the editor sees them: the stubs, overlaid with the reader's edits. */
 export class WorkspaceFiles {
   readonly slug: string;
-  /** The files whose edits conflicted with an external change, until the reader has decided which version to keep. */
-  readonly conflicts = new Set<string>();
+  /** The text that an external change displaced, by file, until the reader has decided which version to keep. */
+  readonly conflicts = new Map<string, string>();
   readonly #stubs: FileContents;
   readonly #storage: FileStorage;
   readonly #saver: FileSaver;
@@ -69,8 +64,8 @@ export class WorkspaceFiles {
     this.#storage = storage;
     this.#saver = new FileSaver(slug, storage, {
       onExternalChange: (file) => this.#notify(file),
-      onConflict: (file) => {
-        this.conflicts.add(file);
+      onConflict: (file, text) => {
+        this.conflicts.set(file, text);
         this.#notify(file);
       },
       onStatusChange: () => this.#notify(),
@@ -83,6 +78,12 @@ export class WorkspaceFiles {
     openChapters.set(slug, files);
     files.catch(() => openChapters.delete(slug));
     return files;
+  }
+
+  /** Returns the chapters that this page has opened. */
+  static async listOpen(): Promise<WorkspaceFiles[]> {
+    const results = await Promise.allSettled(openChapters.values());
+    return results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
   }
 
   static async #load(slug: string): Promise<WorkspaceFiles> {
@@ -125,19 +126,16 @@ export class WorkspaceFiles {
     return Object.fromEntries(Object.entries(this.#saver.texts).filter(([file]) => this.isChanged(file)));
   }
 
-  /** Like `changed`, but with the files of the layers too. Someone else needs all of them to run the same code. */
-  get changedWithLayers(): FileContents {
-    return Object.assign(
-      {},
-      this.changed,
-      ...[...this.#layers].map(([layer, { own }]) => toLayerFiles(layer, own.changed)),
-    );
+  /** The edits that exist only in this page so far. */
+  get unsaved(): FileContents {
+    return this.#saver.unsaved;
   }
 
   /** The names of the editable files. Release 1.0 may have left a properties.ts, which is no part of the exercise. */
   get files(): string[] {
     return Object.keys({ ...this.#stubs, ...this.changed }).filter(
-      (file) => !["index.ts", "protocol.ts", "properties.ts"].includes(file),
+      // An imported archive may have had tests and notes too, which are kept only for the next export.
+      (file) => /^[\w-]+\.ts$/.test(file) && !["index.ts", "protocol.ts", "properties.ts"].includes(file),
     );
   }
 
@@ -162,14 +160,30 @@ export class WorkspaceFiles {
     this.#saver.write(file, text);
   }
 
-  /** Replaces a file's whole text, after backing it up. `reason` labels the backup, as in "before the import". */
-  replace(file: string, text: string, reason: string): void {
-    if (text === this.text(file)) return;
-    const isBackedUp = !this.isChanged(file) || addBackup(this.slug, file, this.text(file), reason);
+  /**
+   * Replaces a file's whole text, after backing it up. Everything but typing goes through here. `reason` labels the backup,
+   * as in "before the import". Returns false if there was no room for a backup, and the reader chose to keep the file.
+   */
+  async replace(file: string, text: string, reason: string): Promise<boolean> {
+    const old = this.text(file);
+    if (text === old) return true;
+    const isBackedUp = !this.isChanged(file) || (await this.#storage.addBackup(file, old, reason));
     if (!isBackedUp && !confirm(`Your browser can't store a backup of ${file}. Replace the file anyway?`))
-      return;
+      return false;
+    if (this.text(file) !== old) return await this.replace(file, text, reason);
     this.write(file, text);
     this.#notify(file);
+    await this.#saver.waitForSaves();
+    return true;
+  }
+
+  /** Returns the most recent versions of a file that differ from its stub and from each other, newest first. */
+  async listBackups(file: string): Promise<FileBackup[]> {
+    const backups = (await this.#storage.listBackups(file)).sort((a, b) => b.time - a.time);
+    const texts = backups.map(({ text }) => text);
+    return backups
+      .filter(({ text }, i) => text !== this.stub(file) && texts.indexOf(text) === i)
+      .slice(0, maxBackupsPerFile);
   }
 
   reset(file: string): void {

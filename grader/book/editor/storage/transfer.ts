@@ -1,0 +1,149 @@
+/* Exports and imports the reader's work, as an archive that `npm run pack` and `npm run unpack` use too. */
+import { course, readPathSettings, savePathSettings } from "#book/client/course-path.ts";
+import { isLocalServer } from "#book/client/local-api.ts";
+import { adoptScores, listSavedScores } from "#book/client/progress.ts";
+import { showPuzzleProgress } from "#book/client/puzzle-progress.ts";
+import {
+  listStoredKeys,
+  readStored,
+  readStoredJson,
+  removeStored,
+  writeStored,
+} from "#book/client/storage.ts";
+import {
+  browserKeys,
+  mergeProgress,
+  parseWorkProgress,
+  type WorkProgress,
+} from "#book/server/work-progress.ts";
+import {
+  decodeWorkFile,
+  findPathProblem,
+  formatArchiveName,
+  packWork,
+  unpackWork,
+} from "#engine/course/work-archive.ts";
+import { pluralize } from "#lib/text";
+import { readBrowserFiles } from "./file-storage.ts";
+import { WorkspaceFiles } from "./workspace-files.ts";
+
+/** The number of characters that an import must leave free in the browser's storage, so that typing can still be saved. */
+const reservedLength = 300_000;
+
+/** Downloads the changed and added files of all chapters, including unsaved edits, and the progress. */
+export async function exportWork(): Promise<void> {
+  const files = isLocalServer ? new Map<string, string>() : readBrowserFiles();
+  for (const workspace of await WorkspaceFiles.listOpen())
+    for (const [file, text] of Object.entries(isLocalServer ? workspace.changed : workspace.unsaved))
+      files.set(["exercises", workspace.slug, file].filter(Boolean).join("/"), text);
+  const link = document.createElement("a");
+  const archive = packWork({ files, progress: readProgress() });
+  link.href = URL.createObjectURL(new Blob([archive as BlobPart], { type: "application/zip" }));
+  link.download = formatArchiveName(new Date());
+  link.click();
+  URL.revokeObjectURL(link.href);
+}
+
+function readProgress(): WorkProgress {
+  const keys = listStoredKeys("").filter((key) => browserKeys.test(key));
+  return parseWorkProgress({
+    scores: listSavedScores(),
+    path: readPathSettings(),
+    quiz: readStoredJson("quiz-progress"),
+    reading: readStoredJson("reading"),
+    browser: Object.fromEntries(keys.map((key) => [key, readStored(key)])),
+  });
+}
+
+/** Imports an archive, or source files of the open chapter, and tells the reader what has changed. */
+export async function importWork({ slug }: WorkspaceFiles, uploads: readonly File[]): Promise<void> {
+  if (uploads.length === 0) return;
+  const plan = await planImport(slug, uploads).catch(({ message }: Error) =>
+    alert(`Nothing was imported. ${message}`),
+  );
+  if (!plan) return;
+  const replaced = plan.changes.filter(({ workspace, file }) => workspace.isChanged(file));
+  const question = `Replace your work in ${pluralize(replaced.length, "file")}? Each one's ⋯ menu will keep your version.`;
+  if (replaced.length > 0 && !confirm([question, ...replaced.map(({ path }) => path)].join("\n"))) return;
+  const imported: string[] = [];
+  for (const { workspace, file, text, path } of plan.changes)
+    if (await workspace.replace(file, text, "before the import")) imported.push(path);
+  const kept = plan.progress ? await addProgress(plan.progress) : [];
+  const failure = plan.changes.find(({ workspace }) => workspace.saveFailure)?.workspace.saveFailure;
+  const lines = [
+    `Imported ${pluralize(imported.length, "changed file")}${plan.progress ? " and the progress" : ""}.`,
+    ...(failure ? [`${failure} The files will be gone when you leave this page.`] : []),
+    ...plan.skipped,
+    ...kept,
+    ...imported,
+  ];
+  alert(lines.join("\n"));
+}
+
+/** Works out which files an import would change. Throws a message for the reader if it can't go ahead. */
+async function planImport(slug: string, uploads: readonly File[]) {
+  const { files, skipped, progress } = await readUploads(slug, uploads);
+  const changes = [];
+  let length = JSON.stringify(progress ?? {}).length;
+  for (const [path, text] of files) {
+    const [, folder = "", file = ""] = /^exercises\/(?:([^/]+)\/)?(.*)$/.exec(path) ?? [];
+    const workspace = await WorkspaceFiles.open(folder);
+    // An untouched stub is nobody's work, and must not replace any.
+    if (text === workspace.stub(file) || text === workspace.text(file)) continue;
+    changes.push({ workspace, file, text, path });
+    // The old text only moves, to a backup.
+    length += JSON.stringify([path, text, workspace.stub(file)]).length;
+  }
+  // Where storage is blocked, an import is the only way to go on with downloaded work.
+  if (hasRoom(0) && !hasRoom(length + reservedLength))
+    throw new Error(
+      "Your browser's storage for this site has no room for it. In a clone, use npm run unpack.",
+    );
+  return { changes, skipped, progress: progress === undefined ? undefined : parseWorkProgress(progress) };
+}
+
+function hasRoom(length: number): boolean {
+  const isStored = writeStored("room", "x".repeat(length));
+  removeStored("room");
+  return isStored;
+}
+
+async function readUploads(slug: string, uploads: readonly File[]): Promise<ReturnType<typeof unpackWork>> {
+  const files = new Map<string, string>();
+  for (const upload of uploads) {
+    const { name } = upload;
+    const bytes = new Uint8Array(await upload.arrayBuffer());
+    if (!name.endsWith(".ts")) {
+      if (uploads.length > 1) throw new Error("Choose either one archive, or .ts files of this chapter.");
+      return unpackWork(name, bytes, Object.keys(course));
+    }
+    const path = `exercises/${slug}/${name}`;
+    const text = decodeWorkFile(bytes);
+    const problem = /^[\w-]+\.ts$/.test(name)
+      ? findPathProblem(path)
+      : "a name may have only letters, digits and hyphens";
+    if (problem || text === undefined)
+      throw new Error(`The editor can't take ${name}, because ${problem ?? "it isn't text"}.`);
+    files.set(path, text);
+  }
+  return { files, skipped: [] };
+}
+
+/** Adds imported progress to this browser's. Returns a sentence for each repair of a puzzle that it leaves out. */
+async function addProgress(imported: WorkProgress): Promise<string[]> {
+  const own = readProgress();
+  const { path, quiz, reading } = mergeProgress(own, imported);
+  savePathSettings(path);
+  writeStored("quiz-progress", quiz);
+  writeStored("reading", reading);
+  const notes: string[] = [];
+  for (const [key, text] of Object.entries(imported.browser)) {
+    const [, puzzle] = /^puzzle-code\/(\d\d\/[\w-]+)$/.exec(key) ?? [];
+    if (own.browser[key] === undefined) writeStored(key, text);
+    else if (puzzle && own.browser[key] !== text)
+      notes.push(`Kept this browser's repair of the puzzle ${puzzle}.`);
+  }
+  showPuzzleProgress();
+  await adoptScores(imported.scores);
+  return notes;
+}

@@ -1,0 +1,76 @@
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { join, posix, resolve } from "node:path";
+import { addWorkProgress } from "#book/server/saved-progress.ts";
+import { parseWorkProgress } from "#book/server/work-progress.ts";
+import { replaceFiles } from "#engine/course/backups.ts";
+import { listChapters } from "#engine/course/chapters.ts";
+import { chaptersRoot } from "#engine/course/paths.ts";
+import { unpackWork } from "#engine/course/work-archive.ts";
+import { pluralize } from "#lib/text";
+import { displayPath, isFolder } from "#support/files.ts";
+import { readTextFile } from "#support/text-file.ts";
+import { UsageError } from "#support/usage-error.ts";
+import { wrapOutput } from "#support/wrap.ts";
+import { parseArguments } from "../args.ts";
+import { isUntouchedStub } from "../work-files.ts";
+
+/** Adds the files and the progress of an archive to this workbook. */
+export async function command(args: string[]): Promise<number> {
+  const [archive] = parseArguments("unpack", args, {}, 1).positionals;
+  if (archive === undefined)
+    throw new UsageError(
+      "Specify an archive from the book's export or from npm run pack: npm run unpack work.zip",
+    );
+  for (const line of wrapOutput(unpackArchive(chaptersRoot, resolve(archive)))) console.log(line);
+  return 0;
+}
+
+/** Writes an archive's files after backing up those that they replace, and returns the lines to print. It deletes nothing. */
+export function unpackArchive(root: string, archivePath: string): string[] {
+  const name = displayPath(archivePath);
+  if (!statSync(archivePath, { throwIfNoEntry: false })?.isFile())
+    throw new UsageError(
+      `There is no file ${name}. Give the path of the .zip archive, without extracting it.`,
+    );
+  const { files, progress, skipped } = unpackWork(name, readFileSync(archivePath), listChapters(root));
+  for (const path of files.keys()) assertWritable(root, path, files);
+  const read = (path: string) => (existsSync(join(root, path)) ? readTextFile(join(root, path)) : undefined);
+  const changes = new Map(
+    [...files].filter(([path, text]) => text !== read(path) && !isUntouchedStub(root, path, text)),
+  );
+  const replaced = [...changes.keys()].filter((path) => {
+    const text = read(path);
+    return text !== undefined && !isUntouchedStub(root, path, text);
+  });
+  const backupFolder = replaceFiles(root, changes, "before the import") ?? "";
+  const imported = parseWorkProgress(progress);
+  addWorkProgress(root, imported);
+  return [
+    `Unpacked ${pluralize(changes.size, "changed file")}${progress === undefined ? "" : " and the progress"} from ${name}.`,
+    ...[...changes.keys()].map(
+      (path) => `  ${path}${replaced.includes(path) ? " (replaces your version)" : ""}`,
+    ),
+    ...(replaced.length > 0
+      ? [`Your files as they were are in ${displayPath(join(root, backupFolder))}.`]
+      : []),
+    ...skipped,
+    ...(Object.keys(imported.browser).length > 0
+      ? ["Left out the puzzles and the predictions, which only a browser keeps."]
+      : []),
+    ...(changes.size > 0
+      ? ["The terminal runs this code with your privileges, so if it isn't yours, read it first."]
+      : []),
+  ];
+}
+
+/** Throws if a file and a folder would need the same name, which would stop the unpacking halfway. */
+function assertWritable(root: string, path: string, files: ReadonlyMap<string, string>): void {
+  let clash = existsSync(join(root, path)) && isFolder(join(root, path)) ? path : undefined;
+  for (let parent = posix.dirname(path); parent !== "."; parent = posix.dirname(parent))
+    if (files.has(parent) || (existsSync(join(root, parent)) && !isFolder(join(root, parent))))
+      clash = parent;
+  if (clash)
+    throw new UsageError(
+      `Nothing was unpacked, because ${clash} would be both a file and a folder. Rename one of them.`,
+    );
+}

@@ -1,0 +1,67 @@
+/*
+ * The backups of a learner's files, in .workbook/backups/. Each has a folder named after its time, with the files under their
+ * own paths. Nothing ever deletes one. Paths in this module are relative to the workbook, with forward slashes.
+ */
+import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { isFolder, writeFileAtomic } from "#support/files.ts";
+import { readTextFile } from "#support/text-file.ts";
+import { folders } from "./paths.ts";
+
+/** A version of a file that was replaced by something other than typing, and that the learner can restore. */
+export interface FileBackup {
+  readonly text: string;
+  /** The time of the backup, in milliseconds since the epoch. */
+  readonly time: number;
+  /** A phrase such as "before the reset". */
+  readonly reason: string;
+}
+
+/** The folder of all backups. */
+export const backupsFolder = `${folders.state}/backups`;
+const reasonFile = "reason.txt";
+
+/** Writes the contents of some files to a new backup, and returns its folder. */
+export function writeBackup(
+  root: string,
+  files: Iterable<readonly [path: string, content: string | Buffer]>,
+  reason: string,
+  now = new Date(),
+): string {
+  for (let time = now.getTime(); ; time++) {
+    const folder = `${backupsFolder}/${new Date(time).toISOString().replace(/[:.]/g, "-")}`;
+    const isNew = mkdirSync(join(root, folder), { recursive: true }) !== undefined;
+    if (!isNew) continue;
+    for (const [path, content] of files) writeFileAtomic(join(root, folder, path), content);
+    writeFileAtomic(join(root, folder, reasonFile), `${reason}\n`);
+    return folder;
+  }
+}
+
+/** Backs up the files that exist, and then writes their new texts. Returns the backup's folder, unless none existed. */
+export function replaceFiles(
+  root: string,
+  texts: ReadonlyMap<string, string>,
+  reason: string,
+  now = new Date(),
+): string | undefined {
+  const existing = [...texts.keys()].filter((path) => existsSync(join(root, path)));
+  const old = existing.map((path) => [path, readFileSync(join(root, path))] as const);
+  const folder = old.length > 0 ? writeBackup(root, old, reason, now) : undefined;
+  for (const [path, text] of texts) writeFileAtomic(join(root, path), text);
+  return folder;
+}
+
+/** Returns a file's backups, in no particular order. */
+export function readBackups(root: string, path: string): FileBackup[] {
+  const parent = join(root, backupsFolder);
+  return (isFolder(parent) ? readdirSync(parent) : []).flatMap((name) => {
+    const time = Date.parse(name.replace(/T(\d\d)-(\d\d)-(\d\d)-/, "T$1:$2:$3."));
+    const read = (file: string) =>
+      existsSync(join(parent, name, file)) ? readTextFile(join(parent, name, file)) : undefined;
+    const text = read(path);
+    return text === undefined || Number.isNaN(time)
+      ? []
+      : { text, time, reason: read(reasonFile)?.trim() ?? "" };
+  });
+}

@@ -1,0 +1,132 @@
+/*
+ * The zip archive in which a learner's work moves between a hosted book, a clone and a class. It has each changed or added
+ * file under its path in exercises/, and their progress. The book uses this module too.
+ */
+import { gzipSync, strFromU8, strToU8, unzipSync, zipSync } from "fflate";
+import { UsageError } from "#support/usage-error.ts";
+
+/** The contents of an archive. */
+export interface WorkArchive {
+  /** The text of each file, by a path such as "exercises/01-first-node/server.ts". */
+  readonly files: ReadonlyMap<string, string>;
+  /** A `WorkProgress` when an archive is written, and unchecked JSON when one is read. */
+  readonly progress?: unknown;
+}
+
+/** Class grading ignores this folder, and nothing reads the file there if someone extracts the archive by hand. */
+const progressPath = ".workbook/archived-progress.json";
+/** The limits on an archive's contents. All of our solutions together take less than 1 MB. */
+const maxArchiveBytes = 20_000_000;
+const maxArchiveFiles = 2000;
+const limits = `${maxArchiveBytes / 1e6} MB or ${maxArchiveFiles} files`;
+
+/** Returns the name for an archive of all work. It has the time in UTC, so that it replaces no earlier one. */
+export function formatArchiveName(now: Date): string {
+  return `work-${now.toISOString().slice(0, 19).replace("T", "-").replaceAll(":", "")}.zip`;
+}
+
+/** Returns why an archive can't carry a file, as a clause that follows "because", or undefined if it can. */
+export function findPathProblem(path: string): string | undefined {
+  const names = path.split("/");
+  const isPortable = (name: string) =>
+    /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_ .,()+-]{0,120}(?<![ .])$/u.test(name) &&
+    !(name in Object.prototype) &&
+    !/^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i.test(name);
+  if (names[0] !== "exercises" || names.length < 2) return "it isn't in exercises/";
+  if (!names.every(isPortable)) return "its name is hidden, or doesn't work on every system";
+  // The book's server and the build tools load these files themselves, outside any sandbox.
+  if (/^exercises\/\d\d-[^/]+\/protocol\.ts$/i.test(path)) return "the course supplies that file";
+  if (/\/(node_modules|package\.json|[jt]sconfig\.json)(\/|$)/i.test(path))
+    return "it would configure the course's tools";
+  return undefined;
+}
+
+/** Decodes UTF-8 or marked UTF-16, with LF line endings. Returns undefined if the bytes aren't such text. */
+export function decodeWorkFile(bytes: Uint8Array): string | undefined {
+  const mark = bytes.subarray(0, 2).join();
+  const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[mark] ?? "utf-8";
+  // A comment in a legacy encoding gets replacement characters, as it does in the grader.
+  const text = new TextDecoder(encoding).decode(bytes).replaceAll("\r\n", "\n");
+  return text.includes("\0") ? undefined : text;
+}
+
+/** Returns the bytes of an archive. Throws a `UsageError` if it would be too large to read back. */
+export function packWork({ files, progress }: WorkArchive): Uint8Array {
+  const entries = [...files, [progressPath, JSON.stringify(progress ?? {})] as const];
+  const encoded = entries.map(([path, text]) => [path, strToU8(text)] as const);
+  if (
+    encoded.length > maxArchiveFiles ||
+    encoded.reduce((sum, [, { length }]) => sum + length, 0) > maxArchiveBytes
+  )
+    throw new UsageError(
+      `No archive was written, because it would hold over ${limits}. Move any generated data out of exercises/.`,
+    );
+  return zipSync(Object.fromEntries(encoded));
+}
+
+/**
+ * Reads an archive that anyone may have made. `skipped` has a sentence for each entry that is left out.
+ *
+ * @param chapters The slugs of the chapters that this workbook has.
+ * @throws `UsageError` if it isn't an archive of work, or is damaged or too large. The message starts with `name`.
+ */
+export function unpackWork(
+  name: string,
+  bytes: Uint8Array,
+  chapters: readonly string[],
+): WorkArchive & { readonly skipped: readonly string[] } {
+  const files = new Map<string, string>();
+  const skipped: string[] = [];
+  const { [progressPath]: progressBytes, ...entries } = unzip(name, bytes);
+  for (const [path, content] of Object.entries(entries)) {
+    const [, chapter] = /^exercises\/(\d\d-[^/]+)\//.exec(path) ?? [];
+    const isUnknown = chapter !== undefined && !chapters.includes(chapter);
+    const problem =
+      findPathProblem(path) ?? (isUnknown ? "this workbook doesn't have that chapter" : undefined);
+    const text = decodeWorkFile(content);
+    if (problem === undefined && text !== undefined) files.set(path, text);
+    else skipped.push(`Left out ${path.replace(/\p{C}/gu, "?")}, because ${problem ?? "it isn't text"}.`);
+  }
+  if (files.size === 0 && !progressBytes)
+    throw new UsageError(
+      `${name} has no work in exercises/. Make an archive with npm run pack, or with the book's export.`,
+    );
+  try {
+    return { files, skipped, progress: progressBytes && JSON.parse(strFromU8(progressBytes)) };
+  } catch {
+    return { files, skipped: [...skipped, "Left out the progress, because it is damaged."] };
+  }
+}
+
+function unzip(name: string, bytes: Uint8Array): { [path: string]: Uint8Array } {
+  if (name.endsWith(".tar"))
+    throw new UsageError(
+      `${name} is an export from release 1.2 or earlier, which includes untouched stubs. ` +
+        "Extract it into an empty folder, and take only the files that you edited.",
+    );
+  const seen = new Set<string>();
+  let totalBytes = 0;
+  try {
+    const entries = unzipSync(bytes, {
+      filter: ({ name: path, size, originalSize }) => {
+        // Windows and macOS would store these under one name.
+        const key = path.normalize().toLowerCase();
+        if (seen.has(key))
+          throw new UsageError(`${name} has two files named ${JSON.stringify(path)}. Remove one of them.`);
+        seen.add(key);
+        totalBytes += Math.max(size, originalSize);
+        if (totalBytes > maxArchiveBytes || seen.size > maxArchiveFiles)
+          throw new UsageError(`${name} holds over ${limits}. Make an archive with npm run pack.`);
+        return !path.endsWith("/");
+      },
+    });
+    // fflate neither checks an entry's CRC-32 nor exposes it. A gzip trailer has the same four bytes as the zip's header.
+    const archive = strFromU8(bytes, true);
+    const hasChecksum = (content: Uint8Array) =>
+      archive.includes(strFromU8(gzipSync(content, { level: 0 }).subarray(-8, -4), true));
+    if (Object.values(entries).every(hasChecksum)) return entries;
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+  }
+  throw new UsageError(`${name} is damaged, or isn't a zip archive. Export or pack the work again.`);
+}
