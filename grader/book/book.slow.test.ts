@@ -4,6 +4,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 import { compilerPath } from "./editor/language/compiler-module.ts";
+import { buildProgressScript } from "./sample-progress.ts";
 import {
   type BookServer,
   builtBookFolder as book,
@@ -266,8 +267,8 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
     const passed = page.locator(".database-map .for-page .passed");
     await findLink(/Raft: your code.* 0 of 6$/).waitFor();
     expect(await passed.count()).toBe(0);
-    const points = JSON.stringify({ "01.1": 100, "05.2": 100, "12.1": 100, "12.2": 1 });
-    await page.evaluate(`localStorage.setItem("points/page", '${points}')`);
+    const script = buildProgressScript({ "01.1": 100, "05.2": 100, "12.1": 100, "12.2": 1 });
+    await page.evaluate(script);
     await page.goto(`${server.base}index.html`);
     await findLink(/Raft: your code.* 1 of 6$/).waitFor();
     await findLink(/^01 .* 1 of 5$/).waitFor();

@@ -116,7 +116,7 @@ test("progress, the next step and the comparison follow the chosen path and the 
   expect(await read("path", "whole")).toMatch(/1 of 2 parts of the whole course.*Next: 90\.2/);
   writeFileSync(file, readFileSync(file, "utf8").replace("b + a", "b - a"));
   expect(await read("path", "main")).toMatch(/0 of 1 part .*Next: check that 90\.1 still passes/);
-  expect(await read("compare", "90.1")).toContain("its code has changed since it passed");
+  expect(await read("compare", "90.1")).toContain("its code may have changed since it passed");
   await run(root, "reset", "90.1");
   expect(await read("path")).toMatch(/0 of 1 part .*Next: 90\.1 Add/);
 });

@@ -5,7 +5,7 @@ import { enableOfflineUse } from "./offline.ts";
 import { openEditor, restoreEditor } from "./open-editor.ts";
 import { enablePaging } from "./paging.ts";
 import { enablePredictBoxes } from "./predict.ts";
-import { showProgress, syncPath, syncProgress } from "./progress.ts";
+import { recheckProgress, showProgress, syncPath, syncProgress } from "./progress.ts";
 import { puzzleKeyPrefix, showPuzzleProgress } from "./puzzle-progress.ts";
 import { showQuizProgress, startQuiz } from "./quiz.ts";
 import { showReadingProgress, trackReading } from "./reading-progress.ts";
@@ -55,6 +55,15 @@ if (!isLectureList) enablePaging();
 enableGlossaryPopups();
 showProgress();
 addEventListener("storage", ({ key }) => key?.startsWith("points/") && showProgress());
+recheckProgress();
+addEventListener("storage", ({ key }) => key?.startsWith("work/") && recheckProgress());
+// A page that the Back button restores has missed the events in between.
+addEventListener("pageshow", ({ persisted }) => {
+  if (!persisted) return;
+  showProgress();
+  if (isLocalServer) syncProgress();
+  else recheckProgress();
+});
 showPuzzleProgress();
 addEventListener("storage", ({ key }) => key?.startsWith(puzzleKeyPrefix) && showPuzzleProgress());
 for (const input of document.querySelectorAll<HTMLInputElement>(".path-choice input"))

@@ -1,4 +1,6 @@
-import type { CodeChange, GradedCode } from "#engine/compiler/part-code.ts";
+import type { CodeChange } from "#engine/compiler/part-code.ts";
+import type { ChapterFiles } from "#engine/compiler/part-dependencies.ts";
+import { listLayerSlugs } from "#engine/course/layers.ts";
 import {
   findLatestPart,
   type LearningPath,
@@ -6,7 +8,9 @@ import {
   type PathChoice,
 } from "#engine/course/learning-path.ts";
 import type { PartSummary } from "#engine/report/part-summary.ts";
+import { hashString } from "#lib/random";
 import type { CoursePart } from "../pages/course.ts";
+import type { CodeCheckReply } from "./code-check-worker.ts";
 import {
   allParts,
   type BookPart,
@@ -17,16 +21,25 @@ import {
 } from "./course-path.ts";
 import { isLocalServer } from "./local-api.ts";
 import { showPath } from "./path-view.ts";
-import { savePassedSteps } from "./step-progress.ts";
-import { readStoredJson, removeStored, writeStored } from "./storage.ts";
+import { readPassedSteps, savePassedSteps } from "./step-progress.ts";
+import { listStoredKeys, readStored, readStoredJson, removeStored, writeStored } from "./storage.ts";
 
 /** A part's latest score, as the editor or the local server reports it. */
-type PartScore = Pick<PartSummary, "part" | "points" | "status" | "code"> & {
+type PartScore = Pick<PartSummary, "part" | "points" | "status" | "code" | "passedSteps"> & {
+  readonly hasOldSteps?: boolean;
   readonly change?: CodeChange | undefined;
 };
 
 /** The code that earned a part's score, and how it has changed since. */
-type ScoreBasis = Pick<PartScore, "code" | "change"> & { readonly isStarted: boolean };
+type ScoreBasis = Pick<PartScore, "code" | "change"> & {
+  readonly isStarted: boolean;
+  /** Whether the latest verdict was a pass. The points can be older, if its grading was stopped. */
+  readonly isPassed?: boolean;
+  /** The number of steps that passed on that code. */
+  readonly passedSteps?: number;
+  /** In a hosted book, the result of `hashSavedWork` when `change` was determined. */
+  readonly checkedWork?: number | undefined;
+};
 
 const sum = (numbers: readonly number[]) => numbers.reduce((total, value) => total + value, 0);
 const basesKey = "points/code";
@@ -54,10 +67,12 @@ export function syncProgress(summaries?: readonly PartSummary[]): void {
       );
       const scores = await response.json();
       if (request !== lastRequest) return;
-      savePassedSteps(
-        scores.map((score: PartScore) => (score.change === "reset" ? { ...score, passedSteps: 0 } : score)),
-      );
-      saveScores(scores);
+      // The browser may also have scores that the server doesn't, such as those of another clone on the same port.
+      const unknown = listStartedParts(allParts).map(({ part, basis }) => [
+        part,
+        { ...basis, change: "unverified" },
+      ]);
+      saveScores(scores, Object.fromEntries(unknown));
     })
     // The editor already warns the reader if the server has stopped.
     .catch(console.warn);
@@ -98,49 +113,100 @@ export function recordProgress(summaries: readonly PartSummary[]): void {
   });
   saveScores(summaries);
   if (isLocalServer) syncProgress(summaries);
+  else recheckProgress();
 }
 
 /** Saves scores to localStorage and refreshes the display. Parts without points keep their previous scores. */
-function saveScores(scores: readonly PartScore[]): void {
+function saveScores(scores: readonly PartScore[], bases = readBases()): void {
   const saved = readScores();
-  const bases = readBases();
-  for (const { part, points, status, code, change } of scores) {
-    if (typeof points !== "number") continue;
-    saved[part] = points;
-    bases[part] = { ...(code && { code }), change, isStarted: status !== "not-started" };
+  for (const { part, points, status, code, change, passedSteps = 0, hasOldSteps } of scores) {
+    if (status === undefined) continue;
+    if (typeof points === "number") saved[part] = points;
+    bases[part] = {
+      ...(code && { code }),
+      change,
+      isStarted: status !== "not-started",
+      isPassed: status === "passed",
+      passedSteps: hasOldSteps ? 0 : passedSteps,
+    };
   }
   writeStored(basesKey, bases);
   if (writeStored(scoresKey, saved)) removeStored(legacyKey);
+  savePassedSteps(scores);
   showProgress();
 }
 
-/** Notes which of a chapter's scores no longer describe its code. */
-export function recheckScores(
-  chapter: string,
-  detectChange: (part: string, graded: GradedCode | undefined) => CodeChange | undefined,
-): void {
+function listStartedParts(parts: readonly CoursePart[]): { part: string; basis: ScoreBasis }[] {
+  const scores = readScores();
   const bases = readBases();
-  const before = JSON.stringify(bases);
-  const { getPoints } = readProgress({});
-  for (const part of course[chapter] ?? []) {
-    const basis = bases[part.part] ?? { isStarted: getPoints(part) > 0 };
-    if (basis.isStarted) bases[part.part] = { ...basis, change: detectChange(part.part, basis.code) };
+  return parts
+    .map(({ part }) => ({ part, basis: bases[part] ?? { isStarted: (scores[part] ?? 0) > 0 } }))
+    .filter(({ basis }) => basis.isStarted);
+}
+
+/** The code in this page's editor, by chapter, while the browser refuses to save it. */
+export const unsavedCode = new Map<string, ChapterFiles>();
+
+/** Hashes what a chapter's code consists of. This script's address stands for the edition, which supplies the stubs. */
+function hashSavedWork(slug: string): number {
+  const keys = [slug, ...listLayerSlugs(slug)].flatMap((chapter) => listStoredKeys(`work/${chapter}`));
+  return hashString(JSON.stringify([import.meta.url, keys, keys.map(readStored), unsavedCode.get(slug)]));
+}
+
+let isRecheckQueued = false;
+
+/**
+ * Compares the scores of all chapters with the code that a hosted book has saved. Call it after changing either. It costs
+ * little if nothing has changed. Under `npm start`, the server makes this comparison instead.
+ */
+export function recheckProgress(): void {
+  if (isLocalServer || isRecheckQueued) return;
+  isRecheckQueued = true;
+  lastRequest = lastRequest
+    .then(async () => {
+      isRecheckQueued = false;
+      for (const slug of Object.keys(course)) await recheckChapter(slug);
+    })
+    .catch(console.warn);
+}
+
+async function recheckChapter(slug: string): Promise<void> {
+  const work = hashSavedWork(slug);
+  const due = listStartedParts(course[slug] ?? []).filter(({ basis }) => basis.checkedWork !== work);
+  if (due.length === 0) return;
+  const parts = due.map(({ part, basis }) => ({ part, code: basis.code }));
+  const checks = await import("./code-check.ts")
+    .then(async ({ checkCode, readSavedCode }) =>
+      checkCode({ slug, parts, texts: unsavedCode.get(slug) ?? (await readSavedCode(slug)) }),
+    )
+    .catch((): CodeCheckReply => ({}));
+  if (hashSavedWork(slug) !== work) return recheckProgress();
+  const bases = readBases();
+  for (const { part, basis } of due) {
+    const latest = bases[part] ?? basis;
+    // A verdict that arrived in the meantime gets a check of its own.
+    if (latest.code?.fingerprint !== basis.code?.fingerprint) continue;
+    const check = checks[part];
+    bases[part] = {
+      ...latest,
+      ...check,
+      change: check ? check.change : "unverified",
+      checkedWork: check && work,
+    };
   }
-  if (JSON.stringify(bases) === before) return;
-  const reset = (course[chapter] ?? []).filter(({ part }) => bases[part]?.change === "reset");
-  savePassedSteps(reset.map(({ part }) => ({ part, passedSteps: 0 })));
   writeStored(basesKey, bases);
   showProgress();
 }
 
 /** Returns each part's standing and points. A pass earns none while its code differs from what passed. */
-function readProgress(bases = readBases()) {
+function readProgress() {
+  const bases = readBases();
   const scores = readScores();
   const getStanding = ({ part, points: maxPoints }: CoursePart): PartStanding => {
     const points = scores[part] ?? 0;
-    const { change, isStarted = points > 0 } = bases[part] ?? {};
+    const { change, isStarted = points > 0, isPassed = true } = bases[part] ?? {};
     if (change === "reset") return "untouched";
-    if (points >= maxPoints) return change ?? "passed";
+    if (isPassed && points >= maxPoints) return change ? "changed" : "passed";
     return isStarted ? "started" : "untouched";
   };
   const getPoints = (part: CoursePart) =>
@@ -158,6 +224,21 @@ export function readPath(justPassed?: string): LearningPath<BookPart> {
 export function hasFullMarks(chapter: string, part: string): boolean {
   const found = course[chapter]?.find((candidate) => candidate.part === part);
   return found !== undefined && readProgress().getStanding(found) === "passed";
+}
+
+/**
+ * Counts the steps of a part that the reader has `reached` the end of, and those among them that are `confirmed` to pass
+ * with the current code.
+ */
+export function countSteps(
+  chapter: string,
+  part: string,
+  stepCount: number,
+): { reached: number; confirmed: number } {
+  if (hasFullMarks(chapter, part)) return { reached: stepCount, confirmed: stepCount };
+  const basis = readBases()[part];
+  const reached = basis?.change === "reset" ? 0 : Math.min(stepCount, readPassedSteps(part) ?? 0);
+  return { reached, confirmed: !basis || basis.change ? 0 : Math.min(reached, basis.passedSteps ?? reached) };
 }
 
 /** Updates every progress indicator on the page. */
@@ -227,13 +308,19 @@ function createBar(part: CoursePart, points: number): HTMLElement {
 }
 
 /** Shows a part's points on the links to its page. */
-function showPart({ anchor, points: maxPoints }: CoursePart, points: number, standing: PartStanding): void {
+function showPart(
+  { part, anchor, points: maxPoints }: CoursePart,
+  points: number,
+  standing: PartStanding,
+): void {
   const selector = `:is(#page-tabs, .page-list) a[href="#${anchor}"]`;
   const text = points === 0 ? `${maxPoints} points` : `${round(points)} of ${maxPoints} points`;
   for (const element of document.querySelectorAll<HTMLElement>(selector)) {
-    element.dataset.points = standing === "changed" ? "changed since it passed" : text;
+    const doubt =
+      readBases()[part]?.change === "unverified" ? "grade again to confirm" : "changed since it passed";
+    element.dataset.points = standing === "changed" ? doubt : text;
     element.dataset.state =
-      points >= maxPoints ? "full" : points > 0 || standing === "changed" ? "part" : "none";
+      standing === "passed" ? "full" : points > 0 || standing === "changed" ? "part" : "none";
   }
 }
 

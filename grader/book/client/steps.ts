@@ -1,15 +1,13 @@
 /* Runs the ticks and the buttons that pages/steps.ts puts into a lesson. */
 import type { StepTarget } from "./editor-target.ts";
-import { hasFullMarks } from "./progress.ts";
-import { readPassedSteps } from "./step-progress.ts";
+import { countSteps } from "./progress.ts";
 
-const labels = { passed: "Passed", current: "Current step", ahead: "Not reached" };
-
-/** Returns the number of a part's steps that passed in its latest verdict, from either the terminal or a page. */
-export function getPassedSteps(chapter: string, part: string, stepCount: number): number {
-  // Full marks from an earlier release come without a count.
-  return Math.min(stepCount, readPassedSteps(part) ?? (hasFullMarks(chapter, part) ? stepCount : 0));
-}
+const labels = {
+  passed: "Passed",
+  changed: "Grade again to confirm",
+  current: "Current step",
+  ahead: "Not reached",
+};
 
 /** Returns the ID of the heading under which the text teaches a step. */
 export function findStepAnchor(part: string, number: number): string | undefined {
@@ -39,8 +37,10 @@ function listSteps(part: string): HTMLElement[] {
 function showTick(chapter: string, step: HTMLElement): void {
   const part = step.dataset.stepOf ?? "";
   const steps = listSteps(part);
-  const distance = steps.indexOf(step) - getPassedSteps(chapter, part, steps.length);
-  const state = distance < 0 ? "passed" : distance === 0 ? "current" : "ahead";
+  const index = steps.indexOf(step);
+  const { reached, confirmed } = countSteps(chapter, part, steps.length);
+  const earlierState = index < confirmed ? "passed" : "changed";
+  const state = index < reached ? earlierState : index === reached ? "current" : "ahead";
   step.dataset.state = state;
   const tick = step.querySelector(".step-tick") as HTMLElement;
   tick.ariaLabel = labels[state];

@@ -1,4 +1,4 @@
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import {
   buildChecklist,
   type ChecklistSection,
@@ -10,8 +10,7 @@ import {
 } from "#engine/course/rubric.ts";
 import { countPassedSteps } from "#engine/report/step-progress.ts";
 import { formatCap, formatPoints, type PartVerdict, type TestVerdict } from "#engine/runner/score.ts";
-import { hasFullMarks } from "../client/progress.ts";
-import { getPassedSteps } from "../client/steps.ts";
+import { countSteps, hasFullMarks } from "../client/progress.ts";
 import type { GradingState } from "./grading/request.ts";
 import { findPartHeading } from "./layout.ts";
 import { Hints } from "./results/hints.tsx";
@@ -24,6 +23,8 @@ interface ContractPaneProps {
   readonly state: GradingState;
   /** The text of the chapter's index.ts, which tells the names of functions from ordinary words. */
   readonly index: string;
+  /** Returns whether an edit has put a result of the latest grading in doubt. */
+  isOutdated(verdict: PartVerdict | undefined): boolean;
   onSelectTest(title: string): void;
   onSelectPart(part: PartRubric): void;
   onGoTo(where: string): void;
@@ -31,13 +32,11 @@ interface ContractPaneProps {
 
 /** Renders a part's contract as a checklist with one item per test, and the chapter's other parts below it. */
 export function ContractPane(props: ContractPaneProps) {
-  const { selection, state, onGoTo } = props;
+  const { selection, state, isOutdated, onGoTo } = props;
   const { part, verdict } = selection;
   const cap = verdict && formatCap(verdict);
   const pane = useRef<HTMLElement>(null);
-  const [, rerender] = useState({});
-  useLayoutEffect(() => addEventListener("workbook:progress", () => rerender({})), []);
-  const stepIndex = findStepIndex(props);
+  const { reached: stepIndex, confirmed } = locateStep(props);
   // Scroll only the pane. `scrollIntoView` would also move the chapter's text.
   useLayoutEffect(() => {
     const box = pane.current as HTMLElement;
@@ -53,7 +52,7 @@ export function ContractPane(props: ContractPaneProps) {
       </p>
       <h2>{part.title}</h2>
       <p class="part-summary">
-        <span>{formatScore(verdict) ?? `${part.points} points`}</span>
+        <span>{formatScore(isOutdated(verdict) ? undefined : verdict) ?? `${part.points} points`}</span>
         {part.effort && <span>{formatEffort(part.effort)}</span>}
         <a href={`#${findPartHeading(part.part)?.id ?? ""}`}>Read the text</a>
       </p>
@@ -68,6 +67,7 @@ export function ContractPane(props: ContractPaneProps) {
           {...props}
           {...{ section }}
           distance={position - stepIndex}
+          isConfirmed={position < confirmed}
         />
       ))}
       <h3 class="eyebrow parts-heading">All parts</h3>
@@ -78,7 +78,7 @@ export function ContractPane(props: ContractPaneProps) {
           return (
             <li key={other.part}>
               <button type="button" aria-current={other === part} onClick={() => props.onSelectPart(other)}>
-                <StatusMark status={status} />
+                <StatusMark status={status} isInDoubt={graded !== undefined && isOutdated(graded)} />
                 <span>
                   {other.part} {other.title}
                 </span>
@@ -91,17 +91,20 @@ export function ContractPane(props: ContractPaneProps) {
   );
 }
 
-/** Returns the position in the checklist of the step that the reader is on. It is past the end if the part passes. */
-function findStepIndex({ rubric: { chapter }, selection: { part, verdict } }: ContractPaneProps): number {
-  if (verdict ? verdict.status === "passed" : hasFullMarks(chapter, part.part)) return listSteps(part).length;
-  return (
-    (verdict && countPassedSteps(verdict)) ??
-    getPassedSteps(chapter, part.part, listStepHeadings(part).length)
-  );
+/** Like `countSteps`, but prefers the verdict on display. If the part passes, both counts are past the checklist's end. */
+function locateStep({ rubric: { chapter }, selection, isOutdated }: ContractPaneProps) {
+  const { part } = selection;
+  const verdict = isOutdated(selection.verdict) ? undefined : selection.verdict;
+  const isPassed = verdict ? verdict.status === "passed" : hasFullMarks(chapter, part.part);
+  const passed = isPassed ? listSteps(part).length : verdict && countPassedSteps(verdict);
+  if (passed !== undefined) return { reached: passed, confirmed: passed };
+  return countSteps(chapter, part.part, listStepHeadings(part).length);
 }
 
 /** Renders the tests under one heading. A step is folded, unless it is the current one, whose `distance` is 0. */
-function ChecklistGroup(props: ContractPaneProps & { section: ChecklistSection; distance: number }) {
+function ChecklistGroup(
+  props: ContractPaneProps & { section: ChecklistSection; distance: number; isConfirmed: boolean },
+) {
   const { section, distance, selection } = props;
   const list = (
     <ul class="checklist">
@@ -124,7 +127,10 @@ function ChecklistGroup(props: ContractPaneProps & { section: ChecklistSection; 
   return (
     <details class="step-group" open={distance === 0 || hasError === true}>
       <summary>
-        <StatusMark status={distance < 0 ? "passed" : distance === 0 ? "in-progress" : ""} />
+        <StatusMark
+          status={distance < 0 ? "passed" : distance === 0 ? "in-progress" : ""}
+          isInDoubt={!props.isConfirmed}
+        />
         {section.heading}
       </summary>
       {list}
@@ -144,6 +150,7 @@ function ChecklistItem({
   selection,
   state,
   index,
+  isOutdated,
   onSelectTest,
 }: ContractPaneProps & { title: string }) {
   const { part, verdict, test } = selection;
@@ -168,7 +175,7 @@ function ChecklistItem({
           : (liveStatus ?? savedStatus);
   const content = (
     <>
-      <StatusMark status={status ?? ""} />
+      <StatusMark status={status ?? ""} isInDoubt={liveStatus !== undefined && isOutdated(verdict)} />
       <ItemText title={title} index={index} />
     </>
   );
@@ -206,6 +213,7 @@ function ItemText({ title, index }: { title: string; index: string }) {
 
 const statusLabels: { readonly [status: string]: string } = {
   passed: "Passed:",
+  changed: "Grade again to confirm:",
   failed: "Failed:",
   error: "Couldn't be graded:",
   "in-progress": "In progress:",
@@ -213,7 +221,8 @@ const statusLabels: { readonly [status: string]: string } = {
   "not-run": "Not run:",
 };
 
-function StatusMark({ status }: { status: string }) {
+function StatusMark(props: { status: string; isInDoubt: boolean }) {
+  const status = props.status === "passed" && props.isInDoubt ? "changed" : props.status;
   return (
     <svg
       class={`status-mark ${status}`}
@@ -223,6 +232,7 @@ function StatusMark({ status }: { status: string }) {
     >
       <circle r={10} />
       {status === "in-progress" && <path d="M0-10A10 10 0 0 0 0 10z" />}
+      {status === "changed" && <path d="M-3-2.5A3 3 0 1 1 0 .5V2M0 5v.1" />}
       {status === "passed" && <path d="M-4.5 0-1.5 3.5 4.5-3.5" />}
       {(status === "failed" || status === "error") && <path d="M-3.5-3.5 3.5 3.5M3.5-3.5-3.5 3.5" />}
     </svg>

@@ -102,18 +102,26 @@ interface GradeBarProps {
   readonly state: GradingState;
   /** The verdict of the part whose contract is shown. */
   readonly verdict: PartVerdict | undefined;
+  /** Whether the code has been edited since that verdict. */
+  readonly isOutdated: boolean;
   onGrade(wholeChapter: boolean): void;
   onStop(): void;
 }
 
 /** Renders the number of tests that pass, the elapsed time, and the grading buttons. */
-export function GradeBar({ parts, state, verdict, onGrade, onStop }: GradeBarProps) {
+export function GradeBar({ parts, state, verdict: latest, isOutdated, onGrade, onStop }: GradeBarProps) {
   const isRunning = state.kind === "running" && !state.isStopped;
+  const verdict = isOutdated ? undefined : latest;
   const passed = verdict?.tests.filter(({ status }) => status === "passed");
   const isUntested = verdict?.tests.every(({ outcome }) => !hasRun(outcome));
   return (
     <div class="actions">
       <span class="tally" role="status">
+        {latest && isOutdated && (
+          <span>
+            Edited <span class="unit">since grading</span>
+          </span>
+        )}
         {isUntested && <span>No test ran</span>}
         {passed && !isUntested && (
           <span>

@@ -2,10 +2,11 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, test } from "vitest";
-import { loadRubric } from "#engine/course/chapters.ts";
+import { loadPartOutlines, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { readStepSnapshots } from "#engine/variants/step-patches.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
+import { buildProgressScript } from "../sample-progress.ts";
 import { type BookServer, buildAndServeBook, gradePart, languageWorkerUrl } from "../test-server.ts";
 
 let browser: Browser;
@@ -13,6 +14,7 @@ let book: BookServer;
 let page: Page;
 
 const getButton = (name: string | RegExp) => page.getByRole("button", { name }).first();
+const poll = <Value>(read: () => Promise<Value>) => expect.poll(read, { timeout: 120_000 });
 const readSolution = (path: string) => readFileSync(join(projectRoot, "solutions", path), "utf8");
 
 async function openChapter(slug: string, texts: { readonly [file: string]: string } = {}): Promise<void> {
@@ -109,7 +111,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
     await lesson.getByRole("button", { name: "Grade step 2" }).click();
     await page.locator(".cm-activeLine", { hasText: "#commit(" }).waitFor();
     await banner.getByText("Steps 1 and 2 pass. The failure below is your next task.").waitFor();
-    expect(await countTicks()).toBe(2);
+    await poll(countTicks).toBe(2);
 
     await banner.getByRole("link", { name: "Step 3 of 6: Lock" }).click();
     const edit = lesson.getByRole("button", { name: "Edit the code of step 3" });
@@ -122,9 +124,51 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
     await page.keyboard.insertText(getCode(3));
     await page.keyboard.press("ControlOrMeta+Enter");
     await banner.getByText("Step 3 passes").waitFor();
+    await poll(countTicks).toBe(3);
     await page.reload();
     await lesson.locator('[data-state="current"]', { hasText: "Step 4" }).waitFor();
     expect(await countTicks()).toBe(3);
+  });
+
+  test("an edit or a reset takes away every tick and the tally, also after a reload", async () => {
+    await openChapter("01-first-node");
+    await page.evaluate(buildProgressScript({ "01.1": 0 }));
+    await grade("01.1");
+    const countTicks = () => page.locator('.status-mark.passed, .lesson-step[data-state="passed"]').count();
+    await page.locator('#page-tabs [data-state="full"]').waitFor({ state: "attached" });
+    await page.locator(".cm-content").press("ControlOrMeta+End");
+    await page.keyboard.insertText("throw 1;");
+    await poll(countTicks).toBe(0);
+    await page.keyboard.press("ControlOrMeta+z");
+    await page.locator('.lesson-step[data-state="passed"]').first().waitFor({ state: "attached" });
+    expect(await page.locator(".tally").textContent()).toContain("tests pass");
+    await page.evaluate('localStorage.removeItem("work/01-first-node/server.ts")');
+    await page.reload();
+    await page.locator(".tally", { hasText: "Edited since grading" }).waitFor();
+    await poll(countTicks).toBe(0);
+  });
+
+  test("the terminal's passes hold in the browser, until a chapter that they build on is edited", async () => {
+    const parts =
+      inject("tier") === "full" ? (await loadPartOutlines(projectRoot)).map(({ part }) => part) : ["19.1"];
+    await openChapter("14-distributed-sql");
+    await page.evaluate(buildProgressScript(Object.fromEntries(parts.map((part) => [part, 100]))));
+    await page.goto(`${book.base}14-distributed-sql.html?editor`);
+    const listUnconfirmed = `Object.entries(JSON.parse(localStorage["points/code"]))
+      .filter(([, basis]) => basis.change || !basis.checkedWork)`;
+    await poll(() => page.evaluate(listUnconfirmed)).toEqual([]);
+    const readScore = () => page.locator('.score[data-chapter^="19"]').first().textContent();
+    const score = await readScore();
+    expect(score).not.toBe("");
+    await page.locator(".cm-content").press("ControlOrMeta+End");
+    await page.keyboard.insertText("throw 1;");
+    await poll(readScore).toBe("");
+    await page.keyboard.press("ControlOrMeta+z");
+    await poll(readScore).toBe(score);
+    await page.goto(`${book.base}index.html`);
+    await page.evaluate('localStorage.removeItem("work/14-distributed-sql/shard.ts")');
+    await page.reload();
+    await poll(readScore).toBe("");
   });
 
   test("an editor that fails to load says so, and one that was left open waits to be used", async () => {

@@ -6,12 +6,11 @@ import { formatFixedFailures } from "#engine/report/fixed-failures.ts";
 import { summarizePart } from "#engine/report/part-summary.ts";
 import type { Holdup, RecheckResult } from "#engine/runner/recheck.ts";
 import type { PartVerdict } from "#engine/runner/score.ts";
-import { recordProgress } from "../client/progress.ts";
+import { countSteps, recordProgress } from "../client/progress.ts";
 import { readPassedSteps, savePassedSteps } from "../client/step-progress.ts";
-import { getPassedSteps } from "../client/steps.ts";
 import { writeStored } from "../client/storage.ts";
 import { CodeEditor } from "./code-mirror.ts";
-import { createFingerprinter } from "./grading/graded-code.ts";
+import { fingerprintParts } from "./grading/graded-code.ts";
 import { rememberLayerPart } from "./grading/layer-experiments.ts";
 import type { GradingState } from "./grading/request.ts";
 import { grade, stopGrading, warmUp } from "./grading/runner.ts";
@@ -55,10 +54,10 @@ export function useGrading(
     const texts = snapshotCode(workspace);
     const source = workspace.toSource();
     let ms: number | undefined;
-    setState({ kind: "running", parts: [] });
+    setState({ kind: "running", texts, parts: [] });
     setFailure(undefined);
     setRecheck(undefined);
-    const record = createRecorder(createFingerprinter(workspace, texts));
+    const record = createRecorder(fingerprintParts(workspace, parts));
     const holdup = readHoldup([current, ...parts]);
     setStepsBefore(countSavedSteps(rubric));
     onStart(parts);
@@ -73,7 +72,7 @@ export function useGrading(
       onRecheck: (result) => setRecheck(recordRecheck(holdup as Holdup, result)),
       onProgress: (progress) => {
         record(progress.flatMap(({ verdict }) => verdict ?? []));
-        setState({ kind: "running", parts: progress.map((part) => ({ ...part })) });
+        setState({ kind: "running", texts, parts: progress.map((part) => ({ ...part })) });
       },
       onResult: (result) => {
         record(result.verdict.parts);
@@ -109,14 +108,14 @@ function withPassingRun(state: GradingState, part: string, run: PassingRun | nul
   return state.kind === "done" ? { ...state, passingRuns: { ...state.passingRuns, [part]: run } } : state;
 }
 
-/** Returns the number of each part's steps that are ticked. */
+/** Returns the number of each part's steps that have passed. */
 function countSavedSteps({ chapter, parts }: Rubric): { readonly [part: string]: number } {
   return Object.fromEntries(
-    parts.map((part) => [part.part, getPassedSteps(chapter, part.part, listStepHeadings(part).length)]),
+    parts.map((part) => [part.part, countSteps(chapter, part.part, listStepHeadings(part).length).reached]),
   );
 }
 
-/** Ticks a step that has just passed, without waiting for the others. Returns any sentence about the last failure. */
+/** Moves on from a step that has just passed, without waiting for the others. Returns any sentence about the last failure. */
 function recordRecheck({ part }: Holdup, { passedStep = 0, text }: RecheckResult): string | undefined {
   // A grading in the terminal may have gone further since.
   if (passedStep > (readPassedSteps(part) ?? 0)) savePassedSteps([{ part, passedSteps: passedStep }]);
@@ -125,15 +124,14 @@ function recordRecheck({ part }: Holdup, { passedStep = 0, text }: RecheckResult
 
 /** Returns a function that saves whatever is new in some verdicts. It doesn't wait for the run to end, since it may be stopped. */
 function createRecorder(
-  fingerprint: ReturnType<typeof createFingerprinter>,
+  fingerprints: ReturnType<typeof fingerprintParts>,
 ): (verdicts: readonly PartVerdict[]) => void {
   const recorded = new Set<string>();
-  return (verdicts) => {
+  return async (verdicts) => {
     verdicts.forEach(rememberHoldup);
-    savePassedSteps(verdicts.map(summarizePart));
+    const graded = await fingerprints;
     const summaries = verdicts
-      .filter(({ isPartial }) => !isPartial)
-      .map((verdict) => ({ ...summarizePart(verdict), code: fingerprint(verdict.rubric) }))
+      .map((verdict) => ({ ...summarizePart(verdict), ...graded[verdict.rubric.part] }))
       .filter((summary) => !recorded.has(JSON.stringify(summary)));
     for (const summary of summaries) recorded.add(JSON.stringify(summary));
     if (summaries.length > 0) recordProgress(summaries);

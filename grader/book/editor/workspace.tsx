@@ -11,6 +11,7 @@ import { CloseButton, FileTabs, GradeBar, type PaneName, PaneSwitcher, SummaryBa
 import { useScoreCheck } from "./grading/graded-code.ts";
 import { fetchRubric } from "./grading/layer-experiments.ts";
 import { choosePart, findFileParts, findOpenPart, usePartsToGrade } from "./grading/parts-to-grade.ts";
+import { isStale } from "./grading/saved-verdict.ts";
 import { protocolFile, useCodeEditor, useGrading, useLanguageClient } from "./hooks.ts";
 import {
   followPages,
@@ -162,7 +163,7 @@ function Workspace(props: WorkspaceProps) {
   const { workspace, rubric } = props;
   const model = useWorkspace(props);
   const { file, pane, grading, selection, partsToGrade, showPane, openFile } = model;
-  useScoreCheck(workspace, grading);
+  const isOutdated = useScoreCheck(workspace, grading);
   const findParts = (name: string) => findFileParts(rubric, name);
   const selectFile = (name: string) => {
     const part = choosePart(rubric, name, selection.current);
@@ -186,7 +187,7 @@ function Workspace(props: WorkspaceProps) {
       <div class="panes" data-pane={pane}>
         <PaneSwitcher pane={pane} onSelect={showPane} />
         <ContractPane
-          {...{ rubric, selection }}
+          {...{ rubric, selection, isOutdated }}
           state={grading}
           index={workspace.text("index.ts")}
           onSelectTest={selectTest}
@@ -212,11 +213,15 @@ function Workspace(props: WorkspaceProps) {
           parts={partsToGrade}
           state={grading}
           verdict={selection.verdict}
+          isOutdated={isOutdated(selection.verdict)}
           onGrade={model.submit}
           onStop={model.stop}
         />
         <Splitter label="Width of the results" pane="results" />
-        <SummaryBar verdict={selection.verdict} onSelect={showPane} />
+        <SummaryBar
+          verdict={isOutdated(selection.verdict) ? undefined : selection.verdict}
+          onSelect={showPane}
+        />
         <section id="results" aria-label="Result" tabindex={0}>
           <Results {...props} model={model} onSelectPart={selectPart} />
         </section>
@@ -251,7 +256,11 @@ function Results(props: PaneProps & { onSelectPart(part: PartRubric): void }) {
           chapter={props.rubric.chapter}
           part={model.selection.part}
           verdict={model.selection.verdict}
-          before={model.stepsBefore[model.selection.part.part]}
+          before={
+            grading.kind === "idle" || isStale(grading, workspace)
+              ? undefined
+              : model.stepsBefore[model.selection.part.part]
+          }
         />
       )}
       {model.recheck && (grading.kind === "running" || model.selection.verdict) && (

@@ -192,14 +192,11 @@ class WatchSession {
       const warned = await addWarnings(grader, verdict, options);
       if (isTerminal() && warned.warnings?.length) show([warned], "looking for the cause");
       let isShown = false;
-      finished.push(
-        await settleAndExplain(grader, warned, options, {
-          onLayerCheck(soFar) {
-            if (!isShown) show([soFar], "checking the earlier chapters");
-            isShown = true;
-          },
-        }),
-      );
+      const onLayerCheck = (soFar: ChapterVerdict) => {
+        if (!isShown) show([soFar], "checking the earlier chapters");
+        isShown = true;
+      };
+      finished.push(await settleAndExplain(grader, warned, options, { onLayerCheck }, isTerminal()));
     }
     // A short run can load a newer save and end before the event arrives, and would credit the code from before it.
     this.#watcher?.scan();

@@ -1,7 +1,7 @@
 import MagicString from "magic-string";
 import { getFileLayer } from "../course/layers.ts";
-import { type AstNode, getChild, getChildren, getLineNumber, ParseError, parse, walk } from "./ast.ts";
-import { isInertModule } from "./dependencies.ts";
+import { type AstNode, getLineNumber, ParseError, parse, walk } from "./ast.ts";
+import { isInertModule, readExports } from "./dependencies.ts";
 import { findTodos, insertTodoLocations } from "./find-todos.ts";
 import { findUnclosedBrace } from "./find-unclosed-brace.ts";
 import { chooseLayers, linkLayers } from "./link-layers.ts";
@@ -201,29 +201,4 @@ export function listLocations({ files }: CompiledSubmission): string[] {
 
 function lowercaseFirst(message: string): string {
   return message.charAt(0).toLowerCase() + message.slice(1);
-}
-
-/** Collects the `export { a, b } from "./file.ts"` statements of index files into a map from name to file. */
-function readExports(indexes: readonly string[]): { [name: string]: string } {
-  const exports: { [name: string]: string } = {};
-  for (const text of indexes) {
-    try {
-      for (const statement of getChildren(parse(text), "body")) {
-        if (statement.type === "ExportNamedDeclaration" && statement.exportKind !== "type")
-          readExport(statement, exports);
-      }
-    } catch {
-      // Ignore an index with a syntax error. The versions in the other overlay folders still supply the names.
-    }
-  }
-  return exports;
-}
-
-function readExport(statement: AstNode, exports: { [name: string]: string }): void {
-  const from = getChild(statement, "source")?.value;
-  if (typeof from !== "string") return;
-  for (const specifier of getChildren(statement, "specifiers")) {
-    if (specifier.exportKind !== "type")
-      exports[String(getChild(specifier, "exported")?.name)] = from.replace(/^\.\//, "");
-  }
 }

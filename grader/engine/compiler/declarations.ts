@@ -1,6 +1,6 @@
 /*
  * Divides a learner's source files into named pieces. It uses the editor's parser instead of the compiler's, because it
- * must accept half-written code, and must run in a page that hasn't started a worker.
+ * must accept half-written code and keep its comments. It serves listings, while module-pieces.ts serves dependencies.
  */
 import { parser } from "@lezer/javascript";
 

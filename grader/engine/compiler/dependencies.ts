@@ -1,8 +1,8 @@
-/* Determines which files of a submission can affect a given set of its exports, so that results can be reused. */
+/* Determines which files of a submission can affect a given set of its exports, so that a result or a tick can be kept. */
 
 import { resolveImportedFile } from "../course/layers.ts";
-import { type AstNode, getChild, getChildren, walk } from "./ast.ts";
-import type { CompiledSubmission } from "./submission.ts";
+import { type AstNode, getChild, getChildren, parse, walk } from "./ast.ts";
+import type { CompiledFile, CompiledSubmission } from "./submission.ts";
 
 const activeExpression = /(Call|New|TaggedTemplate|Assignment|Update|Await|Import|Member)Expression/;
 const loopStatement = /(For|ForIn|ForOf|While|DoWhile)Statement/;
@@ -38,15 +38,20 @@ export function isInertModule(tree: AstNode): boolean {
   return isInert;
 }
 
+/** What the analysis needs to know about a file. */
+export type LinkedFile = Pick<CompiledFile, "file" | "imports" | "error" | "isInert">;
+
 /**
- * Serializes all the code that can affect the behavior of the `used` exports: the files that define them, the files that
+ * Lists the `relevant` files, which can affect the behavior of the `used` exports: the files that define them, the files that
  * run code while loading, and everything that those import. index.ts only says which file defines an export, so it
  * doesn't tie the others together. Files are listed in the order in which they load, which matters in an import cycle.
+ * Those that the exports need in order to load are also in `imported`.
  */
-export function serializeDependencies(
-  { exports, files }: CompiledSubmission,
+export function listDependencies(
+  exports: CompiledSubmission["exports"],
+  files: readonly LinkedFile[],
   used: readonly string[],
-): string {
+): { readonly relevant: string[]; readonly imported: string[] } {
   const find = (name: string) => files.find(({ file }) => file === name);
   const followImports = (roots: readonly (string | undefined)[]) => {
     const reached = new Set<string>();
@@ -59,12 +64,47 @@ export function serializeDependencies(
     return [...reached];
   };
   const loaded = followImports(Object.values(exports));
-  const definitions = [...used].sort().map((name) => [name, exports[name]] as const);
+  const imported = followImports(used.map((name) => exports[name]));
   const active = files.flatMap(({ file, error, isInert }) =>
     error === undefined && !isInert && loaded.includes(file) ? [file] : [],
   );
-  const relevant = new Set(followImports([...definitions.map(([, file]) => file), ...active]));
+  const relevant = new Set(followImports([...imported, ...active]));
+  return { relevant: loaded.filter((name) => relevant.has(name)), imported };
+}
+
+/** Serializes the files that the `used` exports depend on. They are whole, since a result quotes their line numbers. */
+export function serializeDependencies(
+  { exports, files }: CompiledSubmission,
+  used: readonly string[],
+): string {
+  const definitions = [...used].sort().map((name) => [name, exports[name]]);
   // The message for a missing file depends on which other files exist.
-  const describe = (name: string) => find(name) ?? [name, files.map(({ file }) => file)];
-  return JSON.stringify([definitions, loaded.filter((name) => relevant.has(name)).map(describe)]);
+  const describe = (name: string) =>
+    files.find(({ file }) => file === name) ?? [name, files.map(({ file }) => file)];
+  return JSON.stringify([definitions, listDependencies(exports, files, used).relevant.map(describe)]);
+}
+
+/** Collects the `export { a, b } from "./file.ts"` statements of index files into a map from name to file. */
+export function readExports(indexes: readonly string[]): { [name: string]: string } {
+  const exports: { [name: string]: string } = {};
+  for (const text of indexes) {
+    try {
+      for (const statement of getChildren(parse(text), "body")) {
+        if (statement.type === "ExportNamedDeclaration" && statement.exportKind !== "type")
+          readExport(statement, exports);
+      }
+    } catch {
+      // Ignore an index with a syntax error. The versions in the other overlay folders still supply the names.
+    }
+  }
+  return exports;
+}
+
+function readExport(statement: AstNode, exports: { [name: string]: string }): void {
+  const from = getChild(statement, "source")?.value;
+  if (typeof from !== "string") return;
+  for (const specifier of getChildren(statement, "specifiers")) {
+    if (specifier.exportKind !== "type")
+      exports[String(getChild(specifier, "exported")?.name)] = from.replace(/^\.\//, "");
+  }
 }

@@ -18,7 +18,7 @@ import type { SourceFile } from "./submission.ts";
 import { functionTypes } from "./transforms/instrument.ts";
 
 /** Returns a function that gives the part, such as "05.2", if a node of this module is a call of `todo`. */
-function createTodoMatcher(tree: AstNode): (node: AstNode | undefined) => string | undefined {
+export function createTodoMatcher(tree: AstNode): (node: AstNode | undefined) => string | undefined {
   const aliases = getChildren(tree, "body")
     .flatMap((statement) => getChildren(statement, "specifiers"))
     .filter((specifier) => getChild(specifier, "imported")?.name === "todo");

@@ -3,10 +3,11 @@
  * incarnation of a node, and a mistake in a file that the chapter doesn't use must not affect it.
  */
 import { getFileLayer, listLayers, resolveImportedFile } from "../course/layers.ts";
+import type { LinkedFile } from "./dependencies.ts";
 import { findTodos } from "./find-todos.ts";
-import type { CompiledFile, LayerChoice, SourceFile, SubmissionSource } from "./submission.ts";
+import type { LayerChoice, SourceFile, SubmissionSource } from "./submission.ts";
 
-type FileCompiler = (source: SourceFile) => CompiledFile;
+type FileCompiler<File> = (source: SourceFile) => File;
 
 /** Decides whose code each layer runs, unless that has been decided. An unfinished layer gets its substitute, if any. */
 export function chooseLayers({ layerOptions, ...source }: SubmissionSource): SubmissionSource {
@@ -32,16 +33,16 @@ export function listUnfinishedParts(
 }
 
 /** Returns the chapter's own files, followed by the files of its layers that they import, directly or not. */
-export function linkLayers(
+export function linkLayers<File extends LinkedFile>(
   slug: string,
   sources: readonly SourceFile[],
-  compile: FileCompiler,
-): CompiledFile[] {
+  compile: FileCompiler<File>,
+): File[] {
   const own = sources
     .filter(({ file }) => getFileLayer(file) === undefined)
     .map((source) => {
       const file = compile(source);
-      const error = checkLayerImports(slug, file);
+      const error = checkLayerImports(slug, file, source.path);
       return error === undefined ? file : compile({ ...source, error });
     });
   const linked = new Map(own.map((file) => [file.file, file]));
@@ -61,19 +62,19 @@ export function linkLayers(
   return [...linked.values()];
 }
 
-function listImportedNames(files: readonly CompiledFile[], specifier: string): string[] {
+function listImportedNames(files: readonly LinkedFile[], specifier: string): string[] {
   const imports = files.flatMap((file) => file.imports).filter(({ from }) => from === specifier);
   return [...new Set(imports.flatMap(({ names }) => names.map(([name]) => name)))].sort();
 }
 
 /** Returns an error if a file imports something that a layer's substitute lacks, which would make it irreplaceable. */
-function checkLayerImports(slug: string, file: CompiledFile): string | undefined {
+function checkLayerImports(slug: string, file: LinkedFile, path: string): string | undefined {
   for (const { slug: layer, substituteExports: allowed } of listLayers(slug)) {
     const extra =
       allowed && listImportedNames([file], `#work/${layer}`).find((name) => !allowed.includes(name));
     if (extra)
       return (
-        `${file.path} imports ${extra} from #work/${layer}; import only { ${allowed.join(", ")} }, ` +
+        `${path} imports ${extra} from #work/${layer}; import only { ${allowed.join(", ")} }, ` +
         "so that the built-in substitute can take that chapter's place."
       );
   }
@@ -81,7 +82,11 @@ function checkLayerImports(slug: string, file: CompiledFile): string | undefined
 }
 
 /** Compiles a layer's index.ts with only the given exports. It stays whole unless it re-exports each of them by name. */
-function narrowIndex(source: SourceFile, used: readonly string[], compile: FileCompiler): CompiledFile {
+function narrowIndex<File extends LinkedFile>(
+  source: SourceFile,
+  used: readonly string[],
+  compile: FileCompiler<File>,
+): File {
   const whole = compile(source);
   const quote = JSON.stringify;
   const lines = whole.imports.flatMap(({ from, names, isReexport }) =>

@@ -43,7 +43,7 @@ function estimateDepth(text: string): number {
 const trials = new Map<string, boolean>();
 
 /** Returns whether the parsers will finish on a text, with or without a syntax error. */
-function isSafeToParse(text: string): boolean {
+export function isSafeToParse(text: string): boolean {
   if (estimateDepth(text) <= maxSafeDepth) return true;
   if (!trials.has(text)) {
     const { resolve } = createRequire(import.meta.url);

@@ -16,6 +16,7 @@ test.each([
   [{ layers: [{ ...layer, parts: "12.1" }] }, 'must list its "layers"'],
   [{ layers: [{ ...layer, exports: ["Raft"] }] }, 'must list its "layers"'],
   [{ forbiddenLibraries: ["check"] }, "to a reason"],
+  [{ testedExports: { "12.1": "Raft" } }, "to a list of names"],
 ])("explains what is wrong with %j", (value, problem) => {
   expect(findImportsProblem(value)).toContain(problem);
 });

@@ -22,6 +22,8 @@ export interface ChapterImports {
   readonly layers?: readonly ChapterLayer[];
   /** The modules of lib/ that its code must not import, each with a reason that completes `imports "…", but`. */
   readonly forbiddenLibraries?: { readonly [name: string]: string };
+  /** The exports of index.ts that each part's tests use. A part that isn't listed is assumed to use all of them. */
+  readonly testedExports?: { readonly [part: string]: readonly string[] };
 }
 
 /** The name of that file in a chapter's folder of grader/suites. */
@@ -40,9 +42,12 @@ function isLayer(value: unknown): boolean {
 /** Returns what is wrong with the value of an imports.json, if anything. A string is the parser's message. */
 export function findImportsProblem(value: unknown): string | undefined {
   if (!isObject(value)) return `must be a JSON object${typeof value === "string" ? ` (${value})` : ""}`;
-  const { layers = [], forbiddenLibraries = {}, ...others } = value;
+  const { layers = [], forbiddenLibraries = {}, testedExports = {}, ...others } = value;
   const [unknown] = Object.keys(others);
-  if (unknown !== undefined) return `may have only "layers" and "forbiddenLibraries", but has "${unknown}"`;
+  if (unknown !== undefined)
+    return `may have only "layers", "forbiddenLibraries" and "testedExports", but has "${unknown}"`;
+  if (!isObject(testedExports) || !Object.values(testedExports).every(isStrings))
+    return 'must map each part in its "testedExports" to a list of names';
   if (!Array.isArray(layers) || !layers.every(isLayer))
     return 'must list its "layers" as objects with "slug", "name", "parts" and optionally "substituteExports"';
   return isObject(forbiddenLibraries) && isStrings(Object.values(forbiddenLibraries))

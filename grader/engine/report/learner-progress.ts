@@ -2,7 +2,8 @@
 import { readFileSync } from "node:fs";
 import { writeFileAtomic } from "#support/files.ts";
 import { readFiles } from "../compiler/compile-folder.ts";
-import { ChapterCode, type CodeChange, detectCodeChange } from "../compiler/part-code.ts";
+import { isSafeToParse } from "../compiler/parser-trial.ts";
+import { ChapterCode, type CodeChange, checkScore } from "../compiler/part-code.ts";
 import {
   listChapters,
   loadPartOutlines,
@@ -10,6 +11,7 @@ import {
   readPathDefinition,
   readPristineStubs,
 } from "../course/chapters.ts";
+import { getChapterImports, listLayerSlugs, toLayerFiles } from "../course/layers.ts";
 import {
   findLatestPart,
   getChapterNumber,
@@ -40,10 +42,18 @@ export function updatePathSettings(root: string, change: PathSettings): void {
   writeFileAtomic(getPathSettingsFile(root), `${JSON.stringify({ ...readPathSettings(root), ...change })}\n`);
 }
 
-/** Reads a chapter's code as it is now in exercises/. */
+/** Reads a chapter's code as it is now in exercises/, with that of its layers. */
 export function readLearnerCode(root: string, slug: string): ChapterCode {
-  const files = readFiles([exercisePath(root, slug)]).map(({ file, text }) => [file, text]);
-  return new ChapterCode(Object.fromEntries(files), readPristineStubs(root, slug));
+  const read = (chapter: string) =>
+    Object.fromEntries(
+      // A file that would crash the parser counts as one with a syntax error.
+      readFiles([exercisePath(root, chapter)]).map(({ file, text }) => [
+        file,
+        isSafeToParse(text) ? text : "(",
+      ]),
+    );
+  const layers = listLayerSlugs(slug).map((layer) => toLayerFiles(layer, read(layer)));
+  return new ChapterCode(Object.assign(read(slug), ...layers), readPristineStubs(root, slug), slug);
 }
 
 /** Saves the verdicts of one grading, and which part the learner is working on. */
@@ -75,10 +85,13 @@ export function listCheckedScores(root: string): CheckedScore[] {
         if (score.status === undefined || score.status === "not-started") return score;
         code ??= readLearnerCode(root, slug);
         const graded = store.getGradedCode(score.part);
-        const key = `${score.part} ${graded?.fingerprint} ${code.textHash}`;
-        checks[key] =
-          key in known ? (known[key] ?? null) : (detectCodeChange(code, score.part, graded) ?? null);
-        return { ...score, change: checks[key] ?? undefined };
+        const tested = getChapterImports(slug).testedExports?.[score.part];
+        const key = JSON.stringify([score.part, graded?.fingerprint, code.textHash, tested]);
+        const check =
+          key in known ? { change: known[key] ?? undefined } : checkScore(code, score.part, graded);
+        if (check.code) store.setGradedCode(score.part, check.code);
+        else checks[key] = check.change ?? null;
+        return { ...score, change: check.change };
       });
   });
   if (Object.keys(checks).some((key) => !(key in known)))
@@ -104,7 +117,7 @@ export function getStanding(score: CheckedScore | undefined): PartStanding {
   const { status = "not-started", change } = score ?? {};
   if (status === "not-started" || change === "reset") return "untouched";
   if (status !== "passed") return "started";
-  return change ?? "passed";
+  return change ? "changed" : "passed";
 }
 
 /** Where a learner is in the course. */

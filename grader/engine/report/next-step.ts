@@ -87,7 +87,7 @@ export function describePathSequel(
   if (standing === "changed") {
     const chapter = getChapterNumber(next.part);
     const target = path.list({ chapter, standing }).length > 1 ? chapter : next.part;
-    return `check that ${next.part} still passes, because its code has changed: npm run grade ${target}`;
+    return `check that ${next.part} still passes, because its code may have changed: npm run grade ${target}`;
   }
   if (standing === "started")
     return `${next.part} was unfinished when you last graded it: npm run grade ${next.part}`;

@@ -28,7 +28,8 @@ function formatChangedParts({ path, next }: LearnerProgress): string[] {
   const chapters = new Set(changed.map(({ part }) => getChapterNumber(part)));
   const command = ["npm run grade", ...(chapters.size === 1 ? chapters : [])].join(" ");
   const subject = joinWords(changed.map(({ part }) => part));
-  return wrap(`The code of ${subject} has changed since it passed. To count it again: ${command}`, 0).map(
-    dim,
-  );
+  return wrap(
+    `The code of ${subject} may have changed since it passed. To count it again: ${command}`,
+    0,
+  ).map(dim);
 }

@@ -11,6 +11,8 @@ import { type PartSummary, summarizeFailure } from "./part-summary.ts";
 interface PartState extends Partial<PartSummary> {
   /** The keys of the hints that the learner has seen. */
   readonly revealed?: readonly string[];
+  /** Whether `passedSteps` comes from a verdict before the latest, which said nothing about steps. */
+  readonly hasOldSteps?: boolean;
 }
 
 type HintedPart = Pick<PartRubric, "part" | "hints" | "failureHints" | "stepHints">;
@@ -49,6 +51,12 @@ export class ProgressStore {
     return Array.isArray(code?.files) ? code : undefined;
   }
 
+  /** Replaces that record with another one of the same code. */
+  setGradedCode(part: string, code: GradedCode): void {
+    this.#parts[part] = { ...this.#parts[part], code };
+    this.#save();
+  }
+
   /** Lists a part's hints, given its latest failure. */
   list(part: HintedPart): OfferedHint[] {
     return listHints(part, this.#parts[part.part]?.lead ?? {}, this.#getRevealed(part.part));
@@ -67,18 +75,24 @@ export class ProgressStore {
     status: PartState["status"];
     points: number | undefined;
     passedSteps: number | undefined;
+    hasOldSteps: boolean | undefined;
   }[] {
     return Object.entries(this.#parts).map(([part, state]) => ({
       part,
       status: state?.status,
       points: state?.points,
       passedSteps: state?.passedSteps,
+      hasOldSteps: state?.hasOldSteps,
     }));
   }
 
   /** Remembers the parts' scores, and their failures, so that a later `npm run hint` can address them. */
   record(summaries: readonly PartSummary[]): void {
-    for (const summary of summaries) this.#parts[summary.part] = { ...this.#parts[summary.part], ...summary };
+    for (const summary of summaries) {
+      // A verdict must never inherit the code of an earlier one.
+      const { code: _, ...earlier } = this.#parts[summary.part] ?? {};
+      this.#parts[summary.part] = { ...earlier, ...summary, hasOldSteps: summary.passedSteps === undefined };
+    }
     this.#save();
   }
 

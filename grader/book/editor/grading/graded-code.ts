@@ -1,43 +1,51 @@
 /* Ties each score to the code that earned it. */
-import { useEffect } from "preact/hooks";
-import { isLocalServer } from "#book/client/local-api.ts";
-import { recheckScores } from "#book/client/progress.ts";
-import {
-  ChapterCode,
-  detectCodeChange,
-  fingerprintPart,
-  type GradedCode,
-} from "#engine/compiler/part-code.ts";
+import { useEffect, useState } from "preact/hooks";
+import { checkCode } from "#book/client/code-check.ts";
+import type { CodeCheckReply } from "#book/client/code-check-worker.ts";
+import { hasFullMarks, recheckProgress, unsavedCode } from "#book/client/progress.ts";
 import { listPartFiles, type PartRubric } from "#engine/course/rubric.ts";
+import type { PartVerdict } from "#engine/runner/score.ts";
 import type { FileContents } from "../storage/file-storage.ts";
 import type { WorkspaceFiles } from "../storage/workspace-files.ts";
-import { snapshotCode } from "./saved-verdict.ts";
+import type { GradingState } from "./request.ts";
+import { isStale, snapshotCode } from "./saved-verdict.ts";
 
-function buildChapterCode(workspace: WorkspaceFiles, texts: FileContents): ChapterCode {
-  return new ChapterCode(
-    texts,
-    Object.fromEntries(workspace.files.map((file) => [file, workspace.stub(file)])),
+/** Returns the reader's code, without the substitute that stands in for an absent layer. */
+function readOwnCode(workspace: WorkspaceFiles): FileContents {
+  return Object.fromEntries(
+    Object.entries(snapshotCode(workspace)).filter(([file, text]) => text === workspace.text(file)),
   );
 }
 
-/** Returns a function that identifies a part's code in the `texts` that are being graded. */
-export function createFingerprinter(
+/** Identifies the code of some parts as it is now, when their grading begins. */
+export function fingerprintParts(
   workspace: WorkspaceFiles,
-  texts: FileContents,
-): (part: PartRubric) => GradedCode {
-  const code = buildChapterCode(workspace, texts);
-  return (part) => fingerprintPart(code, part.part, listPartFiles(part));
+  parts: readonly PartRubric[],
+): Promise<CodeCheckReply> {
+  return checkCode({
+    slug: workspace.slug,
+    texts: readOwnCode(workspace),
+    parts: parts.map((rubric) => ({ part: rubric.part, files: listPartFiles(rubric) })),
+  });
 }
 
-/**
- * Compares the chapter's scores with its code after each edit and each grading. In a hosted book, only the editor can
- * change the code, so other pages can rely on the result. Under `npm start`, the server makes this comparison instead.
- */
-export function useScoreCheck(workspace: WorkspaceFiles, grading: unknown): void {
-  const texts = snapshotCode(workspace);
+/** Has the scores checked after each edit. Returns a function that tells whether an edit has put a verdict in doubt. */
+export function useScoreCheck(
+  workspace: WorkspaceFiles,
+  grading: GradingState,
+): (verdict: PartVerdict | undefined) => boolean {
+  const [, rerender] = useState({});
   useEffect(() => {
-    if (isLocalServer) return;
-    const code = buildChapterCode(workspace, texts);
-    recheckScores(workspace.slug, (part, graded) => detectCodeChange(code, part, graded));
-  }, [JSON.stringify(texts), grading]);
+    addEventListener("workbook:progress", () => rerender({}));
+    workspace.onStatusChange(() => rerender({}));
+  }, []);
+  const texts = readOwnCode(workspace);
+  useEffect(() => {
+    if (workspace.saveFailure) unsavedCode.set(workspace.slug, texts);
+    else unsavedCode.delete(workspace.slug);
+    recheckProgress();
+  }, [JSON.stringify(texts), workspace.saveFailure]);
+  const isEdited = grading.kind !== "idle" && isStale(grading, workspace);
+  return (verdict) =>
+    isEdited && !(verdict?.status === "passed" && hasFullMarks(workspace.slug, verdict.rubric.part));
 }

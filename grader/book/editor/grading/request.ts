@@ -60,5 +60,10 @@ export interface FinishedGrading {
 /** The state of grading in the workbench. */
 export type GradingState =
   | { readonly kind: "idle" }
-  | { readonly kind: "running"; readonly parts: readonly PartProgress[]; readonly isStopped?: true }
+  | {
+      readonly kind: "running";
+      readonly texts: FinishedGrading["texts"];
+      readonly parts: readonly PartProgress[];
+      readonly isStopped?: true;
+    }
   | FinishedGrading;

@@ -18,11 +18,12 @@ import type { FinishedGrading, GradingState } from "./request.ts";
 
 /** Returns the code that would be graded. */
 export function snapshotCode(workspace: WorkspaceFiles): FileContents {
-  return Object.fromEntries(workspace.toSource().files.map(({ file, text }) => [file, text]));
+  const files = workspace.toSource().files.map(({ file, text }) => [file, text]);
+  return { ...Object.fromEntries(files), "index.ts": workspace.text("index.ts") };
 }
 
 /** Returns whether the code has changed since it was graded. */
-export function isStale({ texts }: FinishedGrading, workspace: WorkspaceFiles): boolean {
+export function isStale({ texts }: Pick<FinishedGrading, "texts">, workspace: WorkspaceFiles): boolean {
   const current = snapshotCode(workspace);
   return Object.keys({ ...texts, ...current }).some((file) => texts[file] !== current[file]);
 }

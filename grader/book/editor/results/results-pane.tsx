@@ -91,7 +91,9 @@ export function ResultsPane({ state, selection, link, onMoveOn, onPassingRun }: 
       ) : (
         <section class="verdict" key={part.part}>
           <article class="passed" aria-live="polite">
-            <h3>All {pluralize(verdict.tests.length, "test")} pass</h3>
+            <h3>
+              All {pluralize(verdict.tests.length, "test")} {hasChanged ? "passed before your edit" : "pass"}
+            </h3>
             {!hasChanged && <NextStep verdict={state.result.verdict} {...{ part, onMoveOn }} />}
           </article>
           <div class="failure-details">

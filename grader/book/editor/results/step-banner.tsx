@@ -1,4 +1,5 @@
-import { findStepAnchor, getPassedSteps } from "#book/client/steps.ts";
+import { countSteps } from "#book/client/progress.ts";
+import { findStepAnchor } from "#book/client/steps.ts";
 import { listStepHeadings, type PartRubric } from "#engine/course/rubric.ts";
 import { countPassedSteps, formatStepChange } from "#engine/report/step-progress.ts";
 import { findCurrentStep, type PartVerdict } from "#engine/runner/score.ts";
@@ -15,7 +16,7 @@ interface StepBannerProps {
 export function StepBanner({ chapter, part, verdict, before }: StepBannerProps) {
   const headings = listStepHeadings(part);
   const count = headings.length;
-  const passed = verdict ? countPassedSteps(verdict) : getPassedSteps(chapter, part.part, count);
+  const passed = verdict ? countPassedSteps(verdict) : countSteps(chapter, part.part, count).reached;
   if (passed === undefined || count === 0 || verdict?.status === "passed") return null;
   const change = formatStepChange(before ?? passed, passed, verdict?.status === "failed");
   const isAdvance = passed > (before ?? passed);

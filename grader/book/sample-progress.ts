@@ -1,0 +1,23 @@
+import { readFiles } from "#engine/compiler/compile-folder.ts";
+import { ChapterCode, fingerprintPart } from "#engine/compiler/part-code.ts";
+import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
+import { listLayerSlugs } from "#engine/course/layers.ts";
+import { projectRoot, solutionPath } from "#engine/course/paths.ts";
+
+/** Returns a script for tests that fills localStorage as if our solutions had earned these points, by part, in a terminal. */
+export function buildProgressScript(points: { readonly [part: string]: number }): string {
+  const entries: { [key: string]: string } = { "points/page": JSON.stringify(points) };
+  const bases = Object.keys(points).map((part) => {
+    const slug = listChapters(projectRoot).find((name) => name.startsWith(part.slice(0, 2))) as string;
+    const files: { [file: string]: string } = {};
+    for (const chapter of [slug, ...listLayerSlugs(slug)])
+      for (const { file, text } of readFiles([solutionPath(projectRoot, chapter)])) {
+        files[chapter === slug ? file : `${chapter}/${file}`] = text;
+        entries[`work/${chapter}/${file}`] = JSON.stringify({ text });
+      }
+    const code = new ChapterCode(files, readPristineStubs(projectRoot, slug), slug);
+    return [part, { isStarted: true, code: fingerprintPart(code, part, []) }];
+  });
+  entries["points/code"] = JSON.stringify(Object.fromEntries(bases));
+  return `Object.assign(localStorage, ${JSON.stringify(entries)})`;
+}

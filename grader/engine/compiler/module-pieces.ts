@@ -1,0 +1,247 @@
+/* Divides a module into the pieces that a part may depend on. A piece counts unless its syntax shows that it can't matter. */
+import { hashString } from "#lib/random";
+import {
+  type AstNode,
+  formatIdentifier,
+  getBoundNames,
+  getChild,
+  getChildren,
+  getDeclaredName,
+  isAstNode,
+  isVariableReference,
+  parse,
+  unwrapExpression,
+  walk,
+} from "./ast.ts";
+import { isInertModule, type LinkedFile } from "./dependencies.ts";
+import { createTodoMatcher } from "./find-todos.ts";
+import { findRestrictionViolations, type RestrictionOptions } from "./restrictions.ts";
+import type { SourceFile } from "./submission.ts";
+import type { ModuleImport } from "./transforms/rewrite-modules.ts";
+
+/** A top-level statement, a member of a class, or one imported name. */
+export interface ModulePiece {
+  readonly file: string;
+  /** Its name, such as "isQuorum" or "Participant.#commit", or "" if it declares nothing. */
+  readonly name: string;
+  /** Identifies its syntax, without comments, layout and types. */
+  readonly code: string;
+  /** The names whose use brings it into play. That of a public member is its class. */
+  readonly triggers: readonly string[];
+  /** The variables and private names that it uses. */
+  readonly mentions: readonly string[];
+  /** Whether it may have an effect or throw while the module loads, even if nothing uses it. */
+  readonly runsOnLoad: boolean;
+  /** Whether all that it does then is to extend a named class, which can throw but changes nothing. */
+  readonly onlyExtends?: boolean;
+  /** Whether its place in the file makes no difference, as for a function, a method or an import. */
+  readonly isHoisted: boolean;
+  /** Whether it is a function whose first statement is a `todo`. */
+  readonly isUnwritten?: boolean;
+  /** The parts that it has a `todo` for. */
+  readonly todos?: readonly string[];
+  /** For an import or a re-export, the specifier and the name there, which is "*" for all of them. */
+  readonly origin?: { readonly from: string; readonly name: string };
+}
+
+/** A file in pieces. It has an `error` if the compiler's parser or its restrictions reject it. */
+export interface PiecedModule extends LinkedFile {
+  readonly pieces: readonly ModulePiece[];
+}
+
+/** Returns the trigger that stands for an export. No variable has such a name. */
+export const toExportTrigger = (name: string) => `export ${name}`;
+
+/** Splits a file. One that can't be parsed has no pieces. */
+export function splitModule({ file, text, error }: SourceFile, options: RestrictionOptions): PiecedModule {
+  try {
+    const source = text.replace(/^\uFEFF/, "").replace(/^#!/, "//");
+    const tree = parse(source, { showSemanticErrors: true });
+    const statements = getChildren(tree, "body");
+    const splitter = new StatementSplitter(file, tree);
+    const problem = error ?? findRestrictionViolations(source, tree, options)[0]?.message;
+    return {
+      file,
+      imports: statements.flatMap((statement) => readImport(statement) ?? []),
+      isInert: isInertModule(tree),
+      pieces: statements.flatMap((statement) => splitter.split(statement)),
+      ...(problem !== undefined && { error: problem }),
+    };
+  } catch {
+    return { file, imports: [], pieces: [], error: "It can't be parsed." };
+  }
+}
+
+const hasValue = (node: AstNode) => (node.importKind ?? node.exportKind) !== "type";
+
+function readName(node: AstNode, field: string): string | undefined {
+  const child = getChild(node, field);
+  return child && String(child.name ?? child.value);
+}
+
+function readSpecifiers(statement: AstNode): ModuleImport["names"] {
+  if (statement.type === "ExportAllDeclaration") return [["*", readName(statement, "exported") ?? "*"]];
+  return getChildren(statement, "specifiers")
+    .filter(hasValue)
+    .map((specifier) => {
+      const local = readName(specifier, "local") ?? "";
+      if (specifier.type === "ExportSpecifier") return [local, readName(specifier, "exported") ?? ""];
+      return [
+        readName(specifier, "imported") ?? (specifier.type === "ImportDefaultSpecifier" ? "default" : "*"),
+        local,
+      ];
+    });
+}
+
+function readImport(statement: AstNode): ModuleImport | undefined {
+  const from = readName(statement, "source");
+  if (from === undefined || !hasValue(statement)) return undefined;
+  return { from, names: readSpecifiers(statement), isReexport: statement.type !== "ImportDeclaration" };
+}
+
+class StatementSplitter {
+  readonly #file: string;
+  readonly #getTodoPart: ReturnType<typeof createTodoMatcher>;
+
+  constructor(file: string, tree: AstNode) {
+    this.#file = file;
+    this.#getTodoPart = createTodoMatcher(tree);
+  }
+
+  split(statement: AstNode): ModulePiece[] {
+    const node = getChild(statement, "declaration") ?? statement;
+    if (!hasValue(statement) || typeDeclaration.test(node.type)) return [];
+    if (/^(Import|Export)/.test(node.type)) return this.#splitSpecifiers(node);
+    const declarators = node.type === "VariableDeclaration" ? getChildren(node, "declarations") : [node];
+    const names = declarators.flatMap((declarator) => getBoundNames(getChild(declarator, "id")));
+    const exported =
+      statement.type === "ExportDefaultDeclaration" ? ["default"] : node === statement ? [] : names;
+    const triggers = [...names, ...exported.map(toExportTrigger)];
+    const [name = ""] = names;
+    if (node.type === "ClassDeclaration") return this.#splitClass(node, name, triggers);
+    const runsOnLoad =
+      !/^(Function|Variable)Declaration$/.test(node.type) ||
+      declarators.some(
+        (item) => getChild(item, "id")?.type.endsWith("Pattern") || !isHarmless(getChild(item, "init")),
+      );
+    return [this.#describe(node, { name, triggers, runsOnLoad })];
+  }
+
+  #splitSpecifiers(statement: AstNode): ModulePiece[] {
+    const from = readName(statement, "source");
+    const isImport = statement.type === "ImportDeclaration";
+    return readSpecifiers(statement).map(([inner, outer]) => ({
+      file: this.#file,
+      name: isImport ? outer : "",
+      code: JSON.stringify([inner, outer, from]),
+      triggers: [isImport ? outer : toExportTrigger(outer)],
+      mentions: from === undefined ? [inner] : [],
+      runsOnLoad: from === undefined || outer === "*",
+      isHoisted: true,
+      ...(from !== undefined && { origin: { from, name: inner } }),
+    }));
+  }
+
+  #splitClass(node: AstNode, name: string, triggers: readonly string[]): ModulePiece[] {
+    const members = getChildren(getChild(node, "body") as AstNode, "body");
+    // Static code can reach every member through `this`.
+    const runsOnLoad = members.some(
+      (member) =>
+        member.type === "StaticBlock" ||
+        member.computed ||
+        (member.static && !isHarmless(getChild(member, "value"))),
+    );
+    return [
+      this.#describe(
+        { ...node, body: null },
+        {
+          name,
+          triggers,
+          runsOnLoad: runsOnLoad || Boolean(node.superClass),
+          onlyExtends: !runsOnLoad && getChild(node, "superClass")?.type === "Identifier",
+        },
+      ),
+      ...members.map((member) => {
+        const key = getDeclaredName(member) ?? "";
+        // Any other member may be called by the simulator, by a subclass, or under a computed name.
+        const needsMention = key.startsWith("#") && isHarmless(getChild(member, "value"));
+        return this.#describe(member, {
+          name: `${name}.${key}`,
+          triggers: needsMention ? [key] : triggers,
+          runsOnLoad,
+        });
+      }),
+    ];
+  }
+
+  #describe(
+    root: AstNode,
+    role: Pick<ModulePiece, "name" | "triggers" | "runsOnLoad" | "onlyExtends">,
+  ): ModulePiece {
+    const mentions = new Set<string>();
+    const todos: string[] = [];
+    walk(root, (node, parent) => {
+      const isName = node.type === "PrivateIdentifier" || isVariableReference(node, parent) || node === root;
+      const name = isName && node !== root.id && formatIdentifier(node);
+      if (name) mentions.add(name);
+      const part = this.#getTodoPart(node);
+      if (part) todos.push(part);
+    });
+    const isHoisted = /^(FunctionDeclaration|MethodDefinition)$/.test(root.type);
+    const body = isHoisted ? getChild(getChild(root, "value") ?? root, "body") : undefined;
+    const first = body && getChildren(body, "body")[0];
+    const call = first && unwrapExpression(getChild(first, "expression") ?? getChild(first, "argument"));
+    const isUnwritten = this.#getTodoPart(call) !== undefined;
+    return {
+      ...role,
+      file: this.#file,
+      code: String(hashString(serialize(root))),
+      mentions: [...mentions],
+      isHoisted,
+      isUnwritten,
+      todos,
+    };
+  }
+}
+
+/** Returns whether an initial value certainly has no effect and doesn't throw. Even reading a variable can throw. */
+function isHarmless(expression: AstNode | undefined): boolean {
+  const node = unwrapExpression(expression);
+  if (!node || node.name === "undefined" || /^Literal$|FunctionExpression$/.test(node.type)) return true;
+  switch (node.type) {
+    case "UnaryExpression":
+      return typeof getChild(node, "argument")?.value === "number";
+    case "ArrayExpression":
+      return getChildren(node, "elements").every(isHarmless);
+    case "ObjectExpression":
+      return getChildren(node, "properties").every(
+        (item) => item.type === "Property" && !item.computed && isHarmless(getChild(item, "value")),
+      );
+    case "NewExpression":
+      return (
+        /^(Map|Set)$/.test(readName(node, "callee") ?? "") && getChildren(node, "arguments").length === 0
+      );
+    default:
+      return false;
+  }
+}
+
+const typeDeclaration = /^(TS(Interface|TypeAlias)Declaration|TSDeclareFunction|EmptyStatement)$/;
+const ignoredFields = new Set([
+  ...["start", "end", "range", "raw"],
+  ...["typeAnnotation", "returnType", "typeParameters", "typeArguments", "superTypeArguments", "implements"],
+  ...["accessibility", "readonly", "override", "definite"],
+]);
+
+/** Serializes syntax identically for the native parser and the browser's, which differ in empty fields and in literals. */
+function serialize(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(serialize)}]`;
+  const node = isAstNode(value) && unwrapExpression(value);
+  if (!node) return JSON.stringify(value);
+  if (node.type === "Literal")
+    return typeof node.value === "string" ? JSON.stringify(node.value) : String(node.raw);
+  if (node.type === "TemplateElement") return JSON.stringify((node.value as { raw: string }).raw);
+  const isEmpty = (field: unknown) => !field || (Array.isArray(field) && field.length === 0);
+  const fields = Object.keys(node).filter((key) => !ignoredFields.has(key) && !isEmpty(node[key]));
+  return `{${fields.sort().map((key) => `${key}:${serialize(node[key])}`)}}`;
+}
