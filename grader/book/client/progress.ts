@@ -81,7 +81,8 @@ export function syncProgress(summaries?: readonly PartSummary[]): void {
 
 /** Resolves once the local server has everything that this page has recorded. */
 export async function waitForProgress(): Promise<void> {
-  await lastRequest;
+  // A recheck queues another if the code changes meanwhile.
+  for (let awaited: unknown; awaited !== lastRequest; await awaited) awaited = lastRequest;
 }
 
 /** Saves the reader's choice of a path or, without one, fetches the settings that the local server shares with the terminal. */
@@ -142,6 +143,33 @@ function listStartedParts(parts: readonly CoursePart[]): { part: string; basis: 
   return parts
     .map(({ part }) => ({ part, basis: bases[part] ?? { isStarted: (scores[part] ?? 0) > 0 } }))
     .filter(({ basis }) => basis.isStarted);
+}
+
+/** Returns the score of each part that has been started, for an archive. */
+export function listSavedScores(): PartScore[] {
+  const scores = readScores();
+  return listStartedParts(allParts).map(({ part, basis }) => {
+    const { code, isPassed = true, passedSteps = readPassedSteps(part) ?? 0 } = basis;
+    const points = scores[part] ?? 0;
+    const hasAllPoints = allParts.some((each) => each.part === part && points >= each.points);
+    return {
+      part,
+      status: isPassed && hasAllPoints ? "passed" : "failed",
+      points,
+      passedSteps,
+      ...(code && { code }),
+    };
+  });
+}
+
+/** Adds an archive's scores, once its files are in place. A score that still describes its part's code is kept. */
+export async function adoptScores(scores: readonly PartScore[]): Promise<void> {
+  recheckProgress();
+  await waitForProgress();
+  const bases = readBases();
+  const wanted = scores.filter(({ part }) => !bases[part]?.isStarted || bases[part].change);
+  saveScores(wanted.map((score) => ({ ...score, change: "unverified" })));
+  recheckProgress();
 }
 
 /** The code in this page's editor, by chapter, while the browser refuses to save it. */

@@ -55,13 +55,11 @@ describe.skipIf(missingBrowserReason !== undefined)("someone else's code", () =>
     const page = await open(`${book.base}${slug}.html?editor#011-a-durable-rpc-server`);
     const files = new Map([[`exercises/${slug}/server.ts`, solution + escapeCompiler(attack.script)]]);
     const imported = page.waitForEvent("dialog").then((dialog) => dialog.accept());
-    await page
-      .locator("input[type=file]")
-      .setInputFiles({
-        name: "work.zip",
-        mimeType: "application/zip",
-        buffer: Buffer.from(packWork({ files })),
-      });
+    await page.locator("input[type=file]").setInputFiles({
+      name: "work.zip",
+      mimeType: "application/zip",
+      buffer: Buffer.from(packWork({ files })),
+    });
     await imported;
     await gradePart(page, "01.1");
     expect(await page.locator("#results").getByText("Attack over").textContent()).toContain(

@@ -3,9 +3,9 @@ import { ImportType, init, parse } from "es-module-lexer";
 import MagicString from "magic-string";
 import type { Plugin, Rolldown } from "vite";
 
-/** Returns whether an entry point is built for `IsolatedWorker`. The two exceptions run none of the reader's code. */
+/** Returns whether an entry point is built for `IsolatedWorker`. The exceptions run none of the reader's code. */
 export function isIsolatedWorker(source: string): boolean {
-  return source.endsWith("worker.ts") && !/\/(language|service)-worker\.ts$/.test(source);
+  return source.endsWith("worker.ts") && !/\/(code-check|language|service)-worker\.ts$/.test(source);
 }
 
 /**

@@ -33,13 +33,11 @@ export function writeReadingProgress(root: string, reading: ReadingProgress): vo
 export function readWorkProgress(root: string): WorkProgress {
   const store = new ProgressStore(root);
   return parseWorkProgress({
-    scores: store
-      .listScores()
-      .map((score) => ({
-        ...score,
-        ...(score.hasOldSteps && { passedSteps: 0 }),
-        code: store.getGradedCode(score.part),
-      })),
+    scores: store.listScores().map((score) => ({
+      ...score,
+      ...(score.hasOldSteps && { passedSteps: 0 }),
+      code: store.getGradedCode(score.part),
+    })),
     path: readPathSettings(root),
     quiz: new QuizProgress(root).reviews,
     reading: readReadingProgress(root),

@@ -47,7 +47,8 @@ function parseScore(score: ArchivedScore | null): ArchivedScore[] {
   const { part, status, points = 0, passedSteps = 0, code } = score;
   const hasNumbers =
     Number.isFinite(points) && points >= 0 && Number.isInteger(passedSteps) && passedSteps >= 0;
-  const hasCode = isStringList(code?.files) && typeof code.fingerprint === "number";
+  const hasCode =
+    isStringList(code?.files) && isStringList(code.unwritten ?? []) && typeof code.fingerprint === "number";
   if (!isPartId(part) || status === "not-started" || !hasNumbers || !hasCode) return [];
   return [{ part, status: status === "passed" ? status : "failed", points, passedSteps, code }];
 }

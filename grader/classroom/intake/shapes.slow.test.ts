@@ -3,10 +3,10 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { beforeAll, expect, test } from "vitest";
-import { packTar } from "#book/editor/storage/tar.ts";
 import { compileFiles } from "#engine/compiler/compile-files.ts";
 import { readPristineStubs } from "#engine/course/chapters.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
+import { packWork } from "#engine/course/work-archive.ts";
 import type { Student } from "../gradebook/roster.ts";
 import {
   createTar,
@@ -107,7 +107,7 @@ const shapes: Shape[] = [
   ),
   ["upper", { "UPPER.ZIP": zip }],
   ["targz", { "targz.tar.gz": gzipSync(createTar(work)) }],
-  ["book", { "book.tar": Buffer.from(packTar(work)) }],
+  ["book", { "book.zip": Buffer.from(packWork({ files: new Map(Object.entries(work)) })) }],
   await archived("nested", nest("Downloads/workbook-main (1)/workbook-main", work)),
   await archived("renamed-folder", { "ch1/server.ts": server, "ch5/hash.ts": hash }),
   await archived("with-backup", { ...work, [`exercises copy/${ch05}/hash.ts`]: "// An older attempt." }),
@@ -246,7 +246,7 @@ describeConfined("a class in many shapes", () => {
   });
 
   test("a path that is named after a student is that student's submission", async () => {
-    const { candidates, rows } = await readExports([join(folder, "book.tar")], ["book"]);
+    const { candidates, rows } = await readExports([join(folder, "book.zip")], ["book"]);
     expect([candidates.length, rows.length]).toEqual([2, 1]);
   });
 
