@@ -22,7 +22,9 @@ export async function enableOfflineUse(): Promise<void> {
   if (!isSupported) return;
   const isFirstVisit = !navigator.serviceWorker.controller;
   // A new service worker starts with an empty cache.
-  navigator.serviceWorker.addEventListener("controllerchange", () => {
+  navigator.serviceWorker.addEventListener("controllerchange", async () => {
+    // It takes control before it empties the cache.
+    await waitForActivation(navigator.serviceWorker.controller);
     keepLoadedFiles();
     const chapter = savedChapter;
     savedChapter = undefined;
@@ -35,7 +37,10 @@ export async function enableOfflineUse(): Promise<void> {
   // Left to itself, a browser looks for a new edition's service worker only once the old one is idle.
   if (!isFirstVisit) return void registration.then((current) => current?.update()).catch(() => {});
   const { installing, waiting, active } = (await registration) ?? {};
-  const worker = installing ?? waiting ?? active;
+  await waitForActivation(installing ?? waiting ?? active);
+}
+
+async function waitForActivation(worker: ServiceWorker | null | undefined): Promise<void> {
   while (worker && worker.state !== "activated" && worker.state !== "redundant")
     await new Promise((resolve) => worker.addEventListener("statechange", resolve, { once: true }));
 }
