@@ -41,6 +41,7 @@ export function attack(puzzle: Puzzle, code: object, options: AttackOptions): At
     // As on the stage, every node has started before the first move.
     prefix: { choose: () => undefined },
     maxStates,
+    trustsFields: true,
     ...(onProgress && { onProgress }),
   });
   if (!violation) return result;

@@ -20,7 +20,7 @@ export class PuzzleGame {
     this.#puzzle = puzzle;
     this.#people = Object.keys(options.clients ?? {});
     this.#code = code;
-    this.cluster = new ClusterHarness(options);
+    this.cluster = new ClusterHarness({ ...options, throwsOnFailure: false });
   }
 
   /** The harm that the moves so far have done. The puzzle is won if there is one. */

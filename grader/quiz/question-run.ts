@@ -108,6 +108,7 @@ export class QuestionRun<Message extends object> {
     const { delayMs, uncertaintyMs } = options;
     this.sim = new Simulation({
       seed: draw.seed,
+      throwsOnFailure: false,
       nodes: options.nodes,
       applications: Object.fromEntries(this.#clients) as unknown as { [id: NodeId]: AnyApplication },
       ...(draw.isTraced ? { recorder: this.#trace } : {}),

@@ -42,23 +42,24 @@
  * @module
  */
 
-export { converged, type DivergenceWitness, type ReplicaContents } from "./converged.ts";
-export { historyInvariant } from "./history-invariant.ts";
 export {
-  agreement,
+  ActionTracker,
+  applyEffects,
   collectFacts,
-  type DependentFact,
   describeFact,
   type Fact,
   getPropertyAnomaly,
+  jsonEquals,
   type KnownFacts,
-  labelProperty,
-  never,
+  type NodeAction,
   PropertyMonitor,
-  precedence,
   type SafetyProperty,
+  toDurableActions,
   toInvariants,
-} from "./invariants.ts";
+} from "#lib/sim";
+export { converged, type DivergenceWitness, type ReplicaContents } from "./converged.ts";
+export { historyInvariant } from "./history-invariant.ts";
+export { agreement, type DependentFact, labelProperty, never, precedence } from "./invariants.ts";
 export { type LinearizableOptions, linearizable } from "./linearizable/linearizable.ts";
 export type { Model, ModelFormatter } from "./linearizable/model.ts";
 export {
@@ -71,13 +72,6 @@ export {
   type RegisterInput,
   register,
 } from "./linearizable/models.ts";
-export {
-  ActionTracker,
-  applyEffects,
-  jsonEquals,
-  type NodeAction,
-  toDurableActions,
-} from "./node-actions.ts";
 export type { SessionGuarantee } from "./sessions/guarantees.ts";
 export type { SessionInput, SessionOperation } from "./sessions/session-history.ts";
 export type { SessionPattern, SessionWitness } from "./sessions/session-witness.ts";

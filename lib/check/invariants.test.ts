@@ -46,7 +46,13 @@ function run(options: Partial<SimulationOptions>, values: readonly number[] = [1
     onMessage: () => {},
   };
   const nodes = { n1: () => new Store() };
-  const sim = new Simulation({ seed: 1, nodes, applications: { c1, n1 }, ...options });
+  const sim = new Simulation({
+    seed: 1,
+    throwsOnFailure: false,
+    nodes,
+    applications: { c1, n1 },
+    ...options,
+  });
   sim.runUntil(1000);
   sim.finish();
   return sim;

@@ -7,7 +7,11 @@ import { Component, type ComponentTimeout, type HostContext } from "./index.ts";
 const ignore = () => {};
 
 function runHost(host: Partial<AnyNode>): string | undefined {
-  const sim = new Simulation({ seed: 1, nodes: { n1: () => ({ onMessage: ignore, ...host }) } });
+  const sim = new Simulation({
+    seed: 1,
+    throwsOnFailure: false,
+    nodes: { n1: () => ({ onMessage: ignore, ...host }) },
+  });
   sim.runUntil(100);
   return sim.failure?.message;
 }
@@ -133,6 +137,7 @@ test("a trace shows what a component received and emitted, without changing the 
     const effectCounts: number[] = [];
     const sim = new Simulation({
       seed: 1,
+      throwsOnFailure: false,
       nodes: { n1: () => host },
       script: (_, { effects }) => void effectCounts.push(effects.length),
       ...(recorder && { recorder }),

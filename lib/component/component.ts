@@ -76,12 +76,18 @@ export class Component<Message> {
     this.#run(host, (ctx) => this.#node.onTimer?.(ctx, timer));
   }
 
-  #run(host: HostContext, handler: (ctx: Context<Message, unknown>) => void): void {
+  #run(host: HostContext, handler: (ctx: Context<Message, unknown>) => unknown): void {
     if (!this.#storage)
       throw reportMisuse(
         `${host.self} used the component "${this.name}" too early: call its start method first`,
       );
-    handler(this.#createContext(host, this.#storage.open(host.disk)));
+    const returned = handler(this.#createContext(host, this.#storage.open(host.disk)));
+    // An async handler's exception would vanish into its promise.
+    if (typeof (returned as { then?: unknown } | undefined)?.then === "function")
+      throw reportMisuse(
+        `A handler of ${host.self}'s component "${this.name}" returned a promise: handlers can't be async. ` +
+          "Continue in the handler for the response",
+      );
     // A nested delivery would hand the host a log's next entry while it is still applying this one.
     if (this.#isDelivering) return;
     this.#isDelivering = true;

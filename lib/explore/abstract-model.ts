@@ -1,3 +1,5 @@
+import { describeShape, getViolationText, MisuseError, rejectMisplacedInvariants } from "#lib/sim";
+
 /** An abstract state machine in the style of a TLA+ specification. States must be treated as immutable. */
 export interface StateModel<State> {
   /** The initial states. */
@@ -34,11 +36,15 @@ export interface StateModelResult<State> {
  * Checks an abstract model by breadth-first search. Use it for a protocol that is written as transition rules, and
  * {@link explore} for one that is implemented as nodes.
  *
+ * @throws MisuseError if the invariant isn't a function that returns a message or undefined.
  * @example
  * const counter = { initial: [0], next: (n: number) => [(n + 1) % 3], key: (n: number) => n };
  * exploreModel(counter); // { states: 3, transitions: 3, depth: 2, stopped: "complete" }
  */
 export function exploreModel<State>(model: StateModel<State>): StateModelResult<State> {
+  rejectMisplacedInvariants(model, ["invariant"]);
+  if (model.invariant !== undefined && typeof model.invariant !== "function")
+    throw new MisuseError(`invariant must be a function of the state, got ${describeShape(model.invariant)}`);
   const maxStates = model.maxStates ?? 1_000_000;
   const states: State[] = [];
   const parents: number[] = [];
@@ -62,7 +68,7 @@ export function exploreModel<State>(model: StateModel<State>): StateModelResult<
     if (message === undefined) return states.length >= maxStates ? result("state budget") : undefined;
     const path: State[] = [];
     for (let at = states.length - 1; at >= 0; at = parents[at] as number) path.unshift(states[at] as State);
-    return { ...result("violation"), violation: { message, path } };
+    return { ...result("violation"), violation: { message: getViolationText(message, "invariant"), path } };
   };
   for (const state of model.initial) {
     const end = visit(state, -1);

@@ -1,6 +1,7 @@
 import type { NodeAction } from "#lib/check";
+import { Stream } from "#lib/random";
 import { canonical, type HandlerResult } from "#lib/sim";
-import { HiddenStateError } from "./hidden-state.ts";
+import { createHiddenStateError } from "./hidden-state.ts";
 import { crash } from "./intern-table.ts";
 import type { NodeInstance } from "./node-instance.ts";
 import type { NodeState, StateMerge } from "./node-state.ts";
@@ -35,6 +36,32 @@ export function auditDeterminism(space: StateSpace, origin: Int32Array): void {
   for (let i = 0; i < merges.length && space.nodeStates.replayRuns < maxReplayRuns; i++) {
     const nth = i % 2 === 0 ? i / 2 : merges.length - (i + 1) / 2;
     checkMerge(space, merges[nth] as StateMerge, nth);
+  }
+}
+
+const walkCount = 200;
+const maxWalkLength = 128;
+
+/**
+ * Walks fresh objects through the transitions that the search has cached, and expects the same effects and fields. The search
+ * tries an event once per state, so a hidden counter may show only after many repetitions.
+ *
+ * @throws HiddenStateError if the results differ.
+ */
+export function auditLongRuns({ nodeStates }: StateSpace): void {
+  const random = new Stream(1, "audit");
+  const starts = [...nodeStates.knownEffects.keys()].filter(({ isUp }) => isUp);
+  for (let walk = 0; walk < walkCount && starts.length > 0; walk++) {
+    let nodeState = random.pick(starts);
+    const instance = nodeStates.replay(nodeState);
+    let event: number | undefined;
+    for (let step = 0; step < maxWalkLength; step++) {
+      const known = nodeStates.knownEffects.get(nodeState);
+      if (!known) break;
+      // Every other walk repeats one event for as long as it can.
+      if (event === undefined || !known.has(event) || walk % 2 === 0) event = random.pick([...known.keys()]);
+      nodeState = nodeStates.repeat(instance, nodeState, event);
+    }
   }
 }
 
@@ -112,11 +139,4 @@ export function replayPath(space: StateSpace, origin: Int32Array, path: readonly
 
 function formatResult(handled: HandlerResult): string {
   return "failure" in handled ? handled.failure.message : canonical(handled.effects);
-}
-
-function createHiddenStateError(instance: NodeInstance, evidence: string): HiddenStateError {
-  return new HiddenStateError(
-    instance.className,
-    `${instance.className} has state that the model checker can't see (a #private field, a closure or a module variable): ${evidence}`,
-  );
 }

@@ -1,16 +1,25 @@
-import { app, installTraps, MisuseError, type NodeId } from "#lib/sim";
+import {
+  app,
+  describeShape,
+  installTraps,
+  listInvariants,
+  MisuseError,
+  type NodeId,
+  rejectMisplacedInvariants,
+  validateProperty,
+} from "#lib/sim";
 import { EffectApplier } from "./apply-effects.ts";
 import { BudgetCounter } from "./budgets.ts";
-import { auditDeterminism } from "./determinism-audit.ts";
+import { auditDeterminism, auditLongRuns } from "./determinism-audit.ts";
 import { HiddenStateError } from "./hidden-state.ts";
 import { InternTable } from "./intern-table.ts";
 import type { NodeSpec } from "./node-instance.ts";
-import { NodeStateTable } from "./node-states.ts";
+import { type MergePolicy, NodeStateTable } from "./node-states.ts";
 import type { ExploreOptions } from "./options.ts";
 import { PathFacts } from "./path-facts.ts";
 import { takePrefix } from "./prefix.ts";
 import { buildNondeterministicResult, buildResult, type ExplorationResult } from "./result.ts";
-import { BreadthFirstSearch } from "./search.ts";
+import { BreadthFirstSearch, type SearchEnding } from "./search.ts";
 import { StateSpace } from "./state-space.ts";
 import { SymmetryReducer } from "./symmetry.ts";
 
@@ -21,28 +30,81 @@ import { SymmetryReducer } from "./symmetry.ts";
  * depends on timing can't be checked, and only one outcome of each random choice is explored. A handler that throws or
  * misuses its context counts as a violation.
  *
- * @throws MisuseError if the options are invalid, for example if they name an unknown node.
+ * If a node has state that can't be compared, such as a closure, or `#private` fields outside the grader and `npx vitest`,
+ * its states are told apart by their histories. That finds violations, though not always by a shortest path.
+ *
+ * @throws MisuseError if the options or invariants are invalid, or if hidden state leaves the search without a verdict.
  * @throws NotImplemented if a handler reaches a `todo`.
  * @example
  * const { stopped, violation } = explore({ nodes, invariants, budgets: [{ crashes: 1 }, { timers: 3 }] });
  */
 export function explore(options: ExploreOptions): ExplorationResult {
   installTraps();
-  const hidden = new Map<string, string>();
-  // Whenever a class turns out to have hidden state, start over and distinguish its states by event history.
+  if (options.trustsFields) return searchUntilStable(options, new Map(), false).result;
+  const validated = validateInvariants(options);
+  const hidden = new Map<string, HiddenStateError>();
+  // Every duplicate makes a new history, so a search without them reaches much deeper.
+  for (const repeatsMessages of [true, false]) {
+    const { result, hasSkippedDuplicates } = searchUntilStable(validated, hidden, repeatsMessages);
+    if (hidden.size === 0 || result.violation) return result;
+    if (result.stopped === "hidden state") throw new MisuseError(result.summary);
+    const isLocal = [...hidden.values()].every((error) => error.isLocal);
+    if (result.stopped === "complete" && isLocal && !hasSkippedDuplicates) return result;
+  }
+  throw new MisuseError(
+    `The model checker found no violation, but can't rule one out: ${describeHiddenState(hidden)}. ` +
+      "Write each node as a top-level class that keeps all of its state as plain data in its fields. " +
+      "If those are #private, make them public, or run this as a test in exercises/ with npx vitest",
+  );
+}
+
+function describeHiddenState(hidden: ReadonlyMap<string, HiddenStateError>): string {
+  return [...hidden.values()].map(({ message }) => message).join("; ");
+}
+
+/** Starts over whenever a class turns out to have hidden state, which it adds to `hidden`. */
+function searchUntilStable(
+  options: ExploreOptions,
+  hidden: Map<string, HiddenStateError>,
+  repeatsMessages: boolean,
+) {
+  const { trustsFields = false } = options;
   for (;;) {
-    const space = createStateSpace(options, new Set(hidden.keys()));
+    const space = createStateSpace(options, {
+      byHistory: new Set(hidden.keys()),
+      repeatsMessages,
+      trustsFields,
+    });
     try {
-      return runSearch(options, space, [...hidden.values()]);
+      const result = runSearch(options, space, hidden);
+      return { result, hasSkippedDuplicates: space.nodeStates.hasSkippedDuplicates };
     } catch (error) {
       if (!(error instanceof HiddenStateError)) throw error;
-      if (hidden.has(error.className)) return buildNondeterministicResult(space, error);
-      hidden.set(error.className, error.message);
+      if (hidden.has(error.className)) return { result: buildNondeterministicResult(space, error) };
+      hidden.set(error.className, error);
     }
   }
 }
 
-function createStateSpace(options: ExploreOptions, byHistory: ReadonlySet<string>): StateSpace {
+function validateInvariants(options: ExploreOptions): ExploreOptions {
+  rejectMisplacedInvariants(options, ["invariants", "stateInvariants"]);
+  const alternative = "{ name, check } belongs in stateInvariants, and onEvent and onEnd need a simulation";
+  const invariants = listInvariants(options.invariants ?? []).map((invariant, i) =>
+    validateProperty(invariant, `invariants[${i}]`, alternative),
+  );
+  const stateInvariants = listInvariants(options.stateInvariants ?? [], "stateInvariants");
+  for (const [i, each] of stateInvariants.entries()) {
+    if (typeof each?.name === "string" && typeof each.check === "function" && !("deriveFacts" in each))
+      continue;
+    throw new MisuseError(
+      `stateInvariants[${i}] can't be checked: expected { name, check }, got ${describeShape(each)}. ` +
+        "The results of never, agreement and precedence belong in invariants",
+    );
+  }
+  return { ...options, invariants, stateInvariants };
+}
+
+function createStateSpace(options: ExploreOptions, policy: MergePolicy): StateSpace {
   const { nodes, clients = {}, requests = {}, budgets = [], invariants = [] } = options;
   const ids = [...Object.keys(nodes), ...Object.keys(clients)];
   validateIds(options, ids);
@@ -63,7 +125,7 @@ function createStateSpace(options: ExploreOptions, byHistory: ReadonlySet<string
   const interned = new InternTable(ids);
   const facts = new PathFacts(interned, invariants);
   const applier = new EffectApplier(interned, facts, invariants, options.survivors === "any");
-  const nodeStates = new NodeStateTable(interned, applier, byHistory);
+  const nodeStates = new NodeStateTable(interned, applier, policy);
   const requestIds = ids.map((id) =>
     (requests[id] ?? []).map((message) => interned.intern({ kind: "request", from: app, message })),
   );
@@ -96,9 +158,13 @@ function validateIds(
   );
 }
 
-function runSearch(options: ExploreOptions, space: StateSpace, hidden: readonly string[]): ExplorationResult {
+function runSearch(
+  options: ExploreOptions,
+  space: StateSpace,
+  hidden: ReadonlyMap<string, HiddenStateError>,
+): ExplorationResult {
   const origin = space.origin;
-  const prefix = takePrefix(space, origin, options.prefix);
+  const prefix = takePrefix(space, origin, options);
   const search = new BreadthFirstSearch({
     space,
     root: prefix.row,
@@ -107,15 +173,20 @@ function runSearch(options: ExploreOptions, space: StateSpace, hidden: readonly 
     symmetry: options.symmetry && new SymmetryReducer(space, options.symmetry),
     onProgress: options.onProgress,
   });
-  const ending = search.run();
-  if (ending.ended !== "violation") auditDeterminism(space, origin);
+  const ending: SearchEnding = prefix.violation
+    ? { ended: "violation", path: [prefix.violation] }
+    : search.run();
+  if (ending.ended !== "violation") {
+    if (!options.trustsFields) auditLongRuns(space);
+    auditDeterminism(space, origin);
+  }
   return {
     states: search.stateCount,
     transitions: space.stepCount,
     handlerRuns: space.nodeStates.handlerRuns,
     depth: search.depth,
-    merging: hidden.length > 0 ? "by history" : "by state",
-    ...(hidden.length > 0 && { hiddenState: hidden.join("; ") }),
+    merging: hidden.size > 0 ? "by history" : "by state",
+    ...(hidden.size > 0 && { hiddenState: describeHiddenState(hidden) }),
     ...buildResult({ options, space, origin, prefix, ending, states: search.stateCount }),
   };
 }

@@ -8,7 +8,10 @@
  * A global state is a short row of integers: one interned state per node (its fields, disk and timers), the set of
  * messages and facts so far, and the budget spent. A handler runs once per pair of node state and event, and its result
  * is cached. Node objects are never cloned; one is rebuilt by replaying the events that led to its state. Afterward,
- * an audit samples merged states to detect state that the checker couldn't see, such as a variable in a closure.
+ * an audit repeats a sample of the transitions to detect state that the checker couldn't see, such as a module variable.
+ *
+ * The grader and `npx vitest` make `#private` fields readable. Elsewhere, as under tsx, they are hidden state, like a closure
+ * or a `WeakMap`. The search then still reports the violations that it finds, but throws if it can't rule one out.
  *
  * Only safety is checked. Time isn't modeled, and there are no liveness properties and no partial-order reduction.
  *

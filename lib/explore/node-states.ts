@@ -1,8 +1,8 @@
 import type { NodeAction } from "#lib/check";
 import { NotImplemented } from "#lib/exercise";
-import { DurableDisk, type Effect, type PendingEvent } from "#lib/sim";
+import { DurableDisk, type Effect, type HandlerResult, type PendingEvent } from "#lib/sim";
 import { type AppliedEffects, type EffectApplier, toDisk } from "./apply-effects.ts";
-import { HiddenStateError } from "./hidden-state.ts";
+import { createHiddenStateError, findUncomparablePart, HiddenStateError } from "./hidden-state.ts";
 import { crash, type InternedItem, type InternTable, start } from "./intern-table.ts";
 import { NodeInstance, type NodeSpec } from "./node-instance.ts";
 import type { NodeState, NodeTransition, StateMerge, StateOrigin, StepOutcome } from "./node-state.ts";
@@ -11,6 +11,16 @@ import { PairTable } from "./tables.ts";
 /** The maximum number of live node objects kept for reuse. Any other object is rebuilt by replaying its history. */
 const maxCachedInstances = 4096;
 const maxSampledMerges = 4096;
+
+/** Decides when two states of a node count as equal. */
+export interface MergePolicy {
+  /** The names of the classes whose states are distinguished by event history instead of by fields. */
+  readonly byHistory: ReadonlySet<string>;
+  /** Whether those classes get duplicates. Each one creates a new state, so the search then never completes. */
+  readonly repeatsMessages: boolean;
+  /** See `ExploreOptions.trustsFields`. */
+  readonly trustsFields: boolean;
+}
 
 /**
  * Interns the states of individual nodes and caches the transitions between them, so that a handler runs only once per
@@ -26,10 +36,15 @@ export class NodeStateTable {
   replayRuns = 0;
   /** The class name of each node that has started, by node index. */
   readonly classNames: string[] = [];
+  /** Whether a duplicate was withheld from a node with hidden state. */
+  hasSkippedDuplicates = false;
+  /** Unless the fields are trusted, the serialized effects of each event that a node state has handled. */
+  readonly knownEffects = new Map<NodeState, Map<number, string>>();
   readonly #interned: InternTable;
   readonly #applier: EffectApplier;
-  /** The names of the classes whose states are distinguished by event history instead of by fields. */
-  readonly #byHistory: ReadonlySet<string>;
+  readonly #policy: MergePolicy;
+  /** The prototype of each node's first object, by node index. */
+  readonly #prototypes: unknown[] = [];
   readonly #ids = new Map<string, number>();
   readonly #transitionIndexes = new PairTable();
   readonly #transitions: NodeTransition[] = [];
@@ -38,15 +53,10 @@ export class NodeStateTable {
   readonly #instances = new Map<NodeState, NodeInstance>();
   #mergeCount = 0;
 
-  constructor(interned: InternTable, applier: EffectApplier, byHistory: ReadonlySet<string>) {
+  constructor(interned: InternTable, applier: EffectApplier, policy: MergePolicy) {
     this.#interned = interned;
     this.#applier = applier;
-    this.#byHistory = byHistory;
-  }
-
-  /** Whether any class has its states distinguished by event history. */
-  get mergesByHistory(): boolean {
-    return this.#byHistory.size > 0;
+    this.#policy = policy;
   }
 
   /** Adds the state of a node before its first start, and returns its ID. */
@@ -88,16 +98,45 @@ export class NodeStateTable {
   /** Builds a fresh object in the given state, then delivers the event `last` to it. */
   replayThen(nodeState: NodeState, last: number): NodeInstance {
     const events = [last];
+    const states = [nodeState];
     let first = nodeState;
     while (events.at(-1) !== start) {
       const { origin } = first as { origin: StateOrigin };
       events.push(origin.event);
       first = origin.nodeState;
+      states.push(first);
     }
     const instance = this.createInstance(first);
-    for (const event of events.reverse()) instance.handle(this.pending(first, event));
+    for (const event of events.reverse()) this.#handle(instance, states.pop() as NodeState, event);
     this.replayRuns += events.length;
     return instance;
+  }
+
+  /**
+   * Delivers an event that the search has tried in this state to another object in that state, and returns the next state.
+   *
+   * @throws HiddenStateError if the effects or the fields differ from the search's.
+   */
+  repeat(instance: NodeInstance, nodeState: NodeState, event: number): NodeState {
+    this.#handle(instance, nodeState, event);
+    const [outcome] = this.transition(nodeState.number, event).outcomes;
+    const next = this.all[(outcome as StepOutcome).nodeState] as NodeState;
+    if (next.key.startsWith(this.#getMemoryKey(next, instance))) return next;
+    throw createHiddenStateError(instance, "two objects with equal fields diverged after the same event");
+  }
+
+  /** Runs a handler. A module variable may show itself in just one call, so unless the fields are trusted, all are compared. */
+  #handle(instance: NodeInstance, nodeState: NodeState, event: number): HandlerResult {
+    const handled = instance.handle(this.pending(nodeState, event));
+    if (this.#policy.trustsFields) return handled;
+    const known = this.knownEffects.get(nodeState) ?? new Map<number, string>();
+    const effects = "effects" in handled ? JSON.stringify(handled.effects) : undefined;
+    if (known.has(event) && known.get(event) !== effects) {
+      const evidence = "two objects with equal fields responded differently to the same event";
+      throw createHiddenStateError(instance, "failure" in handled ? handled.failure.message : evidence);
+    }
+    if (effects !== undefined) this.knownEffects.set(nodeState, known.set(event, effects));
+    return handled;
   }
 
   /** Creates an object that hasn't started yet, using the disk of a node that is down. */
@@ -150,10 +189,13 @@ export class NodeStateTable {
 
   #runHandler(nodeState: NodeState, event: number): NodeTransition {
     const isStart = event === start;
-    if (!isStart && this.#isRepeated(nodeState, event)) return noTransition;
+    if (!isStart && !this.#policy.repeatsMessages && this.#isRepeated(nodeState, event)) {
+      this.hasSkippedDuplicates = true;
+      return noTransition;
+    }
     const instance = isStart ? this.createInstance(nodeState) : this.#takeInstance(nodeState);
     this.handlerRuns++;
-    const handled = instance.handle(this.pending(nodeState, event));
+    const handled = this.#handle(instance, nodeState, event);
     if ("failure" in handled) {
       if (handled.failure.error instanceof NotImplemented) throw handled.failure.error;
       return { outcomes: [], failure: handled.failure };
@@ -172,10 +214,7 @@ export class NodeStateTable {
     return { outcomes, failure: undefined };
   }
 
-  /**
-   * Reports whether to skip a duplicate delivery. When states are distinguished by history, every duplicate would
-   * create a new state, and the search would never end.
-   */
+  /** Reports whether an event is a duplicate delivery to a node whose states are distinguished by history. */
   #isRepeated(nodeState: NodeState, event: number): boolean {
     if (!this.#isByHistory(nodeState.spec) || this.#interned.items[event]?.kind !== "message") return false;
     for (let at = nodeState; at.origin && at.isUp; at = at.origin.nodeState)
@@ -184,7 +223,7 @@ export class NodeStateTable {
   }
 
   #isByHistory({ number }: NodeSpec): boolean {
-    return this.#byHistory.has(this.classNames[number] as string);
+    return this.#policy.byHistory.has(this.classNames[number] as string);
   }
 
   #completeHandler(
@@ -232,10 +271,21 @@ export class NodeStateTable {
   #getMemoryKey({ spec, origin }: UninternedState, instance: NodeInstance | undefined): string {
     if (!instance) return "down";
     if (this.#isByHistory(spec)) return `after ${origin?.event} in ${origin?.nodeState.number}`;
+    if (!this.#policy.trustsFields) this.#checkComparable(spec, instance);
     const { fields, isOpaque } = instance.snapshot;
     if (!isOpaque) return JSON.stringify(fields);
     const message = `an object of ${instance.className} holds a value that can't be compared, such as a function`;
     throw new HiddenStateError(instance.className, message);
+  }
+
+  #checkComparable({ id, number }: NodeSpec, { node, className }: NodeInstance): void {
+    const prototype = Object.getPrototypeOf(node);
+    this.#prototypes[number] ??= prototype;
+    const problem =
+      prototype === this.#prototypes[number]
+        ? findUncomparablePart(node, id)
+        : `${id}'s class is declared inside its factory, whose variables it may use`;
+    if (problem !== undefined) throw new HiddenStateError(className, problem, true);
   }
 
   /** Samples merges for the determinism audit: the first 256, then one in 16. */

@@ -1,5 +1,5 @@
 import { MisuseError } from "#lib/sim";
-import type { SearchPrefix } from "./options.ts";
+import type { ExploreOptions } from "./options.ts";
 import type { SearchMove } from "./search-move.ts";
 import { type StateSpace, toPathStep } from "./state-space.ts";
 
@@ -7,20 +7,29 @@ import { type StateSpace, toPathStep } from "./state-space.ts";
 export interface PrefixResult {
   readonly row: Int32Array;
   readonly path: readonly SearchMove[];
+  /** A step out of that state whose handler fails or that violates an invariant, if one ended the prefix. */
+  readonly violation?: SearchMove;
 }
 
-/** Starts all nodes, then takes the steps that the prefix chooses. Steps that cause a violation aren't offered. */
+/**
+ * Starts all nodes, then takes the steps that the prefix chooses. Steps that violate an invariant aren't offered.
+ * A handler that fails ends the prefix, except in a graded model, which covers only what follows its prefix.
+ */
 export function takePrefix(
   space: StateSpace,
   origin: Int32Array,
-  prefix: SearchPrefix | undefined,
+  { prefix, trustsFields }: ExploreOptions,
 ): PrefixResult {
   const path: SearchMove[] = [];
   if (!prefix) return { row: origin, path };
   let row = origin;
   space.enforcesBudgets = false;
   for (let taken = 0; ; ) {
-    const { moves, rows } = listMoves(space, row);
+    const { moves, rows, violations } = listMoves(space, row);
+    const cannotStart = moves.length === 0 && !haveAllStarted(space, row);
+    const failure = trustsFields ? undefined : violations.find(({ outcome }) => !outcome);
+    const violation = cannotStart ? violations[0] : failure;
+    if (violation) return { row, path, violation };
     let index = 0;
     if (haveAllStarted(space, row)) {
       const steps = moves.map(({ node, event, outcome }) => toPathStep(space, node, event, outcome));
@@ -44,7 +53,8 @@ function haveAllStarted({ specs, nodeStates }: StateSpace, row: Int32Array): boo
   return specs.every((_, node) => nodeStates.all[row[node] as number]?.hasStarted);
 }
 
-function listMoves(space: StateSpace, from: Int32Array): { moves: SearchMove[]; rows: Int32Array[] } {
+function listMoves(space: StateSpace, from: Int32Array) {
+  const violations: SearchMove[] = [];
   const moves: SearchMove[] = [];
   const rows: Int32Array[] = [];
   space.expand(from, 0, {
@@ -53,7 +63,10 @@ function listMoves(space: StateSpace, from: Int32Array): { moves: SearchMove[]; 
       rows.push(row.slice());
       return false;
     },
-    violation: () => false,
+    violation(node, event, outcome) {
+      violations.push({ node, event, outcome });
+      return false;
+    },
   });
-  return { moves, rows };
+  return { moves, rows, violations };
 }

@@ -50,7 +50,7 @@ export interface ExplorationResult {
    * - `complete`: it visited every state within the budgets and found no violation.
    * - `state budget`: it reached `maxStates`, or a work limit derived from it, so some states are unchecked.
    * - `violation`: it found a counterexample.
-   * - `hidden state`: the nodes are nondeterministic, so the search proves nothing.
+   * - `hidden state`: the nodes are nondeterministic, so the search says nothing. Without `trustsFields`, that throws.
    */
   readonly stopped: "complete" | "state budget" | "violation" | "hidden state";
   /** A sentence that explains why the search ended and which budgets applied. */
@@ -82,11 +82,14 @@ export function buildResult(
   const budgetText = formatBudgets(options.budgets ?? []);
   switch (ending.ended) {
     case "complete": {
-      const exception = space.nodeStates.mergesByHistory
+      const exception = space.nodeStates.hasSkippedDuplicates
         ? " (except for duplicates to nodes with hidden state)"
         : "";
       const conditions = `with ${budgetText}, and any loss, delay, duplication or reordering of messages${exception}`;
-      return { stopped: "complete", summary: `Visited every state reachable ${conditions}.` };
+      const caveat = options.trustsFields
+        ? ""
+        : " Clocks stood still, each random choice had one outcome, and state outside the nodes' fields was only spot-checked.";
+      return { stopped: "complete", summary: `Visited every state reachable ${conditions}.${caveat}` };
     }
     case "violation": {
       const violation = buildCounterexample(search, ending.path);

@@ -4,9 +4,13 @@ import {
   type AnyNode,
   type Invariant,
   type Json,
+  listInvariants,
   MisuseError,
   type NodeId,
   type Recorder,
+  rejectMisplacedInvariants,
+  resolveInvariant,
+  type SafetyProperty,
   type SimEvent,
   Simulation,
   simulatorAnomalies,
@@ -22,8 +26,15 @@ export interface ClusterHarnessOptions {
   readonly clients?: { readonly [id: NodeId]: () => AnyNode };
   /** The messages that each node's application may send it, once each, with the move `request`. */
   readonly requests?: { readonly [id: NodeId]: readonly unknown[] };
-  /** The invariants to check after every event. */
-  readonly invariants?: readonly Invariant[];
+  /** The invariants to check after every event, such as those from `never` in `#lib/check`. */
+  readonly invariants?: readonly (Invariant | SafetyProperty)[];
+  /**
+   * Whether the constructor, `play` and `runToEnd` throw when the run fails, as the other methods always do. If not, the
+   * caller must read `failure`.
+   *
+   * @default true
+   */
+  readonly throwsOnFailure?: boolean;
   /** How far each node's wall clock is ahead of the true time, in ms. It is behind if the number is negative. */
   readonly clockErrorsMs?: { readonly [id: NodeId]: number };
   /**
@@ -91,6 +102,7 @@ export class ClusterHarness extends ClusterDriver {
    * taken over.
    */
   static takeOver<Impl>(scenario: Scenario<Impl>, impl: Impl, options: TakeOverOptions): ClusterHarness {
+    rejectMisplacedInvariants(options, [], "Return invariants from the scenario's build method");
     const { scenario: name, ...spec } = parseReplay(options.replay);
     if (name !== scenario.name)
       throw new MisuseError(`${options.replay} is a run of ${name}, but the scenario is ${scenario.name}`);
@@ -236,7 +248,9 @@ function startCluster(options: ClusterHarnessOptions): DrivenRun {
     seed = 1,
     uncertaintyMs = 0,
     recorder,
+    throwsOnFailure = true,
   } = options;
+  rejectMisplacedInvariants(options, ["invariants"]);
   const nodes = { ...options.nodes, ...options.clients };
   const unknown = Object.keys(requests).find((id) => !(id in nodes));
   if (unknown !== undefined)
@@ -246,7 +260,8 @@ function startCluster(options: ClusterHarnessOptions): DrivenRun {
     seed,
     nodes,
     applications: Object.fromEntries(Object.keys(nodes).map((id) => [id, silentApplication])),
-    invariants: [logEvents(events), ...invariants],
+    invariants: [logEvents(events), ...listInvariants(invariants).map(resolveInvariant)],
+    throwsOnFailure,
     uncertaintyMs,
     ...(recorder && { recorder }),
   });

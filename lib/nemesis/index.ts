@@ -10,8 +10,8 @@
  * faults. {@link formatReplay} writes either form as a replay string, and {@link shrink} minimizes the list
  * for a failing run.
  *
- * The nemesis samples runs at random, so it can't prove the absence of bugs; `#lib/explore` checks small
- * configurations exhaustively. It never corrupts messages or durable data.
+ * The nemesis samples runs at random, so it can miss a bug; `#lib/explore` checks small
+ * configurations exhaustively, within budgets. It never corrupts messages or durable data.
  *
  * @example
  * ```ts example

@@ -244,7 +244,9 @@ test("an invariant that a script adds during the run is checked, even if the run
     },
   });
   expect(run(late, { Counter }, { seed: 1 }).failure?.message).toContain("too late");
-  const observed = startRun(late, { Counter }, { seed: 1 }, [{ anomaly: violationOf("anything goes") }]);
+  const observed = startRun(late, { Counter }, { seed: 1 }, [
+    { anomaly: violationOf("anything goes"), onEvent: () => undefined },
+  ]);
   observed.stopAt(100);
   expect(observed.sim.failure?.message).toContain("too late");
 });

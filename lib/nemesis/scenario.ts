@@ -6,6 +6,7 @@ import type {
   AnyNode,
   Invariant,
   NodeId,
+  SafetyProperty,
   SimEvent,
   Simulation,
   Violation,
@@ -41,7 +42,7 @@ export interface Cluster<Impl> {
   /** The clients and local applications, by ID. */
   readonly applications?: { readonly [id: NodeId]: AnyApplication };
   /** The invariants to check after every event. A script may add to this array during the run. */
-  readonly invariants?: readonly Invariant[];
+  readonly invariants?: readonly (Invariant | SafetyProperty)[];
   /** The conditions that must hold by the end of the recovery phase. */
   readonly eventually?: readonly LivenessCondition[];
   /** The clients' history, which the trace viewer displays. */

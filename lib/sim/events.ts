@@ -1,6 +1,7 @@
 import type { EffectSource } from "./call-stack.ts";
 import type { ComponentEvent } from "./component-events.ts";
 import type { DiskImage, DiskWrite } from "./disk.ts";
+import { MisuseError } from "./json.ts";
 import type { NodeId } from "./node-id.ts";
 import { type Anomaly, formatAnomaly } from "./rules.ts";
 import type { Simulation } from "./simulation.ts";
@@ -267,8 +268,9 @@ export function resolveViolation(
 ): Pick<Failure, "anomaly" | "message" | "description" | "about" | "earlier" | "operations"> & {
   readonly isUndecided: boolean;
 } {
-  const fields = typeof violation === "string" ? { text: violation } : violation;
-  const { text, anomaly = defaultAnomaly, isNamed, isUndecided = false, ...details } = fields;
+  const text = getViolationText(violation, defaultAnomaly.rule.statement);
+  const fields = typeof violation === "string" ? { text } : violation;
+  const { text: _, anomaly = defaultAnomaly, isNamed, isUndecided = false, ...details } = fields;
   return {
     anomaly,
     message: isNamed || isUndecided ? text : formatAnomaly(anomaly, text),
@@ -276,4 +278,18 @@ export function resolveViolation(
     isUndecided,
     ...details,
   };
+}
+
+/**
+ * Returns the message of a violation that the invariant `name` has reported.
+ *
+ * @throws {@link MisuseError} if there is none, as when the invariant returns a boolean.
+ */
+export function getViolationText(violation: Violation, name: string): string {
+  const text = typeof violation === "string" ? violation : violation?.text;
+  if (typeof text === "string") return text;
+  throw new MisuseError(
+    `The check of "${name}" returned ${String(violation)}. Return a message if it is violated, ` +
+      "and otherwise undefined (or true, from a liveness condition)",
+  );
 }

@@ -46,8 +46,9 @@ export function runHandler(
   const ctx = actor.ctx as RecordingContext;
   ctx.begin(actor.clock.read(nowMs), nowMs, uncertaintyMs, monotonicMs);
   if (actor.createNode === undefined) {
-    dispatch(actor.node as AnyNode, ctx, pending);
-    return { effects: ctx.end() };
+    const returned = dispatch(actor.node as AnyNode, ctx, pending);
+    const effects = ctx.end();
+    return isPromise(returned) ? { failure: asyncHandlerFailure(actor, pending) } : { effects };
   }
   // Discard any misuse left over from before this handler.
   takeMisuse();

@@ -63,7 +63,7 @@ export type {
   SimEvent,
   Violation,
 } from "./events.ts";
-export { resolveViolation } from "./events.ts";
+export { getViolationText, resolveViolation } from "./events.ts";
 export { getCurrentRun, type HandlerFailure, type HandlerResult, runHandler } from "./handler.ts";
 export {
   type HandlerObserver,
@@ -71,10 +71,17 @@ export {
   type ObservedHarness,
   setHandlerObserver,
 } from "./handler-observer.ts";
-export { type InspectedState, inspectState, listFields, privateFields } from "./inspect-state.ts";
+export { type InspectedState, inspectState, listFields, listShownFields } from "./inspect-state.ts";
 export { canonical, copyAndFreeze, type Json, MisuseError, timerKey } from "./json.ts";
 export type { ActorSnapshot, HeldEvent, ManualControl } from "./manual-control.ts";
 export { app, type Context, type Node } from "./node.ts";
+export {
+  ActionTracker,
+  applyEffects,
+  jsonEquals,
+  type NodeAction,
+  toDurableActions,
+} from "./node-actions.ts";
 export { NodeHarness } from "./node-harness.ts";
 export type {
   NodeHarnessOptions,
@@ -85,6 +92,7 @@ export type {
 export type { NodeId } from "./node-id.ts";
 export { installTraps, reportMisuse, takeMisuse } from "./nondeterminism-traps.ts";
 export type { AnyApplication, AnyNode, Application, PendingEvent, SimulationOptions } from "./options.ts";
+export { hasUnreadableFields, privateFields } from "./private-state.ts";
 export {
   type Anomaly,
   formatAnomaly,
@@ -94,4 +102,21 @@ export {
   simulatorAnomalies,
   violationOf,
 } from "./rules.ts";
+export {
+  collectFacts,
+  describeFact,
+  type Fact,
+  getPropertyAnomaly,
+  type KnownFacts,
+  PropertyMonitor,
+  type SafetyProperty,
+  toInvariants,
+} from "./safety-property.ts";
 export { Simulation } from "./simulation.ts";
+export {
+  describeShape,
+  listInvariants,
+  rejectMisplacedInvariants,
+  resolveInvariant,
+  validateProperty,
+} from "./validate-invariants.ts";

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { inspectState, privateFields } from "./inspect-state.ts";
+import { inspectState } from "./inspect-state.ts";
+import { privateFields } from "./private-state.ts";
 
 test("copies fields that hold sets, maps, class instances and non-JSON values", () => {
   class Entry {

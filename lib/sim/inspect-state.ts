@@ -1,3 +1,5 @@
+import { hasUnreadableFields, privateFields } from "./private-state.ts";
+
 /** A JSON copy of a node's in-memory state. */
 export interface InspectedState {
   /** The node's fields by name. The names of private fields start with `#`. */
@@ -7,19 +9,13 @@ export interface InspectedState {
 }
 
 /**
- * The key of an optional method that returns an object's `#private` fields, which reflection can't read. The
- * grader adds this method to every class that it loads.
- */
-export const privateFields: unique symbol = Symbol.for("workbook.privateFields");
-
-/**
  * Returns a deep copy of a node's fields, for display and for comparing states. Grading never depends on the
  * result, because a class can hide its state.
  *
  * Maps, sets and class instances become `{ Map: [[key, value], …] }`, `{ Set: […] }` and
  * `{ ClassName: { … } }`. A repeated reference to a mutable object becomes `{ alias: n }`, where n is the
  * object's position in traversal order. This handles cycles, and distinguishes one shared object from two
- * equal ones.
+ * equal ones. Private fields that can't be read become `{ "#private": "(not visible)" }`.
  *
  * @param options Set `repeatsSmallValues` to copy a small object wherever it occurs, which is easier to read.
  */
@@ -29,7 +25,7 @@ export function inspectState(
 ): InspectedState {
   const copier = new StateCopier(options.repeatsSmallValues ?? false);
   const fields: { [name: string]: unknown } = {};
-  for (const [name, value] of listFields(node)) fields[name] = copier.copy(value);
+  for (const [name, value] of listShownFields(node)) fields[name] = copier.copy(value);
   return { fields, isOpaque: copier.isOpaque };
 }
 
@@ -44,8 +40,19 @@ export function listFields(object: object): [string, unknown][] {
     const getFields = Object.getOwnPropertyDescriptor(level, privateFields)?.value;
     if (typeof getFields !== "function" || called.has(getFields)) continue;
     called.add(getFields);
-    fields.push(...Object.entries(getFields.call(object) as object));
+    for (const field of Object.entries(getFields.call(object) as object)) {
+      // A superclass may have a private field of the same name.
+      while (called.size > 1 && fields.some(([name]) => name === field[0])) field[0] += " (inherited)";
+      fields.push(field);
+    }
   }
+  return fields;
+}
+
+/** Returns the result of {@link listFields}, plus a placeholder if the object has private state that can't be read. */
+export function listShownFields(object: object): [string, unknown][] {
+  const fields = listFields(object);
+  if (hasUnreadableFields(object)) fields.push(["#private", "(not visible)"]);
   return fields;
 }
 
@@ -95,7 +102,7 @@ class StateCopier {
       this.isOpaque = true;
     }
     const fields: { [name: string]: unknown } = {};
-    for (const [field, item] of listFields(value)) fields[field] = this.copy(item);
+    for (const [field, item] of listShownFields(value)) fields[field] = this.copy(item);
     return name === "Object" ? fields : { [name]: fields };
   }
 }

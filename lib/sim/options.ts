@@ -2,6 +2,7 @@ import type { DiskWrite } from "./disk.ts";
 import type { Adversary, Invariant, Recorder, SimEvent } from "./events.ts";
 import type { Context, Node } from "./node.ts";
 import type { NodeId } from "./node-id.ts";
+import type { SafetyProperty } from "./safety-property.ts";
 import type { Simulation } from "./simulation.ts";
 
 /** A node with any message and timer types. */
@@ -34,8 +35,15 @@ export interface SimulationOptions {
   readonly applications?: { readonly [id: NodeId]: AnyApplication };
   /** The source of message and crash faults. Without one, only scripted faults occur. */
   readonly adversary?: Adversary;
-  /** The invariants to check after every event. */
-  readonly invariants?: Iterable<Invariant>;
+  /** The invariants to check after every event, such as those from `never` in `#lib/check`. */
+  readonly invariants?: Iterable<Invariant | SafetyProperty>;
+  /**
+   * Whether `step`, `runUntil` and `finish` throw once a handler has thrown or an invariant is violated. If not, the
+   * caller must read {@link Simulation.failure}.
+   *
+   * @default true
+   */
+  readonly throwsOnFailure?: boolean;
   /**
    * A callback that runs after every event that passes the invariants. Use it to inject faults at exact
    * points.

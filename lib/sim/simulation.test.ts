@@ -41,7 +41,11 @@ test("the hash covers disk deletions and is independent of earlier runs", () => 
       ctx.disk.log.dropHead(index);
       ctx.disk.delete("x");
     };
-    const sim = new Simulation({ seed: 1, nodes: { n1: () => ({ onStart, onMessage() {} }) } });
+    const sim = new Simulation({
+      seed: 1,
+      throwsOnFailure: false,
+      nodes: { n1: () => ({ onStart, onMessage() {} }) },
+    });
     sim.step();
     return sim.hash;
   };
@@ -50,7 +54,11 @@ test("the hash covers disk deletions and is independent of earlier runs", () => 
 });
 
 function getFailureMessage(node: Partial<Node<unknown, unknown>>): string | undefined {
-  const sim = new Simulation({ seed: 1, nodes: { n1: () => ({ onMessage() {}, ...node }) } });
+  const sim = new Simulation({
+    seed: 1,
+    throwsOnFailure: false,
+    nodes: { n1: () => ({ onMessage() {}, ...node }) },
+  });
   sim.runUntil(1000);
   return sim.failure?.message;
 }
@@ -126,7 +134,7 @@ test("a 0 ms timer that keeps setting itself fails the run instead of hanging", 
 });
 
 test("events are no livelock if the caller advances the clock between them", () => {
-  const sim = new Simulation({ seed: 1, nodes: { n1: () => new Server() } });
+  const sim = new Simulation({ seed: 1, throwsOnFailure: false, nodes: { n1: () => new Server() } });
   for (let ms = 1; ms <= 60_000; ms++) {
     sim.runUntil(ms);
     sim.at(ms, () => {});
@@ -143,7 +151,11 @@ test("a message flood fails the run and names the message types", () => {
       for (const type of ["Ball", "Ball"]) ctx.send(other, { type });
     },
   });
-  const sim = new Simulation({ seed: 1, nodes: { n1: () => player("n2"), n2: () => player("n1") } });
+  const sim = new Simulation({
+    seed: 1,
+    throwsOnFailure: false,
+    nodes: { n1: () => player("n2"), n2: () => player("n1") },
+  });
   sim.runUntil(1000);
   expect(sim.failure?.message).toBe(
     "n2 sent 10,000 messages within one second of virtual time, most recently Ball to n1, " +
@@ -180,6 +192,7 @@ test.each([0, 1, 2, 3, 4])("a crash after %i effects applies exactly those effec
   const received: unknown[] = [];
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     nodes: { n1: () => new Writer() },
     applications: {
       c1: {
@@ -215,6 +228,7 @@ test("a local application exchanges messages with its node and is notified of a 
   };
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     nodes: { n1: () => node },
     applications: {
       n1: {
@@ -289,6 +303,7 @@ test("a violated invariant stops the run and passes its details to the failure",
       const nodes = { n1: () => new Server(), c1: () => new Client() };
       const sim = new Simulation({
         seed: 1,
+        throwsOnFailure: false,
         nodes,
         invariants: [{ anomaly: violationOf("few pongs"), onEvent }],
       });

@@ -18,6 +18,7 @@ import type { PendingEvent, SimulationOptions } from "./options.ts";
 import { type Anomaly, simulatorAnomalies } from "./rules.ts";
 import { RunHash } from "./run-hash.ts";
 import { describeFlood, describeLivelock } from "./runaway-messages.ts";
+import { InvariantList, rejectMisplacedInvariants } from "./validate-invariants.ts";
 
 /** The maximum number of events at a single virtual time. Exceeding it indicates a livelock. */
 const maxEventsPerInstant = 50_000;
@@ -29,6 +30,9 @@ const maxEventsPerInstant = 50_000;
  * and checks the invariants. Events due at the same time run in the order in which they were scheduled.
  * Methods that take a node ID throw a {@link MisuseError} if they need to look it up and it is unknown.
  *
+ * If a handler throws or an invariant is violated, `step`, `runUntil` and `finish` throw an error whose `cause` is the
+ * handler's exception, if any. See {@link SimulationOptions.throwsOnFailure}.
+ *
  * @example
  * ```ts
  * const sim = new Simulation({ seed: 1, nodes: { n1: () => new Server(), c1: () => new Client() } });
@@ -36,7 +40,6 @@ const maxEventsPerInstant = 50_000;
  * sim.at(300, () => sim.restart("n1"));
  * sim.runUntil(1000);
  * sim.finish();
- * console.log(sim.failure?.message ?? "passed");
  * ```
  */
 export class Simulation {
@@ -56,7 +59,7 @@ export class Simulation {
   readonly #runHash: RunHash;
   readonly #network: Network;
   readonly #executor: EffectExecutor;
-  readonly #invariants: Iterable<Invariant>;
+  readonly #invariants: InvariantList;
   /** The event that `next` returned and that is waiting for `apply`. */
   #event: MutableSimEvent | undefined;
   #entry: QueueEntry | undefined;
@@ -64,11 +67,16 @@ export class Simulation {
   #lastEventMs = 0;
   #eventsThisInstant = 0;
 
-  /** Creates a simulation in which every node and application is scheduled to start at time 0. */
+  /**
+   * Creates a simulation in which every node and application is scheduled to start at time 0.
+   *
+   * @throws {@link MisuseError} if an invariant is malformed.
+   */
   constructor(options: SimulationOptions) {
     installTraps();
     this.#options = options;
-    this.#invariants = options.invariants ?? [];
+    rejectMisplacedInvariants(options, ["invariants"]);
+    this.#invariants = new InvariantList(options.invariants ?? []);
     this.#runHash = new RunHash(options.recorder);
     this.#actors = new ActorRegistry(options);
     this.#network = new Network(this.#actors, this.#queue, this.#runHash, options);
@@ -112,7 +120,12 @@ export class Simulation {
   /** Handles the next event. Returns false if no event is due by `untilMs`, or if the run has failed. */
   step(untilMs = Number.POSITIVE_INFINITY): boolean {
     const pending = this.next(untilMs);
-    if (pending === undefined) return false;
+    if (pending !== undefined) this.#handle(pending);
+    this.#throwIfFailed();
+    return pending !== undefined && this.failure === undefined;
+  }
+
+  #handle(pending: PendingEvent): void {
     const actor = (this.#entry as QueueEntry).actor as Actor;
     const uncertaintyMs = this.#options.uncertaintyMs ?? 0;
     const { recorder, currentRow } = this.#runHash;
@@ -122,24 +135,24 @@ export class Simulation {
       : runHandler(actor, pending, this.now, uncertaintyMs);
     if ("effects" in result) this.apply(result.effects);
     else this.#fail(result.failure);
-    return this.failure === undefined;
   }
 
   /** Runs until virtual time `ms`. Stops early if the run fails, or if `done` returns true after an event. */
   runUntil(ms: number, done?: () => boolean): void {
-    while (this.step(ms)) if (done?.()) return;
+    while (this.step(ms)) if (done?.()) return this.#throwIfFailed();
     if (!this.failure && this.now < ms) this.#queue.now = ms;
   }
 
   /** Runs the end-of-run checks of the given invariants, by default all of the simulation's. */
-  finish(invariants = this.#invariants): void {
+  finish(invariants?: Iterable<Invariant>): void {
     // A violation found now has no single event as its cause.
     this.#runHash.currentRow = -1;
-    for (const invariant of invariants) {
-      if (this.failure) return;
+    for (const invariant of (invariants ? new InvariantList(invariants) : this.#invariants).current) {
+      if (this.failure) break;
       const violation = invariant.onEnd?.(this);
       if (violation !== undefined) this.reportViolation(invariant.anomaly, violation);
     }
+    this.#throwIfFailed();
   }
 
   /**
@@ -391,12 +404,17 @@ export class Simulation {
 
   #publish(event: MutableSimEvent): void {
     event.index = this.eventCount++;
-    for (const invariant of this.#invariants) {
+    for (const invariant of this.#invariants.current) {
       const violation = invariant.onEvent?.(event, this);
       if (violation !== undefined) this.reportViolation(invariant.anomaly, violation);
       if (this.failure) return;
     }
     this.#options.script?.(this, event);
+  }
+
+  #throwIfFailed(): void {
+    if (this.failure && this.#options.throwsOnFailure !== false)
+      throw new Error(this.failure.message, { cause: this.failure.error });
   }
 
   #failOnLivelock(entry: QueueEntry): undefined {

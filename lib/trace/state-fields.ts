@@ -1,4 +1,4 @@
-import { inspectState, listFields } from "#lib/sim";
+import { inspectState, listShownFields } from "#lib/sim";
 
 /** The names of an object's fields, each with a copy of its value in the form that `inspectState` returns. */
 export type InspectedFields = readonly (readonly [name: string, value: unknown])[];
@@ -9,7 +9,7 @@ export type InspectedFields = readonly (readonly [name: string, value: unknown])
  */
 export function inspectFields(node: object | undefined): InspectedFields {
   if (node === undefined) return [];
-  return listFields(node).map(([name, value]) => [
+  return listShownFields(node).map(([name, value]) => [
     name,
     replaceAliases(inspectState({ value }, { repeatsSmallValues: true }).fields.value),
   ]);

@@ -15,9 +15,9 @@ export function* benchmarkModelChecker(): Generator<BenchmarkResult> {
     value: states / abstractSeconds,
     unit: "states/s",
   };
-  let result = explore(createCommitModel(3));
+  let result = explore({ ...createCommitModel(3), trustsFields: true });
   const seconds = measureBestSeconds(5, () => {
-    result = explore(createCommitModel(3));
+    result = explore({ ...createCommitModel(3), trustsFields: true });
   });
   const input = "message-passing two-phase commit with 3 participants and 1 crash";
   const source = "an earlier prototype of this model checker, recorded on two cores";

@@ -110,7 +110,11 @@ function* benchmarkModelChecking(): Generator<BenchmarkResult> {
     ["Figure 8 from step (b), with a crash", models.figure8Crash],
   ] as const) {
     const started = performance.now();
-    const result = explore({ ...buildExploration(solution, model), maxStates: 1_000_000 });
+    const result = explore({
+      ...buildExploration(solution, model),
+      trustsFields: true,
+      maxStates: 1_000_000,
+    });
     const seconds = (performance.now() - started) / 1000;
     yield {
       name: "raft: model checking throughput",

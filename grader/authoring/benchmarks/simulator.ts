@@ -20,7 +20,12 @@ function runPingPong(): number {
     },
     onMessage: (ctx: Context<unknown, unknown>, from: NodeId, message: unknown) => ctx.send(from, message),
   };
-  const sim = new Simulation({ seed: 1, nodes: { n1: () => new PingNode() }, applications: { c1: sender } });
+  const sim = new Simulation({
+    seed: 1,
+    throwsOnFailure: false,
+    nodes: { n1: () => new PingNode() },
+    applications: { c1: sender },
+  });
   sim.runUntil(300_000);
   return sim.eventCount;
 }

@@ -1,6 +1,6 @@
 /* Runs suites with the configuration of `npx vitest`. The full tier covers every chapter, and the CI tier one part. */
 
-import { cpSync } from "node:fs";
+import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Writable } from "node:stream";
 import { describe, expect, inject, test } from "vitest";
@@ -16,7 +16,7 @@ const needsGrader = [commonAnomalies.runawayLoop.name, commonAnomalies.sharedSta
 const isFull = inject("tier") === "full";
 
 /** Runs the tests that match a filter on the code in a folder. Other chapters that it imports are the solutions. */
-async function runVitest(slug: string, folder: string, filter: string, title?: string) {
+async function runVitest(slug: string, folder: string, filter: string, title?: string, dir?: string) {
   let output = "";
   const stream = new Writable({
     write(chunk, _encoding, done) {
@@ -28,6 +28,7 @@ async function runVitest(slug: string, folder: string, filter: string, title?: s
   stream.end = () => stream;
   const alias = [
     { find: `#work/${slug}`, replacement: join(folder, "index.ts") },
+    { find: /^#lib\/(.+)$/, replacement: join(projectRoot, "lib/$1/index.ts") },
     { find: /^#work\/(.+)$/, replacement: solutionPath(projectRoot, "$1", "index.ts") },
   ];
   const options = {
@@ -35,6 +36,7 @@ async function runVitest(slug: string, folder: string, filter: string, title?: s
     watch: false,
     reporters: [{}],
     maxWorkers: 1,
+    ...(dir && { dir, include: [filter], globals: true }),
     ...(title && { testNamePattern: title.replace(/[^\w ]/g, ".") }),
   };
   // A run with failures sets the exit code of this process.
@@ -110,3 +112,24 @@ describe.each(isFull ? await listCoreChapters(projectRoot) : ["10-two-phase-comm
     }),
   );
 });
+
+const ownTest = `
+import { explore } from "#lib/explore";
+import { inspectFields } from "#lib/trace";
+class Tally {
+  #votes = 0;
+  onStart(ctx) { if (ctx.self === "n2") ctx.send("n1", "vote"); }
+  onMessage() { this.#votes = Math.min(3, this.#votes + 1); }
+}
+test("private fields are read", () => {
+  const result = explore({ nodes: { n1: () => new Tally(), n2: () => new Tally() } });
+  expect(result).toMatchObject({ stopped: "complete", merging: "by state", depth: 3 });
+  expect(inspectFields(new Tally())).toEqual([["#votes", 0]]);
+});`;
+
+test("in a learner's own test, the model checker and traces read private fields", () =>
+  withTempFolder(async (folder) => {
+    writeFileSync(join(folder, "own.test.ts"), ownTest);
+    const { tests } = await runVitest("01-first-node", folder, "own.test.ts", undefined, folder);
+    expect(tests.map(describeResult)).toEqual(["passed"]);
+  }));

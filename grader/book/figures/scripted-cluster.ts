@@ -23,6 +23,7 @@ export class ScriptedCluster<Message> {
     });
     this.#simulation = new Simulation({
       seed: 1,
+      throwsOnFailure: false,
       nodes: nodes as { readonly [id: NodeId]: () => AnyNode },
       applications: Object.fromEntries(Object.keys(nodes).map((id) => [id, createApplication(id)])),
     });

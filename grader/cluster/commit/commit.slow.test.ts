@@ -41,6 +41,7 @@ function simulate(store: StoreDefinition, isFast: boolean) {
   };
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     nodes: Object.fromEntries(members.map((id) => [id, createNode(id)])),
     applications: Object.fromEntries(members.map((id) => [id, client])),
   });

@@ -59,7 +59,7 @@ function runExploration(
   submission: unknown,
 ): CounterexampleRun | undefined {
   const options = exploration.options(submission);
-  const { violation } = explore(options);
+  const { violation } = explore({ ...options, trustsFields: true });
   if (!violation) return undefined;
   return { replay: formatExplorationReplay(exploration.name), nodes: Object.keys(options.nodes), violation };
 }

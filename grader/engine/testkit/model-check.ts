@@ -25,15 +25,15 @@ export function modelCheck<Exercise>(
   exploration: NamedExploration<Exercise>,
   submission: Exercise,
 ): ExplorationResult {
-  requireGrader("lets the model checker compare your nodes' private fields");
+  requireGrader("rules out state that the model checker can't see");
   const onProgress = ({ states }: SearchProgress) =>
     reportProgress(`${pluralize(states, "state")} were visited`);
-  const result = explore({ ...exploration.options(submission), onProgress });
+  const result = explore({ ...exploration.options(submission), trustsFields: true, onProgress });
   if (result.violation)
     throw AssertionFailure.fromRun(result.violation, formatExplorationReplay(exploration.name));
   if (result.stopped === "hidden state")
     throw new AssertionFailure(commonAnomalies.sharedState, result.summary);
-  const coverage = result.stopped === "complete" ? " (exhaustive)" : "";
+  const coverage = result.stopped === "complete" && result.merging === "by state" ? " (exhaustive)" : "";
   addTestNote(
     `${exploration.name}: ${pluralize(result.states, "state")}, ${pluralize(result.transitions, "transition")}${coverage}`,
   );

@@ -110,6 +110,7 @@ function measureCommitWait(work: Exercise): string {
     // The client is on the server's machine, so messages take no time.
     const sim = new Simulation({
       seed: 1,
+      throwsOnFailure: false,
       uncertaintyMs,
       nodes: { n1: () => new work.TransactionServer() as never },
       applications: { n1: client as never },

@@ -40,7 +40,11 @@ function tabulateCosts(work: Exercise): string {
 /** Tabulates the sizes of several state spaces. */
 function tabulateStates(work: Exercise): string {
   const formatRow = (name: string, model: ModelConfig): string => {
-    const { states, transitions, stopped } = explore({ ...buildModel(work, model), maxStates: 200_000 });
+    const { states, transitions, stopped } = explore({
+      ...buildModel(work, model),
+      trustsFields: true,
+      maxStates: 200_000,
+    });
     const counts = [states, transitions].map((value) => value.toLocaleString("en-US").padStart(10));
     return `${name.padEnd(28)}${counts.join("")}   ${stopped}`;
   };
@@ -61,7 +65,10 @@ function formatCounterexample({ Participant }: Exercise): string {
     }
   }
   const classes = { Participant: EarlyVoter, Coordinator: ReferenceCoordinator } as unknown as Exercise;
-  const { violation } = explore(buildModel(classes, { participantCount: 2, crashes: 1, hasReader: true }));
+  const { violation } = explore({
+    ...buildModel(classes, { participantCount: 2, crashes: 1, hasReader: true }),
+    trustsFields: true,
+  });
   const trace = new Trace();
   violation?.record(trace);
   return formatTraceText(formatTraceLines(trace, { maxLines: 7, show: ["yes", "account", "balance"] })).join(

@@ -16,7 +16,7 @@ export async function figures(
 
 /** Reports how much searching it takes to find a bug. */
 function describeSearch(name: string, work: Exercise, model: ModelConfig): string {
-  const { states, violation } = explore(buildExploration(work, model));
+  const { states, violation } = explore({ ...buildExploration(work, model), trustsFields: true });
   const count = states.toLocaleString("en-US").padStart(7);
   const steps = String(violation?.steps.length).padStart(3);
   const staged = model.prefix ? `, ${model.prefix.length} to reach (b)` : "";
@@ -28,6 +28,7 @@ function countStates(work: Exercise): string {
   const line = (name: string, model: ModelConfig): string => {
     const { states, transitions, stopped } = explore({
       ...buildExploration(work, model),
+      trustsFields: true,
       maxStates: 200_000,
     });
     const counts = [states, transitions].map((count) => count.toLocaleString("en-US").padStart(13));

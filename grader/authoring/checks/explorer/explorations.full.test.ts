@@ -26,11 +26,10 @@ test.each(await listCases())(
   "model checking %s of %s finds no violation in %s",
   async (name, slug, submission) => {
     const exploration = (await loadExplorations(slug))[name];
-    const result = explore(
-      exploration?.options((await loadInProcess(resolveWorkAttribute(slug, submission))) as never) ?? {
-        nodes: {},
-      },
+    const options = exploration?.options(
+      (await loadInProcess(resolveWorkAttribute(slug, submission))) as never,
     );
+    const result = explore({ nodes: {}, ...options, trustsFields: true });
     expect(result.violation?.message).toBeUndefined();
     expect(result.states).toBeGreaterThan(10);
   },

@@ -57,7 +57,8 @@ test("random machines have as many states as the naive checker counts", () => {
   const mismatchedSeeds: number[] = [];
   let maxStateCount = 0;
   for (let seed = 1; seed <= (thorough ? 1000 : 60); seed++) {
-    const options = { ...createRandomModel(seed), maxStates: 400 };
+    // The private tables of a random machine never change.
+    const options = { ...createRandomModel(seed), trustsFields: true, maxStates: 400 };
     const result = explore(options);
     maxStateCount = Math.max(maxStateCount, result.states);
     // The naive checker is too slow for models that exceed the state budget.

@@ -1,5 +1,6 @@
 import type MagicString from "magic-string";
-import { type AstNode, getChild, getChildren, getLineNumber, walk } from "../ast.ts";
+import { type AstNode, getChild, getLineNumber, walk } from "../ast.ts";
+import { generatePrivateFieldsAccessor, privateFieldsSymbol } from "./private-fields.ts";
 
 /** The types of the nodes that are loops. */
 export const loopTypes = new Set([
@@ -17,7 +18,7 @@ export const functionTypes = new Set([
 ]);
 
 /** The declaration that instrumented code needs in an enclosing scope, where the submission can't shadow `Symbol`. */
-export const instrumentationPrologue = 'const __privateFields=Symbol.for("workbook.privateFields");';
+export const instrumentationPrologue = `const __privateFields=${privateFieldsSymbol};`;
 
 /**
  * Inserts a step counter into every loop and function of a JavaScript module, so that code that never terminates can be stopped at a known
@@ -37,7 +38,7 @@ export function instrument(result: MagicString, tree: AstNode, file: string, loc
     if (!body) return;
     if (node.type === "LabeledStatement") labels.set(body, labels.get(node) ?? node);
     else if (body.type === "ClassBody")
-      result.appendRight(body.start + 1, generatePrivateFieldsAccessor(body));
+      result.appendRight(body.start + 1, generatePrivateFieldsAccessor(body, "__privateFields"));
     else if (loopTypes.has(node.type)) {
       const index = addLocation(node);
       // The counter restarts each time the loop is entered. It is declared outside any label, which must directly
@@ -61,21 +62,6 @@ export function instrument(result: MagicString, tree: AstNode, file: string, loc
       }
     }
   });
-}
-
-/**
- * Generates a method that returns a class's `#private` fields, for `inspectState`. The trace viewer and the model
- * checker use it; invariants never do.
- */
-function generatePrivateFieldsAccessor(body: AstNode): string {
-  const names = getChildren(body, "body").flatMap((member) => {
-    const key = getChild(member, "key");
-    const isField = member.type === "PropertyDefinition" && member.static !== true;
-    return isField && key?.type === "PrivateIdentifier" ? [`#${key.name}`] : [];
-  });
-  if (names.length === 0) return "";
-  const fields = names.map((name) => `"${name}":this.${name}`).join();
-  return `[__privateFields](){return{${fields}}}`;
 }
 
 /** Returns the position after directives such as "use strict", which only work at the start of a body. */

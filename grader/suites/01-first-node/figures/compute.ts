@@ -49,6 +49,7 @@ function sell(server: () => AnyNode, losses: Losses): SaleAttempt[] {
   };
   const sim: Simulation = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     nodes: { s1: server },
     applications: { c1: client as AnyApplication, c2: auditor as AnyApplication },
     shouldDrop(from, to, message) {
@@ -116,6 +117,7 @@ function recordRetries(work: Exercise, maxDelayMs: number, outageMs: number): Re
   const clients = [...sentMs.keys()];
   const sim: Simulation = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     delayMs: 1,
     nodes: {
       ...Object.fromEntries(clients.map((id) => [id, createClient])),

@@ -116,6 +116,7 @@ export function measureThroughput(nodeCount: number, writeFraction: number): num
   });
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     delayMs: 1,
     nodes: { lock: () => new Lock() as AnyNode, ...Object.fromEntries(nodes) },
     applications: Object.fromEntries(clients.map((client, i) => [`c${i + 1}`, client as AnyApplication])),

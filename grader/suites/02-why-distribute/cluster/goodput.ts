@@ -43,6 +43,7 @@ export function measureGoodput(work: Exercise, stallMs: number, defenses: Defens
   const attemptsMs: number[] = [];
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     delayMs: 1,
     nodes: {
       c: () =>

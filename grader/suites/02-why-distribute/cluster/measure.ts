@@ -11,6 +11,7 @@ export function measure(
   const factories = Object.entries(nodes).map(([id, make]) => [id, () => make(work)]);
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     delayMs: 1,
     nodes: Object.fromEntries(factories),
     ...(applications && { applications }),

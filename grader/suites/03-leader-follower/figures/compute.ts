@@ -57,6 +57,7 @@ function placeOrders(work: Exercise, syncFollowers: number, crashMs: number): Or
   const createFollower = () => new ReferenceFollower("n1", 10_000) as AnyNode;
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     nodes: {
       n1: () => new work.Leader({ syncFollowers, retainedEntries: 20, entriesPerMessage: 8 }) as AnyNode,
       n2: createFollower,

@@ -56,6 +56,7 @@ function runScript(work: Exercise, config: ReplicaConfig, steps: readonly Script
   };
   const sim: Simulation = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     nodes: Object.fromEntries(
       [...config.replicas, "coordinator"].map((id) => [id, () => new work.Replica(config) as AnyNode]),
     ),

@@ -26,6 +26,7 @@ export function writeDuringPartition(
   const config = { nodes, retryMs: 50, deadlineMs };
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     nodes: Object.fromEntries(nodes.map((id) => [id, () => new LinearizableRegister(config) as never])),
     applications: { n1: client as never },
   });

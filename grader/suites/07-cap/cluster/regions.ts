@@ -75,6 +75,7 @@ export function measureLatency(deployment: Deployment, roundTrips: RoundTrips, f
   const regionOf = (id: NodeId) => (id === "client" ? from : id);
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     nodes: Object.fromEntries(
       replicas.map((id) => [id, () => new RegionReplica(replicas, quorumFor) as Node<unknown, unknown>]),
     ),

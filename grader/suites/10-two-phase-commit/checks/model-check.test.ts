@@ -19,7 +19,7 @@ async function modelCheck(
   maxStates = 1_000_000,
 ): Promise<ExplorationResult> {
   const classes = (await loadInProcess(resolveWorkAttribute(slug, submission))) as Exercise;
-  return explore({ ...buildModel(classes, config), maxStates });
+  return explore({ ...buildModel(classes, config), trustsFields: true, maxStates });
 }
 
 const thorough = inject("tier") === "full";
@@ -76,7 +76,7 @@ test("the reference coordinator and participant are safe in every state", () => 
     Coordinator: ReferenceCoordinator,
     Participant: ReferenceParticipant,
   } as unknown as Exercise;
-  const result = explore(buildModel(classes, threeParticipants));
+  const result = explore({ ...buildModel(classes, threeParticipants), trustsFields: true });
   expect([result.violation?.message, result.stopped]).toEqual([undefined, "complete"]);
 });
 

@@ -60,6 +60,7 @@ export function measureCost(
   };
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     delayMs,
     nodes: { c: () => new Coordinator(timeouts) as AnyNode, ...Object.fromEntries(nodes) },
     applications: {

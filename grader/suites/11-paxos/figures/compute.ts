@@ -158,6 +158,7 @@ function decide(work: Exercise, commandCount: number, hasLeader: boolean): Comma
     hasLeader ? new work.Leader({ ...config, leaders: ["p1"] }) : new work.Proposer(config);
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     delayMs: hopMs,
     nodes: Object.fromEntries([
       ["p1", proposer as never],

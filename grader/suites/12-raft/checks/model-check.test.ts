@@ -19,7 +19,7 @@ async function modelCheck(
   maxStates: number,
 ): Promise<ExplorationResult> {
   const { Raft } = (await loadInProcess(resolveWorkAttribute(slug, submission))) as Exercise;
-  return explore({ ...buildExploration({ Raft }, config), maxStates });
+  return explore({ ...buildExploration({ Raft }, config), trustsFields: true, maxStates });
 }
 
 const configurations: readonly (readonly [string, ModelConfig, number])[] = [

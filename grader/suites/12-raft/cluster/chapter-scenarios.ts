@@ -1,5 +1,5 @@
 import { type Scenario, scenario } from "#lib/nemesis";
-import type { Invariant, NodeId } from "#lib/sim";
+import { type Invariant, type NodeId, resolveInvariant } from "#lib/sim";
 import type { Compact, Exercise } from "#protocol/12-raft";
 import { numberedIds } from "./config.ts";
 import type { MembershipChange } from "./kv-application.ts";
@@ -30,7 +30,7 @@ function checkOnly(number: number, base: Scenario<Exercise>): Scenario<Exercise>
         return rule.invariant?.number === number ? found : undefined;
       },
     });
-    return { ...cluster, invariants: (cluster.invariants ?? []).map(mute) };
+    return { ...cluster, invariants: (cluster.invariants ?? []).map(resolveInvariant).map(mute) };
   };
   return { ...base, build };
 }

@@ -29,6 +29,7 @@ function timeouts(work: Exercise, { spreadMs }: { readonly spreadMs: number }): 
     };
     const sim = new Simulation({
       seed: seed + 1,
+      throwsOnFailure: false,
       nodes: Object.fromEntries(members.map((id) => [id, () => new work.Raft(settings)])),
       applications: Object.fromEntries(members.map((id) => [id, application])),
       script: resetStepBudget,

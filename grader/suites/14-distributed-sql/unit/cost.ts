@@ -29,6 +29,7 @@ export function measureCost(work: Exercise, rowCount: number): Cost {
   const gateway = () => new work.Gateway({ shards, oracle: "oracle", ...timeouts }) as AnyNode;
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     delayMs,
     nodes: { ...Object.fromEntries(nodes), g1: gateway },
     applications: { g1: client as never },

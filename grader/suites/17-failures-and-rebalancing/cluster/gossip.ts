@@ -47,6 +47,7 @@ export function runGossip({ Member }: Pick<Exercise, "Member">, plan: GossipOpti
   });
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     nodes: Object.fromEntries(members.map((id) => [id, () => new Member(config)])),
     applications: Object.fromEntries(members.map((id) => [id, watcher(id)])) as never,
     shouldDrop() {

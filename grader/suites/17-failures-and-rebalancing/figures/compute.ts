@@ -47,6 +47,7 @@ function spreadRumor({ Member }: Exercise, { seed }: { readonly seed: number }):
   };
   const sim = new Simulation({
     seed,
+    throwsOnFailure: false,
     nodes: Object.fromEntries(
       members.map((id) => [id, () => new Member({ ...defaultConfig, members, maxPiggybacked: 6 })]),
     ),

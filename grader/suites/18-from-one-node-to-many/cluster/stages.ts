@@ -113,6 +113,7 @@ export function simulateFailure(stage: Stage, linkDelayMs: number): FailureRun {
   const clients = new Shop(stage, shards);
   const sim: Simulation = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     shouldDrop: (from, to) => from === failing && to !== shop && sim.now > failedMs - linkDelayMs,
     nodes: Object.fromEntries(shards.flat().map((id) => [id, () => new Machine() as never])),
     applications: { [shop]: clients as never },

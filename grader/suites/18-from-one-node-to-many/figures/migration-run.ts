@@ -77,6 +77,7 @@ export function migrate({ Gateway }: Exercise): MigrationRun {
   const answers: MigrationRun["answers"][number][] = [];
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     delayMs: hopMs,
     nodes: Object.fromEntries(gateways.map((id) => [id, () => new Gateway(config) as never])),
     applications: {

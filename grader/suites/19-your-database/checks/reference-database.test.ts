@@ -31,6 +31,7 @@ function startBank(boundary: string) {
   };
   const sim = new Simulation({
     seed: 1,
+    throwsOnFailure: false,
     nodes: Object.fromEntries(config.nodes.map((id) => [id, () => new Database(config)])),
     applications: Object.fromEntries(config.nodes.map((id) => [id, client])),
   });

@@ -104,6 +104,7 @@ export class ConsoleCluster {
     };
     this.#sim = new Simulation({
       seed: this.#seed,
+      throwsOnFailure: false,
       disks: image?.disks,
       delayMs: stepMs,
       nodes: Object.fromEntries(
