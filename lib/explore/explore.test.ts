@@ -116,7 +116,8 @@ test("applies budgets globally, per node and per timer kind", () => {
     { budgets: [{ crashes: 1 }, { timers: 2, kind: "tick", node: "n1" }] },
   ).summary;
   expect(summary).toBe(
-    "Visited every state reachable with 1 crash, 2 timers of kind tick on n1, and any loss, delay, duplication or reordering of messages. " +
+    "Visited every state reachable with 1 crash, 2 timers of kind tick on n1, " +
+      "and any loss, delay, duplication or reordering of messages. " +
       "Clocks stood still, each random choice had one outcome, and state outside the nodes' fields was only spot-checked.",
   );
 });

@@ -72,16 +72,33 @@ export {
   setHandlerObserver,
 } from "./handler-observer.ts";
 export { type InspectedState, inspectState, listFields, listShownFields } from "./inspect-state.ts";
-export { canonical, copyAndFreeze, type Json, MisuseError, timerKey } from "./json.ts";
-export type { ActorSnapshot, HeldEvent, ManualControl } from "./manual-control.ts";
-export { app, type Context, type Node } from "./node.ts";
 export {
   ActionTracker,
   applyEffects,
   jsonEquals,
   type NodeAction,
   toDurableActions,
-} from "./node-actions.ts";
+} from "./invariants/node-actions.ts";
+export {
+  collectFacts,
+  describeFact,
+  type Fact,
+  getPropertyAnomaly,
+  type KnownFacts,
+  PropertyMonitor,
+  type SafetyProperty,
+  toInvariants,
+} from "./invariants/safety-property.ts";
+export {
+  describeShape,
+  listInvariants,
+  rejectMisplacedInvariants,
+  resolveInvariant,
+  validateProperty,
+} from "./invariants/validate-invariants.ts";
+export { canonical, copyAndFreeze, type Json, MisuseError, timerKey } from "./json.ts";
+export type { ActorSnapshot, HeldEvent, ManualControl } from "./manual-control.ts";
+export { app, type Context, type Node } from "./node.ts";
 export { NodeHarness } from "./node-harness.ts";
 export type {
   NodeHarnessOptions,
@@ -102,21 +119,4 @@ export {
   simulatorAnomalies,
   violationOf,
 } from "./rules.ts";
-export {
-  collectFacts,
-  describeFact,
-  type Fact,
-  getPropertyAnomaly,
-  type KnownFacts,
-  PropertyMonitor,
-  type SafetyProperty,
-  toInvariants,
-} from "./safety-property.ts";
 export { Simulation } from "./simulation.ts";
-export {
-  describeShape,
-  listInvariants,
-  rejectMisplacedInvariants,
-  resolveInvariant,
-  validateProperty,
-} from "./validate-invariants.ts";

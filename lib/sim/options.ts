@@ -1,8 +1,8 @@
 import type { DiskWrite } from "./disk.ts";
 import type { Adversary, Invariant, Recorder, SimEvent } from "./events.ts";
+import type { SafetyProperty } from "./invariants/safety-property.ts";
 import type { Context, Node } from "./node.ts";
 import type { NodeId } from "./node-id.ts";
-import type { SafetyProperty } from "./safety-property.ts";
 import type { Simulation } from "./simulation.ts";
 
 /** A node with any message and timer types. */

@@ -9,6 +9,7 @@ import { createEvent, EventQueue, type MutableSimEvent, type QueueEntry } from "
 import type { Annotation, Effect, Failure, Invariant, Recorder, RowDetail, Violation } from "./events.ts";
 import { resolveViolation } from "./events.ts";
 import { type HandlerResult, runHandler } from "./handler.ts";
+import { InvariantList, rejectMisplacedInvariants } from "./invariants/validate-invariants.ts";
 import { MisuseError } from "./json.ts";
 import { ManualControl } from "./manual-control.ts";
 import { Network } from "./network.ts";
@@ -18,7 +19,6 @@ import type { PendingEvent, SimulationOptions } from "./options.ts";
 import { type Anomaly, simulatorAnomalies } from "./rules.ts";
 import { RunHash } from "./run-hash.ts";
 import { describeFlood, describeLivelock } from "./runaway-messages.ts";
-import { InvariantList, rejectMisplacedInvariants } from "./validate-invariants.ts";
 
 /** The maximum number of events at a single virtual time. Exceeding it indicates a livelock. */
 const maxEventsPerInstant = 50_000;

@@ -1,7 +1,7 @@
 /* Vitest and tsx don't check types, and an invariant of the wrong shape would silently hold in every run. */
 
-import type { Invariant } from "./events.ts";
-import { MisuseError } from "./json.ts";
+import type { Invariant } from "../events.ts";
+import { MisuseError } from "../json.ts";
 import { collectFacts, type Fact, type SafetyProperty, toInvariants } from "./safety-property.ts";
 
 const propertyAdvice = "Create it with never, agreement or precedence from #lib/check";

@@ -1,9 +1,9 @@
-import { type DiskImage, type DiskWrite, DurableDisk } from "./disk.ts";
-import type { Effect, SimEvent } from "./events.ts";
-import type { Json } from "./json.ts";
-import { app } from "./node.ts";
-import type { NodeId } from "./node-id.ts";
-import type { Simulation } from "./simulation.ts";
+import { type DiskImage, type DiskWrite, DurableDisk } from "../disk.ts";
+import type { Effect, SimEvent } from "../events.ts";
+import type { Json } from "../json.ts";
+import { app } from "../node.ts";
+import type { NodeId } from "../node-id.ts";
+import type { Simulation } from "../simulation.ts";
 
 /**
  * An action of a node that matters to the rest of the system. `kind` identifies the action, and `node` is the node.

@@ -1,6 +1,6 @@
-import { getViolationText, type Invariant, type Violation } from "./events.ts";
+import { getViolationText, type Invariant, type Violation } from "../events.ts";
+import { type Anomaly, violationOf } from "../rules.ts";
 import { ActionTracker, jsonEquals, type NodeAction } from "./node-actions.ts";
-import { type Anomaly, violationOf } from "./rules.ts";
 
 /** A statement that an action makes permanently true, such as "n2 was the leader of term 3". */
 export interface Fact {
