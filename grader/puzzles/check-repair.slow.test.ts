@@ -25,7 +25,7 @@ const withClosure = edit(
 
 test.each([
   ["the original", original, "beaten", /^Ann paid \$100 for one seat\. It takes 3 moves/],
-  ["the intended repair", intended, "proved", /at most 2 timeouts and no crashes.*a proof/],
+  ["the intended repair", intended, "holds", /all 3 states .* at most 2 timeouts and no crashes/],
   ["code that does nothing", edit(intended, charge, "return;"), "unfinished", /Ann must pay/],
   [
     "a syntax error",
@@ -49,14 +49,12 @@ test.each([
   ],
   ["an endless loop", edit(intended, charge, "for (;;) {}"), "failed", `code.ts:${chargeLine}`],
   ["state in a closure", withClosure, "inconclusive", "closure"],
-  ["a random choice", edit(intended, "1000", "1000 + ctx.random.int(9)"), "bounded", "only one outcome"],
   [
-    "a destructured clock",
-    edit(intended, charge, `const { now } = ctx; if (now >= 0) ${charge}`),
-    "bounded",
-    "never advance",
+    "a random choice",
+    edit(intended, "1000", "1000 + ctx.random.int(9)"),
+    "holds",
+    "fixed clocks and random numbers",
   ],
-  ["a comment", `${intended}// It works now.`, "proved", "a proof"],
   [
     "a harm that takes many timeouts",
     edit(
@@ -78,10 +76,10 @@ test.each([
   expect(verdict).toMatchObject({ outcome, message: expect.stringMatching(message) });
 });
 
-test("a search that reaches its limit isn't called a proof, even if the harm lies beyond it", async () => {
-  const { outcome, message } = await checkRepair(puzzle, { original, text: original, maxStates: 3 });
-  expect(outcome).toBe("bounded");
-  expect(message).toMatch(/^No run of up to [0-2] moves? .*gave up after 3 states/);
+test("a search that reaches its limit claims only the runs that it has covered", async () => {
+  const { outcome, message } = await checkRepair(puzzle, { original, text: intended, maxStates: 2 });
+  expect(outcome).toBe("holds");
+  expect(message).toMatch(/tried the runs of up to [01] moves? with/);
 });
 
 /** Returns the texts of the shop's chips, and of the ticket that it has sent. */

@@ -1,4 +1,4 @@
-/* Judges a reader's repair: it must load, get the work done, and withstand the model checker. */
+/* Judges a reader's repair: it must load, get the work done, and withstand games on the stage and the model checker. */
 
 import type { CompiledSubmission } from "#engine/compiler/submission.ts";
 import { getLoadErrors } from "#engine/runner/worker/module-loader.ts";
@@ -9,7 +9,8 @@ import { type AttackResult, attack, defaultMaxTimeouts } from "./attack.ts";
 import { compilePuzzleCode } from "./compile-puzzle.ts";
 import { describeFailure, loadPuzzleCode } from "./play-compiled.ts";
 import type { Puzzle } from "./puzzle.ts";
-import { explainUnfinishedWork, PuzzleGame } from "./puzzle-game.ts";
+import { explainUnfinishedWork, PuzzleGame, stageSeed } from "./puzzle-game.ts";
+import { attackOnStage, maxTimeoutsInARow, type PuzzleAttack, randomGameCount } from "./stage-attack.ts";
 
 /** The result of {@link checkRepair}. It is plain data. */
 export interface RepairVerdict {
@@ -17,15 +18,14 @@ export interface RepairVerdict {
    * - `"invalid"`: the code doesn't compile or load.
    * - `"failed"`: it throws, loops forever or misuses its context.
    * - `"unfinished"`: it doesn't get the puzzle's work done.
-   * - `"beaten"`: the model checker did the harm.
+   * - `"beaten"`: a game on the stage does the harm.
    * - `"inconclusive"`: the model checker doesn't apply to this code.
-   * - `"bounded"`: the search reached its limit without finding a harm.
-   * - `"proved"`: no harm is possible within the budgets of crashes and timeouts.
+   * - `"holds"`: no attack was found within the limits that the message names.
    */
-  readonly outcome: "invalid" | "failed" | "unfinished" | "beaten" | "inconclusive" | "bounded" | "proved";
+  readonly outcome: "invalid" | "failed" | "unfinished" | "beaten" | "inconclusive" | "holds";
   readonly message: string;
-  /** A shortest run that does the harm or makes the code fail. */
-  readonly moves?: readonly Move[];
+  /** A run that does the harm or makes the code fail. */
+  readonly attack?: PuzzleAttack;
 }
 
 /** The options of {@link checkRepair}. */
@@ -34,12 +34,14 @@ export interface RepairOptions {
   readonly original: string;
   readonly text: string;
   readonly maxStates: number;
+  /** The moves with which the reader has beaten an earlier repair, in the notation of `formatMoves`. */
+  readonly knownAttack?: string | undefined;
   /** Called once the code has loaded, after which it can be played. */
   onLoad?(compiled: CompiledSubmission): void;
   onProgress?(progress: SearchProgress): void;
 }
 
-/** If code doesn't get the work done, a short search may still find a run that shows why. */
+/** If code has already lost, a short search may still find a simpler run that shows why. */
 const maxDiagnosisStates = 5000;
 const maxPatientStates = 30_000;
 
@@ -61,23 +63,47 @@ export async function checkRepair(puzzle: Puzzle, options: RepairOptions): Promi
   }
 }
 
-function judge(puzzle: Puzzle, code: object, { text, maxStates, onProgress }: RepairOptions): RepairVerdict {
-  const unfinished = explainUnfinishedWork(puzzle, code);
-  const limit = unfinished === undefined ? maxStates : maxDiagnosisStates;
-  const result = attack(puzzle, code, { maxStates: limit, ...(onProgress && { onProgress }) });
-  const isHolding = unfinished === undefined && result.stopped === "complete";
-  const run = result.moves ?? (isHolding ? attackPatiently(puzzle, code, maxStates) : undefined);
-  const game = new PuzzleGame(puzzle, code).play(run ?? []);
-  const { moves } = game.cluster;
-  const error = describeFailure(game);
-  const length = `It takes ${pluralize(moves.length, "move")}.`;
-  if (error !== undefined) return { outcome: "failed", message: `${error} ${length}`, moves };
-  if (game.harm !== undefined) return { outcome: "beaten", message: `${game.harm} ${length}`, moves };
+function judge(
+  puzzle: Puzzle,
+  code: object,
+  { maxStates, knownAttack, onProgress }: RepairOptions,
+): RepairVerdict {
+  const onGame = () => onProgress?.({ states: 0, depth: 0, frontier: 0 });
+  const onStage = attackOnStage(puzzle, code, { knownAttack, onGame });
+  const unfinished = onStage ? undefined : explainUnfinishedWork(puzzle, code);
+  const hasLost = onStage !== undefined || unfinished !== undefined;
+  const limits = hasLost
+    ? { maxStates: maxDiagnosisStates }
+    : { maxStates, ...(onProgress && { onProgress }) };
+  const result = attack(puzzle, code, limits);
+  const isExhausted = unfinished === undefined && result.stopped === "complete";
+  const moves = result.moves ?? (isExhausted ? attackPatiently(puzzle, code, limits.maxStates) : undefined);
+  const defeat =
+    (moves && describeDefeat(puzzle, code, { moves, seed: stageSeed })) ??
+    (onStage && describeDefeat(puzzle, code, onStage));
+  if (defeat) return defeat;
   if (unfinished !== undefined) return { outcome: "unfinished", message: unfinished };
-  return describeSearch(puzzle, result, text);
+  return describeSearch(puzzle, result);
 }
 
-/** Looks for a harm that takes more timeouts than the proof covers, such as giving up after the third retry. */
+/** Plays an attack, and returns the verdict if it succeeds. */
+function describeDefeat(
+  puzzle: Puzzle,
+  code: object,
+  { moves, seed }: PuzzleAttack,
+): RepairVerdict | undefined {
+  const game = new PuzzleGame(puzzle, code, seed).play(moves);
+  if (!game.isOver) return undefined;
+  const played = game.cluster.moves;
+  const error = describeFailure(game);
+  return {
+    outcome: error === undefined ? "beaten" : "failed",
+    message: `${error ?? game.harm} It takes ${pluralize(played.length, "move")}.`,
+    attack: { moves: played, seed },
+  };
+}
+
+/** Looks for a harm that takes more timeouts than the main search allows, such as giving up after the third retry. */
 function attackPatiently(puzzle: Puzzle, code: object, maxStates: number): readonly Move[] | undefined {
   const { maxTimeouts = defaultMaxTimeouts } = puzzle;
   if (!Number.isFinite(maxTimeouts)) return undefined;
@@ -87,38 +113,28 @@ function attackPatiently(puzzle: Puzzle, code: object, maxStates: number): reado
   }).moves;
 }
 
-/** Returns whether code may read a clock or a random number, whatever it calls its context. It errs toward yes. */
-function mayReadClockOrRandom(text: string): boolean {
-  const code = text.replace(/\/\/.*|\/\*[\s\S]*?\*\//g, "");
-  return /(?<!\bthis\.)\b(random|now|monotonicNow)\b|(?<!\bthis\.)\bclock\(/.test(code);
-}
-
-function describeSearch(puzzle: Puzzle, result: AttackResult, text: string): RepairVerdict {
+function describeSearch(puzzle: Puzzle, result: AttackResult): RepairVerdict {
   const { stopped, states, depth, summary, hiddenState, violationMessage } = result;
   if (stopped === "violation") {
-    const cause = "a node sends to itself, or depends on `ctx.random` or on a clock";
-    const message = `The stage can't show its run, which happens if ${cause}. It found this: ${violationMessage}`;
-    return { outcome: "beaten", message };
+    const message =
+      "It found a run that the stage can't repeat, so the flaw may not be real. Unlike the stage, it stops the clocks, repeats " +
+      `the values of \`ctx.random\`, and delays a node's messages to itself. Its run ends like this: ${violationMessage}`;
+    return { outcome: "inconclusive", message };
   }
   if (stopped === "hidden state") return { outcome: "inconclusive", message: summary };
   if (hiddenState !== undefined) {
     const advice = "Keep all state as data in fields, and none in closures.";
     return { outcome: "inconclusive", message: `It can't see all of your state: ${hiddenState}. ${advice}` };
   }
-  const count = formatNumber(states);
-  const faults = `${describeBudgets(puzzle)}, however messages are lost, duplicated or reordered`;
-  if (stopped === "state budget") {
-    const finding = `No run of up to ${pluralize(Math.max(0, depth - 1), "move")} does the harm with ${faults}`;
-    return {
-      outcome: "bounded",
-      message: `${finding}. The search gave up after ${count} states, so a longer run might.`,
-    };
-  }
-  const finding = `The model checker tried all ${count} states that are reachable with ${faults}. None does the harm.`;
-  if (!mayReadClockOrRandom(text))
-    return { outcome: "proved", message: `${finding} That is a proof, for this cluster and these limits.` };
-  const caveat = "But it tries only one outcome of `ctx.random`, and its clocks never advance.";
-  return { outcome: "bounded", message: `${finding} ${caveat}` };
+  const games =
+    `Your repair survived our winning moves, variations with up to ${maxTimeoutsInARow} timeouts, ` +
+    `and ${randomGameCount} random games.`;
+  const coverage =
+    stopped === "complete"
+      ? `all ${formatNumber(states)} states that are reachable`
+      : `the runs of up to ${pluralize(Math.max(0, depth - 1), "move")}`;
+  const search = `The model checker tried ${coverage} with ${describeBudgets(puzzle)}, but with fixed clocks and random numbers.`;
+  return { outcome: "holds", message: `${games} ${search}` };
 }
 
 function describeBudgets({ crashes = {}, maxTimeouts = defaultMaxTimeouts }: Puzzle): string {

@@ -63,8 +63,9 @@ export function playCompiled(
   code: object,
   moves: readonly Move[],
   isOriginal: boolean,
+  seed?: number,
 ): PuzzlePosition {
-  const game = new PuzzleGame(puzzle, code).play(moves.slice(0, -1));
+  const game = new PuzzleGame(puzzle, code, seed).play(moves.slice(0, -1));
   const lines = traceLines(game, () => game.play(moves.slice(-1)));
   return {
     ...describePosition(game, isOriginal ? puzzle.look : adaptLook(puzzle, game.cluster)),

@@ -2,10 +2,17 @@ import { describeStage, type StageLook } from "#drawing/stage/describe-stage.ts"
 import type { StageView } from "#drawing/stage/stage-view.ts";
 import { ClusterHarness, describeMove, findHandlingNode, type Move, parseMoves } from "#lib/harness";
 import { type ActorSnapshot, app, canonical, MisuseError } from "#lib/sim";
-import type { Puzzle, PuzzleFacts } from "./puzzle.ts";
+import type { Puzzle, PuzzleFacts, PuzzleOutage } from "./puzzle.ts";
 
 /** The number of moves after which a run without faults counts as endless. */
 const maxFaultFreeMoves = 500;
+const maxOutageMoves = 2000;
+
+/** The seed of the nodes' random numbers, unless the stage shows an attack that needs another. */
+export const stageSeed = 1;
+
+/** The moves that an attack on a repair may use in any puzzle. Such attacks are played on the stage too. */
+const attackMoveKinds: readonly Move["kind"][] = ["duplicate", "pause", "advance"];
 
 /** One attempt at a puzzle: a `ClusterHarness`, restricted to the puzzle's moves and watched for its harm. */
 export class PuzzleGame {
@@ -15,12 +22,12 @@ export class PuzzleGame {
   readonly #code: object;
 
   /** @param code The exports of the puzzle's code.ts, or of a repair. */
-  constructor(puzzle: Puzzle, code = puzzle.code) {
+  constructor(puzzle: Puzzle, code = puzzle.code, seed = stageSeed) {
     const options = puzzle.build(code);
     this.#puzzle = puzzle;
     this.#people = Object.keys(options.clients ?? {});
     this.#code = code;
-    this.cluster = new ClusterHarness({ ...options, throwsOnFailure: false });
+    this.cluster = new ClusterHarness({ ...options, seed, throwsOnFailure: false });
   }
 
   /** The harm that the moves so far have done. The puzzle is won if there is one. */
@@ -28,9 +35,19 @@ export class PuzzleGame {
     return this.#puzzle.findHarm(this.#facts);
   }
 
+  /** Whether the puzzle is won or the code has failed. */
+  get isOver(): boolean {
+    return this.cluster.isOver || this.harm !== undefined;
+  }
+
+  /** Returns whether `play` would accept a move now. */
+  canPlay(move: Move): boolean {
+    return this.#isAllowed(move, attackMoveKinds) && this.cluster.explainRefusal(move) === undefined;
+  }
+
   /** Lists the moves that the reader can choose from. There are none once the puzzle is won. */
   listMoves(): Move[] {
-    if (this.cluster.isOver || this.harm !== undefined) return [];
+    if (this.isOver) return [];
     const waits = (this.#puzzle.waitsMs ?? []).map((ms): Move => ({ kind: "advance", ms }));
     return [...this.cluster.listMoves().filter((move) => this.#isAllowed(move)), ...waits];
   }
@@ -42,9 +59,8 @@ export class PuzzleGame {
    */
   play(moves: readonly Move[]): this {
     for (const move of moves) {
-      if (this.cluster.isOver || this.harm !== undefined) break;
-      // The model checker duplicates messages in every puzzle, and its runs are played here too.
-      if (move.kind !== "duplicate" && !this.#isAllowed(move))
+      if (this.isOver) break;
+      if (!this.#isAllowed(move, attackMoveKinds))
         throw new MisuseError(`"${describeMove(move)}" isn't allowed here.`);
       this.cluster.play(move);
     }
@@ -62,6 +78,30 @@ export class PuzzleGame {
     // Timers that repeat may make a finished run long, so they get their turn only if they are needed.
     if (this.#puzzle.findUnfinishedWork(this.#facts) !== undefined) cluster.runToEnd();
     return cluster.failure?.message ?? this.harm ?? this.#puzzle.findUnfinishedWork(this.#facts);
+  }
+
+  /** Plays an outage until the work is done, and otherwise returns what is missing or wrong. */
+  playOutage(outage: PuzzleOutage): string | undefined {
+    const { cluster } = this;
+    const { node, afterAnswerTo, findUnfinishedWork = this.#puzzle.findUnfinishedWork } = outage;
+    while (!cluster.isOver && cluster.moves.length < maxOutageMoves) {
+      const isSilent = afterAnswerTo === undefined || cluster.sentToApp(afterAnswerTo).length > 0;
+      const items = cluster.waiting.filter(
+        (item) => !isSilent || item.node !== node || item.move.kind === "deliver",
+      );
+      const message = items.find(({ move }) => move.kind === "deliver");
+      // Messages that go back and forth forever mustn't starve the requests and timers.
+      const isTheirTurn = !message || cluster.moves.length % 100 === 99;
+      if (isTheirTurn && findUnfinishedWork(this.#facts) === undefined) break;
+      const [other] = items
+        .filter(({ move }) => move.kind !== "deliver")
+        .sort((a, b) => (a.dueMs ?? 0) - (b.dueMs ?? 0));
+      const { move } = (isTheirTurn && other) || message || {};
+      if (!move || items.length > maxOutageMoves) break;
+      const isLost = isSilent && move.kind === "deliver" && [move.from, move.to].includes(node);
+      cluster.play(isLost ? { ...move, kind: "drop" } : move);
+    }
+    return cluster.failure?.message ?? this.harm ?? findUnfinishedWork(this.#facts);
   }
 
   /** Plays those of the moves that apply. A repair may have made the others impossible. */
@@ -92,7 +132,7 @@ export class PuzzleGame {
     };
   }
 
-  #isAllowed(move: Move): boolean {
+  #isAllowed(move: Move, extraKinds: readonly Move["kind"][] = []): boolean {
     const { allows = [], crashes = {}, waitsMs } = this.#puzzle;
     const victim =
       move.kind === "crash" ? move.node : "crashAfter" in move ? findHandlingNode(move) : undefined;
@@ -102,6 +142,7 @@ export class PuzzleGame {
       ).length;
       if (count >= (crashes[victim] ?? 0)) return false;
     }
+    if (extraKinds.includes(move.kind)) return true;
     switch (move.kind) {
       case "duplicate":
       case "pause":
@@ -136,8 +177,8 @@ export class PuzzleGame {
 }
 
 /**
- * Says why code doesn't get a puzzle's work done, either without faults or after one of its setbacks. Returns undefined if
- * it does.
+ * Says why code doesn't get a puzzle's work done, without faults, after one of its setbacks or during one of its outages.
+ * Returns undefined if it does.
  */
 export function explainUnfinishedWork(puzzle: Puzzle, code: object): string | undefined {
   for (const setback of ["", ...(puzzle.setbacks ?? [])]) {
@@ -147,6 +188,14 @@ export function explainUnfinishedWork(puzzle: Puzzle, code: object): string | un
     // A setback that leads to the harm is the model checker's to report.
     if (problem === undefined || (setback !== "" && game.harm !== undefined)) continue;
     return played ? `${problem} That must hold even after this: ${played}.` : problem;
+  }
+  for (const outage of puzzle.outages ?? []) {
+    const game = new PuzzleGame(puzzle, code);
+    const problem = game.playOutage(outage);
+    if (problem === undefined) continue;
+    const { node, afterAnswerTo } = outage;
+    const silence = afterAnswerTo ? `falls silent once ${afterAnswerTo} has an answer` : "is silent";
+    return `${problem} ${game.isOver ? "That happens" : "That must hold even"} if ${node} ${silence}.`;
   }
   return undefined;
 }

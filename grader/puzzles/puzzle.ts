@@ -11,6 +11,15 @@ export const puzzleCodeFile = "code.ts";
  */
 export type PuzzleFacts = GlobalStateView;
 
+/** A run in which one node neither sends nor receives anything, and nothing else goes wrong. */
+export interface PuzzleOutage {
+  readonly node: string;
+  /** A person who must first have an answer, which is a report to `app`. By default, the node is silent from the start. */
+  readonly afterAnswerTo?: string;
+  /** Replaces the puzzle's own, if only some of the work can be done without the node. */
+  findUnfinishedWork?(facts: PuzzleFacts): string | undefined;
+}
+
 /** A small protocol that looks right, and a harm that the reader must bring about by playing the network. */
 export interface Puzzle<Code = object> {
   /** The goal, as one command that names the harm to a person: "Make Ann pay twice for one seat." */
@@ -53,6 +62,11 @@ export interface Puzzle<Code = object> {
    * repair that is safe only because it gives up, such as one that never retries.
    */
   readonly setbacks?: readonly string[];
+  /**
+   * The nodes that the protocol is meant to do without, one at a time. They rule out a repair that is safe only because it
+   * waits for everyone.
+   */
+  readonly outages?: readonly PuzzleOutage[];
   /** A question about one concrete moment, and then the idea. */
   readonly hints: readonly [string, string];
   /** A shortest way to win, in the notation of `formatMoves`. Its length is the par. */

@@ -42,6 +42,7 @@
  * @module
  */
 export { FaultDecisions, type FaultSampling, type InjectedFault, isSkip } from "./decisions.ts";
+export { removeChunks } from "./delta-debugging.ts";
 export { listEnabledFaults, Nemesis, windowMs } from "./nemesis.ts";
 export { formatReplay, parseReplay, type ReplaySpec } from "./replay.ts";
 export {

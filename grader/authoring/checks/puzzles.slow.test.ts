@@ -17,8 +17,8 @@ import { explainUnfinishedWork, PuzzleGame } from "#puzzles/puzzle-game.ts";
 
 const isFull = inject("tier") === "full";
 const gameCount = isFull ? 2000 : 200;
-/** The limit for proving that a repair is safe. A search for a harm that exists always runs until it finds it. */
-const maxProofStates = isFull ? 1_000_000 : 20_000;
+/** The limit for attacking the intended repair. A search for a harm that exists always runs until it finds it. */
+const maxRepairStates = isFull ? 1_000_000 : 20_000;
 
 const puzzles = await Promise.all(
   listChapters(projectRoot).flatMap((slug) =>
@@ -121,7 +121,7 @@ describe.each(puzzles)("$id", ({ slug, name, id, puzzle, text }) => {
     expect(game.cluster.failure?.message ?? game.harm).toBeUndefined();
     expect(explainUnfinishedWork(puzzle, code)).toBeUndefined();
     if (isCheckable(puzzle)) {
-      const { stopped, moves = [] } = attack(puzzle, code, { maxStates: maxProofStates });
+      const { stopped, moves = [] } = attack(puzzle, code, { maxStates: maxRepairStates });
       expect(stopped, formatMoves(moves)).toMatch(/complete|state budget/);
     } else expect(measureLuck(puzzle, code, 3 * solution.length)).toBe(0);
   });

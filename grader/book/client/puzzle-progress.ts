@@ -6,8 +6,8 @@ import { readStoredJson, writeStored } from "./storage.ts";
 export interface PuzzleProgress {
   /** It is undefined until the first win. */
   readonly fewestMoves?: number;
-  /** Whether a repair has withstood the model checker. */
-  readonly isRepaired?: true;
+  /** Whether the repair that was checked last still holds. */
+  readonly isRepaired?: boolean;
 }
 
 /** The start of each puzzle's key in localStorage. */
@@ -19,7 +19,7 @@ export function readPuzzleProgress(id: string): PuzzleProgress {
   return { ...(typeof fewestMoves === "number" && { fewestMoves }), ...(isRepaired && { isRepaired }) };
 }
 
-/** Adds an achievement to the progress at a puzzle, unless it has a better one, and shows the result. */
+/** Updates the progress at a puzzle, keeping the fewest moves, and shows the result. */
 export function recordPuzzleProgress(id: string, achieved: PuzzleProgress): void {
   const old = readPuzzleProgress(id);
   const counts = [old, achieved].flatMap(({ fewestMoves }) => fewestMoves ?? []);

@@ -2,7 +2,7 @@
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Card, Gauge, IconButton, Prose } from "#drawing/card.tsx";
-import { useViewport } from "#drawing/hooks.ts";
+import { prefersReducedMotion, useViewport } from "#drawing/hooks.ts";
 import { minColumnWidth, Stage } from "#drawing/stage/stage.tsx";
 import type { StageView } from "#drawing/stage/stage-view.ts";
 import { type Move, parseMoves } from "#lib/harness";
@@ -239,8 +239,16 @@ function Victory({ slug, puzzle, model }: PartProps) {
   const score =
     count > par ? `, and it can be done in ${par}` : count === par ? ", which is par" : ", and beat par";
   const isOnCover = document.querySelector("main.cover") !== null;
+  const ref = useRef<HTMLDivElement>(null);
+  // On a narrow card, this appears below the stage, where the sticky controls would cover it.
+  useEffect(() => {
+    const controls = ref.current?.closest(".puzzle:not(.is-wide)")?.querySelector(".card-footer");
+    if (!ref.current || !controls) return;
+    ref.current.style.scrollMarginBottom = `${controls.clientHeight}px`;
+    ref.current.scrollIntoView({ block: "nearest", behavior: prefersReducedMotion() ? "instant" : "smooth" });
+  }, []);
   return (
-    <div class="puzzle-victory">
+    <div class="puzzle-victory" ref={ref}>
       <p class="puzzle-anomaly">You win: {puzzle.anomaly}</p>
       <p>
         <b>{harm}</b> You did it in {pluralize(count, "move")}

@@ -6,14 +6,18 @@
 import type { CompiledSubmission } from "#engine/compiler/submission.ts";
 import type { SearchProgress } from "#lib/explore";
 import type { Move } from "#lib/harness";
-import type { RepairVerdict } from "#puzzles/check-repair.ts";
+import type { RepairOptions, RepairVerdict } from "#puzzles/check-repair.ts";
 import { loadPuzzleCode, type PuzzlePosition, playCompiled } from "#puzzles/play-compiled.ts";
 import { getPuzzleFolder, importPuzzle } from "./puzzle-modules.ts";
 
 /** Asks for the position after some moves, on the puzzle's own code or on a repair, or for the verdict on a repair. */
 export type PuzzleRequest = { readonly slug: string; readonly name: string } & (
-  | { readonly moves: readonly Move[]; readonly repair?: CompiledSubmission | undefined }
-  | { readonly original: string; readonly text: string }
+  | {
+      readonly moves: readonly Move[];
+      readonly repair?: CompiledSubmission | undefined;
+      readonly seed?: number | undefined;
+    }
+  | Pick<RepairOptions, "original" | "text" | "knownAttack">
 );
 
 /** A request's last reply is a position, a verdict or an error. The others show that the reader's code is running. */
@@ -74,5 +78,5 @@ async function handleRequest(
   ]);
   if (repair) reply(noProgress);
   const code = await loadPuzzleCode(compiled as CompiledSubmission);
-  return { position: playCompiled(puzzle, code, moves, repair === undefined) };
+  return { position: playCompiled(puzzle, code, moves, repair === undefined, request.seed) };
 }

@@ -1,5 +1,5 @@
 import type { Locator, Page } from "playwright-core";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, inject, onTestFinished, test } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
 import { loadPuzzle, readRepairs } from "#puzzles/puzzle-files.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
@@ -22,6 +22,44 @@ async function checkCode(page: Page, text: string, verdict: string | RegExp): Pr
   await page.keyboard.insertText(text);
   await page.keyboard.press("ControlOrMeta+Enter");
   await page.locator(".puzzle-verdict", { hasText: verdict }).waitFor();
+}
+
+/** This phone places a new order on its 125th try, which takes more timeouts than the check has. */
+async function beatAcceptedRepair(page: Page, original: string): Promise<void> {
+  const text = original
+    .replace("++this.order", "Number(this.order === 125)")
+    .replace('ctx.send("shop"', "if (++this.order < 3 || this.order === 125) $&");
+  const readProgress = () => page.evaluate('localStorage.getItem("puzzle/01/one-seat-two-charges")');
+  await checkCode(page, text, "No attack within these limits");
+  expect(await readProgress()).toContain('"isRepaired":true');
+  for (const [i, name] of [/Order #0/, ...Array(124).fill(/Retry/), /Order #1/].entries()) {
+    await page
+      .locator(".puzzle-play:not(.is-moving)")
+      .getByRole("button", { name })
+      .first()
+      .dispatchEvent("click");
+    await page.locator(".gauge", { hasText: String(i + 1) }).waitFor();
+  }
+  await page.locator(".puzzle-verdict.is-bad", { hasText: "You found this attack yourself" }).waitFor();
+  expect(await readProgress()).toContain('"isRepaired":false');
+  await page.locator(".cm-content").focus();
+  await checkCode(page, `${text}// Again.`, /network wins.*It takes/);
+}
+
+/** Wins the cover's puzzle on a small screen, where the controls stick to the bottom. */
+async function winOnPhone(page: Page, url: string): Promise<void> {
+  await page.setViewportSize({ width: 390, height: 664 });
+  await page.goto(url);
+  for (const [i, name] of [/Order #1/, /Retry/, /Order #2/].entries()) {
+    await page.locator(".is-live").getByRole("button", { name }).click();
+    await page.locator(".gauge", { hasText: `${i + 1} move` }).waitFor();
+  }
+  const isUncovered = (element: Element) => {
+    const { x, y, height } = element.getBoundingClientRect();
+    return element.contains(document.elementFromPoint(x + 5, y + height - 5));
+  };
+  for (const selector of [".puzzle-anomaly", ".puzzle-next"])
+    await expect.poll(() => page.locator(selector).evaluate(isUncovered)).toBe(true);
 }
 
 // Skipping is safe: in CI, ../book.slow.test.ts fails if there is no browser.
@@ -55,12 +93,17 @@ test.skipIf(missingBrowserReason !== undefined)(
     await activate(page, getButton(/^Switch sides/));
     await page.locator(".cm-content:focus").waitFor();
     const { text: original } = await loadPuzzle(...place);
-    await checkCode(page, original.replace("++this.order", "this.order++"), /model checker wins.*3 moves/);
+    await checkCode(page, original.replace("++this.order", "this.order++"), /network wins.*3 moves/);
     await page.locator(".puzzle-caption", { hasText: /Order #1.*Ann paid \$100/ }).waitFor();
     await page.locator(".current-line", { hasText: "const dollars" }).waitFor();
     expect(listTools()).toHaveLength(3);
     expect(await listSeriousViolations(page, ".puzzle")).toEqual([]);
-    await checkCode(page, `${readRepairs(...place).get("intended")}// Mine.`, /Your repair holds.*a proof/);
+    if (inject("tier") === "full") await beatAcceptedRepair(page, original);
+    await checkCode(
+      page,
+      `${readRepairs(...place).get("intended")}// Mine.`,
+      "No attack within these limits",
+    );
 
     await page.goto(book.base + chapter);
     await page.locator('#page-tabs [data-state="full"][data-points="3 moves, repaired"]').click();
@@ -71,6 +114,7 @@ test.skipIf(missingBrowserReason !== undefined)(
     await ownLine.waitFor({ state: "detached" });
     await getButton("Undo the reset").click();
     await ownLine.waitFor();
+    await winOnPhone(page, book.base);
     expect(errors).toEqual([]);
   },
 );

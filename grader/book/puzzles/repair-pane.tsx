@@ -51,7 +51,7 @@ export function RepairPane({ repair, playedText, lines }: RepairPaneProps) {
           onRetry={() => location.reload()}
         />
       )}
-      <div class={`puzzle-verdict ${tone}`}>
+      <div class={`puzzle-verdict ${isStale && tone === "is-good" ? "" : tone}`}>
         <div role="status">
           <p class="puzzle-verdict-title">{title}</p>
           <p>
@@ -59,7 +59,9 @@ export function RepairPane({ repair, playedText, lines }: RepairPaneProps) {
           </p>
         </div>
         {check?.state === "running" && <p>{describeProgress(check) ?? "Loading the compiler…"}</p>}
-        {isStale && <small>The stage will run your changes once you have checked them.</small>}
+        {isStale && (
+          <small>Your changes haven't been checked yet, and the stage doesn't run them until then.</small>
+        )}
         {!isSaved && (
           <b role="alert">This browser can't save your code. Copy it before you leave the page.</b>
         )}
@@ -72,10 +74,9 @@ const titles: { readonly [outcome in RepairVerdict["outcome"]]: string } = {
   invalid: "Your code couldn't be loaded",
   failed: "Your code fails",
   unfinished: "Your repair doesn't get the work done",
-  beaten: "The model checker wins",
+  beaten: "The network wins",
   inconclusive: "The model checker can't decide",
-  bounded: "Your repair holds so far, but this is no proof",
-  proved: "Your repair holds",
+  holds: "No attack within these limits",
 };
 
 function describeCheck(check: RepairCheck | undefined): { title: string; message: string; tone?: string } {
@@ -88,13 +89,12 @@ function describeCheck(check: RepairCheck | undefined): { title: string; message
     case "running":
       return { title: "The model checker is playing the network", message: "" };
     case "stopped":
-      return { title: "Stopped, so nothing is proved", message: describeProgress(check) ?? "" };
+      return { title: "Stopped without a verdict", message: describeProgress(check) ?? "" };
     case "error":
       return { title: "The check didn't finish", message: check.error, tone: "is-bad" };
     case "done": {
       const { outcome, message } = check.verdict;
-      const holds = outcome === "proved" || outcome === "bounded";
-      return { title: titles[outcome], message, tone: holds ? "is-good" : "is-bad" };
+      return { title: titles[outcome], message, tone: outcome === "holds" ? "is-good" : "is-bad" };
     }
   }
 }
@@ -102,6 +102,6 @@ function describeCheck(check: RepairCheck | undefined): { title: string; message
 function describeProgress(check: RepairCheck): string | undefined {
   if (!("progress" in check) || !check.progress) return undefined;
   const { states, depth } = check.progress;
-  if (depth < 2) return check.state === "running" ? "Starting the search…" : undefined;
+  if (depth < 2) return check.state === "running" ? "Playing the first games…" : undefined;
   return `No harm in ${pluralize(states, "state")}, which cover the runs of up to ${pluralize(depth - 1, "move")}.`;
 }

@@ -5,8 +5,10 @@ import type { PositionModel } from "./use-position.ts";
 
 /** The time for reading one move's caption. */
 const moveMs = 1600;
+/** A long run consists mostly of repeated timeouts, so it plays faster. */
+const maxRunMs = 25_000;
 
-/** Plays the model checker's run on the stage. The reader may leave it at any move, and return to it. */
+/** Plays an attack on the stage. The reader may leave it at any move, and return to it. */
 export function usePlayback({ position, goTo }: PositionModel) {
   const [run, setRun] = useState<readonly Move[]>([]);
   const [isPlaying, setPlaying] = useState(false);
@@ -21,7 +23,7 @@ export function usePlayback({ position, goTo }: PositionModel) {
   };
   useEffect(() => {
     if (!isPlaying) return;
-    const timer = setTimeout(advance, moveMs);
+    const timer = setTimeout(advance, Math.min(moveMs, maxRunMs / run.length));
     return () => clearTimeout(timer);
   }, [isPlaying, position]);
   return {

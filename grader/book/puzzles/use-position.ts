@@ -8,6 +8,8 @@ import { PuzzleClient } from "./puzzle-client.ts";
 export interface LoadedRepair {
   readonly text: string;
   readonly compiled: CompiledSubmission;
+  /** The seed of the nodes' random numbers. */
+  readonly seed: number;
 }
 
 /** Keeps the position of a game, and the repair that it is played on, if any. A worker computes each new position. */
@@ -22,7 +24,7 @@ export function usePosition(slug: string, name: string, createStart: () => Puzzl
   const request = () => {
     const { repair, moves } = wanted.current;
     setError("");
-    client.send({ slug, name, moves, repair: repair?.compiled }, (reply) => {
+    client.send({ slug, name, moves, repair: repair?.compiled, seed: repair?.seed }, (reply) => {
       setMoving(client.isBusy);
       if ("error" in reply) setError(reply.error);
       else if ("position" in reply) setShown({ position: reply.position, repair });

@@ -1,14 +1,16 @@
 /* The state of a reader who has switched sides: their code, and what the model checker makes of it. */
 
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { SearchProgress } from "#lib/explore";
+import { formatMoves } from "#lib/harness";
 import type { RepairVerdict } from "#puzzles/check-repair.ts";
+import { stageSeed } from "#puzzles/puzzle-game.ts";
 import { recordPuzzleProgress } from "../client/puzzle-progress.ts";
 import { readStored, removeStored, writeStored } from "../client/storage.ts";
 import type { FigureProps } from "../figures/frame.tsx";
 import { PuzzleClient } from "./puzzle-client.ts";
 import type { PlaybackModel } from "./use-playback.ts";
-import type { PositionModel } from "./use-position.ts";
+import type { LoadedRepair, PositionModel } from "./use-position.ts";
 
 /** Identifies a puzzle, and has the contents of its code.ts. */
 export interface PuzzleSource extends FigureProps {
@@ -62,20 +64,43 @@ export function useRepair(source: PuzzleSource, game: PositionModel, playback: P
     if (client.isBusy) client.stop();
     setCheck((old) => (old?.state === "running" ? { ...old, state: "stopped" } : old));
   };
+  /** The code of the latest check, as the stage got it. An attack from the check is played on a copy. */
+  const loaded = useRef<LoadedRepair | undefined>(undefined);
+  const attackKey = `puzzle-attack/${figure}`;
+  const conclude = (text: string, verdict: RepairVerdict) => {
+    setCheck({ text, state: "done", verdict });
+    recordPuzzleProgress(figure, { isRepaired: verdict.outcome === "holds" });
+  };
+  // The reader may find an attack that the check misses. It overrules the verdict, and later checks try it first.
+  useLayoutEffect(() => {
+    const { harm, error, moves } = game.position;
+    const problem = error ?? harm;
+    if (problem === undefined || !check || !game.repair || game.repair !== loaded.current) return;
+    // Code that fails on starting is for the check to report.
+    if (moves.length === 0) return;
+    stop();
+    writeStored(attackKey, formatMoves(moves));
+    const message = `${problem} You found this attack yourself, and the next check will try it too.`;
+    conclude(check.text, { outcome: error === undefined ? "beaten" : "failed", message });
+  }, [game.position]);
   const start = () => {
+    const knownAttack = readStored(attackKey);
+    loaded.current = undefined;
     const { text } = saved;
     stop();
     playback.show([]);
     setCheck({ text, state: "running" });
-    client.send({ slug, name, original, text }, (reply) => {
+    client.send({ slug, name, original, text, knownAttack }, (reply) => {
       if ("progress" in reply) setCheck({ text, state: "running", progress: reply.progress });
-      else if ("compiled" in reply) game.load({ text, compiled: reply.compiled }, []);
-      else if ("error" in reply) setCheck({ text, state: "error", error: reply.error });
+      else if ("compiled" in reply) {
+        loaded.current = { text, compiled: reply.compiled, seed: stageSeed };
+        game.load(loaded.current, []);
+      } else if ("error" in reply) setCheck({ text, state: "error", error: reply.error });
       else if ("verdict" in reply) {
-        const { outcome, moves = [] } = reply.verdict;
-        setCheck({ text, state: "done", verdict: reply.verdict });
-        playback.show(moves);
-        if (outcome === "proved" || outcome === "bounded") recordPuzzleProgress(figure, { isRepaired: true });
+        const { attack } = reply.verdict;
+        conclude(text, reply.verdict);
+        if (loaded.current && attack) game.load({ ...loaded.current, seed: attack.seed }, []);
+        playback.show(attack?.moves ?? []);
       }
     });
   };

@@ -88,7 +88,6 @@ export function observe(system: System): Observed {
   ]);
   const sim = new Simulation({
     seed: 1,
-    throwsOnFailure: false,
     nodes: Object.fromEntries(nodeIds.map((id) => [id, () => createNode(system, logEvent) as never])),
     applications: { c1: minorityClient, r1: reader, c2: majorityClient, c3: auditor } as never,
   });

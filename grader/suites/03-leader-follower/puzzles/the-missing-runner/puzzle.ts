@@ -63,6 +63,7 @@ export const puzzle = definePuzzle({
     (id) =>
       `deliver.ann.n2.SignUp deliver.n2.n1.Ship deliver.n2.n3.Ship request.mgr.Failover drop.mgr.${id}.Freeze`,
   ),
+  outages: [{ node: "n1" }, { node: "n3" }, { node: "n2", afterAnswerTo: "ann" }],
   hints: [
     "Any two servers include one that has Ann's entry. Does mgr have to choose that one?",
     "Get Ann confirmed without letting n1 catch up. Then let n1 be one of the two that mgr hears from.",

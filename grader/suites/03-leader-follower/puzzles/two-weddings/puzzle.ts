@@ -47,6 +47,7 @@ export const puzzle = definePuzzle({
       ? undefined
       : "Ann must get the hall, and the new leader must tell Bob that it is hers.",
   setbacks: ["deliver.ann.n1.Book deliver.n1.n3.Entry request.n2.TakeOver drop.n2.n1.Ask"],
+  outages: [{ node: "n3" }, { node: "n1", afterAnswerTo: "ann" }],
   hints: [
     "n3 tells n2 that Saturday is free. How long does that stay true?",
     "n1 needn't learn about the takeover. Slip its entry in after n3 has answered n2, but before n2's own entry arrives.",

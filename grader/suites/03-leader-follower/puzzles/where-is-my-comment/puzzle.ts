@@ -31,6 +31,13 @@ export const puzzle = definePuzzle({
       ? undefined
       : "Ann must see her comment, on a page that n2 serves.",
   setbacks: ["deliver.ann.n1.Post drop.n1.n2.Entry"],
+  outages: [
+    {
+      node: "n2",
+      findUnfinishedWork: (facts) =>
+        facts.sentToApp("ann").length > 0 ? undefined : "Ann's comment must be confirmed.",
+    },
+  ],
   hints: [
     "When n1 gives up on n2, who knows that n2 is retired?",
     "Keep everything that n1 sends away from n2, and let Ann's reload through.",

@@ -23,6 +23,7 @@ export const puzzle = definePuzzle({
       : undefined,
   findUnfinishedWork: (facts) => (hasRead(facts, true) ? undefined : "Ann's parcel must go to New Street."),
   setbacks: ["drop.ann.n2.Save drop.ann.n3.Save", "drop.ann.n1.Save"],
+  outages: ["n1", "n2", "n3", "spare"].map((node) => ({ node })),
   hints: [
     "2 + 2 > 3, but how many servers are there?",
     "Let the spare supply one of the two acks, and have the read ask the replicas that are left.",

@@ -34,6 +34,7 @@ export const puzzle = definePuzzle({
     findVersionSeen(facts, 2) === 1
       ? undefined
       : "Bob's second read must return version 1, which Ann has written by then.",
+  outages: code.replicas.map((node) => ({ node })),
   hints: [
     "Does Ann's write have to finish?",
     "Let her write reach one replica. Which two must each read hear from?",

@@ -51,6 +51,7 @@ export const puzzle = definePuzzle({
     `deliver.bob.tokyo.Buy deliver.tokyo.paris.Need drop.paris.tokyo.Give fire.paris.timeout
       deliver.paris.tokyo.Query deliver.tokyo.paris.Missing`,
   ],
+  outages: [{ node: "tokyo" }],
   hints: [
     "Tokyo says that the transfer didn't arrive. Does that mean that it won't?",
     "Let the question overtake the transfer, and keep Ann's order back until Paris has restocked.",

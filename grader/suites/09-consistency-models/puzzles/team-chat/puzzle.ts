@@ -32,6 +32,15 @@ export const puzzle = definePuzzle({
       : "Everyone must end up seeing all three posts.",
   // Two posts cross, so no rule may depend on everyone seeing them in the same order.
   setbacks: ["request.ann.Write request.cat.Write"],
+  outages: code.team.map((node) => ({
+    node,
+    findUnfinishedWork(facts) {
+      const post = node === "ann" ? otherQuestion : question;
+      const hasSeen = (person: string) => listScreens(facts, person).some((texts) => texts.includes(post));
+      const left = code.team.find((person) => person !== node && !hasSeen(person));
+      return left && `The post "${post}" must reach ${left}'s screen.`;
+    },
+  })),
   hints: [
     "What is at the bottom of Bob's screen when he finishes typing?",
     "Slip in a post whose author hadn't seen Ann's question, while Bob is typing.",

@@ -58,6 +58,7 @@ export const puzzle = definePuzzle({
   findUnfinishedWork: (facts) =>
     listHostsTold(facts, "ann").length > 0 ? undefined : "Ann must find out who gets the hall.",
   setbacks: ["drop.a1.ann.Promise drop.a2.ann.Promise drop.a3.ann.Promise"],
+  outages: code.acceptors.map((node) => ({ node })),
   hints: [
     "The promises on their way to Ann report no vote. When was that true?",
     "Ballot 1 can't win, so make Ann start another. Don't let the answers to her first Prepare go to waste.",

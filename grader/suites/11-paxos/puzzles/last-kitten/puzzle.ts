@@ -79,6 +79,7 @@ export const puzzle = definePuzzle({
   findUnfinishedWork: (facts) =>
     listOwnersTold(facts, "bob").length > 0 ? undefined : "Bob must find out who gets the kitten.",
   setbacks: ["crash.a1 restart.a1 crash.a2 restart.a2"],
+  outages: acceptors.map((node) => ({ node })),
   hints: [
     "Once Bob has two promises that report no vote, what stops Ann's Accept?",
     "An acceptor that has promised but not yet voted has nothing on its disk. Restart one, and let Ann reach it first.",

@@ -42,6 +42,7 @@ export const puzzle = definePuzzle({
     "fire.n1.election drop.n1.n2.Ask drop.n1.n3.Ask",
     "fire.n3.election drop.n3.n1.Ask deliver.n3.n2.Ask",
   ],
+  outages: Object.keys(startingStates).map((node) => ({ node })),
   hints: [
     "Suppose that Ann's entry is on both n1 and n2. Would n2 still vote for n3?",
     "Let n1 win, and finish the sale with n2 alone. Keep n1's log away from n3, which then needs a term that n2 hasn't seen.",

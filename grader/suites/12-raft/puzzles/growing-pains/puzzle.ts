@@ -33,6 +33,7 @@ export const puzzle = definePuzzle({
     return hasGrown || !listRenters(facts).includes("Ann") ? undefined : "n4 and n5 must get the log too.";
   },
   setbacks: ["drop.n1.n2.Log drop.n1.n3.Log drop.n1.n4.Log drop.n1.n5.Log"],
+  outages: servers.map((node) => ({ node })),
   hints: [
     "How many servers make a majority for n1? How many for a server that hasn't received its log?",
     "Let n1 commit with the newcomers alone, and leave the other two to hold an election.",

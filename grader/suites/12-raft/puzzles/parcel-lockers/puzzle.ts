@@ -28,6 +28,7 @@ export const puzzle = definePuzzle({
   findUnfinishedWork: (facts) =>
     listLockers(facts).length > 0 ? undefined : "Some server must win an election, and hand out a locker.",
   setbacks: ["fire.n1.election deliver.n1.n2.Ask deliver.n1.n3.Ask drop.n2.n1.Vote drop.n3.n1.Vote"],
+  outages: code.servers.map((node) => ({ node })),
   hints: [
     "Watch a server that has voted. Does it remember its choice until the term ends?",
     "Start two candidates in one term. Let the winner's heartbeat reach the voter before the other request does.",

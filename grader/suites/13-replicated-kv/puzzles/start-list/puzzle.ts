@@ -55,6 +55,7 @@ export const puzzle = definePuzzle({
       ? undefined
       : "Bob's entry must be confirmed, and so must Ann's unless her lock has expired.",
   setbacks: ["fire.lock.expire", "drop.ann.lock.Check"],
+  outages: [{ node: "ann" }],
   hints: [
     "How much time can pass between Ann's check and the arrival of her write?",
     "Let her check succeed, and then let her lock expire. Bob has to read the list before her write lands.",

@@ -50,6 +50,7 @@ export const puzzle = definePuzzle({
     listGatesSeen(facts, 1).length > 0 && listGatesSeen(facts, 2).includes("B9")
       ? undefined
       : "Both of Bob's reads must be answered, and the second with gate B9.",
+  outages: [{ node: "n3", afterAnswerTo: "ann" }],
   hints: [
     "What does n1 do with a read that arrives while another is waiting?",
     "Get a follower to confirm term 1 for Bob's first read, and keep that answer until his second has arrived.",

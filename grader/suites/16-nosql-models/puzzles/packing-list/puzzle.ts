@@ -42,6 +42,15 @@ export const puzzle = definePuzzle({
     )
       ? undefined
       : "When the edits take turns, both phones must end up with all four new items, and without the axe.",
+  outages: [
+    {
+      node: "ann",
+      findUnfinishedWork: (facts) =>
+        listScreens(facts, "bob").some(({ items }) => items.includes("key"))
+          ? undefined
+          : "Bob must be able to add the key.",
+    },
+  ],
   hints: [
     "When does a device accept a list without asking what it was based on?",
     "Let Ann get two editions ahead of Bob without hearing from him, and deliver only her last one.",
