@@ -8,6 +8,8 @@ import { type Chip, keepFirstRows, type ServerFace } from "../chip.ts";
 import { summarize, summarizeMessage } from "../summarize.ts";
 import type { StageAction, StageActor, StageItem, StageView } from "./stage-view.ts";
 
+const dayMs = 86_400_000;
+
 /** The state of an actor that a `StageLook` may show. */
 export interface ShownActor {
   readonly id: string;
@@ -233,6 +235,7 @@ function narrateMove(move: Move): string[] {
     case "drop":
       return [`The network {fault:loses} ${move.from}'s ${move.type} to ${move.to}.`];
     case "advance":
+      if (move.ms > dayMs && move.ms % dayMs === 0) return [`The time is ${move.ms / dayMs} days later.`];
       return [`The time is ${formatSeconds(move.ms)} later.`];
     case "pause":
       return [`${move.node} is {fault:paused}, and won't notice.`];
