@@ -40,7 +40,8 @@ const hints: { readonly [node: string]: string } = {
   CreateTableAsStmt: "Use CREATE TABLE, and then INSERT … SELECT.",
   CreateSeqStmt: "Use a SERIAL or identity column.",
   PrepareStmt: "Use your driver's prepared statements.",
-  LockStmt: "Nothing blocks here. Use SELECT … FOR UPDATE, which makes a conflicting COMMIT fail.",
+  LockStmt:
+    "Nothing blocks here. Use SELECT … FOR UPDATE, which makes COMMIT fail on a conflict if the transaction also writes.",
 };
 const defaultHint =
   "It supports SELECT, INSERT, UPDATE, DELETE, MERGE, COPY, " +
@@ -94,8 +95,9 @@ function classify(node: Node, sql: string): Classification {
   if ("RenameStmt" in node && renamableObjects.includes(node.RenameStmt.renameType ?? ""))
     return { kind: "ddl" };
   if ("CreateSchemaStmt" in node) {
-    const { schemaname, if_not_exists } = node.CreateSchemaStmt;
-    if (schemaname === "public" && if_not_exists) return { kind: "noOp", tag: "CREATE SCHEMA", tables: [] };
+    const { schemaname, if_not_exists, authrole } = node.CreateSchemaStmt;
+    if (schemaname === "public" && if_not_exists && !authrole)
+      return { kind: "noOp", tag: "CREATE SCHEMA", tables: [] };
   }
   if ("VacuumStmt" in node) {
     const { rels = [], is_vacuumcmd } = node.VacuumStmt;

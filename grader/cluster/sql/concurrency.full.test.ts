@@ -1,39 +1,8 @@
 /* Interleaves sessions deterministically, over a store in memory: constraints under races, and schema changes under crashes. */
 
-import { loadModule } from "libpg-query";
-import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { Stream } from "#lib/random";
-import type { RequestExecutor } from "../api/store-client.ts";
-import { loadDataDirectory } from "./data-directory.ts";
-import { SqlEngine } from "./engine.ts";
-import { createEngineCaller } from "./engine-protocol.ts";
-import { EmbeddedPostgres } from "./pglite.ts";
-import { QueryProtocol } from "./query-protocol.ts";
-import { SqlSession } from "./session.ts";
-import { MemoryStore } from "./test-memory-store.ts";
-import { decodeRows, encodeMessage, encodeString, getType, SqlError } from "./wire.ts";
-
-await loadModule();
-const engine = new SqlEngine(await EmbeddedPostgres.open({ loadDataDir: await loadDataDirectory() }));
-const callEngine = createEngineCaller(async (request) => engine.handle(request));
-let memory: MemoryStore;
-beforeEach(() => {
-  engine.reset();
-  memory = new MemoryStore();
-});
-
-/** Opens a session, which returns the rows of some SQL as "1,10 2,20", or its SQLSTATE. */
-function connect(execute: RequestExecutor = (request) => memory.execute(request)) {
-  const client = { user: "ann", database: "ann", processId: 1, clientPort: 1, serverPort: 1 };
-  const protocol = new QueryProtocol(new SqlSession(callEngine, execute, client), callEngine, () =>
-    Promise.reject(),
-  );
-  return async (sql: string) => {
-    const messages = await protocol.handleBatch([encodeMessage("Q", encodeString(sql))]);
-    const error = messages.find((message) => getType(message) === "E");
-    return error ? new SqlError(error).code : decodeRows(messages).join(" ");
-  };
-}
+import { connect, engine, memory } from "./test-sessions.ts";
 
 /** Opens a session that awaits `onCommit` before each of its commits. If that returns false, the session's node is dead. */
 function connectWithHook(onCommit: (count: number) => Promise<boolean>) {

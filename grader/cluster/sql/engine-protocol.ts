@@ -66,8 +66,8 @@ export interface TableIndex {
   readonly table: string;
   /** The keys of a "primary" index are the IDs of the rows, so it has no entries. */
   readonly kind: "primary" | "unique" | "nonUnique";
-  /** Its columns or expressions. */
-  readonly columns: readonly { readonly sql: string; readonly type: string }[];
+  /** Its columns or expressions. `position` is that of a column's field in a stored record, from 1. */
+  readonly columns: readonly { readonly sql: string; readonly type: string; readonly position?: number }[];
   readonly predicate: string | null;
   /** A row has no entry if any of its values is NULL ("distinct"), or if all are ("matchFull"). */
   readonly nulls: "distinct" | "notDistinct" | "matchFull";
@@ -123,6 +123,8 @@ export interface AccessPlan {
   /** The foreign keys of the tables that it inserts into or updates, other than by cascades. */
   readonly checkedKeys: readonly ForeignKey[];
   readonly change?: TableChange | undefined;
+  /** For DDL, hashes of the whole schema before and after it. */
+  readonly schemas?: { readonly before: string; readonly after: string };
   /** Whether DDL, an exclusion constraint or FOR UPDATE depends on rows that are only read, which must be locked at any level. */
   readonly locksReads: boolean;
   /** Whether the statement has an ON CONFLICT clause. */
@@ -163,6 +165,10 @@ export interface EngineExecution {
   readonly sequences: SequenceValues;
   /** Whether the tables include every parent that a written row could refer to, so that PostgreSQL can check foreign keys. */
   readonly hasAllParents?: boolean;
+  /** Whether the outcome must have `proposals`. */
+  readonly reportsProposals?: boolean;
+  /** The seed of `random()`, from 0 to 1, so that evaluating the statement again doesn't draw other keys. */
+  readonly seed: number;
   /** A prefix for the hidden keys of new rows, which no other statement uses. */
   readonly hiddenKeyPrefix: string;
 }
@@ -175,6 +181,8 @@ export interface EngineOutcome {
   readonly error: Uint8Array | undefined;
   /** The changes to each table of the execution, in the same order. It is empty if the statement failed. */
   readonly changes: readonly TableChanges[];
+  /** On request, the rows that it tried to insert into each table, even if it then skipped them or failed. */
+  readonly proposals?: readonly (readonly { readonly id: string; readonly row: IndexedRow }[])[] | undefined;
   /** The sequences that the statement advanced. */
   readonly sequences: SequenceValues;
 }

@@ -88,7 +88,8 @@ CREATE VIEW engine.indexes AS
 SELECT relname AS name, own.storage_name AS "storageName", owner.storage_name AS table,
   indisprimary AS "isPrimary", indisunique AS "isUnique", NULL AS parent, pg_get_expr(indpred, indrelid) AS predicate,
   CASE WHEN indnullsnotdistinct THEN 'notDistinct' ELSE 'distinct' END AS nulls,
-  ARRAY(SELECT json_build_object('sql', pg_get_indexdef(indexrelid, i, false), 'type', format_type(atttypid, -1))
+  ARRAY(SELECT json_build_object('sql', pg_get_indexdef(indexrelid, i, false), 'type', format_type(atttypid, -1),
+      'position', indkey[i - 1])
     FROM generate_series(1, indnkeyatts) i JOIN pg_attribute
       ON attrelid = CASE indkey[i - 1] WHEN 0 THEN indexrelid ELSE indrelid END AND attnum = coalesce(nullif(indkey[i - 1], 0), i)
     ORDER BY i) AS columns
@@ -108,6 +109,37 @@ FROM engine.relations own JOIN pg_constraint k ON k.oid = own.relation JOIN engi
 const sequencesView = `
 CREATE VIEW engine.sequences AS
 SELECT storage_name, relation, seqstart FROM engine.relations JOIN pg_sequence ON seqrelid = relation`;
+
+/** Describes all that the supported DDL can change. Object IDs are left out, since an equal definition may get a new one. */
+const definitionsView = `
+CREATE VIEW engine.definitions AS
+SELECT ROW(relname, relkind, reloptions, storage_name,
+  CASE relkind WHEN 'v' THEN pg_get_viewdef(c.oid) WHEN 'i' THEN pg_get_indexdef(c.oid) END,
+  ARRAY(SELECT ROW(attname, atttypid, atttypmod, attcollation, attnotnull, pg_get_expr(adbin, adrelid))::text
+    FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum),
+  ARRAY(SELECT ROW(conname, pg_get_constraintdef(k.oid), r.storage_name)::text
+    FROM pg_constraint k LEFT JOIN engine.relations r ON r.relation = k.oid WHERE conrelid = c.oid ORDER BY conname))::text AS definition
+FROM pg_class c LEFT JOIN engine.relations ON relation = c.oid WHERE relnamespace = 'public'::regnamespace`;
+
+/** Lists the unique indexes that compare a column as another type, whereas index keys follow the column's own equality. */
+const foreignClassesView = `
+CREATE VIEW engine.foreign_classes AS
+SELECT indexrelid, opcname
+FROM engine.relations JOIN pg_index ON indexrelid = relation CROSS JOIN generate_series(1, indnkeyatts) i
+  JOIN pg_opclass o ON o.oid = indclass[i - 1] JOIN pg_type t ON t.oid = opcintype JOIN pg_attribute
+    ON attrelid = CASE indkey[i - 1] WHEN 0 THEN indexrelid ELSE indrelid END AND attnum = coalesce(nullif(indkey[i - 1], 0), i)
+WHERE indisunique AND opcintype <> atttypid AND typtype <> 'p' AND typname NOT IN ('text', 'inet', 'name')`;
+
+/** The SQLSTATE, which is ours, of a notice that reports a row to the engine. Unlike a write, a notice outlives an error. */
+export const proposalCode = "01W01";
+
+const reportProposal = `
+CREATE FUNCTION engine.report_proposal() RETURNS trigger LANGUAGE plpgsql
+SET datestyle = 'ISO' SET intervalstyle = 'postgres' SET extra_float_digits = 1 AS $$
+BEGIN
+  RAISE INFO USING ERRCODE = '${proposalCode}', MESSAGE = json_build_array(TG_TABLE_NAME, NEW::text);
+  RETURN NEW;
+END $$`;
 
 /** The built-in versions of these functions describe the engine's process, so they are replaced by reads of a setting. */
 const connectionFunctions = [
@@ -135,6 +167,9 @@ ${registerRelations};
 ${tablesView};
 ${indexesView};
 ${sequencesView};
+${definitionsView};
+${foreignClassesView};
+${reportProposal};
 ${connectionFunctions.join(";\n")};
 DO $$ DECLARE revoked regprocedure; BEGIN
   FOR revoked IN SELECT oid FROM pg_proc WHERE proname ~ '${revokedFunctions}' LOOP

@@ -1,7 +1,7 @@
 /* What the engine knows about the clients' tables, and how their rows are stored. */
 
 import type { ForeignKey, TableChange, TableIndex, TableSchema } from "./engine-protocol.ts";
-import { haveComparableKeys, normalize } from "./index-keys.ts";
+import { haveComparableKeys, normalize, splitRecord } from "./index-keys.ts";
 import type { EmbeddedPostgres } from "./pglite.ts";
 import { createUnsupportedError } from "./wire.ts";
 
@@ -95,7 +95,7 @@ export function selectRecord({ columns }: EngineTable): string {
 
 /** Converts a stored record to the table's current columns. */
 export function upgradeRecord({ columns }: EngineTable, record: string): string {
-  const stored = [...record.matchAll(/[(,]((?:"[^"]*")+|[^,)]*)/g)].map(([, field]) => field!);
+  const stored = splitRecord(record);
   const quote = (text: string | null) => (text === null ? "" : `"${text.replace(/["\\]/g, "$&$&")}"`);
   return `(${columns.flatMap(({ sql, missing }, i) => (sql === null ? [] : [stored[i] ?? quote(missing)]))})`;
 }

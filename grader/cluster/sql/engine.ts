@@ -10,29 +10,27 @@ import {
   type EngineRequest,
   type EngineResponse,
   type EngineScope,
-  type IndexedRow,
   type SequenceValues,
   type SqlClientIdentity,
   stillReplayingCode,
-  type TableChanges,
   type TableRows,
 } from "./engine-protocol.ts";
+import { findChanges, type IdsByLocation, selectRows, watchProposals } from "./engine-rows.ts";
 import { engineRole, initialClientRole } from "./engine-schema.ts";
 import {
   describeChange,
   type EngineTable,
   isOutdated,
   listTables,
-  selectId,
-  selectRecord,
   toTableSchema,
   upgradeRecord,
 } from "./engine-tables.ts";
-import { encodeIndexKey, normalize, selectIndexValues } from "./index-keys.ts";
-import { createLimitError, maxTransferBytes, maxWrittenRows } from "./limits.ts";
+import { normalize } from "./index-keys.ts";
+import { createLimitError, maxTransferBytes } from "./limits.ts";
 import type { EmbeddedPostgres } from "./pglite.ts";
 import {
   createSerializationError,
+  createUnsupportedError,
   decodeRows,
   encodeInt16,
   quoteIdentifier,
@@ -52,9 +50,6 @@ const lossySetting = /^SET (datestyle = '(?!ISO)|extra_float_digits = '[-0]|inte
 const becomeEngine = [`SET LOCAL SESSION AUTHORIZATION ${engineRole}`, "RESET ALL"];
 const register = ({ id, truncatedTables }: CatalogEntry) =>
   `SELECT engine.register(${quoteLiteral(id)}, ARRAY[${truncatedTables.map(quoteLiteral)}]::regclass[])`;
-
-/** The IDs of a table's loaded rows by their `ctid`, which changes when a row is updated. */
-type IdsByLocation = ReadonlyMap<string, string>;
 
 /**
  * Evaluates SQL without storing any data. Its tables are always empty: a statement is given the rows that it needs, runs,
@@ -117,7 +112,6 @@ export class SqlEngine implements EngineMethods {
 
   plan(scope: EngineScope, query: BoundQuery, entry: CatalogEntry | undefined): AccessPlan {
     return this.#withScratchTransaction(scope, (tables) => {
-      this.#becomeClient(scope);
       const plan = entry ? this.#planDdl(scope, query, entry, tables) : this.#planQuery(scope, query, tables);
       // The snapshot holds the rows in their old format, or lacks the table altogether.
       const changed = plan.tables.find(
@@ -142,7 +136,13 @@ export class SqlEngine implements EngineMethods {
       const findAdvanced = () => (hasSequences ? this.#findAdvancedSequences(sequences) : new Map());
       if (hasSequences) this.#setSequences(sequences);
       const checks = execution.hasAllParents ? ["SET LOCAL session_replication_role = replica"] : [];
-      this.#postgres.query(...checks, "SAVEPOINT statement");
+      const listProposals = execution.reportsProposals
+        ? watchProposals(
+            this.#postgres,
+            execution.tables.map(({ storageName }) => findTable(tables, storageName)!),
+          )
+        : undefined;
+      this.#postgres.query(...checks, `SELECT setseed(${execution.seed})`, "SAVEPOINT statement");
       this.#becomeClient(scope);
       let messages: Buffer;
       try {
@@ -155,6 +155,7 @@ export class SqlEngine implements EngineMethods {
           messages: Buffer.alloc(0),
           error: error.response,
           changes: [],
+          proposals: listProposals?.(),
           sequences: findAdvanced(),
         };
       }
@@ -169,13 +170,14 @@ export class SqlEngine implements EngineMethods {
       return {
         messages,
         error: undefined,
+        proposals: listProposals?.(),
         changes: execution.tables.map(({ storageName, isWritten }, i) => {
           const table = findTable(tablesAfter, storageName);
           if (!table || !isWritten) return new Map();
           const isParent = tables.some(({ foreignKeys }) =>
             foreignKeys.some((key) => key.parentIndex.table === storageName),
           );
-          return this.#findChanges(table, loadedIds[i]!, {
+          return findChanges(this.#postgres, table, loadedIds[i]!, {
             hiddenKeyPrefix,
             isDdl: entry !== undefined,
             isParent,
@@ -197,7 +199,8 @@ export class SqlEngine implements EngineMethods {
           .map(([location]) => ids.get(location!)!);
       };
       this.#setSequences(new Map());
-      this.#postgres.query("SAVEPOINT backfill");
+      // A statement that is evaluated twice rewinds the generator, so two batches could otherwise draw the same values.
+      this.#postgres.query(`SELECT setseed(${Math.random()})`, "SAVEPOINT backfill");
       let ids: string[] | undefined;
       try {
         const loadedIds = loadInOrder(findTable(tables, storageName)!);
@@ -213,20 +216,23 @@ export class SqlEngine implements EngineMethods {
       }
       const table = findTable(this.#listTables(), storageName)!;
       const order = ids ?? loadInOrder(table);
-      return { rows: new Map(this.#selectRows(table, rows.size).map(({ row }, i) => [order[i]!, row])) };
+      return {
+        rows: new Map(selectRows(this.#postgres, table, rows.size).map(({ row }, i) => [order[i]!, row])),
+      };
     });
   }
 
   #planQuery(
-    { settings }: EngineScope,
+    scope: EngineScope,
     query: BoundQuery,
     tables: readonly EngineTable[],
   ): Omit<AccessPlan, "catalogVersion"> {
+    this.#becomeClient(scope);
     const root = query.copy ? this.#explainCopy(query.copy.table) : this.#explain(query);
     return findAccesses(root, tables, (array, type) => {
       if (
         /time|date|ts|interval|real|double/.test(type) &&
-        settings.some((setting) => lossySetting.test(setting))
+        scope.settings.some((setting) => lossySetting.test(setting))
       )
         return undefined;
       const select = `SELECT ${normalize("v", type)} FROM unnest(${array}) v WHERE v IS NOT NULL`;
@@ -265,9 +271,25 @@ export class SqlEngine implements EngineMethods {
     // PostgreSQL gives a table a new file when it rewrites the rows.
     const filesSql = "SELECT relname, relfilenode FROM pg_class WHERE relnamespace = 'public'::regnamespace";
     const getFiles = () => new Map(this.#postgres.query(filesSql) as [string, string][]);
+    const hashSchema = () =>
+      this.#postgres
+        .query("SELECT md5(string_agg(definition, '' ORDER BY definition)) FROM engine.definitions")
+        .join();
+    const listForeignClasses = () =>
+      new Map(this.#postgres.query("TABLE engine.foreign_classes") as [string, string][]);
     const oldFiles = getFiles();
+    const oldSchema = hashSchema();
+    const oldClasses = listForeignClasses();
+    this.#becomeClient(scope);
     this.#postgres.run(query, "execute");
     this.#postgres.query(...becomeEngine, register(entry));
+    // A catalog from release 1.2 may have such an index already, and must still be replayed.
+    for (const [index, name] of listForeignClasses())
+      if (!oldClasses.has(index))
+        throw createUnsupportedError(
+          `a unique index with ${name} on a column of another type`,
+          "Leave the operator class out, or index a cast of the column.",
+        );
     const newFiles = getFiles();
     const after = this.#listTables();
     const affected = before.flatMap((table) => {
@@ -286,6 +308,7 @@ export class SqlEngine implements EngineMethods {
       writable: affected.flatMap(({ changed }) => (changed ? [toTableSchema(changed)] : [])),
       checkedKeys: [],
       change: affected.find(({ change }) => change)?.change,
+      schemas: { before: oldSchema, after: hashSchema() },
       locksReads: true,
       isUpsert: false,
     };
@@ -423,52 +446,6 @@ export class SqlEngine implements EngineMethods {
       ...setCheckCount(checkCount),
     );
     return new Map([...rows.keys()].map((id, i) => [locations[i]![0]!, id]));
-  }
-
-  /** Returns a table's rows in their physical order. */
-  #selectRows(table: EngineTable, limit: number): { location: string; id: string; row: IndexedRow }[] {
-    const { indexes } = toTableSchema(table);
-    const fields = ["ctid", selectId(table), selectRecord(table), ...indexes.map(selectIndexValues)];
-    const rows = this.#postgres.query(`SELECT ${fields} FROM ${table.sqlName} LIMIT ${limit}`);
-    return (rows as [string, string, string, ...string[]][]).map(([location, id, value, ...indexValues]) => {
-      const keys = indexes.flatMap((index, i) => {
-        const key = indexValues[i] ? encodeIndexKey(index, JSON.parse(indexValues[i])) : undefined;
-        return key === undefined ? [] : [[index.storageName, key]];
-      });
-      return { location, id, row: { value, derived: Object.fromEntries(keys) } };
-    });
-  }
-
-  /** Compares a table with the rows that were loaded. It stops once there are too many to commit, which the node then reports. */
-  #findChanges(
-    table: EngineTable,
-    loadedIds: IdsByLocation,
-    { hiddenKeyPrefix, isDdl, isParent }: { hiddenKeyPrefix: string; isDdl: boolean; isParent: boolean },
-  ): TableChanges {
-    const rows = this.#selectRows(table, loadedIds.size + maxWrittenRows + 1);
-    // Even `SET v = v` moves a row. That is a write too, and the usual way to force a conflict at snapshot isolation.
-    const locations = new Set(rows.map(({ location }) => location));
-    const replaced = new Map([...loadedIds].filter(([location]) => isDdl || !locations.has(location)));
-    const written = rows.filter(({ location }) => isDdl || !loadedIds.has(location));
-    // If parents trade keys, their children must follow, so the keys alone don't tell which row is which.
-    const previousIds =
-      isParent && !isDdl && replaced.size > 0 ? this.#followUpdates(table, replaced) : undefined;
-    const freeIds = replaced.values();
-    const changes = new Map<string, IndexedRow | null>([...replaced.values()].map((id) => [id, null]));
-    for (const [i, { location, id: key, row }] of written.entries()) {
-      const id = table.primaryKey ? key : (freeIds.next().value ?? `${hiddenKeyPrefix}-${i}`);
-      changes.set(id, { ...row, previousId: previousIds ? previousIds.get(location) : id });
-    }
-    return changes;
-  }
-
-  /** Returns the same IDs by the locations of their rows' newest versions. */
-  #followUpdates({ sqlName }: EngineTable, ids: IdsByLocation): IdsByLocation {
-    const locations = `ARRAY[${[...ids.keys()].map(quoteLiteral)}]::tid[]`;
-    const moves = this.#postgres.query(
-      `SELECT old, currtid2(${quoteLiteral(sqlName)}, old) FROM unnest(${locations}) old`,
-    );
-    return new Map(moves.map(([from, to]) => [to!, ids.get(from!)!]));
   }
 
   /** Sets every sequence, because a rollback doesn't undo what earlier statements did to them. */

@@ -77,3 +77,16 @@ export function encodeIndexKey(
 export function decodeIndexKey({ columns }: TableIndex, key: string): (string | null)[] {
   return columns.length === 1 ? [key] : JSON.parse(key);
 }
+
+/** Returns the fields of a record in PostgreSQL's text format, still quoted. */
+export function splitRecord(record: string): string[] {
+  return [...record.matchAll(/[(,]((?:"[^"]*")+|[^,)]*)/g)].map(([, field]) => field!);
+}
+
+/** Returns whether two stored records that have the same key in an index write it differently, such as 1.0 and 1.00. */
+export function isKeyRespelled({ columns }: TableIndex, before: string, after: string): boolean {
+  return columns.some(
+    ({ type, position = 0 }) =>
+      !plainTypes.includes(type) && splitRecord(before)[position - 1] !== splitRecord(after)[position - 1],
+  );
+}

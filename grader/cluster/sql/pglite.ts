@@ -1,6 +1,6 @@
 import { PGlite, type PGliteOptions } from "@electric-sql/pglite";
 import type { BoundQuery } from "./engine-protocol.ts";
-import { engineSetupSql } from "./engine-schema.ts";
+import { engineSetupSql, proposalCode } from "./engine-schema.ts";
 import {
   createUnsupportedError,
   decodeRows,
@@ -34,6 +34,8 @@ export async function createDataDirectory(files: PGliteOptions = {}): Promise<Bl
 
 /** A synchronous connection to an in-memory PostgreSQL. Its methods throw a `SqlError` if a statement fails. */
 export class EmbeddedPostgres {
+  /** The rows that `engine.report_proposal` has reported. Whoever installs that trigger empties the list. */
+  readonly proposals: [table: string, record: string][] = [];
   readonly #database: PGlite;
 
   private constructor(database: PGlite) {
@@ -85,8 +87,13 @@ export class EmbeddedPostgres {
   }
 
   #checkResponse(messages: readonly Buffer[]): Buffer[] {
+    const isProposal = (message: Buffer) =>
+      getType(message) === "N" && new SqlError(message).code === proposalCode;
+    for (const notice of messages.filter(isProposal))
+      this.proposals.push(JSON.parse(new SqlError(notice).message));
     const response = messages.find((message) => getType(message) === "E");
-    if (!response) return messages.filter((message) => "tTnDCNHdc".includes(getType(message)));
+    if (!response)
+      return messages.filter((message) => "tTnDCNHdc".includes(getType(message)) && !isProposal(message));
     const error = new SqlError(response);
     if (error.message.startsWith("default conversion function for encoding"))
       throw createUnsupportedError("encodings other than UTF8");

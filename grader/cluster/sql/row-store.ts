@@ -19,6 +19,7 @@ import {
   setMembership,
   stripeCount,
 } from "./id-set.ts";
+import { isKeyRespelled } from "./index-keys.ts";
 import { getEntryKey } from "./key-layout.ts";
 import { maxWrittenRows } from "./limits.ts";
 import type { StoreTransaction } from "./store-transaction.ts";
@@ -122,14 +123,19 @@ export class RowStore {
     return found;
   }
 
-  /** Returns the keys of the parents that the changes delete or give another key. */
+  /** Returns the keys of the parents that the changes delete or give another key. As in PostgreSQL, 1.00 is another than 1.0. */
   listRemovedKeys({ parentIndex }: ForeignKey, changes: readonly RowChange[]): string[] {
     const parents = changes.filter(({ table }) => table.storageName === parentIndex.table);
     const successors = new Map(parents.map((change) => [change.row?.previousId, change]));
     return parents.flatMap(({ id }) => {
-      const key = getIndexKey(parentIndex, id, this.get(parentIndex.table, id));
+      const row = this.get(parentIndex.table, id);
+      const key = getIndexKey(parentIndex, id, row);
       const successor = successors.get(id);
-      const isKept = successor && getIndexKey(parentIndex, successor.id, successor.row) === key;
+      const isKept =
+        row &&
+        successor?.row &&
+        getIndexKey(parentIndex, successor.id, successor.row) === key &&
+        !isKeyRespelled(parentIndex, row.value, successor.row.value);
       return key === undefined || isKept ? [] : [key];
     });
   }
