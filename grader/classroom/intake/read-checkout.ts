@@ -138,6 +138,10 @@ function openRepository(folder: string): Git {
       );
     } catch (error) {
       const { code, stderr } = error as { code?: string; stderr?: Buffer };
+      if (code === "ETIMEDOUT")
+        throw new SubmissionError(
+          "git didn't finish reading it within a minute. If this machine was busy, run the command again.",
+        );
       const reason = code === "ENOBUFS" ? "it is too large" : (code ?? String(stderr).split("\n")[0]);
       throw new SubmissionError(
         `git can't read it (${reason}). Check that it is a full clone with a commit.`,

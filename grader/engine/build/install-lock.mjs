@@ -3,13 +3,22 @@
  * then sees no other live one. The files of dead processes are simply ignored, so there is no lock to break.
  */
 
-import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 
 const renewalMs = 2_000;
-/** A pid can be reused, as after a reboot, so a file that hasn't been renewed for this long doesn't count either. */
+/** A pid can be reused, as after a reboot, so a file that hasn't been renewed for this long needs a start time to count. */
 const leaseMs = 30_000;
+
+/** Returns what tells a process from a later one with its pid, or "" where there is no /proc. */
+function readStartTime(pid) {
+  try {
+    return readFileSync(`/proc/${pid}/stat`, "utf8").split(") ").at(-1).split(" ")[19];
+  } catch {
+    return "";
+  }
+}
 
 function isLive(folder, name) {
   const renewedAt = statSync(join(folder, name), { throwIfNoEntry: false })?.mtimeMs ?? 0;
@@ -18,7 +27,14 @@ function isLive(folder, name) {
   } catch (error) {
     if (error.code !== "EPERM") return false;
   }
-  return Math.abs(Date.now() - renewedAt) < leaseMs;
+  if (Math.abs(Date.now() - renewedAt) < leaseMs) return true;
+  // A process that was suspended has missed its renewals, but will go on installing.
+  try {
+    const startTime = readFileSync(join(folder, name), "utf8");
+    return startTime !== "" && startTime === readStartTime(name);
+  } catch {
+    return false;
+  }
 }
 
 /**
@@ -30,7 +46,7 @@ export async function withInstallLock(root, install) {
   const ownFile = join(folder, String(process.pid));
   mkdirSync(folder, { recursive: true });
   for (let attempt = 0; ; attempt++) {
-    writeFileSync(ownFile, "");
+    writeFileSync(ownFile, readStartTime(process.pid));
     if (!readdirSync(folder).some((name) => name !== String(process.pid) && isLive(folder, name))) break;
     rmSync(ownFile);
     if (attempt === 2) console.error("Waiting for another command to finish installing the packages.");
@@ -38,7 +54,7 @@ export async function withInstallLock(root, install) {
   }
   const files = [ownFile];
   const renew = () => {
-    for (const file of files) writeFileSync(file, "");
+    for (const file of files) writeFileSync(file, readStartTime(basename(file)));
   };
   const timer = setInterval(renew, renewalMs);
   try {

@@ -9,6 +9,7 @@ import {
   renameSync,
   rmSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -162,6 +163,24 @@ test("waits for another install, and has nothing left to do once that has ended"
   expect(await result).toBeUndefined();
   expect(listCalls()).toEqual([]);
 });
+
+test.runIf(process.platform === "linux")(
+  "waits for an install that is alive but has missed its renewals",
+  async () => {
+    const { root, write } = createProject([]);
+    const lock = `.workbook/installing/${process.ppid}`;
+    write(lock, readFileSync(`/proc/${process.ppid}/stat`, "utf8").split(") ").at(-1)!.split(" ")[19]!);
+    utimesSync(join(root, lock), 0, 0);
+    vi.mocked(console.error).mockClear();
+    const result = ensurePackages("learner", root);
+    await expect
+      .poll(() => vi.mocked(console.error).mock.calls.join())
+      .toContain("Waiting for another command");
+    write(lock, "the start time of an earlier process");
+    utimesSync(join(root, lock), 0, 0);
+    expect(await result).toBeUndefined();
+  },
+);
 
 test("asks the registry if npm's cache is too old to know a version", async () => {
   const fail =

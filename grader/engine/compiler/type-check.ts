@@ -97,6 +97,10 @@ function runTsc(folder: string): Promise<string> {
       output += chunk;
     });
     child.on("error", () => done(""));
-    child.on("close", () => done(output));
+    child.on("close", () => {
+      if (child.killed)
+        console.error("Type checking took too long and was stopped, so there may be unreported type errors.");
+      done(output);
+    });
   });
 }

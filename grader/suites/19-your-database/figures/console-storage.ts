@@ -11,14 +11,23 @@ function settle<T>(request: IDBRequest<T>): Promise<T> {
   });
 }
 
-/** Resolves to whether this tab got the lock, which it then keeps until it closes. */
-function acquireLock(): Promise<boolean> {
+function requestLock(options: LockOptions): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const holdForever = () => new Promise(() => resolve(true));
     navigator.locks
-      .request(name, { signal: AbortSignal.timeout(lockTimeoutMs) }, holdForever)
+      .request(name, options, (lock) => (lock ? holdForever() : resolve(false)))
       .catch((error) => (/^(Timeout|Abort)Error$/.test(error.name) ? resolve(false) : reject(error)));
   });
+}
+
+/** Resolves to whether this tab got the lock, which it then keeps until it closes. */
+async function acquireLock(): Promise<boolean> {
+  // A busy page can time out on a lock that nobody holds, so only `ifAvailable` may conclude that it is taken.
+  return (
+    (await requestLock({ ifAvailable: true })) ||
+    (await requestLock({ signal: AbortSignal.timeout(lockTimeoutMs) })) ||
+    (await requestLock({ ifAvailable: true }))
+  );
 }
 
 /**
