@@ -100,7 +100,7 @@ async function run(config: ClusterNodeConfig): Promise<void> {
     probe,
     config,
     self,
-    members: Object.keys(peerPorts),
+    members: config.members,
     disk: join(folder, `${self}.disk`),
     send: (to, message) => links.send(to, message),
     onStatus: (status) => sendToSupervisor({ type: "status", status }),

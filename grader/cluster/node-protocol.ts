@@ -40,6 +40,8 @@ export interface StoreProcessConfig {
 /** The configuration of a node in a supervised cluster. */
 export interface ClusterNodeConfig extends StoreProcessConfig {
   readonly self: NodeId;
+  /** Every node that the cluster has ever had. One that has been replaced has no ports. */
+  readonly members: readonly NodeId[];
   /** The ports on which nodes listen for each other. */
   readonly peerPorts: PortMap;
   /** The random string that opens every connection between two nodes of this cluster. */

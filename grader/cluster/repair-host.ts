@@ -56,7 +56,11 @@ export class RepairHost {
     // Writing to a process that has just died fails, and the "exit" event reports its death.
     child.on("error", () => {});
     child.on("exit", () => this.#child === child && this.#giveUp("its process has ended."));
-    const controller = { ...repairTiming, nodes: this.#supervisor.ids, ...this.#mover.describeIdleGroups() };
+    const controller = {
+      ...repairTiming,
+      nodes: [...this.#supervisor.nodes.keys()],
+      ...this.#mover.describeIdleGroups(),
+    };
     const folder = mkdtempSync(join(this.#folder, "controller-"));
     child.send({ ...this.#plan, controller, folder } satisfies ControllerProcessConfig);
   }
@@ -85,8 +89,7 @@ export class RepairHost {
   #relay({ node, message }: ControllerEnvelope): void {
     const { ids } = this.#supervisor;
     // In a partition, the controller is on the larger side.
-    if (!ids.includes(node) || 2 * ids.filter((id) => this.#supervisor.isCut(node, id)).length >= ids.length)
-      return;
+    if (!ids.includes(node) || this.#supervisor.isInMinority(node)) return;
     if (message.type === "Ping") this.#supervisor.instruct(node, message);
     if (message.type !== "MoveReplica") return;
     const { requestId, group, from, to } = message;

@@ -10,7 +10,6 @@ test("admits one move of a group at a time, and only to a node that was never a 
   expect(() => mover.start("s1", "n2", "n4")).toThrow("already moving");
   const moved = { type: "ReplicaMoved", requestId: mover.pending[0]!.requestId } as const;
   expect([mover.confirm(moved), mover.confirm(moved)]).toEqual(["move s1 n1 n3", undefined]);
-  expect(mover.suggestMoves("n2", ["n1", "n2", "n3", "n4"])).toEqual(["move s1 n2 n4"]);
   expect(mover.formatStatus()).toEqual(["s1 on n2 n3"]);
   expect(() => mover.start("s1", "n2", "n1")).toThrow("n1 is or was a member");
 });
@@ -43,4 +42,21 @@ test("a split excludes other changes of its group, and gives the child its paren
   expect(() => mover.startSplit("1.b")).toThrow("s4 already starts at 1.b");
   mover.start("s4", "n1", "n2");
   expect(() => mover.startSplit("1.c")).toThrow("s4 is already moving");
+});
+
+test("says why a group can't be repaired, and gives up a node only if its groups can do without it", () => {
+  const mover = new ReplicaMover({ s1: ["n1", "n2", "n4"] });
+  const { requestId } = mover.start("s1", "n1", "n3");
+  expect(mover.describeShortages(["n2", "n4"]).join()).toContain("its spare, n3, is unavailable");
+  expect(() => mover.assertReplaceable("n3", ["n1", "n2", "n4"])).toThrow("until");
+  mover.confirm({ type: "ReplicaMoved", requestId });
+  expect(mover.describeShortages(["n2", "n3", "n5"])).toEqual([]);
+  expect(mover.describeShortages(["n1", "n2", "n3"]).join()).toMatch(
+    /2 of 3 replicas and no spare.*replace n4/,
+  );
+  expect(mover.describeShortages(["n2", "n5"]).join()).toContain("needs a majority");
+  expect(() => mover.assertReplaceable("n4", ["n1", "n2", "n5"])).toThrow("no majority without it");
+  mover.assertReplaceable("n4", ["n2", "n3"]);
+  mover.evacuate("n4", "n6");
+  expect(mover.pending).toMatchObject([{ group: "s1", from: "n4", to: "n6" }]);
 });

@@ -35,6 +35,7 @@ export class ReplicaMover {
   pending: PlacementChanges["pending"];
   /** The range map, with the splits that are complete. */
   ranges = shardRanges;
+  readonly founders: GroupPlacement;
   readonly #completed: (MoveReplica | SplitRange)[] = [];
   readonly #save: () => void;
   readonly #members: Map<GroupId, readonly NodeId[]>;
@@ -48,6 +49,7 @@ export class ReplicaMover {
     saved: PlacementChanges = { completed: [], pending: [] },
     save: (changes: PlacementChanges) => void = () => {},
   ) {
+    this.founders = founders;
     this.#members = new Map(Object.entries(founders));
     for (const change of saved.completed) this.#apply(change);
     this.pending = saved.pending;
@@ -82,12 +84,41 @@ export class ReplicaMover {
     return [groups.join(", "), ...this.pending.map(({ requestId }) => `"${requestId}" is in progress`)];
   }
 
-  /** Returns the commands that would move a node's replicas to some of `nodes`. */
-  suggestMoves(from: NodeId, nodes: readonly NodeId[]): string[] {
-    return Object.entries(this.placement).flatMap(([group, members]) => {
-      const to = nodes.find((id) => !this.#hasJoined(group, id));
-      return to && members.includes(from) ? [`move ${group} ${from} ${to}`] : [];
+  /** Starts moving a node's replicas to its successor, in the groups that are idle. */
+  evacuate(id: NodeId, successor: NodeId): void {
+    for (const [group, members] of Object.entries(this.describeIdleGroups().groups))
+      if (members.includes(id)) this.start(group, id, successor);
+  }
+
+  /** Returns a sentence for each group that is short of replicas, and that can't be repaired with the `live` nodes. */
+  describeShortages(live: readonly NodeId[]): string[] {
+    return [...this.#members].flatMap(([group, members]) => {
+      const lost = members.filter((id) => !live.includes(id));
+      const move = this.#findPending(group);
+      if (lost.length === 0) return [];
+      const count = `${group} has ${members.length - lost.length} of ${members.length} replicas`;
+      if (move && "to" in move)
+        return live.includes(move.to) ? [] : `${count}, and its spare, ${move.to}, is unavailable too.`;
+      if (2 * lost.length >= members.length)
+        return `${count}, and needs a majority before it can be repaired.`;
+      if (live.some((id) => !this.#hasJoined(group, id))) return [];
+      return `${count} and no spare. Bring a node back, or add an empty one with: replace ${lost[0]}`;
     });
+  }
+
+  /** @throws UsageError unless the `live` nodes can rebuild all of a node's replicas now. */
+  assertReplaceable(id: NodeId, live: readonly NodeId[]): void {
+    const incoming = this.pending.find((change) => "to" in change && change.to === id);
+    if (incoming) throw new UsageError(`${id} can't be replaced until "${incoming.requestId}" is complete.`);
+    const groups = [...this.#members].filter(([, members]) => members.includes(id));
+    for (const [group, members] of groups) {
+      this.#requireIdle(group);
+      if (2 * members.filter((member) => live.includes(member)).length <= members.length)
+        throw new UsageError(
+          `${id} can't be replaced while ${group} has no majority without it, since acknowledged writes could be lost. ` +
+            "Bring the group's other members back first.",
+        );
+    }
   }
 
   #hasJoined(group: GroupId, id: NodeId): boolean {

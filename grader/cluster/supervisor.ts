@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { on } from "node:events";
-import { existsSync } from "node:fs";
+import { statSync } from "node:fs";
 import { join } from "node:path";
 import { bundleProgram } from "#engine/build/bundle-cache.mjs";
 import type { NodeId } from "#lib/sim";
@@ -57,17 +57,24 @@ export interface ClusterPlan extends Omit<StoreProcessConfig, "folder"> {
 export interface SupervisorOptions extends ClusterPlan {
   /** A folder with a disk for each node, which is left in place. By default, the disks are new, and `close` deletes them. */
   readonly folder?: string | undefined;
+  /** The nodes that have been replaced, in order. */
+  readonly retired?: readonly NodeId[] | undefined;
+  /** The nodes whose disks can't be empty. */
+  readonly writers?: readonly NodeId[] | undefined;
   readonly onEvent: (event: SupervisorEvent) => void;
 }
 
 /** Manages a cluster's node processes: starts, kills and pauses them, injects network faults, and cleans up. */
 export class Supervisor {
+  /** Every node that the cluster has ever had. One that has been replaced stays down. */
   readonly nodes = new Map<NodeId, ProcessStatus>();
   readonly engine = new EngineProcess();
   clientPorts: PortMap = {};
   /** The path of the program that the processes run, once the cluster is open. */
   program = "";
-  readonly #options: SupervisorOptions;
+  /** The nodes that haven't been replaced, in the order of their ports. */
+  ids: readonly NodeId[];
+  #options: SupervisorOptions;
   readonly #folder: string;
   readonly #processes = new Map<NodeId, ChildProcess>();
   readonly #linkFaults = new Map<NodeId, Map<NodeId, LinkFault>>();
@@ -80,13 +87,37 @@ export class Supervisor {
   constructor(options: SupervisorOptions) {
     this.#options = options;
     this.#folder = options.folder ?? createTempFolder();
-    for (let i = 1; i <= options.count; i++) {
-      this.nodes.set(`n${i}`, { state: "down", status: undefined, metrics: undefined, lastSeenMs: 0 });
-    }
+    this.ids = Array.from({ length: options.count }, () => this.#addNode());
+    for (const id of options.retired ?? []) this.#retire(id);
   }
 
-  get ids(): NodeId[] {
-    return [...this.nodes.keys()];
+  /** The ID that the next new node will have. */
+  get nextId(): NodeId {
+    return `n${this.nodes.size + 1}`;
+  }
+
+  #addNode(): NodeId {
+    const id = this.nextId;
+    this.nodes.set(id, { state: "down", status: undefined, metrics: undefined, lastSeenMs: 0 });
+    return id;
+  }
+
+  #retire(id: NodeId): void {
+    this.ids = this.ids.with(this.ids.indexOf(id), this.#addNode());
+  }
+
+  /**
+   * Gives the ports of a node that is down to a new one. A node's list of peers is fixed while it runs, so those that are
+   * running restart, and need the `founders`, which they would otherwise derive from the new list.
+   */
+  async replace(id: NodeId, founders: ClusterPlan["founders"]): Promise<void> {
+    const running = this.ids.filter((other) => this.nodes.get(other)!.state !== "down");
+    const successor = this.nextId;
+    await Promise.all(this.ids.map((other) => this.kill(other)));
+    this.#options = { ...this.#options, founders };
+    this.#retire(id);
+    this.#assignPorts();
+    for (const other of [...running, successor]) this.start(other);
   }
 
   /** Returns the highest-ranked node that claims to lead. A deposed leader may not know yet that it was replaced. */
@@ -99,19 +130,24 @@ export class Supervisor {
   async open(): Promise<void> {
     this.program = await bundleProgram("cluster-node");
     this.#ports = await reservePorts(this.ids.length);
-    const basePort = this.#ports.first;
+    this.#assignPorts();
+    for (const id of this.ids) this.start(id);
+  }
+
+  #assignPorts(): void {
+    const basePort = this.#ports!.first;
     this.clientPorts = Object.fromEntries(this.ids.map((id, i) => [id, basePort + i]));
     this.#peerPorts = Object.fromEntries(this.ids.map((id, i) => [id, basePort + 1_000 + i]));
-    for (const id of this.ids) this.start(id);
   }
 
   start(id: NodeId): void {
     const node = this.nodes.get(id)!;
     if (node.state !== "down") return;
-    const { count: _, onEvent, ...config } = this.#options;
+    const { count: _, writers, onEvent, ...config } = this.#options;
     const disk = join(this.#folder, `${id}.disk`);
-    if (config.folder !== undefined && !existsSync(disk)) {
-      const text = `${disk} is missing. With an empty disk, the node would forget writes that it has acknowledged.`;
+    const file = statSync(disk, { throwIfNoEntry: false });
+    if (file ? file.size === 0 && writers?.includes(id) : config.folder !== undefined) {
+      const text = `${disk} is ${file ? "empty" : "missing"}. If it started, the node would forget writes that it has acknowledged.`;
       return onEvent({ type: "disk failed", id, text });
     }
     const child = fork(this.program, [], {
@@ -143,6 +179,7 @@ export class Supervisor {
     child.send({
       ...config,
       self: id,
+      members: [...this.nodes.keys()],
       peerPorts: this.#peerPorts,
       peerSecret: this.#peerSecret,
       clientPorts: this.clientPorts,
@@ -193,6 +230,11 @@ export class Supervisor {
   isCut(from: NodeId, to: NodeId): boolean {
     const fault = this.#linkFaults.get(from)?.get(to);
     return fault?.isCut === true || fault?.lossRate === 1;
+  }
+
+  /** Returns whether a node is cut off from at least half of the cluster. */
+  isInMinority(id: NodeId): boolean {
+    return 2 * this.ids.filter((other) => this.isCut(id, other)).length >= this.ids.length;
   }
 
   /** Releases every gateway. Given a phase, each then holds its next commit there, even if its node starts later. */

@@ -17,6 +17,8 @@ const fs = {
   onStep: (_name: string) => {},
 };
 
+const identity = { owner: "n", markPath: "mark" };
+
 const find = (path: string) =>
   fs.names.get(path) ?? fs.names.set(path, { written: Buffer.of(), synced: Buffer.of() }).get(path)!;
 const truncateSync = (path: string, length: number) =>
@@ -39,6 +41,10 @@ const systemCalls = {
       fs.onStep("write");
       file.written = Buffer.concat([file.written, part]);
     }
+  },
+  writeSync(file: Inode, text: string) {
+    fs.onStep("write");
+    file.written = Buffer.from(text);
   },
   fsyncSync(file: Inode | ".") {
     fs.onStep("fsync");
@@ -67,12 +73,16 @@ const node: AnyNode = {
 async function run(failingStep = 0) {
   const states: { files: [string, Buffer][]; acknowledged: number }[] = [];
   const steps: string[] = [];
-  const disk = new FileDisk("disk", systemCalls as never);
+  const disk = new FileDisk("disk", identity, systemCalls as never);
   let acknowledged = 0;
   const capture = () => {
     for (const names of process.platform === "win32" ? [fs.names] : [fs.names, fs.syncedNames])
       for (const part of ["written", "synced"] as const)
-        states.push({ files: [...names].map(([name, file]) => [name, file[part]]), acknowledged });
+        for (const markPart of ["written", "synced"] as const)
+          states.push({
+            files: [...names].map(([name, file]) => [name, file[name === "mark" ? markPart : part]]),
+            acknowledged,
+          });
   };
   const send = (_to: string, count: unknown) => {
     acknowledged = Math.max(acknowledged, count as number);
@@ -110,7 +120,7 @@ async function run(failingStep = 0) {
 
 function expectRecovery({ files, acknowledged }: Awaited<ReturnType<typeof run>>["states"][number]): void {
   fs.names = new Map(files.map(([name, bytes]) => [name, { written: bytes, synced: bytes }]));
-  const disk = new FileDisk("disk", systemCalls as never);
+  const disk = new FileDisk("disk", identity, systemCalls as never);
   const { entries } = disk.open();
   expect(entries.length).toBeGreaterThanOrEqual(acknowledged);
   expect(entries).toEqual(entries.map((_, i) => i + 1));
@@ -130,7 +140,7 @@ test("a batch shares one sync, and no crash during a write or a compaction loses
 test("no failed system call loses what was acknowledged, and a node outlives a failed rename", async () => {
   for (const [i, name] of (await run()).steps.entries()) {
     const { states, acknowledged } = await run(i + 1);
-    states.slice(-4).forEach(expectRecovery);
+    states.slice(-8).forEach(expectRecovery);
     if (name === "rename") expect(acknowledged).toBe(15);
   }
 });

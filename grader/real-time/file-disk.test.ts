@@ -1,7 +1,7 @@
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { FileDisk } from "./file-disk.ts";
 
 const tempDir = mkdtempSync(join(tmpdir(), "workbook-"));
@@ -105,4 +105,52 @@ test("compacts a mostly obsolete file while it is open, without changing its con
   const next = disk.open();
   expect([next.records.get("a"), next.first, next.entries]).toEqual([2_999, 2, [2, 3, 4, 5]]);
   disk.close();
+});
+
+/** Syncs some values on a disk that has a sync mark. Returns the file as it was after each. */
+function writeMarked(name: string, values: readonly string[], owner = name) {
+  const path = join(tempDir, name);
+  const markPath = `${path}-mark`;
+  const disk = new FileDisk(path, { owner, markPath });
+  onTestFinished(() => disk.close());
+  disk.open();
+  const versions = values.map((value) => {
+    disk.write({ write: "set", records: { value } });
+    disk.sync();
+    return readFileSync(path);
+  });
+  const openAs = (bytes: Buffer) => {
+    writeFileSync(path, bytes);
+    return readKeys(disk);
+  };
+  return { path, markPath, versions, last: readFileSync(path), openAs };
+}
+
+test("with a mark, refuses a file that is truncated at any byte, but recovers from a write that was never synced", () => {
+  const { path, last, openAs } = writeMarked("n1", ["a", "b"]);
+  for (let length = 0; length < last.length; length++) {
+    expect(() => openAs(last.subarray(0, length))).toThrow("truncated or replaced");
+    expect(readFileSync(path)).toHaveLength(length);
+  }
+  expect(openAs(Buffer.concat([last, last.subarray(0, 20)]))).toEqual({ value: "b" });
+});
+
+test("refuses an older file, even a longer one, and the same writes from another node or cluster", () => {
+  const values = ["a".repeat(100_000), "b".repeat(40_000), "c"];
+  const { versions, markPath, last, openAs } = writeMarked("n2", values);
+  expect(versions[0]!.length).toBeGreaterThan(last.length);
+  for (const bytes of [...versions.slice(0, -1), writeMarked("elsewhere", values, "n2").last])
+    expect(() => openAs(bytes)).toThrow("truncated or replaced");
+  writeFileSync(markPath, "[[[0");
+  expect(() => openAs(last)).toThrow(`${markPath} is damaged`);
+  rmSync(markPath);
+  expect(() => openAs(writeMarked("n3", values).last)).toThrow("is the disk of n3");
+  expect(openAs(last)).toEqual({ value: "c" });
+});
+
+test("opens a file that has never had a mark, and protects it from then on", () => {
+  const { bytes } = writeBalances("n4");
+  const { last, openAs } = writeMarked("n4", []);
+  expect(() => openAs(bytes.subarray(0, bytes.length / 3))).toThrow("truncated or replaced");
+  expect(openAs(last)).toEqual({ balance: 3000 });
 });

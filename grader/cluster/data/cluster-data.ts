@@ -21,7 +21,7 @@ import type { StoreDefinition } from "../stores/store.ts";
 import { lockFolder } from "./folder-lock.ts";
 
 const manifestName = "cluster.json";
-const diskPattern = /^n\d\.disk(\.next)?$/;
+const diskPattern = /^(n\d+\.disk(\.next)?|synced-n\d+)$/;
 /** The version of the manifest and of the disk files. */
 const fileFormatVersion = 1;
 
@@ -46,6 +46,8 @@ export interface ClusterManifest extends ClusterShape {
   /** Each group's initial members. They are saved, because the learner's code may place them differently tomorrow. */
   readonly founders?: NodeStatus["placement"];
   readonly changes?: PlacementChanges;
+  /** The nodes that have been replaced, in order. Each successor has the next number after `count`. */
+  readonly retired?: readonly string[];
   readonly migration?: MigrationProgress;
 }
 
@@ -131,9 +133,24 @@ export class ClusterData {
     return (this.saved?.runCount ?? 0) > 1;
   }
 
-  /** Returns the names of the disk files. */
+  /** Returns the names of the disk files and their sync marks. */
   listDisks(): string[] {
     return readdirSync(this.folder).filter((name) => diskPattern.test(name));
+  }
+
+  /** Returns the nodes that are known to have written, which matters for the disks of release 1.2, as they have no marks. */
+  listWriters({ usesEveryDisk }: StoreDefinition): string[] {
+    if (!this.saved?.markers.length) return [];
+    const { count, founders = {}, changes } = this.saved;
+    if (usesEveryDisk) return Array.from({ length: count }, (_, i) => `n${i + 1}`);
+    const joined = changes?.completed.flatMap((change) => ("to" in change ? change.to : [])) ?? [];
+    return [...Object.values(founders).flat(), ...joined];
+  }
+
+  /** Creates the empty disk of a node's successor, and then records that the node will never run again. */
+  retireNode(id: string, successor: string): void {
+    closeSync(openSync(join(this.folder, `${successor}.disk`), "a"));
+    this.save({ retired: [...(this.saved?.retired ?? []), id] });
   }
 
   /** Returns the lines that tell the user where the data is. */

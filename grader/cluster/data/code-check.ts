@@ -109,20 +109,20 @@ export async function checkCode(
   if (!saved || saved.markers.length === 0 || saved.codeHash === (await hashCode(plan))) return;
   print("The code has changed since it last ran. Trying it on a copy of the disks…");
   const problem = await tryOnCopy(data, store, plan);
-  if (problem !== undefined)
-    throw data.createRefusal(
-      `was written by other code, and this code can't read it: ${problem}\nIf you undo the change, it will open again.`,
-    );
+  if (problem !== undefined) throw data.createRefusal(problem);
   data.save({ codeHash: undefined });
 }
 
-/** Returns what went wrong, if anything. */
+const blameCode = (evidence: string) =>
+  `was written by other code, and this code can't read it: ${evidence}\nIf you undo the change, it will open again.`;
+
+/** Returns the reason to refuse the data, if there is one. */
 async function tryOnCopy(
   data: ClusterData,
   store: StoreDefinition,
   plan: ClusterPlan,
 ): Promise<string | undefined> {
-  const { founders, markers } = data.saved!;
+  const { founders, markers, retired } = data.saved!;
   const folder = createTempFolder();
   let onCrash = (_problem: string) => {};
   const crash = new Promise<string>((resolve) => {
@@ -133,19 +133,26 @@ async function tryOnCopy(
     ...plan,
     folder,
     founders,
+    retired,
+    writers: data.listWriters(store),
     // A client that reconnects now would be told of commits that are about to be thrown away.
     refusesClients: true,
     onEvent(event) {
       if (event.type === "crashed" || event.type === "not started")
-        onCrash(`${event.id} crashed: ${event.text}`);
-      if (event.type === "disk failed") diskFailure = ` ${event.text.replace(folder, data.folder)}`;
+        onCrash(blameCode(`${event.id} crashed: ${event.text}`));
+      if (event.type === "disk failed") diskFailure = ` ${event.text.replaceAll(folder, data.folder)}`;
     },
   });
   const readMarkers = async () => {
     for (const id of markers) {
       const isFound = await hasMarker(supervisor, store, id, readTimeoutMs);
-      if (isFound === undefined) return `the cluster didn't answer a read.${diskFailure}`;
-      if (!isFound) return "the cluster started, but a write that it had acknowledged was missing.";
+      if (isFound === undefined)
+        return (
+          `couldn't be checked with the changed code, because the cluster didn't answer a read.${diskFailure}\n` +
+          "The cause may be the change, a lost disk or a busy machine. Try again, or undo the change."
+        );
+      if (!isFound)
+        return blameCode("the cluster started, but a write that it had acknowledged was missing.");
     }
     return undefined;
   };

@@ -1,6 +1,6 @@
 /* Stops the whole command in every way that a user can, and starts it again on the same data. */
 
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -60,6 +60,33 @@ test.each(isFull ? ["04", "05", "12", "13", "18"] : ["13"])(
     await terminal.waitForStatus(clientsAreServed);
     await quit(terminal);
     expect(terminal.output).toMatch(/Reopened the data.*Valid: /s);
+  },
+);
+
+test.runIf(isFull).each(["04", "05", "12", "13", "14", "18"])(
+  "in chapter %s, a disk that has lost its last line keeps its node down",
+  async (chapter) => {
+    const folder = createFolder();
+    const { terminal } = await start(chapter, folder);
+    terminal.type("kill n2");
+    await terminal.waitForStatus(/n2 .* down/);
+    const disk = join(folder, "n2.disk");
+    const [[[syncedSize]]] = JSON.parse(readFileSync(join(folder, "synced-n2"), "utf8"));
+    truncateSync(disk, readFileSync(disk).lastIndexOf("\n", syncedSize - 2) + 1);
+    terminal.type("start n2");
+    await terminal.waitForOutput(/n2 stopped: .*truncated or replaced/);
+    await quit(terminal);
+  },
+);
+
+test.runIf(isFull)(
+  "an empty disk keeps a member of a Raft group down, even without a sync mark",
+  async () => {
+    const folder = createFolder();
+    await quit((await start("12", folder)).terminal);
+    rmSync(join(folder, "synced-n2"));
+    truncateSync(join(folder, "n2.disk"));
+    expect((await start("12", folder)).terminal.output).toMatch(/n2 stopped: .*is empty/);
   },
 );
 

@@ -122,6 +122,7 @@ function forwardReply(ctx: HostContext, client: string, message: ServerReply | N
 export const store: StoreDefinition = {
   slug: "13-replicated-kv",
   language: "keys",
+  usesEveryDisk: true,
   requires: { "12-raft": raftParts, "13-replicated-kv": ["13.1", "13.2", "13.3"] },
   getFeatures: (isImplemented) => ({ hasCas: true, hasTtl: isImplemented("13.5") }),
   createNode: (config) => createCompositeNode(() => new SessionProgram(config)),
