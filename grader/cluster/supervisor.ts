@@ -73,7 +73,7 @@ export class Supervisor {
   /** The path of the program that the processes run, once the cluster is open. */
   program = "";
   /** The nodes that haven't been replaced, in the order of their ports. */
-  ids: readonly NodeId[];
+  ids: NodeId[];
   #options: SupervisorOptions;
   readonly #folder: string;
   readonly #processes = new Map<NodeId, ChildProcess>();

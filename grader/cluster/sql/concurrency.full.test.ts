@@ -1,8 +1,10 @@
 /* Interleaves sessions deterministically, over a store in memory: constraints under races, and schema changes under crashes. */
 
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { Stream } from "#lib/random";
-import { connect, engine, memory } from "./test-sessions.ts";
+import { connect, engine, memory, resetDatabase } from "./test-sessions.ts";
+
+beforeEach(resetDatabase);
 
 /** Opens a session that awaits `onCommit` before each of its commits. If that returns false, the session's node is dead. */
 function connectWithHook(onCommit: (count: number) => Promise<boolean>) {

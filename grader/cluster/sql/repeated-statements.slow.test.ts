@@ -1,7 +1,9 @@
 /* Statements that an application repeats, and those that the front end has to evaluate more than once. */
 
-import { expect, onTestFinished, test, vi } from "vitest";
-import { connect, memory } from "./test-sessions.ts";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { connect, memory, resetDatabase } from "./test-sessions.ts";
+
+beforeEach(resetDatabase);
 
 const run = (sql: string) => connect()(sql);
 

@@ -1,7 +1,6 @@
-/* Support for tests that run SQL sessions in this process. Each test starts with an empty database. */
+/* Support for tests that run SQL sessions in this process. */
 
 import { loadModule } from "libpg-query";
-import { beforeEach } from "vitest";
 import type { RequestExecutor } from "../api/store-client.ts";
 import { loadDataDirectory } from "./data-directory.ts";
 import { SqlEngine } from "./engine.ts";
@@ -16,10 +15,12 @@ await loadModule();
 export const engine = new SqlEngine(await EmbeddedPostgres.open({ loadDataDir: await loadDataDirectory() }));
 const callEngine = createEngineCaller(async (request) => engine.handle(request));
 export let memory: MemoryStore;
-beforeEach(() => {
+
+/** Starts over with an empty database. */
+export function resetDatabase(): void {
   engine.reset();
   memory = new MemoryStore();
-});
+}
 
 /** Opens a session, which returns the rows of some SQL as "1,10 2,20", or its SQLSTATE. */
 export function connect(execute: RequestExecutor = (request) => memory.execute(request)) {
