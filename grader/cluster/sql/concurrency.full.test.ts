@@ -77,7 +77,7 @@ test("an engine that restarts can replay DDL whose result depends on the client"
 
 test("an engine that restarts replays a long catalog in several calls, since each has a deadline", async () => {
   await run("CREATE TABLE t (id INT)");
-  for (let i = 0; i < 30; i++) await run("TRUNCATE t");
+  for (let i = 0; i < 30; i++) await run("INSERT INTO t VALUES (1); TRUNCATE t");
   await run("INSERT INTO t VALUES (7)");
   engine.reset();
   const handle = vi.spyOn(engine, "handle");
