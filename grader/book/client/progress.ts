@@ -113,8 +113,10 @@ export function recordProgress(summaries: readonly PartSummary[]): void {
     latest: findLatestPart(summaries, (part) => previous[part]) ?? readPathSettings().latest,
   });
   saveScores(summaries);
-  if (isLocalServer) syncProgress(summaries);
-  else recheckProgress();
+  recheckProgress();
+  // A verdict without points is about to be replaced, and until then, the server's own record still names its code.
+  const complete = summaries.filter(({ points }) => points !== undefined);
+  if (isLocalServer && complete.length > 0) syncProgress(complete);
 }
 
 /** Saves scores to localStorage and refreshes the display. Parts without points keep their previous scores. */

@@ -231,9 +231,7 @@ function parseChoice(body: string): PathChoice {
 function parseSummaries(body: string): PartSummary[] {
   const summaries = JSON.parse(body);
   const isSummary = (item: Partial<PartSummary> | null) =>
-    /^\d\d\.\d+$/.test(item?.part ?? "") &&
-    typeof item?.status === "string" &&
-    typeof (item.points ?? 0) === "number";
+    /^\d\d\.\d+$/.test(item?.part ?? "") && typeof item?.points === "number";
   if (Array.isArray(summaries) && summaries.every(isSummary)) return summaries;
-  throw new Error('A request to record progress must be a list of objects with a "part" and its "status".');
+  throw new Error('A request to record progress must be a list of objects with a "part" and its "points".');
 }
