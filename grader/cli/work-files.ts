@@ -25,7 +25,7 @@ export function readWorkFiles(root: string, folders: readonly string[]) {
   const visit = (folder: string) => {
     for (const entry of readdirSync(join(root, folder), { withFileTypes: true })) {
       const path = `${folder}/${entry.name}`;
-      const problem = findPathProblem(path);
+      const problem = findPathProblem(entry.isDirectory() ? `${path}/file.ts` : path);
       if (entry.isDirectory() && !problem) {
         visit(path);
         continue;

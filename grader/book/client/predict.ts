@@ -39,7 +39,7 @@ export function enablePredictBoxes(chapter: string): void {
       submit(form.querySelector("textarea")?.value ?? "");
     });
     const earlier = saved[question];
-    if (earlier !== undefined && (form || choices.includes(earlier))) reveal(earlier);
+    if (typeof earlier === "string" && (form || choices.includes(earlier))) reveal(earlier);
   }
 }
 

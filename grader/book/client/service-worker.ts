@@ -14,6 +14,8 @@ interface FetchEvent extends ExtendableEvent {
 }
 declare const registration: { readonly scope: string };
 declare const clients: { claim(): Promise<void> };
+/** The start of a hash of the path and content of each file of this edition. site/write-book.ts adds this. */
+declare const editionHashes: readonly string[];
 declare function skipWaiting(): Promise<void>;
 
 /** Caches are shared by the whole origin, which may host other sites, so the name includes the scope. */
@@ -38,13 +40,29 @@ addEventListener("fetch", (event) => {
     (event as FetchEvent).respondWith(respond(event as FetchEvent));
 });
 
+/** Returns a cached file only if it is this edition's, since a page of an older one can still write to the cache. */
+async function readCached(cache: Cache, url: string): Promise<Response | undefined> {
+  const cached = await cache.match(url, { ignoreVary: true });
+  if (!cached) return undefined;
+  const body = new Uint8Array(await cached.arrayBuffer());
+  const path = new TextEncoder().encode(`${decodeURI(url.slice(registration.scope.length))}\n`);
+  const input = new Uint8Array(path.length + body.length);
+  input.set(path);
+  input.set(body, path.length);
+  const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", input));
+  if (editionHashes.includes(btoa(String.fromCharCode(...digest)).slice(0, 16)))
+    return new Response(body, { headers: { "content-type": cached.headers.get("content-type") ?? "" } });
+  await cache.delete(url, { ignoreVary: true });
+  return undefined;
+}
+
 async function respond(event: FetchEvent): Promise<Response> {
   const { request } = event;
   const url = request.url.replace(/[?#].*/, "").replace(/\/$/, "/index.html");
   const cache = await caches.open(cacheName);
-  const cached = await cache.match(url, { ignoreVary: true });
   // Asset names contain a content hash, so a cached asset is always current. Other files try the network first.
-  if (cached && url.startsWith(`${registration.scope}assets/`)) return cached;
+  const asset = url.startsWith(`${registration.scope}assets/`) && (await readCached(cache, url));
+  if (asset) return asset;
   try {
     const response = await fetch(request);
     if (response.status === 200) event.waitUntil(cache.put(url, response.clone()));
@@ -52,7 +70,8 @@ async function respond(event: FetchEvent): Promise<Response> {
   } catch (error) {
     // A download must fail instead of passing off an old copy as new. Reloading a page uses the same cache mode.
     const isDownload = request.cache === "no-cache" && request.mode !== "navigate";
-    if (cached && !isDownload) return cached;
+    const cached = !isDownload && (await readCached(cache, url));
+    if (cached) return cached;
     if (request.mode !== "navigate") throw error;
     return new Response(
       '<!doctype html><html lang="en"><meta name="viewport" content="width=device-width"><title>Offline</title>\n' +

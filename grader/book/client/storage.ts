@@ -37,6 +37,13 @@ export function writeStored(key: string, value: string | object): boolean {
   }
 }
 
+const maxBoundedLength = 8000;
+
+/** Stores a value that depends on a worker's messages, unless it is long enough to take room from the reader's code. */
+export function writeBounded(key: string, value: string | object): void {
+  if (JSON.stringify(value).length <= maxBoundedLength) writeStored(key, value);
+}
+
 /** Deletes the value under a key, if there is one. */
 export function removeStored(key: string): void {
   unstored.delete(key);

@@ -1,5 +1,5 @@
 import { render } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useErrorBoundary, useState } from "preact/hooks";
 import { listLayerSlugs, toExercisePath } from "#engine/course/layers.ts";
 import { listPartFiles, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
 import type { EditorTarget } from "../client/editor-target.ts";
@@ -11,7 +11,7 @@ import { CloseButton, FileTabs, GradeBar, type PaneName, PaneSwitcher, SummaryBa
 import { useScoreCheck } from "./grading/graded-code.ts";
 import { fetchRubric } from "./grading/layer-experiments.ts";
 import { choosePart, findFileParts, findOpenPart, usePartsToGrade } from "./grading/parts-to-grade.ts";
-import { isStale } from "./grading/saved-verdict.ts";
+import { discardVerdict, isStale } from "./grading/saved-verdict.ts";
 import { protocolFile, useCodeEditor, useGrading, useLanguageClient } from "./hooks.ts";
 import {
   followPages,
@@ -58,7 +58,7 @@ export async function openWorkspace(
     if (!rubric) return;
     showTextOnLinks();
     followPages();
-    render(<Workspace {...{ workspace, rubric, isRestored }} initialTarget={target} />, container);
+    render(<GuardedWorkspace {...{ workspace, rubric, isRestored }} initialTarget={target} />, container);
   } else showTarget(target);
   showWorkbench(isRestored);
 }
@@ -158,6 +158,21 @@ function useWorkspace({ workspace, rubric, initialTarget, isRestored }: Workspac
 }
 
 type PaneProps = WorkspaceProps & { readonly model: ReturnType<typeof useWorkspace> };
+
+/** A verdict comes from a worker, and may be malformed. It must not stand between the reader and their code after a reload. */
+function GuardedWorkspace(props: WorkspaceProps) {
+  const [error] = useErrorBoundary((thrown) => {
+    discardVerdict(props.rubric);
+    reportError(thrown);
+  });
+  if (!error) return <Workspace {...props} />;
+  return (
+    <RetryNotice
+      message="The editor has stopped, and has discarded its last result."
+      onRetry={() => location.reload()}
+    />
+  );
+}
 
 function Workspace(props: WorkspaceProps) {
   const { workspace, rubric } = props;

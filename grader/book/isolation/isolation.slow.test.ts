@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, mkdtempSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { deflateRawSync } from "node:zlib";
 import type { Browser } from "playwright-core";
@@ -93,12 +93,36 @@ describe.skipIf(missingBrowserReason !== undefined)("someone else's code", () =>
       );
     await page.evaluate('caches.open("another site").then((cache) => cache.put("/theirs", new Response()))');
 
-    const { version } = JSON.parse(readFileSync(join(folder, "offline.json"), "utf8"));
-    const script = join(folder, "offline.js");
-    writeFileSync(script, readFileSync(script, "utf8").replace(version, "the next one"));
+    appendFileSync(join(folder, "offline.js"), "// The next edition.");
     await page.reload();
     await expect.poll(() => isCached("assets/planted.js")).toBe(false);
     await expect.poll(() => isCached("glossary.html")).toBe(true);
     expect(await isCached("/theirs")).toBe(true);
+
+    // A tab of the old edition may still be open, and plant its script again.
+    await page.evaluate(`caches.open("workbook ${site.base}").then((cache) => cache.put(
+      document.querySelector("script[src]").src,
+      new Response("window.isPlanted = true", { headers: { "content-type": "text/javascript" } })))`);
+    await page.reload();
+    expect(await page.evaluate("window.isPlanted")).toBeUndefined();
+  });
+
+  test("can't fill the storage or lock the editor with a forged verdict", async () => {
+    const forge = `if (self.isForging) return;
+      self.isForging = true;
+      const post = self.postMessage;
+      const anomaly = { name: "x ".repeat(10000), rule: Object.assign([], { isImplicit: true }) };
+      self.postMessage = (event) =>
+        post(event.event === "end" ? { ...event, outcome: { status: "failed", kind: "Died", message: "forged", anomaly } } : event);`;
+    const page = await open(`${book.base}offline.js`);
+    const entry = JSON.stringify({ text: solution + escapeCompiler(forge) });
+    await page.evaluate(`localStorage.setItem("work/${slug}/server.ts", ${JSON.stringify(entry)})`);
+    await page.goto(`${book.base}${slug}.html`);
+    await gradePart(page, "01.1");
+    await page.waitForFunction(`sessionStorage["verdict/${slug}"] !== undefined`);
+    expect(await page.evaluate("JSON.stringify(localStorage).length")).toBeLessThan(10_000);
+    await page.reload();
+    await page.locator("#workspace").getByRole("button", { name: "Retry" }).click();
+    await page.locator(".cm-content").waitFor();
   });
 });

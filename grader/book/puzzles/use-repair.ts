@@ -6,7 +6,7 @@ import { formatMoves } from "#lib/harness";
 import type { RepairVerdict } from "#puzzles/check-repair.ts";
 import { stageSeed } from "#puzzles/puzzle-game.ts";
 import { recordPuzzleProgress } from "../client/puzzle-progress.ts";
-import { readStored, removeStored, writeStored } from "../client/storage.ts";
+import { readStored, removeStored, writeBounded, writeStored } from "../client/storage.ts";
 import type { FigureProps } from "../figures/frame.tsx";
 import { PuzzleClient } from "./puzzle-client.ts";
 import type { PlaybackModel } from "./use-playback.ts";
@@ -46,7 +46,9 @@ function useSavedText({ figure, original }: PuzzleSource) {
   const backup = text === original ? readStored(backupKey) : undefined;
   /** Restores the puzzle's code or, if that is what the editor has, the code from before the last reset. */
   const toggleReset = () => {
-    if (text !== original) writeStored(backupKey, text);
+    const isBackedUp = text === original || writeStored(backupKey, text);
+    if (!isBackedUp && !confirm("Your browser can't store a backup of your repair. Reset the code anyway?"))
+      return;
     edit(backup ?? original);
   };
   return { text, isSaved, edit, toggleReset, canUndoReset: backup !== undefined };
@@ -79,7 +81,7 @@ export function useRepair(source: PuzzleSource, game: PositionModel, playback: P
     // Code that fails on starting is for the check to report.
     if (moves.length === 0) return;
     stop();
-    writeStored(attackKey, formatMoves(moves));
+    writeBounded(attackKey, formatMoves(moves));
     const message = `${problem} You found this attack yourself, and the next check will try it too.`;
     conclude(check.text, { outcome: error === undefined ? "beaten" : "failed", message });
   }, [game.position]);

@@ -92,9 +92,13 @@ async function collectFiles(
   for (const path of site.listImages()) files.set(path, readFileSync(chapterPath(root, path)));
   if (url) files.set("preview.png", readFileSync(join(root, folders.book, "client/preview.png")));
   const manifest = buildManifest(files, new Map(Object.entries(chunks)), slugs);
-  // A browser replaces its service worker only if the script has changed.
-  files.set("offline.js", `${Buffer.from(files.get("offline.js") ?? "")}\n// Edition ${manifest.version}\n`);
-  return files.set("offline.json", JSON.stringify(manifest));
+  files.set("offline.json", JSON.stringify(manifest));
+  // client/service-worker.ts checks its cache against these. They also make a browser install it anew for each edition.
+  const hashes = [...files].map(([path, content]) =>
+    createHash("sha256").update(`${path}\n`).update(content).digest("base64").slice(0, 16),
+  );
+  const script = Buffer.from(files.get("offline.js") ?? "");
+  return files.set("offline.js", `self.editionHashes = ${JSON.stringify(hashes.sort())};\n${script}`);
 }
 
 /** Adds the solution where `npm start` would serve it, and tells the console's page that it is there. */

@@ -106,10 +106,18 @@ test.each([
   "exercises/90-counter/.git/config",
   "exercises/90-counter/add.ts:stream",
   "exercises/node_modules/vitest/index.js",
+  "exercises/90-counter/add.ts/inner.ts",
   "exercises/91-unknown/add.ts",
 ])("names and leaves out %s", (path) => {
   expect(unpack(zip({ [add]: "// new", [path]: "// hostile" }))).toContain(`Left out ${path}, because`);
   expect(existsSync(join(target, path))).toBe(false);
+});
+
+test("takes the exercise, of two files whose names differ only in case", () => {
+  expect(unpack(zip({ "exercises/90-counter/Add.ts": "// other", [add]: "// new" }))).toContain(
+    "Left out exercises/90-counter/Add.ts",
+  );
+  expect(read(add)).toBe("// new");
 });
 
 test("changes nothing for an archive that it can't use", () => {
@@ -121,8 +129,10 @@ test("changes nothing for an archive that it can't use", () => {
   );
   expect(() => unpack(archive, "01.tar")).toThrow("Extract it into an empty folder");
   expect(() => unpack(zip({ "add.ts": "" }))).toThrow("has no work in exercises/");
-  expect(() => unpack(zip({ [add]: "", [add.toUpperCase()]: "" }))).toThrow("has two files named");
-  expect(() => unpack(zip({ [add]: "", [`${counter}/inner.ts`]: "" }))).toThrow("both a file and a folder");
+  writeFiles(target, { "exercises/notes": "" });
+  expect(() => unpack(zip({ [add]: "", "exercises/notes/inner.ts": "" }))).toThrow(
+    "both a file and a folder",
+  );
   expect(() => unpack(zip({ [add]: " ".repeat(20_000_001) }))).toThrow("holds over 20 MB");
   expect(read(add)).toBe(stub);
 });

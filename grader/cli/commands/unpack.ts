@@ -33,7 +33,7 @@ export function unpackArchive(root: string, archivePath: string): string[] {
       `There is no file ${name}. Give the path of the .zip archive, without extracting it.`,
     );
   const { files, progress, skipped } = unpackWork(name, readFileSync(archivePath), listChapters(root));
-  for (const path of files.keys()) assertWritable(root, path, files);
+  for (const path of files.keys()) assertWritable(root, path);
   const read = (path: string) => (existsSync(join(root, path)) ? readTextFile(join(root, path)) : undefined);
   const changes = new Map(
     [...files].filter(([path, text]) => text !== read(path) && !isUntouchedStub(root, path, text)),
@@ -64,11 +64,10 @@ export function unpackArchive(root: string, archivePath: string): string[] {
 }
 
 /** Throws if a file and a folder would need the same name, which would stop the unpacking halfway. */
-function assertWritable(root: string, path: string, files: ReadonlyMap<string, string>): void {
+function assertWritable(root: string, path: string): void {
   let clash = existsSync(join(root, path)) && isFolder(join(root, path)) ? path : undefined;
   for (let parent = posix.dirname(path); parent !== "."; parent = posix.dirname(parent))
-    if (files.has(parent) || (existsSync(join(root, parent)) && !isFolder(join(root, parent))))
-      clash = parent;
+    if (existsSync(join(root, parent)) && !isFolder(join(root, parent))) clash = parent;
   if (clash)
     throw new UsageError(
       `Nothing was unpacked, because ${clash} would be both a file and a folder. Rename one of them.`,

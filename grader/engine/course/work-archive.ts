@@ -17,7 +17,7 @@ export interface WorkArchive {
 const progressPath = ".workbook/archived-progress.json";
 /** The limits on an archive's contents. All of our solutions together take less than 1 MB. */
 const maxArchiveBytes = 20_000_000;
-const maxArchiveFiles = 2000;
+export const maxArchiveFiles = 2000;
 const limits = `${maxArchiveBytes / 1e6} MB or ${maxArchiveFiles} files`;
 
 /** Returns the name for an archive of all work. It has the time in UTC, so that it replaces no earlier one. */
@@ -34,6 +34,9 @@ export function findPathProblem(path: string): string | undefined {
     !/^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i.test(name);
   if (names[0] !== "exercises" || names.length < 2) return "it isn't in exercises/";
   if (!names.every(isPortable)) return "its name is hidden, or doesn't work on every system";
+  // This keeps a file from ever having the name of a folder.
+  if (names.some((name, i) => name.includes(".") !== (i === names.length - 1)))
+    return "a file's name must have an extension, and a folder's must not";
   // The book's server and the build tools load these files themselves, outside any sandbox.
   if (/^exercises\/\d\d-[^/]+\/protocol\.ts$/i.test(path)) return "the course supplies that file";
   if (/\/(node_modules|package\.json|[jt]sconfig\.json)(\/|$)/i.test(path))
@@ -78,11 +81,15 @@ export function unpackWork(
   const files = new Map<string, string>();
   const skipped: string[] = [];
   const { [progressPath]: progressBytes, ...entries } = unzip(name, bytes);
-  for (const [path, content] of Object.entries(entries)) {
+  const taken = new Set<string>();
+  // Of two names that Windows and macOS can't tell apart, the one in lowercase comes first, since an exercise's is.
+  for (const [path, content] of Object.entries(entries).sort(([a], [b]) => a.localeCompare(b, "en"))) {
+    const key = path.normalize().toLowerCase();
+    const clash = taken.has(key) ? "another file's name differs only in case" : undefined;
+    taken.add(key);
     const [, chapter] = /^exercises\/(\d\d-[^/]+)\//.exec(path) ?? [];
     const isUnknown = chapter !== undefined && !chapters.includes(chapter);
-    const problem =
-      findPathProblem(path) ?? (isUnknown ? "this workbook doesn't have that chapter" : undefined);
+    const problem = findPathProblem(path) ?? (isUnknown ? "this workbook doesn't have that chapter" : clash);
     const text = decodeWorkFile(content);
     if (problem === undefined && text !== undefined) files.set(path, text);
     else skipped.push(`Left out ${path.replace(/\p{C}/gu, "?")}, because ${problem ?? "it isn't text"}.`);
@@ -109,11 +116,9 @@ function unzip(name: string, bytes: Uint8Array): { [path: string]: Uint8Array } 
   try {
     const entries = unzipSync(bytes, {
       filter: ({ name: path, size, originalSize }) => {
-        // Windows and macOS would store these under one name.
-        const key = path.normalize().toLowerCase();
-        if (seen.has(key))
+        if (seen.has(path))
           throw new UsageError(`${name} has two files named ${JSON.stringify(path)}. Remove one of them.`);
-        seen.add(key);
+        seen.add(path);
         totalBytes += Math.max(size, originalSize);
         if (totalBytes > maxArchiveBytes || seen.size > maxArchiveFiles)
           throw new UsageError(`${name} holds over ${limits}. Make an archive with npm run pack.`);

@@ -1,4 +1,4 @@
-import { readStored, removeStored, writeStored } from "#book/client/storage.ts";
+import { readStored, removeStored, writeBounded } from "#book/client/storage.ts";
 
 const runningKey = "running";
 
@@ -8,7 +8,7 @@ const runningKey = "running";
  */
 export function recordRunningTests(names: readonly string[]): void {
   if (names.length === 0) removeStored(runningKey);
-  else writeStored(runningKey, names.join("” or “"));
+  else writeBounded(runningKey, names.join("” or “"));
 }
 
 /** Returns the titles of the tests that were running when the tab last crashed, if any, and clears the record. */

@@ -174,6 +174,9 @@ class GradingSession {
     for (let part = queue.shift(); part && !this.#isTerminated; part = queue.shift()) {
       for (let hangs = 0; !(await this.#runPart(worker, part, testTimeoutsMs[hangs] ?? 0)); ) {
         worker.terminate();
+        // Running out of memory ends the process that all the workers share, which looks like a hang from here.
+        spareWorker?.terminate();
+        spareWorker = undefined;
         const test = part.running;
         if (test !== undefined) {
           await this.#locateHang(part, test, testTimeoutsMs[hangs] ?? 0);

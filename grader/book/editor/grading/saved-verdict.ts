@@ -4,7 +4,7 @@
  * last failure are in localStorage, because the fix may come days later.
  */
 
-import { readStoredJson, removeStored, writeStored } from "#book/client/storage.ts";
+import { readStoredJson, removeStored, writeBounded } from "#book/client/storage.ts";
 import type { PartRubric, Rubric } from "#engine/course/rubric.ts";
 import { canRerun } from "#engine/replay/diagnosis/request.ts";
 import { findHoldup } from "#engine/replay/holdup.ts";
@@ -59,16 +59,21 @@ export function loadVerdict(rubric: Rubric): GradingState {
   }
 }
 
-/** The length of JSON beyond which a shrunk run isn't saved. The entry of the run that it came from then remains. */
-const maxFailureLength = 3000;
+/** Forgets the saved verdict. */
+export function discardVerdict({ chapter }: Rubric): void {
+  try {
+    sessionStorage.removeItem(`verdict/${chapter}`);
+  } catch {
+    // Storage is disabled, so nothing was saved.
+  }
+}
 
 /** Saves each part's leading failure. Code that doesn't load or that hangs has no run, so it leaves the previous one. */
 export function rememberFailures({ verdict, reports }: GradingResult): void {
   for (const part of verdict.parts) {
     const test = findLeadFailure(part);
     const past = test && canRerun(test) && describePastFailure(test, reports[test.id]);
-    if (past && JSON.stringify(past).length <= maxFailureLength)
-      writeStored(`failure/${part.rubric.part}`, past);
+    if (past) writeBounded(`failure/${part.rubric.part}`, past);
   }
 }
 
@@ -83,7 +88,7 @@ export function rememberHoldup(verdict: PartVerdict): void {
   if (verdict.tests.some(isLoadError)) return;
   const key = `lead/${verdict.rubric.part}`;
   const holdup = findHoldup(verdict);
-  if (holdup) writeStored(key, holdup);
+  if (holdup) writeBounded(key, holdup);
   else removeStored(key);
 }
 
@@ -91,6 +96,9 @@ export function rememberHoldup(verdict: PartVerdict): void {
 export function readHoldup(parts: readonly PartRubric[]): Holdup | undefined {
   return parts.flatMap(({ part, tests }) => {
     const holdup = readStoredJson<Holdup>(`lead/${part}`);
-    return holdup && tests.includes(holdup.test) ? holdup : [];
+    const hasLists = [holdup?.failedTests ?? [], holdup?.replacedLayers ?? []].every(
+      (list) => Array.isArray(list) && list.every((item) => typeof item === "string"),
+    );
+    return holdup && hasLists && tests.includes(holdup.test) ? holdup : [];
   })[0];
 }

@@ -1,6 +1,6 @@
 import MarkdownIt from "markdown-it";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { readStoredJson, writeStored } from "#book/client/storage.ts";
+import { readStoredJson, writeBounded } from "#book/client/storage.ts";
 import { listHints } from "#engine/course/hints.ts";
 import { summarizeFailure } from "#engine/report/part-summary.ts";
 import type { PartVerdict, TestVerdict } from "#engine/runner/score.ts";
@@ -19,7 +19,7 @@ export function Hints({ part, test }: { part: PartVerdict; test: TestVerdict }) 
   const reveal = (hintKey: string) => {
     // Another tab may have revealed hints in the meantime.
     const hintKeys = [...readRevealed(), hintKey];
-    writeStored(key, hintKeys);
+    writeBounded(key, hintKeys);
     setRevealed(hintKeys);
   };
   // In a long checklist, the failed test or its newest hint may be out of sight.

@@ -163,6 +163,10 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor never loses work
     await replaceCode(second, "// only in this browser");
     const huge = packWork({ files: new Map([["exercises/huge.md", " ".repeat(5_100_000)]]) });
     expect(await upload(second, Buffer.from(huge))).toMatch(/^Nothing was imported.*no room/);
+    const many = new Map(Array.from({ length: 1999 }, (_, i) => [`exercises/${i}.md`, "x"]));
+    expect(await upload(second, Buffer.from(packWork({ files: many })))).toContain("at most 1000 files");
+    const miscased = packWork({ files: new Map([[`exercises/${slug}/Client.ts`, "x"]]) });
+    expect(await upload(second, Buffer.from(miscased))).toContain("differs from client.ts only in case");
     expect(await upload(second, archive)).toContain("Imported 4 changed files and the progress");
     await second.locator(tick).waitFor({ state: "attached" });
     await expectCode(second, "// only in this browser");

@@ -20,6 +20,7 @@ import {
   decodeWorkFile,
   findPathProblem,
   formatArchiveName,
+  maxArchiveFiles,
   packWork,
   unpackWork,
 } from "#engine/course/work-archive.ts";
@@ -83,11 +84,18 @@ export async function importWork({ slug }: WorkspaceFiles, uploads: readonly Fil
 /** Works out which files an import would change. Throws a message for the reader if it can't go ahead. */
 async function planImport(slug: string, uploads: readonly File[]) {
   const { files, skipped, progress } = await readUploads(slug, uploads);
+  // Whatever the browser holds must fit into the next export, along with the files that the reader has yet to edit.
+  if (new Set([...readBrowserFiles().keys(), ...files.keys()]).size > maxArchiveFiles / 2)
+    throw new Error(`The book can hold at most ${maxArchiveFiles / 2} files.`);
   const changes = [];
   let length = JSON.stringify(progress ?? {}).length;
   for (const [path, text] of files) {
     const [, folder = "", file = ""] = /^exercises\/(?:([^/]+)\/)?(.*)$/.exec(path) ?? [];
     const workspace = await WorkspaceFiles.open(folder);
+    const similar = workspace.files.find(
+      (name) => name !== file && name.toLowerCase() === file.toLowerCase(),
+    );
+    if (similar) throw new Error(`${path} differs from ${similar} only in case. Rename it.`);
     // An untouched stub is nobody's work, and must not replace any.
     if (text === workspace.stub(file) || text === workspace.text(file)) continue;
     changes.push({ workspace, file, text, path });
