@@ -17,7 +17,7 @@ const explainTimeoutMs = 60_000;
 
 /** Says that the submission kept a worker busy for too long. */
 export function formatTimeout(subject: string, ms: number): string {
-  return `${subject} timed out after ${ms / 1000} s. Is a regular expression or a built-in function running forever?`;
+  return `${subject} timed out after ${ms / 1000} s. Does a regular expression run forever, or an array grow without bound?`;
 }
 
 /** Reports that a worker couldn't be loaded or has crashed. The submission's own errors are test outcomes instead. */
