@@ -125,6 +125,21 @@ test("a learner can pull a fix without losing their own changes", async () => {
   );
 });
 
+test("the old signature of a stub can stay in the history and in the text, although a solution has it too", async () => {
+  const signature = /^export function compareVectors.*/m.exec(
+    readFileSync(join(course, "exercises/08-clocks/vector.ts"), "utf8"),
+  )![0];
+  const rename = (text: string) => text.replace(signature, signature.replace("(a:", "(left:"));
+  edit(course, "exercises/08-clocks/vector.ts", rename);
+  edit(course, "grader/suites/08-clocks/stubs.json", rename);
+  edit(course, "chapters/glossary.md", (text) => `${text}\n${signature}\n`);
+  commit(course, "Rename a parameter");
+  await updateBranches(course);
+  expect(git(course, "show", "refs/heads/handout:exercises/08-clocks/vector.ts")).toContain(
+    "compareVectors(left:",
+  );
+});
+
 test("rejects a checked-out branch, a foreign commit, and a leak in the files or the history", async () => {
   git(course, "switch", "--quiet", "handout");
   await expect(updateBranches(course)).rejects.toThrow("The branch handout is checked out");
@@ -142,7 +157,7 @@ test("rejects a checked-out branch, a foreign commit, and a leak in the files or
   edit(course, "chapters/glossary.md", (text) => text.replace(line, ""));
   commit(course, "Too late: it was published");
   await expect(updateBranches(course)).rejects.toThrow(
-    "The history of the branch handout leaks a line of solutions/",
+    /The history of the branch handout leaks a line of solutions.*\n {2}const order = /,
   );
   git(course, "update-ref", "refs/heads/handout", "main");
   await expect(updateBranches(course)).rejects.toThrow("has a commit that this command didn't create");

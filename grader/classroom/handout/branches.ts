@@ -8,7 +8,7 @@ import { buildBookArchive } from "./book.ts";
 import { buildHandout } from "./build.ts";
 import { checkGeneratedFiles } from "./check-generated.ts";
 import { type GitEntries, type GitEntry, GitRepository } from "./git.ts";
-import { collectSecretLines, decodeAsText, isSolutionNote } from "./leak-scan.ts";
+import { collectSecretLines, decodeAsText, isSolutionNote, type SecretLines } from "./leak-scan.ts";
 import { type HandoutSelection, selectWork } from "./select-work.ts";
 
 /** The outcome of updating one generated branch. */
@@ -41,8 +41,9 @@ export async function updateBranches(
     repository.exportCommit(source, folder);
     const options = { ...(await selectCommittedWork(root, folder, selection)), suites: "sealed" } as const;
     const notes = await checkGeneratedFiles(folder, options.chapters, "Then commit, and build again.");
-    const tree = await buildHandout(folder, options, await buildBook(folder, options));
-    if (repository.findTip("handout") !== undefined) assertHistoryHasNoLeaks(repository, folder);
+    const secrets = collectSecretLines(folder, options.suites, root);
+    const tree = await buildHandout(folder, options, await buildBook(folder, options), secrets);
+    if (repository.findTip("handout") !== undefined) assertHistoryHasNoLeaks(repository, secrets);
     const numbers = options.chapters.map((slug) => slug.slice(0, 2)).join(", ");
     const ids = repository.writeBlobs([...tree.values()]);
     const entries = [...tree.keys()].map((path, i): [string, GitEntry] => [
@@ -95,13 +96,14 @@ function assertBranchIsOurs(repository: GitRepository, name: string): void {
 }
 
 /** Scans every object in the handout branch's history, because a clone receives old versions too. */
-function assertHistoryHasNoLeaks(repository: GitRepository, folder: string): void {
-  const secrets = collectSecretLines(folder, "sealed");
+function assertHistoryHasNoLeaks(repository: GitRepository, secrets: SecretLines): void {
   for (const [object, content] of repository.readAllObjects("handout")) {
     const [leak] = decodeAsText(content).flatMap((text) => secrets.findIn(text));
     if (leak)
       throw new UsageError(
-        `The history of the branch handout leaks a line of ${leak.origin} (${object}). Delete the branch and publish a new one.`,
+        `The history of the branch handout leaks a line of ${leak.origin} (${object}):\n  ${leak.line}\n` +
+          `If the line gives nothing away, reword it in ${leak.origin}. Otherwise, run \`git branch -D handout\`, build again, ` +
+          "and push with --force. Existing clones will still have the line.",
       );
   }
 }

@@ -199,6 +199,24 @@ export class GitRepository {
     return new Map(objectLines.map((line, i) => [line.trim(), contents[i] as Buffer]));
   }
 
+  /** Returns each version of the files that match a pathspec in a commit's history, oldest first. */
+  readVersions(commit: string, pathspec: string): [path: string, content: Buffer][] {
+    const options = [
+      "--reverse",
+      "--topo-order",
+      "-m",
+      "--root",
+      "--raw",
+      "--no-abbrev",
+      "--no-renames",
+      "--format=",
+    ];
+    const log = this.run(["log", ...options, commit, "--", pathspec]);
+    const changes = [...log.matchAll(/ (\w+) [AM]\t(.+)$/gm)];
+    const contents = this.#readObjects(changes.map(([, id]) => id as string));
+    return changes.map(([, , path], i) => [path as string, contents[i] as Buffer]);
+  }
+
   #readObjects(ids: readonly string[]): Buffer[] {
     const output = this.runForBytes(["cat-file", "--batch", "--buffer"], ids.map((id) => `${id}\n`).join(""));
     let offset = 0;
