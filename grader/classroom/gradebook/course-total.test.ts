@@ -111,6 +111,28 @@ test("every report agrees with the totals that were computed by hand", async () 
     expect(readReport(file)).toMatch(/^(?!.*hospital).*excused/s);
 });
 
+test("less than half of the supervised points is flagged beside the total in every report", async () => {
+  for (const login of ["ada", "bob", "cy"])
+    for (const chapter of [first, second]) submit(login, chapter, 10, 0);
+  const excused = [{ for: "cy", from: ["exam"], reason: "Ill." }];
+  const scores = "login,exam,written-1,written-2,written-3\nada,24.5,10,10,10\nbob,25,10,10,10\ncy,,10,10,10";
+  const { gradebook } = await update({ excused }, scores);
+  await writeReports(gradebook);
+  const flag = "fails supervised work (49%)";
+  const findIn = (texts: (string | undefined)[], wanted: string) =>
+    texts.map((text) => text?.includes(wanted));
+  const onlyAda = [true, false, false];
+  expect(findIn(formatMarksTable(gradebook, []).slice(1), flag)).toEqual(onlyAda);
+  expect(readColumn("gradebook.csv", -5)).toEqual(["course warning", flag, "", ""]);
+  expect(readReport("index.html").match(/(?<=class="badge alert">)fails[^<]*/g)).toEqual([flag]);
+  const pages = ["ada", "bob", "cy"].map((login) => readReport(`course/feedback/${login}.html`));
+  expect(findIn(pages, "below the minimum")).toEqual(onlyAda);
+  expect(findIn(readColumn("course/moodle-total.csv", 4).slice(1), "fails the course")).toEqual(onlyAda);
+  expect(readColumn("course/canvas-total.csv", 5)).toEqual(["total", "100", "79.6", "80", "100"]);
+  expect(readColumn("course/canvas-total.csv", 6)).toEqual(["supervised minimum met", "1", "0", "1", "EX"]);
+  expect(readColumn("course/canvas-exam.csv", -1)[0]).toBe("exam");
+});
+
 test("a chapter that hasn't been collected is awaited, and keeps its share of the weight", async () => {
   submit("ada", first, 10, 0);
   const { gradebook } = await update({ components: { programming: { weight: 100 } } });

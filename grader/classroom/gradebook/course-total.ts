@@ -102,6 +102,16 @@ export function formatCourseTotal({ percent, minPercent, awaited }: CourseTotal)
   return awaited.length > 0 ? `≥ ${minPercent}` : String(percent ?? "excused");
 }
 
+/** The share of the supervised points that the syllabus requires for a pass. */
+const minSupervisedPercent = 50;
+
+/** Returns the warning to show beside a total if the supervised marks are all in, and too low for a pass. */
+export function flagSupervisedWork(course: CourseTotal | undefined): string | undefined {
+  const percent = course?.supervisedPercent;
+  if (percent === undefined || percent >= minSupervisedPercent) return undefined;
+  return `fails supervised work (${percent}%)`;
+}
+
 const itemNotes = {
   awaited: "has no mark yet",
   excused: "is excused",
@@ -110,14 +120,8 @@ const itemNotes = {
 } as const;
 
 /** Explains a total with a sentence or two for each component, and then their sum. Students see this. */
-export function explainCourseTotal({
-  components,
-  earned,
-  weight,
-  awaited,
-  minPercent,
-  supervisedPercent,
-}: CourseTotal): string[] {
+export function explainCourseTotal(course: CourseTotal): string[] {
+  const { components, earned, weight, awaited, minPercent, supervisedPercent } = course;
   const sentences = components.map(({ name, items, ...component }) => {
     if (component.maxPoints === 0) return `${name}: excused, so its ${component.weight}% is left out.`;
     const bound = items.some(({ status }) => status === "awaited") ? "at least " : "";
@@ -137,5 +141,8 @@ export function explainCourseTotal({
       ? `The course total is ${minPercent}%: ${addition}.`
       : `There is no course total without ${joinWords(awaited)}. The marks so far secure ${minPercent}%: ${addition}.`;
   if (supervisedPercent === undefined) return [...sentences, conclusion];
-  return [...sentences, conclusion, `The supervised work alone earns ${supervisedPercent}%.`];
+  const shortfall = flagSupervisedWork(course)
+    ? ` That fails the course whatever the total, since a pass requires ${minSupervisedPercent}% there.`
+    : "";
+  return [...sentences, conclusion, `The supervised work alone earns ${supervisedPercent}%.${shortfall}`];
 }

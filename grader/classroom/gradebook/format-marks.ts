@@ -1,6 +1,6 @@
 import { pluralize } from "#lib/text";
 import type { MarkChange } from "./build-gradebook.ts";
-import { formatCourseTotal } from "./course-total.ts";
+import { flagSupervisedWork, formatCourseTotal } from "./course-total.ts";
 import type { ChapterMark, Gradebook, GradebookRow, MarkRevision } from "./gradebook.ts";
 
 /** Formats the final marks for the terminal, with a row per student. Only the chapters in `noted` get notes. */
@@ -25,7 +25,7 @@ export function formatMarksTable({ chapters, rows }: Gradebook, noted: readonly 
       ...row.marks.map(({ points, isExcused }) => String(points ?? (isExcused ? "EX" : "-"))),
       String(row.points),
       ...(row.course ? [formatCourseTotal(row.course)] : []),
-      describe(row),
+      [flagSupervisedWork(row.course), describe(row)].filter(Boolean).join("; "),
     ]),
   ];
   const widths = (table[0] ?? []).map((_, column) =>

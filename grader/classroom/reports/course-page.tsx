@@ -1,7 +1,7 @@
 /* The course total, for one student and for the instructor's overview. */
 
 import type { VNode } from "preact";
-import { explainCourseTotal, formatCourseTotal } from "../gradebook/course-total.ts";
+import { explainCourseTotal, flagSupervisedWork, formatCourseTotal } from "../gradebook/course-total.ts";
 import type { CourseTotal, Gradebook } from "../gradebook/gradebook.ts";
 import { programming } from "../gradebook/policy.ts";
 import type { Student } from "../gradebook/roster.ts";
@@ -17,6 +17,11 @@ export function renderCoursePage(site: string, { name }: Student, course: Course
     { title: `Course total for ${name}`, site },
     <>
       <Heading title="Course total">For {name}</Heading>
+      {flagSupervisedWork(course) && (
+        <p>
+          <strong>Your supervised work is below the minimum for a pass.</strong>
+        </p>
+      )}
       <ul>
         {explainCourseTotal(course).map((sentence) => (
           <li>{sentence}</li>
@@ -74,13 +79,19 @@ export function CourseTable({ gradebook: { rows } }: { gradebook: Gradebook }): 
 }
 
 function CourseRow({ student, course }: { student: Student; course: CourseTotal }): VNode {
+  const flag = flagSupervisedWork(course);
   return (
-    <tr data-keywords={course.awaited.join(" ")}>
+    <tr data-keywords={[...course.awaited, ...(flag ? [flag] : [])].join(" ")}>
       <th scope="row" class="name">
         {student.name} <small>{student.login}</small>
       </th>
       <td class="numeric" data-value={course.minPercent}>
         <a href={toHref(getCoursePagePath(student))}>{formatCourseTotal(course)}</a>
+        {flag && (
+          <div>
+            <span class="badge alert">{flag}</span>
+          </div>
+        )}
       </td>
       {course.components.map(({ items, earned, maxPoints }) => (
         <td class="numeric" data-value={earned}>

@@ -4,7 +4,7 @@
  */
 import { stringify } from "csv-stringify/sync";
 import { listLayers } from "#engine/course/layers.ts";
-import { explainCourseTotal } from "../gradebook/course-total.ts";
+import { explainCourseTotal, flagSupervisedWork } from "../gradebook/course-total.ts";
 import type { CourseTotal, Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
 import { roundPoints } from "../gradebook/marks.ts";
 import { findParticipant, getMoodleMaximum, type PlatformFacts } from "../gradebook/platform-facts.ts";
@@ -58,6 +58,7 @@ function listCourseCells(
       `${name} (${maxPoints})`,
       status === "excused" ? status : points,
     ]),
+    ["course warning", flagSupervisedWork(course)],
     ["supervised %", course.supervisedPercent],
     ["course %", course.percent],
     ["course % at least", course.minPercent],
@@ -73,6 +74,8 @@ export interface ExportedColumn {
     readonly student: Student;
     readonly points: number | undefined;
     readonly isExcused?: boolean | undefined;
+    /** For a course total that includes supervised work, whether that is enough for a pass. */
+    readonly meetsSupervisedMinimum?: boolean | undefined;
     /** The sentences that explain the mark to the student. */
     readonly feedback: readonly string[];
   }[];
@@ -101,9 +104,12 @@ export function listCourseColumns({ folder, rows }: Gradebook): ExportedColumn[]
     });
     return { name, maxPoints, cells };
   });
-  const cells = rows.flatMap(({ student, course }) =>
-    course ? { student, points: course.percent, feedback: explainCourseTotal(course) } : [],
-  );
+  const cells = rows.flatMap(({ student, course }) => {
+    if (!course) return [];
+    const meetsSupervisedMinimum =
+      course.supervisedPercent === undefined ? undefined : !flagSupervisedWork(course);
+    return { student, points: course.percent, meetsSupervisedMinimum, feedback: explainCourseTotal(course) };
+  });
   return [...scores, { name: "total", maxPoints: 100, cells }].filter(
     (column) => keepMarked(column).length > 0,
   );
@@ -115,17 +121,29 @@ const keepMarked = ({ cells }: ExportedColumn) =>
 /**
  * Returns a file for Canvas's Grades > Import. Canvas requires these five columns in this order, finds a student by ID,
  * then by login, and then by name, and asks which assignment is meant unless one has exactly the column's title
- * (lib/gradebook_importer.rb in instructure/canvas-lms). The grade "EX" excuses a student.
+ * (lib/gradebook_importer.rb in instructure/canvas-lms). The grade "EX" excuses a student. It imports no feedback, so
+ * the rule on supervised work gets a column of its own, in which no cell is empty.
  */
 export function toCanvasCsv(column: ExportedColumn): string {
+  const hasRule = column.cells.some(({ meetsSupervisedMinimum }) => meetsSupervisedMinimum !== undefined);
+  const toRuleCells = (value: string | number) => (hasRule ? [value] : []);
   return toCsv([
-    ["Student", "ID", "SIS User ID", "SIS Login ID", "Section", column.name],
-    ["Points Possible", "", "", "", "", column.maxPoints],
-    ...keepMarked(column).map(({ student, points }) => [
+    [
+      "Student",
+      "ID",
+      "SIS User ID",
+      "SIS Login ID",
+      "Section",
+      column.name,
+      ...toRuleCells("supervised minimum met"),
+    ],
+    ["Points Possible", "", "", "", "", column.maxPoints, ...toRuleCells(1)],
+    ...keepMarked(column).map(({ student, points, meetsSupervisedMinimum }) => [
       student.name,
       // Canvas reads an ID with Ruby's `to_i`, so "123abc" would give the mark to user 123.
       /^\d+$/.test(student.id ?? "") ? student.id : "",
       ...["", student.login, "", points ?? "EX"],
+      ...toRuleCells(meetsSupervisedMinimum === undefined ? "EX" : Number(meetsSupervisedMinimum)),
     ]),
   ]);
 }
