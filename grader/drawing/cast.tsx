@@ -226,7 +226,7 @@ export function Server({ name, face = {}, size = defaultSize, x = 0, y = 0, ...p
         <g opacity={clamp(1 - 6 * drained)}>
           {hasLabels && size.memory > 0 && (
             <text class="overline" y={top + ry + 12}>
-              memory
+              {face.inferred?.memory ? "inferred" : "memory"}
             </text>
           )}
           <ChipRows rows={face.memory} y={top + rowsOffset + size.memory / 2} />
@@ -235,7 +235,7 @@ export function Server({ name, face = {}, size = defaultSize, x = 0, y = 0, ...p
       {isDown && <MemoryLoss drained={drained} hasLabel={hasLabels} y={top + size.memory / 2} />}
       {hasLabels && size.disk > 0 && (
         <text class="overline" y={seam + ry + 12}>
-          disk
+          {face.inferred?.disk ? "inferred disk" : "disk"}
         </text>
       )}
       <ChipRows rows={face.disk} y={seam + rowsOffset + size.disk / 2} />

@@ -201,3 +201,12 @@ test("findScene knows every chapter's scene", async () => {
   expect(await findScene("12/five:1")).toBe(await findScene("12-raft"));
   expect(await findScene("99-unknown")).toBeUndefined();
 });
+
+test("a detailed run marks what a scene inferred, but not what it quotes from the node", () => {
+  const scene: Scene = { show: () => ({ memory: [[{ text: "a guess" }]] }) };
+  const animation = new RunAnimation(recordSampleRun(), scene, { isDetailed: true });
+  expect(animation.getFace(animation.getState("n1", animation.duration))?.inferred).toEqual({
+    memory: true,
+    disk: false,
+  });
+});

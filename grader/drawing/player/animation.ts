@@ -17,7 +17,7 @@ import { GenericScene } from "./generic-scene.ts";
 import { groupMoments, type Moment } from "./moments.ts";
 import type { Flight } from "./narrated-run.ts";
 import { RunObserver } from "./observer.ts";
-import { attempt, cleanFace, cleanPill } from "./safe-scene.ts";
+import { attempt, cleanFace, cleanPill, markInferred } from "./safe-scene.ts";
 import { type AnimationStep, listSteps, markViolatingStep, scheduleMoments } from "./steps.ts";
 
 /** A period in which the same one-way links are blocked, in seconds of playback. */
@@ -60,10 +60,12 @@ export class RunAnimation {
   readonly #initialStates = new Map<string, ReplayedState>();
   readonly #statuses = new Map<string, boolean>();
   readonly #faces = new WeakMap<ReplayedState, ActorFace | null>();
+  readonly #isDetailed: boolean;
 
   constructor(recording: Recording, scene: Scene = {}, { isDetailed = false, shown }: AnimationOptions = {}) {
     this.recording = recording;
     this.scene = scene;
+    this.#isDetailed = isDetailed;
     this.events = replayEvents(recording);
     this.#numbered = findNumberedEvents(this.events);
     this.#generic = new GenericScene(recording, this.events);
@@ -199,9 +201,12 @@ export class RunAnimation {
   #chooseFace(state: ReplayedState): ActorFace | null {
     const face = attempt(() => cleanFace(this.scene.show?.(this.#observer.observe(state))));
     if (face === undefined) return this.#generic.show(state);
-    if (face === null || state.kind !== "server" || (face.memory && face.disk)) return face;
+    if (face === null || state.kind !== "server") return face;
+    // Someone who is debugging must not take the scene's account for their node's own state.
+    const marked = this.#isDetailed ? markInferred(face) : face;
+    if (face.memory && face.disk) return marked;
     const quoted = this.#generic.show(state);
-    return { ...face, memory: face.memory ?? quoted.memory, disk: face.disk ?? quoted.disk };
+    return { ...marked, memory: face.memory ?? quoted.memory, disk: face.disk ?? quoted.disk };
   }
 
   #choosePill(send: ReplayedEvent): Partial<Chip> | null {

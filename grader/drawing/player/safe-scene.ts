@@ -32,6 +32,11 @@ export function cleanFace(face: ActorFace | null | undefined): ActorFace | null 
   };
 }
 
+/** Marks the halves of a server that a scene has filled in, as opposed to those that will quote the node. */
+export function markInferred(face: ActorFace): ActorFace {
+  return { ...face, inferred: { memory: face.memory !== undefined, disk: face.disk !== undefined } };
+}
+
 /** Returns a pill whose text is a string. */
 export function cleanPill(pill: Partial<Chip> | null | undefined): Partial<Chip> | null | undefined {
   return pill && { ...pill, text: shorten(toText(pill.text), 32) };

@@ -4,7 +4,7 @@ import type { Recording } from "#lib/trace";
 import { replayEvents } from "../player/actor-states.ts";
 import { GenericScene } from "../player/generic-scene.ts";
 import { RunObserver } from "../player/observer.ts";
-import { attempt, cleanFace, cleanPill } from "../player/safe-scene.ts";
+import { attempt, cleanFace, cleanPill, markInferred } from "../player/safe-scene.ts";
 import type { Scene, SceneEvent } from "../scene.ts";
 import type { StageLook } from "./describe-stage.ts";
 
@@ -22,7 +22,7 @@ export function createSceneLook(recording: Recording, scene: Scene = {}): StageL
       const status = face?.status ?? quoted.status;
       if (state.kind === "client") return { memory: status ? [[status]] : [] };
       return {
-        ...face,
+        ...(face && markInferred(face)),
         memory: (face?.memory ?? quoted.memory)?.slice(0, 2),
         disk: (face?.disk ?? quoted.disk)?.slice(0, 2),
       };

@@ -182,13 +182,13 @@ function ActorDrawing({ actor, rows, width }: { actor: StageActor; rows: StageVi
           .map(({ text }) => text)
           .join(", ")}`
       : "";
-  const { role, memory: fullMemory, disk } = actor.face;
+  const { role, memory: fullMemory, disk, inferred } = actor.face;
   const facts = [
     id,
     role,
     state === "up" ? "" : state,
-    describe("", fullMemory),
-    describe("on disk: ", disk),
+    describe(inferred?.memory ? "inferred: " : "", fullMemory),
+    describe(inferred?.disk ? "inferred on disk: " : "on disk: ", disk),
   ];
   return (
     <Drawing width={width} height={height} label={toVisibleText(facts.filter(Boolean).join("; "))}>

@@ -37,14 +37,15 @@ function advanceCoordinator(txn: CoordinatedTransaction, event: SceneEvent): Coo
   const isCommit = (sent: SceneData) =>
     sent.id === txn.id && (sent.type === "Commit" || sent.outcome === "commit");
   const isDeciding = txn.phase === "voting" && sends.some(isCommit);
-  if (kind === "message" && type === "Vote" && yes === true && txn.phase === "voting") {
+  const isFromParticipant = kind === "message" && txn.participants.includes(peer);
+  if (isFromParticipant && type === "Vote" && yes === true && txn.phase === "voting") {
     const counted = { ...txn, yesVoters: addName(txn.yesVoters, peer) };
     return isUnanimous(counted) || isDeciding
       ? { ...counted, phase: "committed", awaited: txn.participants }
       : counted;
   }
   if (isDeciding) return { ...txn, phase: "committed", awaited: txn.participants };
-  if (kind === "message" && type === "Ack") {
+  if (isFromParticipant && type === "Ack") {
     const awaited = txn.awaited.filter((id) => id !== peer);
     return { ...txn, acknowledged: addName(txn.acknowledged, peer), awaited };
   }
