@@ -359,5 +359,14 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor's feedback", () 
     expect((await page.locator(".cm-activeLine").boundingBox())?.height).toBeLessThan(30);
     await page.locator("#page-tabs a", { hasText: "10.4" }).click();
     await getButton(/^Grade 10\.3 and 10\.4/).waitFor();
+    // 10.5 shares its file with unfinished parts, but not with 10.1.
+    await page.locator("#page-tabs a", { hasText: "10.1" }).click();
+    await getButton(/^Grade 10\.1 /).waitFor();
+    await page.locator("#page-tabs a", { hasText: "10.5" }).click();
+    await getButton(/^Grade .*10\.5 /).waitFor();
+    await page.evaluate(
+      `location.hash = document.querySelector('h2[id^="103-"]').closest(".page").querySelector("h3").id`,
+    );
+    await getButton(/^Grade 10\.3 (?!and)/).waitFor();
   });
 });

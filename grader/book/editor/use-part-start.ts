@@ -2,7 +2,9 @@ import { diffIndices } from "node-diff3";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { listPartFiles, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
 import type { StepTarget } from "../client/editor-target.ts";
+import { onPageTurn } from "../client/paging.ts";
 import type { CodeEditor } from "./code-mirror.ts";
+import { findOpenPart } from "./grading/parts-to-grade.ts";
 import { findPartHeading } from "./layout.ts";
 import type { EditorNavigation } from "./navigation.ts";
 import { findStepPlace } from "./step-place.ts";
@@ -20,23 +22,40 @@ function followLine(stub: string[], lines: string[], line: number): number | und
   return line + shift;
 }
 
-/** Opens a part's file when the reader turns to its page, and starts each part with the cursor on its first `todo`. */
+/** Moves on to a part, and to one of its files, when the reader turns to its page. */
+export function usePageTurns(
+  rubric: Rubric,
+  navigation: EditorNavigation,
+  setCurrentPart: (part: PartRubric) => void,
+): void {
+  const openFile = useRef("");
+  openFile.current = navigation.place.file;
+  useEffect(() => {
+    const moveTo = (part: PartRubric | undefined) => {
+      if (!part) return;
+      // Both must change in one render, or else the old file would choose the part again.
+      setCurrentPart(part);
+      navigation.openInBackground(
+        listPartFiles(part).includes(openFile.current) ? openFile.current : part.file,
+      );
+    };
+    onPageTurn(() => moveTo(findOpenPart(rubric)));
+    // No page turns while the whole chapter is shown.
+    addEventListener("popstate", () =>
+      moveTo(rubric.parts.find(({ part }) => `#${findPartHeading(part)?.id}` === location.hash)),
+    );
+  }, []);
+}
+
+/** Starts each part with the cursor on its first `todo`. */
 export function usePartStart(
   workspace: WorkspaceFiles,
-  rubric: Rubric,
   part: PartRubric,
   navigation: EditorNavigation,
   editor: { readonly current: CodeEditor | undefined },
 ): void {
   const [started] = useState(() => new Set<string>());
   const lastPlace = useRef(navigation.place);
-  useEffect(() => {
-    addEventListener("popstate", () => {
-      const next = rubric.parts.find((each) => `#${findPartHeading(each.part)?.id}` === location.hash);
-      if (next && !listPartFiles(next).includes(lastPlace.current.file))
-        navigation.openInBackground(next.file);
-    });
-  }, []);
   useEffect(() => {
     const { file, cursor, followedLine } = navigation.place;
     const hasOwnTarget = navigation.place !== lastPlace.current && (cursor ?? followedLine) !== undefined;

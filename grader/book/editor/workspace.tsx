@@ -33,7 +33,7 @@ import { StorageNotices } from "./storage/storage-notices.tsx";
 import { WorkspaceFiles } from "./storage/workspace-files.ts";
 import { useTakeoverSlot } from "./takeover/use-takeover-slot.tsx";
 import { TypeErrorList, useTypeErrors, WarningList } from "./type-errors.tsx";
-import { usePartStart, useStepStart } from "./use-part-start.ts";
+import { usePageTurns, usePartStart, useStepStart } from "./use-part-start.ts";
 import { useStepMarks } from "./use-step-marks.ts";
 import "./workspace.css";
 import "./contract.css";
@@ -123,7 +123,8 @@ function useWorkspace({ workspace, rubric, initialTarget, isRestored }: Workspac
     gradeParts(all, during);
   };
   const codeEditor = useCodeEditor(workspace, navigation, language, submit, isRestored);
-  usePartStart(workspace, rubric, selection.current, navigation, codeEditor.editor);
+  usePageTurns(rubric, navigation, setCurrentPart);
+  usePartStart(workspace, selection.current, navigation, codeEditor.editor);
   const startStep = useStepStart(workspace, navigation);
   const marks = useStepMarks(workspace, navigation, codeEditor.editor);
 

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { hasFullMarks } from "#book/client/progress.ts";
 import { listPartFiles, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
 import { findPartHeading } from "../layout.ts";
@@ -35,7 +35,7 @@ export function findOpenPart(rubric: Rubric): PartRubric | undefined {
 }
 
 /**
- * Tracks the part that the reader is working on, which changes with the file, with the page, and on request. The Grade
+ * Tracks the part that the reader is working on, which changes with the file and on request. The Grade
  * button runs it and the file's earlier parts, but never a later one.
  *
  * @param file The open file, or "" if the reader didn't choose it.
@@ -47,7 +47,6 @@ export function usePartsToGrade(rubric: Rubric, file: string) {
     if (part) latest.current = { ...latest.current, part };
     rerender({});
   };
-  useEffect(() => addEventListener("popstate", () => setCurrentPart(findOpenPart(rubric))), []);
   const part = choosePart(rubric, file, latest.current.part);
   if (part) {
     const position = rubric.parts.indexOf(part);
