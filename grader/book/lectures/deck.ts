@@ -160,7 +160,7 @@ export class Presentation {
   }
 
   #openNotes(): void {
-    this.#notes = open("", "notes", "popup,width=720,height=800");
+    this.#notes = window.open("", "notes", "popup,width=720,height=800");
     // The clicker's keys go to whichever window has the focus.
     if (this.#notes) this.#notes.onkeydown = (event) => this.#onKey(event);
     this.#showNotes();

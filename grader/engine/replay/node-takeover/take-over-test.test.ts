@@ -208,3 +208,10 @@ test("a run without a model, damaged decisions and another test's name are each 
     "no test with that name",
   );
 });
+
+test("a run that the test no longer has is refused", async () => {
+  const replay = formatPinnedRun(id, { check: 3, source: [] });
+  await expect(play(checkSender(), "", replay)).rejects.toThrow(
+    "This test of 90.1 no longer reaches the run",
+  );
+});

@@ -50,7 +50,9 @@ async function loadCheck(test: TestReplay, slug: string, index: number): Promise
   const checks = await loadChecks(test, slug).finally(stopMuting);
   const check = checks[index];
   if (check) return check;
-  throw new MisuseError(`"${name}" no longer reaches the run in which these moves were played.`);
+  throw new MisuseError(
+    `This test of ${test.part} no longer reaches the run in which these moves were played.`,
+  );
 }
 
 function describeRules({ model: { self }, allows, delaysMessages }: NodeGame): string[] {
