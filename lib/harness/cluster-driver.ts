@@ -84,12 +84,18 @@ export class ClusterDriver {
 
   /** The violation or exception that ended the run, if any. Invariants are checked after every event. */
   get failure(): Failure | undefined {
-    return this.#sim.failure;
+    return this.brokenAssumption === undefined ? this.#sim.failure : undefined;
   }
 
-  /** Whether the run has failed or been finished, so that no move is left. */
+  /** Explains the timing assumption that the moves broke, if that ended a run that was taken over. It isn't a failure. */
+  get brokenAssumption(): string | undefined {
+    const { failure } = this.#sim;
+    return failure?.kind === "assumption" ? failure.message : undefined;
+  }
+
+  /** Whether the run has stopped or been finished, so that no move is left. */
   get isOver(): boolean {
-    return this.#isFinished || this.failure !== undefined;
+    return this.#isFinished || this.#sim.failure !== undefined;
   }
 
   /** The nodes, followed by the applications. */
@@ -153,7 +159,7 @@ export class ClusterDriver {
   /** Returns why a move can't be played now, as a clause, or undefined if it can. */
   explainRefusal(move: Move): string | undefined {
     if (this.isOver) return "the run is over";
-    const unknown = listNames(move).find((name) => !this.#findActor(name));
+    const unknown = listNames(move).find((name) => !this.#control.findActor(name));
     if (unknown !== undefined) return `there is no ${unknown}. The nodes are ${this.#sim.ids.join(", ")}`;
     const crashing = move.kind === "crash" || "crashAfter" in move;
     const victim = move.kind === "crash" ? move.node : findHandlingNode(move);
@@ -241,13 +247,13 @@ export class ClusterDriver {
 
   /** Ends a pause. The timers that came due meanwhile fire before the node handles anything else. */
   #resume(id: NodeId): void {
-    if (this.#run.firesOverdueTimers && this.#findActor(id)?.isPaused)
+    if (this.#run.firesOverdueTimers && this.#control.findActor(id)?.isPaused)
       for (const timer of this.#listTimers(({ to, dueMs }) => to === id && dueMs < this.now))
         this.#control.release(timer);
     this.#sim.resume(id);
   }
 
-  #listItems(): Item[] {
+  #listItems(events = this.#control.held): Item[] {
     const counts = new Map<string, number>();
     const select = (...names: string[]) => {
       const key = JSON.stringify(names);
@@ -255,13 +261,26 @@ export class ClusterDriver {
       counts.set(key, nth);
       return { type: names.at(-1) as string, ...(nth > 1 && { nth }) };
     };
-    const held = this.#control.held.map((event): Item => {
+    const held = events.map((event): Item => {
       const { from, to, value, dueMs } = event;
-      const common = { node: to, value, event, id: String(event.order) };
+      const id = String(event.order);
       const type = getMoveType(value);
       return event.kind === "timer"
-        ? { ...common, dueMs, move: { kind: "fire", node: to, ...select("timer", to, type) } }
-        : { ...common, move: { kind: "deliver", from, to, ...select("message", from, to, type) } };
+        ? {
+            node: to,
+            value,
+            event,
+            id,
+            dueMs,
+            move: { kind: "fire", node: to, ...select("timer", to, type) },
+          }
+        : {
+            node: to,
+            value,
+            event,
+            id,
+            move: { kind: "deliver", from, to, ...select("message", from, to, type) },
+          };
     });
     const requests = Object.entries(this.#run.requests)
       .flatMap(([node, values]) => values.map((value, i) => ({ node, value, id: `${node} ${i}` })))
@@ -283,7 +302,10 @@ export class ClusterDriver {
   #listRivals(move: WaitingItem["move"]): Item[] {
     const getPlace = (each: WaitingItem["move"]) =>
       "from" in each ? `${each.from} > ${each.to}` : `${each.kind} ${each.node}`;
-    return this.#listItems().filter((item) => getPlace(item.move) === getPlace(move));
+    const events = this.#control.held.filter(({ kind, from, to }) =>
+      "from" in move ? from === move.from && to === move.to : kind === "timer",
+    );
+    return this.#listItems(events).filter((item) => getPlace(item.move) === getPlace(move));
   }
 
   #describeWaiting(move: WaitingItem["move"]): string {
@@ -294,7 +316,7 @@ export class ClusterDriver {
   }
 
   #explainUnready({ node, move, dueMs = this.now }: Item): string | undefined {
-    const { isUp, isPaused } = this.#findActor(node) as ActorSnapshot;
+    const { isUp, isPaused } = this.#control.findActor(node) as ActorSnapshot;
     if (!isUp || isPaused) return `${node} is ${isUp ? "paused" : "down"}`;
     if (this.#isTooFarAhead(dueMs)) return `it isn't due for more than ${maxMsPerMove / 1000} s`;
     return "from" in move && this.#control.isBlocked(move.from, move.to) ? "the link is cut" : undefined;
@@ -306,13 +328,13 @@ export class ClusterDriver {
 
   #explainUnsendable(from: NodeId, to: NodeId): string | undefined {
     if (from !== app)
-      return this.#findActor(from)?.role === "app" ? "an application sends as app" : undefined;
-    if (!this.#findActor(`${to}'s app`)) return `${to} has no application`;
+      return this.#control.findActor(from)?.role === "app" ? "an application sends as app" : undefined;
+    if (!this.#control.findActor(`${to}'s app`)) return `${to} has no application`;
     return this.#sim.isUp(to) ? undefined : `${to} is down`;
   }
 
   #explainNodeRefusal(kind: Move["kind"], id: NodeId): string | undefined {
-    const { role, isUp, isPaused } = this.#findActor(id) as ActorSnapshot;
+    const { role, isUp, isPaused } = this.#control.findActor(id) as ActorSnapshot;
     if (role !== "node") return `${id} is part of the test`;
     if (kind === "restart") {
       if (this.#sim.isDestroyed(id)) return `${id} is gone for good`;
@@ -321,10 +343,6 @@ export class ClusterDriver {
     if (!isUp) return `${id} is down`;
     if (kind === "crash" || isPaused === (kind === "resume")) return undefined;
     return `${id} is ${isPaused ? "already" : "not"} paused`;
-  }
-
-  #findActor(name: string): ActorSnapshot | undefined {
-    return this.actors.find((actor) => actor.name === name);
   }
 
   #isCut(a: NodeId, b: NodeId): boolean {
@@ -346,7 +364,7 @@ export class ClusterDriver {
       event?.kind === "timer" ? compareTimers(timer, event) < 0 : timer.dueMs < this.now;
     this.#passTime(dueMs, (timer) => this.#run.firesOverdueTimers && isEarlier(timer));
     // An earlier timer may have canceled this one.
-    if (this.failure || (event && !this.#control.held.includes(event))) return;
+    if (this.isOver || (event && !this.#control.held.includes(event))) return;
     if (move.crashAfter !== undefined) this.#control.interruptNextHandler(node, move.crashAfter);
     if (event) return this.#control.release(event, move.kind === "duplicate");
     this.#sentRequests.add(id);
@@ -368,13 +386,13 @@ export class ClusterDriver {
 
   /** Lists the pending timers that `accepts` selects, in the order in which they are due. */
   #listTimers(accepts: (timer: HeldEvent) => boolean): HeldEvent[] {
-    return this.#control.held.filter((event) => event.kind === "timer" && accepts(event)).sort(compareTimers);
+    return this.#control.timers.filter(accepts).sort(compareTimers);
   }
 
   /** Lets time pass, and fires the timers that `isDue` accepts, earliest first, including those that are set meanwhile. */
   #passTime(untilMs: number, isDue: (timer: HeldEvent) => boolean): void {
-    const listDue = () => this.#listTimers(isDue).filter(({ to }) => !this.#findActor(to)?.isPaused);
-    for (let count = 0; !this.failure; count++) {
+    const listDue = () => this.#listTimers(isDue).filter(({ to }) => !this.#control.findActor(to)?.isPaused);
+    for (let count = 0; !this.isOver; count++) {
       const [timer] = listDue();
       if (timer && count >= maxTimersPerMove)
         return this.#sim.reportViolation(

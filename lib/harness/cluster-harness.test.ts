@@ -201,3 +201,18 @@ describe("taking over a scenario's run", () => {
     },
   );
 });
+
+test("an endless chain of messages is still a failure after a long wait", () => {
+  const doubling = {
+    onStart: (ctx: Context<number>) => ctx.send(ctx.self === "n1" ? "n2" : "n1", 0),
+    onMessage(ctx: Context<number>, from: string) {
+      ctx.send(from, 0);
+      ctx.send(from, 0);
+    },
+  };
+  const build = () => ({ nodes: { n1: () => doubling, n2: () => doubling }, completed: () => 0 });
+  const echo = scenario<object>({ name: "00/echo", faultsMs: 6000, healMs: 0, build });
+  const cluster = ClusterHarness.takeOver(echo, {}, { replay: "00/echo:1", eventCount: 0 });
+  cluster.advance(5000);
+  expect(() => cluster.finish()).toThrow("endless chain");
+});

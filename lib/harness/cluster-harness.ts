@@ -1,4 +1,4 @@
-import { type FaultKind, parseReplay, type Scenario, startRun } from "#lib/nemesis";
+import { type FaultKind, parseReplay, runUntilEvent, type Scenario } from "#lib/nemesis";
 import {
   type AnyApplication,
   type AnyNode,
@@ -96,7 +96,8 @@ export class ClusterHarness extends ClusterDriver {
    * ends them, and no more are injected at random. The scenario's own clients and script carry on.
    *
    * Correct code must pass whatever is played, so the moves are limited to {@link listTakeoverFaults}, timers fire in the
-   * order in which they are due, and the checks that assume the original schedule are suspended.
+   * order in which they are due, and the checks that assume the original schedule are suspended. Harm that comes from
+   * breaking a timing assumption ends the run with `brokenAssumption` instead of a failure.
    *
    * @throws `MisuseError` if the replay string is malformed or belongs to another scenario, or if the scenario can't be
    * taken over.
@@ -108,11 +109,9 @@ export class ClusterHarness extends ClusterDriver {
       throw new MisuseError(`${options.replay} is a run of ${name}, but the scenario is ${scenario.name}`);
     if (scenario.noTakeover !== undefined)
       throw new MisuseError(`${name} can't be taken over. ${scenario.noTakeover}`);
-    const events: SimEvent[] = [];
     const { recorder, eventCount } = options;
-    const run = startRun(scenario, impl, { ...spec, ...(recorder && { recorder }) }, [logEvents(events)]);
-    run.stopAt(eventCount);
-    const { sim, finish, isScripted } = run;
+    const run = runUntilEvent(scenario, impl, { ...spec, ...(recorder && { recorder }) }, eventCount);
+    const { sim, events, finish, isScripted } = run;
     const { immuneNodes = [] } = run.cluster;
     const faults = listTakeoverFaults(scenario);
     const excluded = faultsByMove.filter(([, kinds]) => !kinds.some((kind) => faults.includes(kind)));

@@ -4,6 +4,8 @@ import type { ClusterDriver } from "./cluster-driver.ts";
 export interface RunDriver extends Pick<ClusterDriver, DriverMember> {
   /** Whether the run has crashes, but refuses the moves with `crashAfter`. */
   readonly crashesOnlyBetweenHandlers?: boolean;
+  /** See {@link ClusterDriver.brokenAssumption}. A run that refuses all such moves leaves it out. */
+  readonly brokenAssumption?: string | undefined;
 }
 
 type DriverMember =

@@ -47,13 +47,13 @@ export { listEnabledFaults, Nemesis, windowMs } from "./nemesis.ts";
 export { formatReplay, parseReplay, type ReplaySpec } from "./replay.ts";
 export {
   type ImplementationSource,
+  type InterruptedRun,
   type RunOptions,
   type RunResult,
   run,
-  type StoppableRun,
-  startRun,
+  runUntilEvent,
 } from "./run.ts";
-export type { LivenessCondition } from "./scenario.ts";
+export type { LivenessCondition, ScriptExpectation, TimingAssumption } from "./scenario.ts";
 export { type Cluster, type Scenario, type ScenarioContext, scenario } from "./scenario.ts";
 export { type ShrinkOptions, type ShrinkResult, shrink } from "./shrink.ts";
 export { type FaultKind, faultKinds } from "./swarm.ts";

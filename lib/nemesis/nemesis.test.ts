@@ -1,5 +1,13 @@
 import { expect, test } from "vitest";
-import { type FaultKind, faultKinds, formatReplay, parseReplay, run, scenario, startRun } from "#lib/nemesis";
+import {
+  type FaultKind,
+  faultKinds,
+  formatReplay,
+  parseReplay,
+  run,
+  runUntilEvent,
+  scenario,
+} from "#lib/nemesis";
 import { type Context, type Invariant, type Node, type NodeId, violationOf } from "#lib/sim";
 import { formatTrace, Trace } from "#lib/trace";
 
@@ -244,9 +252,6 @@ test("an invariant that a script adds during the run is checked, even if the run
     },
   });
   expect(run(late, { Counter }, { seed: 1 }).failure?.message).toContain("too late");
-  const observed = startRun(late, { Counter }, { seed: 1 }, [
-    { anomaly: violationOf("anything goes"), onEvent: () => undefined },
-  ]);
-  observed.stopAt(100);
+  const observed = runUntilEvent(late, { Counter }, { seed: 1 }, 100);
   expect(observed.sim.failure?.message).toContain("too late");
 });

@@ -4,6 +4,7 @@ import type {
   Anomaly,
   AnyApplication,
   AnyNode,
+  Failure,
   Invariant,
   NodeId,
   SafetyProperty,
@@ -35,14 +36,34 @@ export interface LivenessCondition {
   check(): true | Violation;
 }
 
+/** A check that correct code passes only in the situation that a script sets up, which another schedule may never reach. */
+export interface ScriptExpectation extends Invariant {
+  /** Returns whether a run that was taken over is in that situation, given all of its events so far. */
+  applies(events: readonly SimEvent[]): boolean;
+}
+
+/**
+ * A bound on delays that a protocol needs, and that the scenario's own faults respect. It is given a failure of a run that
+ * was taken over, with all of the run's events. If exceeding the bound explains the failure, it returns sentences that say
+ * what was late, and why that matters.
+ */
+export type TimingAssumption = (failure: Failure, events: readonly SimEvent[]) => string | undefined;
+
 /** The nodes, clients and checks of one run. `Impl` is the type of the code under test. */
 export interface Cluster<Impl> {
   /** A factory for each node, which is called again after every crash. */
   readonly nodes: { readonly [id: NodeId]: (impl: Impl) => AnyNode };
   /** The clients and local applications, by ID. */
   readonly applications?: { readonly [id: NodeId]: AnyApplication };
-  /** The invariants to check after every event. A script may add to this array during the run. */
+  /**
+   * The invariants to check after every event. A script may add to this array during the run. Correct code must satisfy
+   * their safety rules under every schedule that respects `timingAssumption`.
+   */
   readonly invariants?: readonly (Invariant | SafetyProperty)[];
+  /** The checks that depend on the script. They run after the invariants. */
+  readonly expectations?: readonly ScriptExpectation[];
+  /** What the protocol assumes about delays, if its safety depends on them. It has no effect on `run`. */
+  readonly timingAssumption?: TimingAssumption;
   /** The conditions that must hold by the end of the recovery phase. */
   readonly eventually?: readonly LivenessCondition[];
   /** The clients' history, which the trace viewer displays. */

@@ -102,8 +102,9 @@ export interface Failure {
    * - `"exception"`: a handler threw an error or exceeded the step limit.
    * - `"flood"`: the run exceeded a limit on messages or events.
    * - `"undecided"`: a checker ran out of budget, which is not the implementation's fault.
+   * - `"assumption"`: whoever played the network broke a timing assumption, which isn't its fault either.
    */
-  readonly kind: "invariant" | "eventually" | "misuse" | "exception" | "flood" | "undecided";
+  readonly kind: "invariant" | "eventually" | "misuse" | "exception" | "flood" | "undecided" | "assumption";
   /** The rule that was violated, and how. */
   readonly anomaly: Anomaly;
   /** A description of what happened, with actual values. */

@@ -44,6 +44,8 @@ export class ManualControl {
   readonly #queue: EventQueue;
   readonly #network: Network;
   readonly #held = new Map<HeldEvent, QueueEntry>();
+  /** The timers among them, which must be quick to find even if thousands of messages are waiting. */
+  readonly #timers = new Set<HeldEvent>();
 
   /** Holds everything that is scheduled. A restart that was scheduled for later is canceled. */
   constructor(actors: ActorRegistry, queue: EventQueue, network: Network) {
@@ -60,22 +62,30 @@ export class ManualControl {
 
   /** The messages and the pending timers that are being held, oldest first. */
   get held(): HeldEvent[] {
-    for (const [event, entry] of this.#held)
-      if (entry.kind === "timer" && entry.actor?.timers.get(entry.key) !== entry) this.#held.delete(event);
-    return [...this.#held.keys()].sort((a, b) => a.order - b.order);
+    const messages = [...this.#held.keys()].filter(({ kind }) => kind === "message");
+    return [...messages, ...this.timers].sort((a, b) => a.order - b.order);
+  }
+
+  /** The pending timers that are being held, in no particular order. */
+  get timers(): HeldEvent[] {
+    for (const event of this.#timers) {
+      const entry = this.#held.get(event);
+      if (entry && entry.actor?.timers.get(entry.key) === entry) continue;
+      this.#held.delete(event);
+      this.#timers.delete(event);
+    }
+    return [...this.#timers];
   }
 
   /** The nodes, followed by the applications. */
   get actors(): ActorSnapshot[] {
-    return [...this.#actors.all()].map(({ name, inApp, createNode, node, isUp, deferred, disk }) => ({
-      name,
-      role: createNode ? "node" : inApp ? "app" : "client",
-      node,
-      isUp,
-      isPaused: deferred !== undefined,
-      durable: disk.durable,
-      unsynced: disk.unsynced,
-    }));
+    return [...this.#actors.all()].map(toSnapshot);
+  }
+
+  /** Returns the node or application with a name, if there is one. */
+  findActor(name: string): ActorSnapshot | undefined {
+    for (const actor of this.#actors.all()) if (actor.name === name) return toSnapshot(actor);
+    return undefined;
   }
 
   /** Returns whether the one-way link from `from` to `to` is blocked. */
@@ -120,8 +130,21 @@ export class ManualControl {
       order: entry.order,
     };
     this.#held.set(event, entry);
+    if (event.kind === "timer") this.#timers.add(event);
     return true;
   }
+}
+
+function toSnapshot({ name, inApp, createNode, node, isUp, deferred, disk }: Actor): ActorSnapshot {
+  return {
+    name,
+    role: createNode ? "node" : inApp ? "app" : "client",
+    node,
+    isUp,
+    isPaused: deferred !== undefined,
+    durable: disk.durable,
+    unsynced: disk.unsynced,
+  };
 }
 
 function isHoldable({ kind, incarnation }: QueueEntry): boolean {

@@ -47,8 +47,11 @@ export class Simulation {
   eventCount = 0;
   /** The failure that stopped the run, or `undefined` if it hasn't failed. */
   failure: Failure | undefined;
-  /** Returns whether a reported violation fails the run. A run that is played by hand uses it to suspend some checks. */
-  isChecked: (anomaly: Anomaly, kind: Failure["kind"]) => boolean = () => true;
+  /**
+   * Returns the failure with which to stop the run, or `undefined` to carry on. `source` is the invariant that reported
+   * it, if one did. A run that is played by hand uses this to suspend some checks.
+   */
+  reviewFailure: (failure: Failure, source?: Invariant) => Failure | undefined = (failure) => failure;
   /** The IDs of all nodes, followed by those of the clients on the network. */
   readonly ids: readonly NodeId[];
   /** The IDs in `options.nodes`. Only these can crash. */
@@ -150,7 +153,7 @@ export class Simulation {
     for (const invariant of (invariants ? new InvariantList(invariants) : this.#invariants).current) {
       if (this.failure) break;
       const violation = invariant.onEnd?.(this);
-      if (violation !== undefined) this.reportViolation(invariant.anomaly, violation);
+      if (violation !== undefined) this.reportViolation(invariant.anomaly, violation, "invariant", invariant);
     }
     this.#throwIfFailed();
   }
@@ -300,10 +303,14 @@ export class Simulation {
   }
 
   /** Fails the run with a violation, whose default anomaly is given. Does nothing if the run has already failed. */
-  reportViolation(anomaly: Anomaly, violation: Violation, kind: Failure["kind"] = "invariant"): void {
+  reportViolation(
+    anomaly: Anomaly,
+    violation: Violation,
+    kind: Failure["kind"] = "invariant",
+    source?: Invariant,
+  ): void {
     const { isUndecided, ...failure } = resolveViolation(violation, anomaly);
-    const reported = { kind: isUndecided ? "undecided" : kind, ...failure } as const;
-    if (this.isChecked(reported.anomaly, reported.kind)) this.#fail(reported);
+    this.#fail({ kind: isUndecided ? "undecided" : kind, ...failure }, source);
   }
 
   /**
@@ -406,7 +413,7 @@ export class Simulation {
     event.index = this.eventCount++;
     for (const invariant of this.#invariants.current) {
       const violation = invariant.onEvent?.(event, this);
-      if (violation !== undefined) this.reportViolation(invariant.anomaly, violation);
+      if (violation !== undefined) this.reportViolation(invariant.anomaly, violation, "invariant", invariant);
       if (this.failure) return;
     }
     this.#options.script?.(this, event);
@@ -421,10 +428,10 @@ export class Simulation {
     this.#fail({ kind: "flood", anomaly: simulatorAnomalies.flood, message: describeLivelock(entry) });
   }
 
-  #fail(failure: Omit<Failure, "eventIndex" | "ms">): void {
+  #fail(failure: Omit<Failure, "eventIndex" | "ms">, source?: Invariant): void {
     if (this.failure) return;
     const { now } = this;
-    this.failure = { ...failure, eventIndex: this.eventCount, ms: now };
-    this.#runHash.addNote("violation", now, "", failure.message);
+    this.failure = this.reviewFailure({ ...failure, eventIndex: this.eventCount, ms: now }, source);
+    if (this.failure) this.#runHash.addNote("violation", now, "", this.failure.message);
   }
 }

@@ -50,13 +50,13 @@ export function FigureTakeover({ slug, figure, start, scene, onLeave }: FigureTa
   );
   const isFinished = request.mode === "finish" && !isStale;
   const undone = isFinished ? played : undoMove(played, position);
-  const { failure } = position ?? {};
+  const { failure, brokenAssumption } = position ?? {};
   const footer = (
     <>
       <button type="button" aria-disabled={!undone} onClick={() => ask("play", undone)}>
         Undo
       </button>
-      {position && !failure && !isFinished && (
+      {position && !failure && !brokenAssumption && !isFinished && (
         <button type="button" onClick={() => ask("finish", played)}>
           Finish without faults
         </button>
@@ -78,7 +78,7 @@ export function FigureTakeover({ slug, figure, start, scene, onLeave }: FigureTa
       header={<Gauge label="Moves" value={String(played.moves.length)} />}
       isWrongAnswer={wrong !== undefined}
     >
-      <Outcome {...{ failure, isFinished }} />
+      <Outcome {...{ failure, brokenAssumption, isFinished }} />
       {position && isFinished && (
         <Player
           title="Your run"
@@ -95,13 +95,18 @@ export function FigureTakeover({ slug, figure, start, scene, onLeave }: FigureTa
   );
 }
 
-function Outcome({ failure, isFinished }: { failure: TakeoverPosition["failure"]; isFinished: boolean }) {
+interface OutcomeProps extends Pick<TakeoverPosition, "failure" | "brokenAssumption"> {
+  readonly isFinished: boolean;
+}
+
+function Outcome({ failure, brokenAssumption, isFinished }: OutcomeProps) {
   return (
     <p class="takeover-outcome" role="status">
       {failure && <b class="word fault">{failure.anomaly?.name || "The run fails"}: </b>}
+      {brokenAssumption && <b>You broke a timing assumption: </b>}
       {failure
         ? (failure.description ?? failure.message)
-        : isFinished && "The run finishes without a violation."}
+        : (brokenAssumption ?? (isFinished && "The run finishes without a violation."))}
     </p>
   );
 }

@@ -209,14 +209,15 @@ async function replayUntrusted(request: ReplayRequest): Promise<ReplayOutput> {
 /** Prints a replayed run, and returns the exit status. */
 function printOutput(
   name: string,
-  { lines, hasFailed, replay }: ReplayOutput,
+  { lines, hasFailed, isUnjudged, replay }: ReplayOutput,
   passes: string,
   replacedLayers: readonly string[],
 ): number {
   const args = listReplayArguments(replay, replacedLayers).join(" -- ");
   const sharing = replay === name ? [] : ["", `On another machine: npm run replay ${args}`];
+  const verdict = isUnjudged ? [] : ["", passes];
   // A command must stay on one line to be pasted, however long it is.
-  console.log([...wrapOutput(lines), ...(hasFailed ? sharing : ["", passes])].join("\n"));
+  console.log([...wrapOutput(lines), ...(hasFailed ? sharing : verdict)].join("\n"));
   return hasFailed ? 1 : 0;
 }
 

@@ -8,7 +8,7 @@ import { chaptersRoot } from "../course/paths.ts";
 import { loadChapter } from "../runner/worker/load-chapter.ts";
 import { AssertionFailure } from "../testkit/assert.ts";
 import { formatMoveReplay, type TakeoverPoint } from "./move-replay.ts";
-import { playOrSkip, takeOverRun } from "./takeover.ts";
+import { describeBrokenAssumption, playOrSkip, takeOverRun } from "./takeover.ts";
 
 /** A run that was played by hand, as a test writes it. */
 export interface SavedMoves extends TakeoverPoint {
@@ -18,7 +18,8 @@ export interface SavedMoves extends TakeoverPoint {
 
 /**
  * Replays a run up to its point of takeover, plays the moves, and lets the simulator finish without faults. A move that
- * no longer applies is skipped with a warning, since a fix often means that its message is never sent.
+ * no longer applies is skipped with a warning, since a fix often means that its message is never sent. Moves that
+ * break a timing assumption get a warning too, because no fix could make them harmless.
  *
  * @param submission The exports of the chapter's index.ts.
  * @throws AssertionFailure if the code throws or violates an invariant.
@@ -36,6 +37,7 @@ export async function checkMoves(submission: object, saved: SavedMoves): Promise
   const skipped = moves.flatMap((move, i) => playOrSkip(cluster, move, i));
   if (skipped.length > 0) console.warn(skipped.map(({ text }) => text).join("\n"));
   cluster.runToEnd();
+  for (const text of describeBrokenAssumption(cluster)) console.warn(text);
   const { failure } = cluster;
   if (!failure) return;
   // The stack of an exception points at the learner's line.

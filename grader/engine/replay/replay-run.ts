@@ -14,7 +14,7 @@ import { type MoveReplay, parseMoveReplay } from "./move-replay.ts";
 import { observeRun } from "./observe-run.ts";
 import { findExploration, findScenario, rerunExploration } from "./rerun.ts";
 import type { EventFilter } from "./select-events.ts";
-import { playOrSkip, takeOverRun } from "./takeover.ts";
+import { describeBrokenAssumption, playOrSkip, takeOverRun } from "./takeover.ts";
 
 /** Identifies what to replay. */
 export interface ReplayTarget {
@@ -36,6 +36,8 @@ export type FailureSummary = Pick<TestOutcome, "anomaly" | "message" | "where">;
 export interface ReplayedRun {
   readonly lines: readonly string[];
   readonly failure: FailureSummary | undefined;
+  /** Set if moves broke a timing assumption, so that the run neither passed nor failed. */
+  readonly isUnjudged?: true;
 }
 
 /**
@@ -128,12 +130,14 @@ async function replayMoves(
     const { cluster } = await takeOverRun({ ...point, slug, submission, recorder });
     const skipped = moves.flatMap((move, i) => playOrSkip(cluster, move, i));
     cluster.runToEnd();
-    return { skipped, failure: cluster.failure };
+    const notes = [...skipped.map(({ text }) => text), ...describeBrokenAssumption(cluster)];
+    return { notes, cluster };
   }, filter);
-  const { skipped, failure } = result;
+  const { notes, cluster } = result;
   return {
-    lines: [...lines, ...skipped.flatMap(({ text }) => ["", text])],
-    failure: failure && summarize(failure),
+    lines: [...lines, ...notes.flatMap((text) => ["", text])],
+    failure: cluster.failure && summarize(cluster.failure),
+    ...(cluster.brokenAssumption !== undefined && { isUnjudged: true }),
   };
 }
 

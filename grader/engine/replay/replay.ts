@@ -41,6 +41,8 @@ export interface ReplayOutput {
   /** The events or calls with the submission's printed output, followed by the failure if there was one. */
   readonly lines: readonly string[];
   readonly hasFailed: boolean;
+  /** See {@link ReplayedRun.isUnjudged}. */
+  readonly isUnjudged?: true | undefined;
   /** The replay string that reproduces this on any machine. */
   readonly replay: string;
 }
@@ -60,7 +62,7 @@ export async function replay(request: ReplayRequest): Promise<ReplayOutput> {
         () => "",
         () => loadForDebugging(root, source),
       );
-      const { lines, failure } = await execute(chapter);
+      const { lines, failure, isUnjudged } = await execute(chapter);
       const loadLines = loading.list().flatMap(([, printed]) => ["     while your files load", ...printed]);
       const restorePaths = (text: string) =>
         source.files.reduce(
@@ -69,7 +71,12 @@ export async function replay(request: ReplayRequest): Promise<ReplayOutput> {
           text,
         );
       const verdict = failure ? formatFailure(failure, restorePaths) : [];
-      return { lines: [...loadLines, ...lines, ...verdict], hasFailed: failure !== undefined, replay };
+      return {
+        lines: [...loadLines, ...lines, ...verdict],
+        hasFailed: failure !== undefined,
+        isUnjudged,
+        replay,
+      };
     },
   );
 }
@@ -103,12 +110,12 @@ export async function replayInSandbox(
   );
   if (output && "misuse" in output) throw new UsageError(output.misuse);
   // If the submission hangs or crashes its sandbox, that is the failure.
-  const { lines = [], failure = taskFailure } = output ?? {};
+  const { lines = [], failure = taskFailure, isUnjudged } = output ?? {};
   const replay =
     output?.replay ??
     (typeof target === "string" ? target : formatTestReplay({ ...target, base: request.seed }));
   const verdict = failure ? formatFailure(failure, (text) => text) : [];
-  return { lines: [...lines, ...verdict], hasFailed: failure !== undefined, replay };
+  return { lines: [...lines, ...verdict], hasFailed: failure !== undefined, isUnjudged, replay };
 }
 
 function formatFailure(

@@ -25,7 +25,7 @@ export interface TakeoverRequest extends TakeoverPoint {
 
 /** A run that is waiting for its next move. */
 export interface Takeover {
-  /** It must refuse every move that could make correct code fail, since moves also come from links and saved tests. */
+  /** No move that it accepts may give correct code a `failure`, since moves also come from links and saved tests. */
   readonly cluster: RunDriver;
   /** Lists the moves to offer now. */
   listMoves(): Move[];
@@ -90,8 +90,8 @@ function describeRules(scenario: Scenario<unknown>): string[] {
     ? "Safety is always checked, and costs never are. Liveness is checked " +
       `if your moves end within the first ${scenario.faultsMs} ms, which is the test's fault phase.`
     : "This test follows a script, which carries on with its own requests and faults. " +
-      "Only the cluster's safety invariants, if it has any, " +
-      "are checked after this point, and not the outcomes that the script expects.";
+      "After this point, the cluster's safety invariants are checked, if it has any, " +
+      "but not the outcomes that depend on the script's schedule.";
   return [checks, ...crashes, timers];
 }
 
@@ -103,4 +103,12 @@ export function playOrSkip(cluster: RunDriver, move: Move, index: number): Skipp
     return [{ index, text: `Move ${index + 1} (${describeMove(move)}) no longer applies: ${refusal}.` }];
   cluster.play(move);
   return [];
+}
+
+/** Returns the paragraph for a terminal about the timing assumption that ended a run, in a list that is otherwise empty. */
+export function describeBrokenAssumption({ brokenAssumption }: RunDriver): string[] {
+  if (brokenAssumption === undefined) return [];
+  return [
+    `These moves broke a timing assumption, so the run stopped without judging your code. ${brokenAssumption}`,
+  ];
 }

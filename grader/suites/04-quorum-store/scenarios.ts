@@ -147,6 +147,7 @@ export const scenarios = {
   }),
   newThenOld: scenario<Exercise>({
     name: "04/new-then-old",
+    noTakeover: "It shows that reads without write-back aren't linearizable, so even correct code fails it.",
     faultsMs: 0,
     healMs: 5_000,
     build: (scenarioCtx) => newThenOld(scenarioCtx, false),

@@ -1,4 +1,10 @@
-import { faultKinds, type Scenario, type ScenarioContext, scenario } from "#lib/nemesis";
+import {
+  faultKinds,
+  type Scenario,
+  type ScenarioContext,
+  type ScriptExpectation,
+  scenario,
+} from "#lib/nemesis";
 import { app, type Invariant, type NodeId, type SimEvent, type Simulation } from "#lib/sim";
 import type { Exercise } from "#protocol/10-two-phase-commit";
 import {
@@ -43,11 +49,26 @@ function afterSending(
   };
 }
 
+/** Returns whether the participants' first yes votes all went to a coordinator, which has told none of them its decision. */
+function isEveryoneInDoubt(coordinator: NodeId, events: readonly SimEvent[]): boolean {
+  const firstYesTo = new Map<NodeId, NodeId>();
+  for (const { node, from, message, effects } of events) {
+    if (from === coordinator && node !== coordinator && (message as Message).type !== "Prepare") return false;
+    for (const effect of effects) {
+      if (effect.effect !== "send" || firstYesTo.has(node)) continue;
+      const sent = effect.message as Message;
+      if (sent.type === "Vote" && sent.yes) firstYesTo.set(node, effect.to);
+    }
+  }
+  return ["p1", "p2", "p3"].every((id) => firstYesTo.get(id) === coordinator);
+}
+
 /** Checks that no participant decides, or lets d read, while the coordinator is down. */
-function blocksWhileDown(coordinator: NodeId): Invariant {
+function blocksWhileDown(coordinator: NodeId): ScriptExpectation {
   let isDown = false;
   return {
     anomaly: anomalies.unilateralDecision,
+    applies: (events) => isEveryoneInDoubt(coordinator, events),
     onEvent(event) {
       if (event.node === coordinator && event.kind === "crash") isDown = true;
       if (event.node === coordinator && event.kind === "restart") isDown = false;
@@ -95,7 +116,7 @@ function blockingScenario(name: string, isDecided: boolean): Scenario<Exercise> 
       };
       return {
         ...cluster,
-        invariants: [...(cluster.invariants ?? []), blocksWhileDown("c")],
+        expectations: [blocksWhileDown("c")],
         completed: () => (hasCrashed ? cluster.completed() : 0),
         script: isDecided
           ? afterSending("Commit", 1, crashCoordinator)

@@ -9,6 +9,7 @@ import type { GeneratedCheck } from "#engine/testkit/generated.ts";
 import { findHandlingNode, formatMoves, type Move } from "#lib/harness";
 import { Stream } from "#lib/random";
 import { Trace } from "#lib/trace";
+import { createPlayer } from "../game-policies.ts";
 
 /** The games to play. */
 export interface RandomGames {
@@ -20,6 +21,7 @@ export interface RandomGames {
 
 /** The findings of the games. */
 export interface GameResults {
+  readonly gameCount: number;
   /** The games that failed, each with its test and its moves. */
   readonly accusations: readonly string[];
 }
@@ -36,6 +38,7 @@ export const randomGamesTask = defineTask<RandomGames, GameResults>(
   async (input, { chapter }) => {
     setSettings({ seed: input.seed, runs: 1 });
     const accusations: string[] = [];
+    let gameCount = 0;
     for (const { name, run } of await importTests(
       chapter,
       input.part,
@@ -60,6 +63,7 @@ export const randomGamesTask = defineTask<RandomGames, GameResults>(
           const { check, series } = random.pick(group);
           const seed = random.int(1_000_000);
           const cluster = playGame(check, seed, random);
+          if (cluster) gameCount++;
           if (!cluster?.failure) continue;
           const { failure, moves } = cluster;
           accusations.push(
@@ -67,7 +71,7 @@ export const randomGamesTask = defineTask<RandomGames, GameResults>(
           );
         }
     }
-    return { accusations };
+    return { gameCount, accusations };
   },
 );
 
@@ -77,18 +81,11 @@ function playGame(check: GeneratedCheck, seed: number, random: Stream): NodeRunD
   const trace = new Trace();
   if (!stepCount || !stopRun(check, seed, 0, trace) || trace.length === 0) return undefined;
   const cluster = new NodeRunDriver(check, seed, random.int(stepCount), new Trace());
-  for (let left = random.int(maxMoves + 1); left > 0 && !cluster.isOver; left--) {
+  const { self, peers } = cluster.game.model;
+  const player = createPlayer(seed, [self, ...peers], random, maxMoves);
+  for (let left = player.moveCount; left > 0 && !cluster.isOver; left--) {
     const moves = random.chance(offeredShare) ? cluster.listMoves() : listAcceptedMoves(cluster, random);
-    // Choosing the kind first keeps the many messages from crowding out the other moves.
-    const kind = random.pick([
-      "deliver",
-      "deliver",
-      "request",
-      "request",
-      ...new Set(moves.map((move) => move.kind)),
-    ]);
-    const ofKind = moves.filter((move) => move.kind === kind);
-    const move = random.pick(ofKind.length > 0 ? ofKind : moves);
+    const move = player.choose(moves);
     const interrupted = { ...move, crashAfter: random.int(4) } as Move;
     const isInterrupted =
       findHandlingNode(move) && random.chance(0.1) && cluster.explainRefusal(interrupted) === undefined;
@@ -119,7 +116,7 @@ function listAcceptedMoves(cluster: NodeRunDriver, random: Stream): Move[] {
       .slice(0, 3)
       .map(({ move }) => move),
     { kind: random.pick(["crash", "restart"] as const), node: self },
-    { kind: "advance", ms: random.pick([1, 5, Math.ceil(timeScaleMs), Math.ceil(4 * timeScaleMs)]) },
+    ...[1, 5, timeScaleMs, 4 * timeScaleMs].map((ms) => ({ kind: "advance", ms: Math.ceil(ms) }) as const),
   ];
   return moves.filter((move) => cluster.explainRefusal(move) === undefined);
 }

@@ -55,7 +55,7 @@ export function formatMoveTest({ replay, eventCount, moves }: MoveReplay, anomal
   const run = replay.split(":")[0];
   const title = anomalyName
     ? `${anomalyName} doesn't occur after these moves in ${run}`
-    : `these moves in ${run} do no harm`;
+    : `these moves in ${run} expose no bug`;
   const lines = moves.map((move) => {
     const text = formatMoves([move]);
     // Escapes are hard to read.

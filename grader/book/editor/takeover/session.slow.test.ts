@@ -119,6 +119,28 @@ test("a saved test and a replay string fail with a bug, and pass once it is fixe
   });
 });
 
+test("a write that outlasts the grace period is a lesson on the stage, in a replay and in a saved test", async () => {
+  const moves = ["deliver.n2.n3.PurgeTombstone", "fire.p.again", "fire.n3.GraceExpired"];
+  const saved = { replay: "04/deletes:101", eventCount: 56, moves };
+  const played = { ...saved, moves: parseMoves(moves.join("+")) };
+  const lesson = expect.stringContaining("grace period of 6000 ms");
+  const position = await (await open()).getPosition({ played, mode: "finish" });
+  expect(position).toMatchObject({ failure: undefined, brokenAssumption: lesson });
+  const plan = await planReplay({ slug, target: formatMoveReplay(played), seed: 0, runs: 1 }, async () => {});
+  expect(await plan.execute()).toEqual({
+    failure: undefined,
+    isUnjudged: true,
+    lines: expect.arrayContaining([lesson]),
+  });
+  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  await checkMoves(await load(), saved);
+  expect(warn).toHaveBeenCalledWith(lesson);
+  await expect(checkMoves(await load('if (ctx.now > 5000) throw new Error("oops");'), saved)).rejects.toThrow(
+    "oops",
+  );
+});
+
 test("saving a test never overwrites a file", () => {
   const folder = mkdtempSync(join(tmpdir(), "saved-test-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));

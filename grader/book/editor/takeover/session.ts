@@ -40,6 +40,8 @@ export interface TakeoverPosition extends Pick<Takeover, "notes" | "setup"> {
   /** The point of takeover that undoes the original run's latest delivery, timer or fault, if there is one. */
   readonly earlierEventCount: number | undefined;
   readonly failure: TestOutcome | undefined;
+  /** Explains the timing assumption that the moves broke, if that ended the run. */
+  readonly brokenAssumption: string | undefined;
   /** The original run on the same code, until a little after this one. */
   readonly original?: Recording;
 }
@@ -177,6 +179,7 @@ function describePosition(
       "from" in move ? { id, name: `${move.from} → ${move.to}`, value } : [],
     ),
     failure: cluster.failure && explainFailure(cluster.failure),
+    brokenAssumption: cluster.brokenAssumption,
   };
 }
 

@@ -56,7 +56,7 @@ export function TakeoverPane({ start, link, onChange, onLeave }: TakeoverPanePro
             {renderButton(
               "Finish without faults",
               () => ask("finish"),
-              current !== undefined && !current.failure,
+              current !== undefined && !current.failure && !current.brokenAssumption,
             )}
           </>
         ) : (
@@ -114,7 +114,7 @@ interface OutcomeProps {
 }
 
 function Outcome({ position, isFinished, editNote, link: { onGoTo } }: OutcomeProps) {
-  const { failure, moveRows, skipped } = position;
+  const { failure, brokenAssumption, moveRows, skipped } = position;
   const onMove = moveRows.length === 0 ? "before your first move" : `on move ${moveRows.length}`;
   const name =
     failure?.status === "not-started" ? "A todo was reached" : failure?.anomaly?.name || "The run fails";
@@ -138,7 +138,13 @@ function Outcome({ position, isFinished, editNote, link: { onGoTo } }: OutcomePr
           )}
         </article>
       )}
-      {!failure && isFinished && (
+      {brokenAssumption && (
+        <article tabindex={0}>
+          <h3>You broke a timing assumption</h3>
+          <p>{brokenAssumption} Correct code can end up here too.</p>
+        </article>
+      )}
+      {!failure && !brokenAssumption && isFinished && (
         <article class="passed">
           <h3>The run finishes without a violation</h3>
         </article>

@@ -4,6 +4,7 @@ import { app, type NodeId } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
 import { anomalies } from "../rules.ts";
 import { Client, randomSteps, type Step } from "./clients.ts";
+import { assumeBoundedDelay } from "./grace-period.ts";
 import { InvariantMonitor } from "./invariant-monitor.ts";
 import {
   type Action,
@@ -87,6 +88,7 @@ export function buildCluster(
     nodes: Object.fromEntries(nodes.map((id) => [id, (work: Exercise) => new work.Replica(config)])),
     applications: Object.fromEntries(clients) as never,
     invariants: monitor.invariants(),
+    timingAssumption: assumeBoundedDelay(config),
     eventually: livenessCheck(clients, history, healedMs),
     history: history as never,
     completed: () => history.count("ok"),

@@ -4,6 +4,7 @@ import type { NodeId } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
 import { anomalies } from "../rules.ts";
 import { always, Client, getScriptedKey } from "./clients.ts";
+import { assumeBoundedDelay } from "./grace-period.ts";
 import { InvariantMonitor } from "./invariant-monitor.ts";
 import {
   type Action,
@@ -60,6 +61,7 @@ export function missedDelete(
     nodes: nodesOf(config),
     applications: clients as never,
     invariants: new InvariantMonitor(config, history).invariants(),
+    timingAssumption: assumeBoundedDelay(config),
     shouldDrop(from, to) {
       if (isPartitioned() && !isHealed() && (from === "n3" || to === "n3")) return true;
       return nowMs > deletedMs + config.timeoutMs && fallbacks.some((id) => id === from || id === to);

@@ -120,6 +120,7 @@ export function createPartitionedCluster(
   const groupAt = (ms: number, node: NodeId) =>
     phases.findLast(({ fromMs }) => fromMs <= ms)?.groups.find((group) => group.includes(node)) ?? nodes;
   let isScheduled = false;
+  const blockedLinks = new Set<string>();
   return {
     ...cluster,
     invariants: [
@@ -146,7 +147,8 @@ export function createPartitionedCluster(
     ],
     script(sim) {
       if (!isScheduled)
-        for (const phase of phases) sim.at(phase.fromMs, () => applyPartition(sim, nodes, phase.groups));
+        for (const phase of phases)
+          sim.at(phase.fromMs, () => applyPartition(sim, nodes, phase.groups, blockedLinks));
       isScheduled = true;
     },
   };
@@ -157,14 +159,17 @@ function applyPartition(
   sim: Simulation,
   nodes: readonly NodeId[],
   groups: readonly (readonly NodeId[])[],
+  blockedLinks: Set<string>,
 ): void {
   for (const from of nodes) {
     for (const to of nodes) {
       if (from === to) continue;
       const isConnected = groups.some((group) => group.includes(from) && group.includes(to));
-      // `blockLink` is counted, so undo any earlier blocks.
-      sim.unblockLink(from, to);
-      if (!isConnected) sim.blockLink(from, to);
+      // `blockLink` is counted, so undo the last phase's block, but not one by a player who has taken over.
+      if (blockedLinks.delete(`${from} ${to}`)) sim.unblockLink(from, to);
+      if (isConnected) continue;
+      sim.blockLink(from, to);
+      blockedLinks.add(`${from} ${to}`);
     }
   }
 }

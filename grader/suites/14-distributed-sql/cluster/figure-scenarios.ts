@@ -47,7 +47,7 @@ function noLostUpdate(): readonly Invariant[] {
         const hasCommitted = effects.some((effect) => {
           return effect.effect === "send" && (effect.message as GatewayMessage).type === "Committed";
         });
-        if (message.type !== "Commit" || !hasCommitted) return undefined;
+        if (message.type !== "Commit" || !hasCommitted || committed.has(message.startTs)) return undefined;
         committed.add(message.startTs);
         const balance = rows.get(message.startTs)?.balance;
         if (balance === openingBalance + 10 * committed.size) return undefined;

@@ -106,25 +106,31 @@ const deleted: Scenario<Exercise> = scenario({
       ...fields.slice(0, 3).map((field) => [field, "second"] as const),
     ];
     let found: string | null | undefined;
+    let isDeleted = false;
+    let isGetAfterDelete = false;
     const application: Application<StoreMessage, number> = {
       onStart(ctx) {
         for (let i = 0; i <= puts.length; i++) ctx.setTimer(i, 10 * (i + 1));
       },
       onTimer(ctx, seq) {
         const [key, value] = puts[seq] ?? [];
+        isGetAfterDelete = key === undefined && isDeleted;
         if (key === undefined) ctx.send("n1", { type: "Get", seq, key: "phone" });
         else ctx.send("n1", { type: "Put", seq, key, value: value ?? null });
       },
       onMessage(_ctx, _from, message) {
         if (message.type === "Value") found = message.value;
+        else if ("seq" in message && puts[message.seq]?.[1] === null) isDeleted = true;
       },
     };
     return {
       nodes: { n1: ({ LsmStore }) => new LsmStore({ memtableSize: 2, maxSSTables: 2 }) as never },
       applications: { n1: application as never },
-      invariants: [
+      expectations: [
         {
           anomaly: anomalies.resurrection.of("phone"),
+          // A pause can make the Get concurrent with the delete.
+          applies: () => isGetAfterDelete,
           onEvent: () => (found ? `phone was deleted, but a Get returned ${found}.` : undefined),
         },
       ],
