@@ -90,7 +90,7 @@ const lateCommit = `
 test.each([
   ["obeys an Abort that the script didn't expect", "10/blocked-before:1:at.10+advance.1000"],
   ["obeys an Abort before the coordinator's crash", "10/blocked-after:1:at.10+advance.1000"],
-  ["is in a partition that overlaps the player's cut", "07/islands:1:at.12+cut.n1.n3+advance.1100"],
+  ["is in a partition that overlaps the player's cut", "07/islands:1:at.650+cut.n1.n3+advance.200"],
   ["acknowledges a late duplicate of a Commit", `14/deposits:1:at.26+${lateCommit}`],
 ])("nothing is reported when correct code %s", async (_situation, replay) => {
   const { failure, brokenAssumption } = await play(replay);
