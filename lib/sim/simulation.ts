@@ -432,6 +432,8 @@ export class Simulation {
     if (this.failure) return;
     const { now } = this;
     this.failure = this.reviewFailure({ ...failure, eventIndex: this.eventCount, ms: now }, source);
-    if (this.failure) this.#runHash.addNote("violation", now, "", this.failure.message);
+    if (!this.failure) return;
+    const { kind, message } = this.failure;
+    this.#runHash.addNote(kind === "assumption" ? "fault" : "violation", now, "", message);
   }
 }

@@ -97,6 +97,12 @@ test.each([
   expect(failure ?? brokenAssumption).toBeUndefined();
 });
 
+test("a health check that a long pause made stale is put down to the pause", async () => {
+  const { failure, brokenAssumption } = await play("17/local-health:9:at.50+pause.n2+advance.1500");
+  expect(failure).toBeUndefined();
+  expect(brokenAssumption).toContain("stale evidence");
+});
+
 test("a flood of retries after a long wait is put down to the wait", async () => {
   const { failure, brokenAssumption } = await play(`11/quorums:1:at.60${"+advance.1000".repeat(8)}`);
   expect(failure).toBeUndefined();

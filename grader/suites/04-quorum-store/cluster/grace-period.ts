@@ -1,6 +1,6 @@
 /* Purging a tombstone is safe only if delays are bounded, and a player who takes a run over can exceed any bound. */
-import type { TimingAssumption } from "#lib/nemesis";
-import type { NodeId, SimEvent } from "#lib/sim";
+import { measurePauses, type TimingAssumption } from "#lib/nemesis";
+import type { SimEvent } from "#lib/sim";
 import type { Message, ReplicaConfig } from "#protocol/04-quorum-store";
 import { anomalies } from "../rules.ts";
 import { formatVersion, isOlder } from "./rows.ts";
@@ -51,18 +51,4 @@ function measureDelay(arrival: SimEvent, events: readonly SimEvent[]): number {
   );
   if (!departure) return 0;
   return arrival.ms - departure.ms + measurePauses(departure.node, events.slice(0, departure.index + 1));
-}
-
-/** Returns the total time for which a node had an overdue timer, in ms. */
-function measurePauses(node: NodeId, events: readonly SimEvent[]): number {
-  const dueTimes = new Map<unknown, number>();
-  let pausedMs = 0;
-  let lastMs = 0;
-  for (const { kind, timer, ms, effects } of events.filter((event) => event.node === node && !event.inApp)) {
-    if (kind === "timer") pausedMs += Math.max(0, ms - Math.max(lastMs, dueTimes.get(timer) ?? ms));
-    for (const effect of effects)
-      if (effect.effect === "setTimer") dueTimes.set(effect.timer, ms + effect.delayMs);
-    lastMs = ms;
-  }
-  return pausedMs;
 }

@@ -1,7 +1,8 @@
-import type { Cluster } from "#lib/nemesis";
+import { type Cluster, measurePauses } from "#lib/nemesis";
 import {
   app,
   type Effect,
+  type Failure,
   type Invariant,
   type NodeId,
   type SimEvent,
@@ -72,6 +73,7 @@ export class MemberCluster {
     invariants: readonly Invariant[] = [],
   ): Cluster<MemberExports> & Required<Pick<Cluster<MemberExports>, "script">> {
     return {
+      timingAssumption: explainLongPause,
       nodes: Object.fromEntries(
         this.ids.map((id) => [id, ({ Member }: MemberExports) => new Member(this.#config)]),
       ),
@@ -213,4 +215,21 @@ function checkLocalHealth(): Invariant {
       };
     },
   };
+}
+
+/** Explains an accusation whose health check would have been recent enough, had the accuser not been paused since. */
+function explainLongPause({ anomaly, ms }: Failure, events: readonly SimEvent[]): string | undefined {
+  if (anomaly.name !== anomalies.unhealthyAccuser.name) return undefined;
+  const [accuser = "", accused] = anomaly.subjects;
+  const ack = events.findLast(
+    ({ node, message }) => node === accuser && (message as MemberMessage | undefined)?.type === "Ack",
+  );
+  if (!ack) return undefined;
+  const pausedMs = measurePauses(accuser, events) - measurePauses(accuser, events.slice(0, ack.index));
+  const { periodMs } = defaultConfig;
+  if (pausedMs < periodMs / 2 || ms - ack.ms - pausedMs >= 2 * periodMs) return undefined;
+  return (
+    `${accuser} got an Ack at ${ack.ms} ms, was paused for at least ${pausedMs} ms, and then reported a failed probe of ${accused}. ` +
+    "A health check assumes that its period ends on time, so after a long pause a member acts on stale evidence."
+  );
 }
