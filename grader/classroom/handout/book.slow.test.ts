@@ -11,7 +11,6 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Page } from "playwright-core";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { bookArchiveFile, readArchive } from "#engine/course/book-archive.ts";
 import { projectRoot } from "#engine/course/paths.ts";
