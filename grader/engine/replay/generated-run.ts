@@ -77,13 +77,12 @@ export async function recordShrunkRun(replay: TestReplay, slug: string): Promise
   return { check, choices: shrinkRun(run, maxShrinkSteps).choices };
 }
 
-/** Runs each of a test's checks with the seed, and returns the first run that fails, or else the first run. */
+/** Runs each of a test's checks with the seed, and returns the first run that violates safety, or else that fails, or else any. */
 async function rerunTest(replay: TestReplay, slug: string): Promise<{ run: GeneratedRun; check: number }> {
   const runs = (await loadChecks(replay, slug)).map((check) => execute(check, replay.run as number));
-  const check = Math.max(
-    0,
-    runs.findIndex(({ failure }) => failure),
-  );
+  const unsafe = runs.find(({ anomaly }) => anomaly?.rule?.class === "safety");
+  const worst = unsafe ?? runs.find(({ failure }) => failure);
+  const check = worst ? runs.indexOf(worst) : 0;
   return { run: runs[check] as GeneratedRun, check };
 }
 

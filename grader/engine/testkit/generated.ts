@@ -3,6 +3,7 @@ import { pluralize } from "#lib/text";
 import type { Trace } from "#lib/trace";
 import { AssertionFailure } from "./assert.ts";
 import { Choices } from "./choices.ts";
+import { deferFailure } from "./context/deferred-failures.ts";
 import { getRunWatcher, interceptCheck } from "./context/generated-tests.ts";
 import { reportProgress } from "./context/progress.ts";
 import { defaultRuns, getRunSeed, getSettings } from "./context/settings.ts";
@@ -36,6 +37,8 @@ export interface ModelOptions extends PropertyOptions {
  * Calls `property` once per seed, and fails the test if a run throws. It reports the first safety violation, or else the
  * first failure. That carries its seed, so that `grader/engine/replay` can shrink it and list its calls to the submission.
  *
+ * After a lesser failure it may return, so that the test's other checks can still find a safety violation. The test fails all the same.
+ *
  * A run must depend only on `random`, and so must create all of its state itself.
  *
  * @example
@@ -60,7 +63,7 @@ export function checkProperties(
   const worst = new WorstFailure<Error>();
   const settings = getSettings();
   let total = 0;
-  search: for (const { property, runs, series } of checks) {
+  for (const { property, runs, series } of checks) {
     if (interceptCheck({ kind: "generated", check: property, series })) continue;
     const count = Math.ceil((runs * settings.runs) / defaultRuns);
     for (let i = 0, failureCount = 0; i < count && failureCount < maxFailuresPerSeries; i++) {
@@ -77,13 +80,13 @@ export function checkProperties(
           error instanceof AssertionFailure
             ? worst.add(error, error.anomaly)
             : worst.add(error, undefined, error);
-        if (isOver) break search;
+        if (isOver) throw worst.finish();
       }
     }
   }
   const failure = worst.finish();
-  if (failure) throw failure;
-  if (total > 0) addTestNote(pluralize(total, runName));
+  if (failure) deferFailure(failure);
+  else if (total > 0) addTestNote(pluralize(total, runName));
 }
 
 /** Something that can happen in a model-based test. */

@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { assertEqual, checkInTurn, vary } from "#engine/testkit/index.ts";
+import { assertEqual, vary } from "#engine/testkit/index.ts";
 import type { Action, ParticipantMessage } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
 import { checkParticipant, checkParticipantRuns } from "./model/participant.ts";
@@ -28,16 +28,10 @@ describe("Step 2: Do as you're told", () => {
 });
 
 describe("Step 3: Lock", () => {
-  test("the participant votes, locks, commits and aborts correctly without faults", () =>
-    checkInTurn(
-      () =>
-        checkParticipantRuns(
-          work,
-          { ...withoutFaults, accountCount: 2 },
-          listLifecycleRuns({ restarts: false }),
-        ),
-      () => checkParticipant(work, withoutFaults, 20),
-    ));
+  test("the participant votes, locks, commits and aborts correctly without faults", () => {
+    checkParticipantRuns(work, { ...withoutFaults, accountCount: 2 }, listLifecycleRuns({ restarts: false }));
+    checkParticipant(work, withoutFaults, 20);
+  });
 });
 
 describe("Step 4: Hear it twice, do it once", () => {
@@ -129,14 +123,12 @@ describe("Costs and conventions", () => {
     );
   });
 
-  test("an outcome is reported only once, and a timer runs until it is known", () =>
-    checkInTurn(
-      () =>
-        checkParticipantRuns(
-          work,
-          { ...withCrashes, accountCount: 2, gradesMinorRules: true },
-          transactionCrashRuns,
-        ),
-      () => checkParticipant(work, { ...withCrashes, gradesMinorRules: true }, 20),
-    ));
+  test("an outcome is reported only once, and a timer runs until it is known", () => {
+    checkParticipantRuns(
+      work,
+      { ...withCrashes, accountCount: 2, gradesMinorRules: true },
+      transactionCrashRuns,
+    );
+    checkParticipant(work, { ...withCrashes, gradesMinorRules: true }, 20);
+  });
 });

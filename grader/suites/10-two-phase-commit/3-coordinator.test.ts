@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { assertEqual, assertThat, checkInTurn, fail } from "#engine/testkit/index.ts";
+import { assertEqual, assertThat, fail } from "#engine/testkit/index.ts";
 import * as work from "#work/10-two-phase-commit";
 import { checkCoordinator } from "./model/coordinator.ts";
 import {
@@ -36,10 +36,8 @@ describe("Step 4: Retransmit", () => {
     checkCoordinator(work, { faults: "none", hasInquiries: false }, 20));
 
   test("the coordinator tolerates lost, delayed and duplicate messages", () => {
-    checkInTurn(
-      () => checkLateMessages(work, false),
-      () => checkCoordinator(work, { faults: "network", hasInquiries: false }, 45),
-    );
+    checkLateMessages(work, false);
+    checkCoordinator(work, { faults: "network", hasInquiries: false }, 45);
     checkClockJump(work);
   });
 

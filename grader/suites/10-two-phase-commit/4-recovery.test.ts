@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { assertThat, checkInTurn, fuzz } from "#engine/testkit/index.ts";
+import { assertThat, fuzz } from "#engine/testkit/index.ts";
 import * as work from "#work/10-two-phase-commit";
 import { checkCoordinator } from "./model/coordinator.ts";
 import { checkCommitPoint, checkLateMessages, checkManyTransactions } from "./model/coordinator-scripts.ts";
@@ -38,11 +38,10 @@ describe("Step 2: Answer an inquiry", () => {
   test("the coordinator answers inquiries about many transactions at once", () =>
     checkManyTransactions(work, true));
 
-  test("the coordinator never answers an inquiry with an outcome that could turn out wrong", () =>
-    checkInTurn(
-      () => checkLateMessages(work, true),
-      () => checkCoordinator(work, { faults: "crashes", hasInquiries: true }, 35),
-    ));
+  test("the coordinator never answers an inquiry with an outcome that could turn out wrong", () => {
+    checkLateMessages(work, true);
+    checkCoordinator(work, { faults: "crashes", hasInquiries: true }, 35);
+  });
 
   test("model checking: the participant is safe with a concurrent reader and one crash", () => {
     exploreModel(explorations.participantWithReader, work, "Participant");

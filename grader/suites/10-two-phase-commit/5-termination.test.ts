@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { checkInTurn, runScenario } from "#engine/testkit/index.ts";
+import { runScenario } from "#engine/testkit/index.ts";
 import type { Work } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
 import { checkParticipant, checkParticipantRuns } from "./model/participant.ts";
@@ -21,16 +21,14 @@ describe("Step 1: Ask the other participants", () => {
       node.runOutage(6000 * p1.config.retryMs);
     }));
 
-  test("participants ask and answer each other over an unreliable network", () =>
-    checkInTurn(
-      () =>
-        checkParticipantRuns(
-          work,
-          { ...withCrashes, faults: "network", accountCount: 2 },
-          listInquiryRuns(false),
-        ),
-      () => checkParticipant(work, { ...withCrashes, faults: "network" }, 20),
-    ));
+  test("participants ask and answer each other over an unreliable network", () => {
+    checkParticipantRuns(
+      work,
+      { ...withCrashes, faults: "network", accountCount: 2 },
+      listInquiryRuns(false),
+    );
+    checkParticipant(work, { ...withCrashes, faults: "network" }, 20);
+  });
 });
 
 describe("Step 2: Make a refusal stick", () => {
@@ -42,11 +40,10 @@ describe("Step 2: Make a refusal stick", () => {
       for (let i = 0; i < 1100; i++) p1.inquire(p1.create(createDeposit(p1.accounts), others));
     }));
 
-  test("participants ask and answer each other across crashes", () =>
-    checkInTurn(
-      () => checkParticipantRuns(work, { ...withCrashes, accountCount: 2 }, listInquiryRuns(true)),
-      () => checkParticipant(work, withCrashes, 60),
-    ));
+  test("participants ask and answer each other across crashes", () => {
+    checkParticipantRuns(work, { ...withCrashes, accountCount: 2 }, listInquiryRuns(true));
+    checkParticipant(work, withCrashes, 60);
+  });
 
   test("if one participant knows the outcome, the others finish without the coordinator", () => {
     runScenario(scenarios.oneKnows, work, { minCompleted: 3 });

@@ -1,12 +1,5 @@
 import { describe, test } from "vitest";
-import {
-  assertEqual,
-  assertThat,
-  checkInTurn,
-  checkNode,
-  receiveAndSettle,
-  vary,
-} from "#engine/testkit/index.ts";
+import { assertEqual, assertThat, checkNode, receiveAndSettle, vary } from "#engine/testkit/index.ts";
 import { NodeHarness } from "#lib/sim";
 import type { AcceptorMessage, Exercise } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
@@ -19,14 +12,11 @@ import { getCommand, listSlots } from "./unit/long-log.ts";
 const { Acceptor }: Exercise = work;
 
 function checkAcceptor(crashes: Crashes, runs: number, steps: number): void {
-  checkInTurn(
-    () => checkRequestPairs(work, crashes),
-    () =>
-      checkNode<AcceptorMessage>((random, node) => new AcceptorModel(work, random, node, crashes), {
-        runs,
-        steps,
-      }),
-  );
+  checkRequestPairs(work, crashes);
+  checkNode<AcceptorMessage>((random, node) => new AcceptorModel(work, random, node, crashes), {
+    runs,
+    steps,
+  });
 }
 
 describe("Step 1: Promises", () => {

@@ -1,7 +1,6 @@
 import { describe, test } from "vitest";
 import {
   assertThat,
-  checkInTurn,
   checkNode,
   fuzz,
   maxBatchMs,
@@ -22,15 +21,12 @@ import { ballot } from "./unit/ballots.ts";
 const { Proposer }: Exercise = work;
 
 function checkProposer(features: ModelFeatures, runs: number): void {
-  checkInTurn(
-    () => checkBallotRuns(work, "proposer", features),
-    () =>
-      checkNode<LeaderMessage>((random, node) => new ProposerModel(work, random, node, features), {
-        runs,
-        steps: 60,
-        gradesMinorRules: features.gradesMinorRules ?? false,
-      }),
-  );
+  checkBallotRuns(work, "proposer", features);
+  checkNode<LeaderMessage>((random, node) => new ProposerModel(work, random, node, features), {
+    runs,
+    steps: 60,
+    gradesMinorRules: features.gradesMinorRules ?? false,
+  });
 }
 
 describe("Step 1: Counting replies", () => {

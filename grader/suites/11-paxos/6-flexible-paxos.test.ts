@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { assertEqual, checkInTurn, checkNode, checkProperty, fuzz } from "#engine/testkit/index.ts";
+import { assertEqual, checkNode, checkProperty, fuzz } from "#engine/testkit/index.ts";
 import type { Exercise, LeaderMessage } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
 import { checkBallotRuns, checkLeader } from "./model/ballot-scripts.ts";
@@ -29,13 +29,10 @@ describe("Quorums", () => {
 
   test("a proposer uses each phase's own quorum size", () => {
     const features = { rivals: true, flexibleQuorums: true };
-    checkInTurn(
-      () => checkBallotRuns(work, "proposer", features),
-      () =>
-        checkNode<LeaderMessage>((random, node) => new ProposerModel(work, random, node, features), {
-          runs: 60,
-        }),
-    );
+    checkBallotRuns(work, "proposer", features);
+    checkNode<LeaderMessage>((random, node) => new ProposerModel(work, random, node, features), {
+      runs: 60,
+    });
   });
 });
 

@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { checkInTurn, checkModel, fuzz, runScenario } from "#engine/testkit/index.ts";
+import { checkModel, fuzz, runScenario } from "#engine/testkit/index.ts";
 import * as work from "#work/13-replicated-kv";
 import {
   checkDuplicateEntries,
@@ -57,13 +57,11 @@ describe("Step 4: Fail over in mid-move", () => {
 });
 
 describe("Costs and conventions", () => {
-  test("a group hands over only the shard that moves, and then deletes it", () =>
-    checkInTurn(
-      () => checkShardSeparation(work),
-      () =>
-        checkShards(
-          { moves: true, duplicates: true, failovers: true, snapshots: true, gradesMinorRules: true },
-          10,
-        ),
-    ));
+  test("a group hands over only the shard that moves, and then deletes it", () => {
+    checkShardSeparation(work);
+    checkShards(
+      { moves: true, duplicates: true, failovers: true, snapshots: true, gradesMinorRules: true },
+      10,
+    );
+  });
 });

@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { checkInTurn, checkModel } from "#engine/testkit/index.ts";
+import { checkModel } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
 import { listCommandOrders } from "./directed/shard-orders.ts";
@@ -25,18 +25,15 @@ describe("Step 2: Write intents", () => {
 });
 
 describe("Step 3: First committer wins", () => {
-  test("intents block readers and writers, and the first committer wins", () =>
-    checkInTurn(
-      () =>
-        checkShardRuns(exercise.newShard, [...listCommandOrders({ locks: "write" }), oldLock, unchangedRow]),
-      () => checkShard({ overlaps: true }, 40),
-    ));
+  test("intents block readers and writers, and the first committer wins", () => {
+    checkShardRuns(exercise.newShard, [...listCommandOrders({ locks: "write" }), oldLock, unchangedRow]);
+    checkShard({ overlaps: true }, 40);
+  });
 });
 
 describe("Step 4: Write skew and read locks", () => {
-  test("a read lock excludes other transactions and leaves the row unchanged", () =>
-    checkInTurn(
-      () => checkShardRuns(exercise.newShard, listCommandOrders({ locks: "both" })),
-      () => checkShard({ overlaps: true, readLocks: true }, 80),
-    ));
+  test("a read lock excludes other transactions and leaves the row unchanged", () => {
+    checkShardRuns(exercise.newShard, listCommandOrders({ locks: "both" }));
+    checkShard({ overlaps: true, readLocks: true }, 80);
+  });
 });

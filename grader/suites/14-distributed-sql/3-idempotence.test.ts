@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { assertEqual, checkInTurn, checkModel } from "#engine/testkit/index.ts";
+import { assertEqual, checkModel } from "#engine/testkit/index.ts";
 import type { Exercise, Shard } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
 import { listCommandOrders } from "./directed/shard-orders.ts";
@@ -14,14 +14,8 @@ const allFeatures: ShardFeatures = { overlaps: true, readLocks: true, lateComman
 
 /** Attacks the shard with every order of two transactions' commands, and then with generated runs. */
 function checkShard(createShard: () => Shard, runs: number): void {
-  checkInTurn(
-    () =>
-      checkShardRuns(createShard, [
-        ...listCommandOrders({ locks: "both", lateCommands: true }),
-        ...twoKeyRuns,
-      ]),
-    () => checkModel((random) => new ShardModel(createShard(), random, allFeatures), { runs, steps: 50 }),
-  );
+  checkShardRuns(createShard, [...listCommandOrders({ locks: "both", lateCommands: true }), ...twoKeyRuns]);
+  checkModel((random) => new ShardModel(createShard(), random, allFeatures), { runs, steps: 50 });
 }
 
 /** Returns a shard that also applies each command to a second replica, except for Gets, which aren't logged. */

@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { checkInTurn, runScenario } from "#engine/testkit/index.ts";
+import { runScenario } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
 import {
@@ -37,22 +37,20 @@ describe("Step 3: The commit timestamp", () => {
 });
 
 describe("Step 4: The primary lock", () => {
-  test("a transaction reads, locks, commits and is acknowledged, in that order", () =>
-    checkInTurn(
-      () => checkGatewayRuns(exercise, listSoloRuns(wholeRequest)),
-      () => checkGateway(exercise, {}, 6, 30),
-    ));
+  test("a transaction reads, locks, commits and is acknowledged, in that order", () => {
+    checkGatewayRuns(exercise, listSoloRuns(wholeRequest));
+    checkGateway(exercise, {}, 6, 30);
+  });
 
   test("a transaction sees every commit that came before it", () =>
     checkGatewayRuns(exercise, listSteadyRuns(wholeRequest)));
 });
 
 describe("Step 5: Retry on a fresh snapshot", () => {
-  test("a conflict or an abort makes the transaction retry on a fresh snapshot", () =>
-    checkInTurn(
-      () => checkGatewayRuns(exercise, [...listAnomalyRuns(wholeRequest), ...listAbortRuns(wholeRequest)]),
-      () => checkGateway(exercise, { conflicts: true }, 10),
-    ));
+  test("a conflict or an abort makes the transaction retry on a fresh snapshot", () => {
+    checkGatewayRuns(exercise, [...listAnomalyRuns(wholeRequest), ...listAbortRuns(wholeRequest)]);
+    checkGateway(exercise, { conflicts: true }, 10);
+  });
 });
 
 describe("Step 6: Stale replies", () => {
@@ -61,11 +59,10 @@ describe("Step 6: Stale replies", () => {
 });
 
 describe("Step 7: Never commit twice", () => {
-  test("concurrent transactions survive lost, duplicate and stale messages", () =>
-    checkInTurn(
-      () => checkGatewayRuns(exercise, listOverlapRuns(wholeRequest)),
-      () => checkGateway(exercise, { conflicts: true, faults: true }, 30, 80),
-    ));
+  test("concurrent transactions survive lost, duplicate and stale messages", () => {
+    checkGatewayRuns(exercise, listOverlapRuns(wholeRequest));
+    checkGateway(exercise, { conflicts: true, faults: true }, 30, 80);
+  });
 
   test("a delayed Get's WriteConflict doesn't rerun a transaction that has committed", () =>
     checkLateConflict(exercise, false));
@@ -83,9 +80,8 @@ describe("Step 7: Never commit twice", () => {
 });
 
 describe("Costs and conventions", () => {
-  test("the client doesn't wait for the secondaries, and a finished transaction sends nothing", () =>
-    checkInTurn(
-      () => checkGatewayRuns(exercise, listFinishingRuns(wholeRequest)),
-      () => checkGateway(exercise, { conflicts: true, gradesMinorRules: true }, 20, 30),
-    ));
+  test("the client doesn't wait for the secondaries, and a finished transaction sends nothing", () => {
+    checkGatewayRuns(exercise, listFinishingRuns(wholeRequest));
+    checkGateway(exercise, { conflicts: true, gradesMinorRules: true }, 20, 30);
+  });
 });

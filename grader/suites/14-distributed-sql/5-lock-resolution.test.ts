@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { checkInTurn, fuzz, runScenario } from "#engine/testkit/index.ts";
+import { fuzz, runScenario } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
 import { lostUpdate } from "./cluster/interleavings.ts";
@@ -35,11 +35,10 @@ describe("Step 3: Roll forward or back", () => {
 });
 
 describe("Step 4: When a lock changes hands", () => {
-  test("an expired lock is rolled forward or back to match its primary", () =>
-    checkInTurn(
-      () => checkGatewayRuns(exercise, listHolderRuns(waiter), "ttl"),
-      () => checkGateway(exercise, { conflicts: true, locks: "ttl" }, 14),
-    ));
+  test("an expired lock is rolled forward or back to match its primary", () => {
+    checkGatewayRuns(exercise, listHolderRuns(waiter), "ttl");
+    checkGateway(exercise, { conflicts: true, locks: "ttl" }, 14);
+  });
 
   test("one transaction's lock or outcome is never mistaken for another's", () =>
     checkGatewayRuns(
@@ -48,11 +47,10 @@ describe("Step 4: When a lock changes hands", () => {
       "ttl",
     ));
 
-  test("locks are resolved despite lost, duplicate and stale messages", () =>
-    checkInTurn(
-      () => checkGatewayRuns(exercise, listFaultyResolutionRuns(waiter), "ttl"),
-      () => checkGateway(exercise, { conflicts: true, faults: true, locks: "ttl" }, 20, 70),
-    ));
+  test("locks are resolved despite lost, duplicate and stale messages", () => {
+    checkGatewayRuns(exercise, listFaultyResolutionRuns(waiter), "ttl");
+    checkGateway(exercise, { conflicts: true, faults: true, locks: "ttl" }, 20, 70);
+  });
 
   test("if a gateway dies after the commit point, the next reader rolls the transaction forward", () => {
     runScenario(scenarios.deadAfterCommit, work);

@@ -2,7 +2,6 @@ import { describe, test } from "vitest";
 import {
   assertEqual,
   assertThat,
-  checkInTurn,
   checkProperty,
   fuzz,
   runScenario,
@@ -44,10 +43,8 @@ describe("Step 1: Wound or wait", () => {
   test("the gateway wounds at once, by the priority of its first attempt", () => {
     const waiter = { entry: wholeRequest, isOlder: true };
     const holders = [...listHolderRuns(waiter, [lostUpdate, writeSkew]), ...listTwoHolderRuns(waiter)];
-    checkInTurn(
-      () => checkGatewayRuns(exercise, [...holders, ...listFaultyResolutionRuns(waiter)], "wound-wait"),
-      () => checkGateway(exercise, { conflicts: true, faults: true, locks: "wound-wait" }, 24, 70),
-    );
+    checkGatewayRuns(exercise, [...holders, ...listFaultyResolutionRuns(waiter)], "wound-wait");
+    checkGateway(exercise, { conflicts: true, faults: true, locks: "wound-wait" }, 24, 70);
   });
 });
 

@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { assertThat, checkInTurn, checkProperty, fuzz, runScenario, vary } from "#engine/testkit/index.ts";
+import { assertThat, checkProperty, fuzz, runScenario, vary } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { Exercise, InteractiveOptions } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
@@ -67,40 +67,34 @@ describe("Step 1: One snapshot, many requests", () => {
 });
 
 describe("Step 2: Serialization failures", () => {
-  test("a step runs at its transaction's snapshot, and takes no locks unless it writes", () =>
-    checkInTurn(
-      () =>
-        checkGatewayRuns(exercise, [
-          ...listSoloRuns(inTwoSteps("serializable")),
-          ...listSteadyRuns(inOneStep("serializable")),
-          ...listAlternatingRuns("serializable", "serializable"),
-        ]),
-      () => checkGateway(exercise, { levels: ["serializable"] }, 5, 40),
-    ));
+  test("a step runs at its transaction's snapshot, and takes no locks unless it writes", () => {
+    checkGatewayRuns(exercise, [
+      ...listSoloRuns(inTwoSteps("serializable")),
+      ...listSteadyRuns(inOneStep("serializable")),
+      ...listAlternatingRuns("serializable", "serializable"),
+    ]);
+    checkGateway(exercise, { levels: ["serializable"] }, 5, 40);
+  });
 
-  test("a step that can't commit at its snapshot fails and releases its locks", () =>
-    checkInTurn(
-      () =>
-        checkGatewayRuns(exercise, [...listConflictRuns("serializable"), ...listResumedRuns("serializable")]),
-      () => checkGateway(exercise, { levels: ["serializable"], conflicts: true }, 8),
-    ));
+  test("a step that can't commit at its snapshot fails and releases its locks", () => {
+    checkGatewayRuns(exercise, [...listConflictRuns("serializable"), ...listResumedRuns("serializable")]);
+    checkGateway(exercise, { levels: ["serializable"], conflicts: true }, 8);
+  });
 
   test("a delayed Get's WriteConflict doesn't fail a step that has committed", () =>
     checkLateConflict(exercise, true));
 });
 
 describe("Step 3: Settle for snapshot isolation", () => {
-  test("at snapshot isolation, a step locks only what it writes", () =>
-    checkInTurn(
-      () =>
-        checkGatewayRuns(exercise, [
-          ...listSoloRuns(inTwoSteps("snapshot")),
-          ...listSteadyRuns(inOneStep("snapshot")),
-          ...listConflictRuns("snapshot"),
-          ...listResumedRuns("snapshot"),
-        ]),
-      () => checkGateway(exercise, { levels: ["snapshot"], conflicts: true }, 6),
-    ));
+  test("at snapshot isolation, a step locks only what it writes", () => {
+    checkGatewayRuns(exercise, [
+      ...listSoloRuns(inTwoSteps("snapshot")),
+      ...listSteadyRuns(inOneStep("snapshot")),
+      ...listConflictRuns("snapshot"),
+      ...listResumedRuns("snapshot"),
+    ]);
+    checkGateway(exercise, { levels: ["snapshot"], conflicts: true }, 6);
+  });
 
   test("each transaction keeps its own snapshot and isolation level", () =>
     checkGatewayRuns(
@@ -116,25 +110,21 @@ describe("Step 3: Settle for snapshot isolation", () => {
   test("steps keep their priority, and survive locks, crashes and stale messages", () => {
     const listLockRuns = (entry: EntryPoint, isOlder: boolean) =>
       listHolderRuns({ entry, isOlder }, [lostUpdate, readSkew, writeSkew]);
-    checkInTurn(
-      () =>
-        checkGatewayRuns(
-          exercise,
-          [
-            ...listLockRuns(inTwoSteps("serializable"), true),
-            ...listLockRuns(inTwoSteps("snapshot"), false),
-            ...listStaleMessageRuns(inTwoSteps("serializable")),
-            ...listOutageRuns(inTwoSteps("serializable")),
-          ],
-          "wound-wait",
-        ),
-      () =>
-        checkGateway(
-          exercise,
-          { levels: ["serializable", "snapshot"], conflicts: true, faults: true, locks: "wound-wait" },
-          12,
-          70,
-        ),
+    checkGatewayRuns(
+      exercise,
+      [
+        ...listLockRuns(inTwoSteps("serializable"), true),
+        ...listLockRuns(inTwoSteps("snapshot"), false),
+        ...listStaleMessageRuns(inTwoSteps("serializable")),
+        ...listOutageRuns(inTwoSteps("serializable")),
+      ],
+      "wound-wait",
+    );
+    checkGateway(
+      exercise,
+      { levels: ["serializable", "snapshot"], conflicts: true, faults: true, locks: "wound-wait" },
+      12,
+      70,
     );
   });
 

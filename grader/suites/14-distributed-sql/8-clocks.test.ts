@@ -1,12 +1,5 @@
 import { describe, test } from "vitest";
-import {
-  checkInTurn,
-  checkModel,
-  checkNode,
-  fuzz,
-  runScenario,
-  selectCaseRuns,
-} from "#engine/testkit/index.ts";
+import { checkModel, checkNode, fuzz, runScenario, selectCaseRuns } from "#engine/testkit/index.ts";
 import type { Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
 import { anomalyCases } from "./cluster/clock-anomalies.ts";
@@ -33,25 +26,22 @@ function checkOracle(features: { bursts?: boolean; crashes?: boolean }, runs: nu
 }
 
 describe("Step 1: Commit wait, after Spanner", () => {
-  test("a timestamp is revealed only once every other clock can follow it", () =>
-    checkInTurn(
-      () => checkOracleRuns(exercise, singleRequestRuns),
-      () => checkOracle({}, 20),
-    ));
+  test("a timestamp is revealed only once every other clock can follow it", () => {
+    checkOracleRuns(exercise, singleRequestRuns);
+    checkOracle({}, 20);
+  });
 
-  test("concurrent and retransmitted requests get unique timestamps in time", () =>
-    checkInTurn(
-      () => checkOracleRuns(exercise, burstRuns),
-      () => checkOracle({ bursts: true }, 20),
-    ));
+  test("concurrent and retransmitted requests get unique timestamps in time", () => {
+    checkOracleRuns(exercise, burstRuns);
+    checkOracle({ bursts: true }, 20);
+  });
 });
 
 describe("Step 2: Crashes and clock skew", () => {
-  test("timestamps stay unique across crashes and clock steps", () =>
-    checkInTurn(
-      () => checkOracleRuns(exercise, crashRuns),
-      () => checkOracle({ bursts: true, crashes: true }, 20),
-    ));
+  test("timestamps stay unique across crashes and clock steps", () => {
+    checkOracleRuns(exercise, crashRuns);
+    checkOracle({ bursts: true, crashes: true }, 20);
+  });
 
   test("the shard keeps snapshots stable and fresh under clock skew", () => {
     // With commit wait, the shard is already finished, so it earns nothing until the oracle works too.
@@ -64,22 +54,19 @@ describe("Step 2: Crashes and clock skew", () => {
     const runs = restartsReads
       ? [...listUncertainReads(40), ...timestampCacheRuns, ...inherited, ...lastingOutcomeRuns]
       : inherited;
-    checkInTurn(
-      () => checkShardRuns(() => exercise.newClockShard(40), runs, restartsReads ? 40 : undefined),
-      () =>
-        checkModel(
-          (random) => {
-            const uncertaintyMs = random.pick([40, 5, 250]);
-            const features = {
-              overlaps: true,
-              readLocks: true,
-              lateCommands: true,
-              ...(restartsReads && { uncertaintyMs }),
-            };
-            return new ShardModel(exercise.newClockShard(uncertaintyMs), random, features);
-          },
-          { runs: restartsReads ? 200 : 10, steps: 50 },
-        ),
+    checkShardRuns(() => exercise.newClockShard(40), runs, restartsReads ? 40 : undefined);
+    checkModel(
+      (random) => {
+        const uncertaintyMs = random.pick([40, 5, 250]);
+        const features = {
+          overlaps: true,
+          readLocks: true,
+          lateCommands: true,
+          ...(restartsReads && { uncertaintyMs }),
+        };
+        return new ShardModel(exercise.newClockShard(uncertaintyMs), random, features);
+      },
+      { runs: restartsReads ? 200 : 10, steps: 50 },
     );
   });
 

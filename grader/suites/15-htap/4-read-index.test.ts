@@ -1,13 +1,5 @@
 import { describe, test } from "vitest";
-import {
-  checkInTurn,
-  checkNode,
-  createMany,
-  fuzz,
-  LargeRun,
-  largeCount,
-  vary,
-} from "#engine/testkit/index.ts";
+import { checkNode, createMany, fuzz, LargeRun, largeCount, vary } from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
 import type { Exercise, ReaderMessage } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
@@ -31,17 +23,15 @@ describe("Step 1: Querying the row store", () => {
 });
 
 describe("Step 2: The read index", () => {
-  test("a query for a column store waits for a read index that was requested after it arrived", () =>
-    checkInTurn(
-      () => checkReadIndexes(exercise, false),
-      () => checkReader({ engines: ["columns"] }, 30, 50),
-    ));
+  test("a query for a column store waits for a read index that was requested after it arrived", () => {
+    checkReadIndexes(exercise, false);
+    checkReader({ engines: ["columns"] }, 30, 50);
+  });
 
-  test("each query gets exactly one result, despite late replies and crashes", () =>
-    checkInTurn(
-      () => checkReadIndexes(exercise, true),
-      () => checkReader({ engines: ["columns", "rows"], crashes: true }, 40, 50),
-    ));
+  test("each query gets exactly one result, despite late replies and crashes", () => {
+    checkReadIndexes(exercise, true);
+    checkReader({ engines: ["columns", "rows"], crashes: true }, 40, 50);
+  });
 
   test("the reader keeps retrying through a long outage", () =>
     checkReader({ engines: ["columns", "rows"], longOutage: true }, 1));
@@ -76,9 +66,8 @@ describe("Step 2: The read index", () => {
 });
 
 describe("Costs and conventions", () => {
-  test("retries come every retryMs, rotate through the column stores, and stop with the result", () =>
-    checkInTurn(
-      () => checkRotation(exercise),
-      () => checkReader({ engines: ["columns", "columns", "rows"], gradesMinorRules: true }, 60),
-    ));
+  test("retries come every retryMs, rotate through the column stores, and stop with the result", () => {
+    checkRotation(exercise);
+    checkReader({ engines: ["columns", "columns", "rows"], gradesMinorRules: true }, 60);
+  });
 });

@@ -1,7 +1,6 @@
 import { describe, test } from "vitest";
 import {
   assertThat,
-  checkInTurn,
   checkNode,
   checkScriptedRun,
   fuzz,
@@ -50,11 +49,10 @@ describe("Step 1: Conditional writes", () => {
 });
 
 describe("Step 2: Recovery and group commit", () => {
-  test("records are written in order, and acknowledged with their offsets", () =>
-    checkInTurn(
-      () => checkDisturbances(work, reordering),
-      () => checkWriter({}, 40),
-    ));
+  test("records are written in order, and acknowledged with their offsets", () => {
+    checkDisturbances(work, reordering);
+    checkWriter({}, 40);
+  });
 
   test("a log of any length is recovered", () =>
     checkScript({ segmentCount: largeCount }, (model, node) => {
@@ -64,11 +62,10 @@ describe("Step 2: Recovery and group commit", () => {
 });
 
 describe("Step 3: Conflicts and retries", () => {
-  test("a writer takes over from older writers, and gives way to newer ones", () =>
-    checkInTurn(
-      () => checkDisturbances(work, rivalPuts),
-      () => checkWriter({ rivals: true }, 70),
-    ));
+  test("a writer takes over from older writers, and gives way to newer ones", () => {
+    checkDisturbances(work, rivalPuts);
+    checkWriter({ rivals: true }, 70);
+  });
 
   test("a writer keeps trying to fence an older one that wins race after race", () =>
     checkScript({}, (model, node) => {
@@ -81,17 +78,14 @@ describe("Step 3: Conflicts and retries", () => {
       model.finish();
     }));
 
-  test("every answer is true despite lost and duplicate messages", () =>
-    checkInTurn(
-      () => checkDisturbances(work, lostReplies),
-      () => checkWriter({ rivals: true, faults: true }, 90),
-    ));
+  test("every answer is true despite lost and duplicate messages", () => {
+    checkDisturbances(work, lostReplies);
+    checkWriter({ rivals: true, faults: true }, 90);
+  });
 
   test("a restarted writer isn't misled by its predecessor's messages", () => {
-    checkInTurn(
-      () => checkDisturbances(work, restarts),
-      () => checkWriter({ rivals: true, faults: true, crashes: true }),
-    );
+    checkDisturbances(work, restarts);
+    checkWriter({ rivals: true, faults: true, crashes: true });
     checkScript({ config: { maxRecords: 1 } }, (model) => {
       // IDs that run an epoch and a counter together collide: request 32 of epoch 3 is request 2 of epoch 33.
       const firstEpoch = model.contract!.epoch;

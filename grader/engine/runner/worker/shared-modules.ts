@@ -8,6 +8,7 @@
 export * from "#engine/testkit/context/batch-calls.ts";
 export * from "#engine/testkit/context/call-account.ts";
 export * from "#engine/testkit/context/cost-meter.ts";
+export * from "#engine/testkit/context/deferred-failures.ts";
 export * from "#engine/testkit/context/error-kinds.ts";
 export * from "#engine/testkit/context/generated-tests.ts";
 export * from "#engine/testkit/context/module-instances.ts";

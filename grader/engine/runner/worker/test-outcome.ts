@@ -1,4 +1,5 @@
 import { commonAnomalies } from "#engine/course/rules.ts";
+import { collectDeferredFailures } from "#engine/testkit/context/deferred-failures.ts";
 import { takeTestNotes, takeTestPlot } from "#engine/testkit/context/test-notes.ts";
 import {
   clearReachedTodos,
@@ -61,15 +62,24 @@ function decideOutcome(
   return outcome ?? { status: "passed", message: takeTestNotes() };
 }
 
-/** Runs a test from beginning to end, and returns its outcome. */
+/** Runs a test from beginning to end, and returns its outcome. That is its safety violation, or else its first failure. */
 export async function runTest(test: () => unknown): Promise<TestOutcome> {
+  const deferred: Error[] = [];
+  let thrown: SerializedError | undefined;
   beginTest();
+  collectDeferredFailures(deferred);
   try {
     await test();
-    return endTest([]).outcome;
   } catch (error) {
-    return endTest([toErrorObject(error)]).outcome;
+    thrown = toErrorObject(error);
   }
+  collectDeferredFailures(undefined);
+  const [first] = deferred;
+  if (!first) return endTest(thrown ? [thrown] : []).outcome;
+  // A `todo` or an endless loop in a later check would take precedence over the chosen failure.
+  clearReachedTodos();
+  takeRunaway();
+  return endTest([thrown?.anomaly?.rule?.class === "safety" ? thrown : first]).outcome;
 }
 
 /** Wraps a thrown value that isn't an object, such as a string. */

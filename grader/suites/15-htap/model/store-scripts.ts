@@ -1,13 +1,6 @@
 /* A scripted history of a small table, which is queried or crashed after every entry, and the generated runs that follow it. */
 
-import {
-  checkInTurn,
-  checkNode,
-  checkScriptedRuns,
-  listCrashRuns,
-  type NodeScript,
-  vary,
-} from "#engine/testkit/index.ts";
+import { checkNode, checkScriptedRuns, listCrashRuns, type NodeScript, vary } from "#engine/testkit/index.ts";
 import type { Query } from "#lib/query";
 import type { Change, Exercise, StoreMessage } from "#protocol/15-htap";
 import { breakTies } from "./queries.ts";
@@ -101,16 +94,12 @@ function listEntryCrashes(): StoreRun[] {
 export function checkStore(work: Exercise, features: StoreFeatures, runs: number): void {
   const domains = { id: ["a", "b", "c", "d"].map(vary), amount: [-50, 0, 50], day: [1, 2] };
   const scripted = { ...features, layout: { domains, mergeThreshold: 2, rowGroupSize: 2 } };
-  checkInTurn(
-    () =>
-      checkScriptedRuns<StoreMessage, ColumnStoreModel>(
-        (random, node) => new ColumnStoreModel(work, random, node, scripted),
-        [queryEveryEntry, ...repeatedQueries, ...(features.crashes ? listEntryCrashes() : [])],
-      ),
-    () =>
-      checkNode<StoreMessage>((random, node) => new ColumnStoreModel(work, random, node, features), {
-        runs,
-        gradesMinorRules: features.gradesMinorRules ?? false,
-      }),
+  checkScriptedRuns<StoreMessage, ColumnStoreModel>(
+    (random, node) => new ColumnStoreModel(work, random, node, scripted),
+    [queryEveryEntry, ...repeatedQueries, ...(features.crashes ? listEntryCrashes() : [])],
   );
+  checkNode<StoreMessage>((random, node) => new ColumnStoreModel(work, random, node, features), {
+    runs,
+    gradesMinorRules: features.gradesMinorRules ?? false,
+  });
 }

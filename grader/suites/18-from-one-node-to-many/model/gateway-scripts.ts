@@ -1,7 +1,6 @@
 /* The directed runs of a gateway, in which each step of the operator meets a request at each of its calls. */
 
 import {
-  checkInTurn,
   checkNode,
   checkScriptedRuns,
   maxBatchMs,
@@ -198,16 +197,12 @@ export function checkGateway(work: Exercise, features: GatewayFeatures, runs: nu
     ...(crashes ? [] : listHeldRequests(each)),
   ]);
   if (features.backfill && !features.cutover && !gradesMinorRules) scripts.push(...listHeldBackfills());
-  checkInTurn(
-    () =>
-      checkScriptedRuns<GatewayMessage, GatewayModel>(
-        (random, node) => new GatewayModel(work, random, node, { ...features, backfill: false }),
-        scripts,
-      ),
-    () =>
-      checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, features), {
-        runs,
-        gradesMinorRules,
-      }),
+  checkScriptedRuns<GatewayMessage, GatewayModel>(
+    (random, node) => new GatewayModel(work, random, node, { ...features, backfill: false }),
+    scripts,
   );
+  checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, features), {
+    runs,
+    gradesMinorRules,
+  });
 }
