@@ -4,8 +4,8 @@ import { formatNumber, pluralize } from "#lib/text";
 import { type Exercise, sectorSize } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
 import { type Batch, formatRecords } from "./log/contract.ts";
-import { thinOut } from "./log/disk.ts";
-import { createDisk, cutPower, killProcess, type LogState, runSession } from "./log/session.ts";
+import { blankSector, isSameBytes, thinOut } from "./log/disk.ts";
+import { createDisk, cutPower, damageSector, killProcess, type LogState, runSession } from "./log/session.ts";
 import {
   checkCrashes,
   checkUsable,
@@ -68,6 +68,17 @@ function makeLargeBatch(name: string): Batch {
   return makeBatch(name, [...makeBytes("head", 200), ...repeat(0, 19_600), ...makeBytes("tail", 200)]);
 }
 
+/** Returns a batch with the most records and the most bytes, whose frame is the longest that a log has to allow for. */
+function makeLargestBatch(name: string): Batch {
+  return makeBatch(name, ...repeat(0, 999), ...makeLargeBatch(name).map(({ bytes }) => bytes));
+}
+
+/** Whatever the size of a header, a record of one of these sizes ends at any given offset in a sector. */
+const sweptSizes = Array.from({ length: 2 * sectorSize + 2 }, (_, size) => size);
+
+/** Returns a power of two and its neighbors, which is where a field of that many bits overflows. */
+const listAroundPower = (bits: number) => [-1, 0, 1].map((offset) => 2 ** bits + offset);
+
 describe("Step 1: Framing", () => {
   test("acknowledged batches survive a power cut, in order", () =>
     checkCases(
@@ -91,15 +102,25 @@ describe("Step 1: Framing", () => {
 
   test("records, batches and logs can be large", () =>
     checkDirectedRuns([
-      // Some of these end exactly at a sector boundary, whatever the size of a header.
       () => {
-        const batches = makeSeries(2 * sectorSize + 2, (i) => i);
+        const batches = makeSeries(sweptSizes.length, (i) => i);
         let state = createDiskFor(batches);
         for (const batch of batches) state = prepare(state, batch);
         checkUsable(state);
       },
       () => checkUsable(writeLog(...makeSeries(300, (i) => i % 140))),
-      () => checkUsable(writeLog(makeBatch("A", ...repeat(2, 1000)))),
+      // In most designs, this starts a frame in every sector.
+      () => runSession(writeLog(...makeSeries(260, () => 1)), []),
+      // A length that includes a header reaches 256 before the record does.
+      () => checkUsable(writeLog(...makeSeries(sectorSize, (i) => 257 - i))),
+      ...[9, 10, 11, 12, 13, 14].map(
+        (bits) => () =>
+          runSession(writeLog(...listAroundPower(bits).map((size, i) => makeBatch(`R${i + 1}`, size))), []),
+      ),
+      ...[2, 3, ...[4, 7, 8].flatMap(listAroundPower), 1000].map(
+        (count) => () => runSession(writeLog(makeBatch("A", ...repeat(0, count))), []),
+      ),
+      () => checkUsable(writeLog(makeBatch("A", ...repeat(20, 1000)))),
       () => checkUsable(writeLog(...makeSeries(4, () => 20_000))),
     ]));
 });
@@ -117,6 +138,7 @@ describe("Step 2: Torn writes", () => {
       ...listShapes().map((batch) => () => checkCrashes(startLog(), [batch, makeBatch("C", 70)])),
       () => checkCrashes(createDisk(runLog), [makeBatch("A", 60, 60)]),
       () => checkCrashes(startLog(), [makeBatch("B", 700)]),
+      ...sweptSizes.map((size) => () => checkCrashes(startLog(), [makeBatch("B", size)])),
     ]));
 
   test("a log accepts new batches after a torn write", () =>
@@ -134,7 +156,19 @@ describe("Step 3: Torn tail or corruption?", () => {
   const writeMixedLog = () =>
     prepare(writeLog(makeBatch("A", 10), makeBatch("B", 10, 130)), makeBatch("C", 5), makeBatch("D", 10));
 
-  test("a lost sector is never passed over in silence", () =>
+  /** Zeroes the first sector that a batch added to the log, and then the last, when one more batch follows it. */
+  const checkLostEnds = (earlier: readonly Batch[], batch: Batch) => {
+    const before = prepare(createDiskFor([...earlier, batch]), ...earlier);
+    const after = prepare(before, batch);
+    const added = after.disk
+      .listUsed()
+      .filter((sector) => isSameBytes(before.disk.read(sector), blankSector));
+    const state = prepare(after, makeBatch("Z", 10));
+    for (const sector of thinOut(added, 2))
+      runSession(damageSector(state, sector, blankSector, "was zeroed"), []);
+  };
+
+  test("a lost sector is never passed over in silence", () => {
     checkCases(
       [
         writeMixedLog,
@@ -146,7 +180,9 @@ describe("Step 3: Torn tail or corruption?", () => {
       (write) => {
         for (const damaged of listWipes(write())) checkUsable(damaged);
       },
-    ));
+    );
+    checkCases(sweptSizes, (size) => checkLostEnds([makeBatch("A", 10)], makeBatch("B", size)));
+  });
 
   test("a change to part of a sector is caught", () =>
     checkDirectedRuns([
@@ -183,6 +219,9 @@ describe("Step 3: Torn tail or corruption?", () => {
         for (const damaged of listWipes(state, [...used.slice(0, 4), ...used.slice(-3)]))
           runSession(damaged, []);
       },
+      () => checkLostEnds([makeBatch("A", 10)], makeLargestBatch("B")),
+      // This damage lies beyond the reach of a 16-bit offset.
+      () => checkLostEnds([..."ABCD"].map(makeLargeBatch), makeBatch("E", 10)),
       () => {
         for (const damaged of listDistantMisdirections(writeLog(...makeSeries(270, () => 10))))
           runSession(damaged, []);
@@ -245,11 +284,24 @@ describe("Step 5: Recovery writes too", () => {
       },
     ]));
 
-  test("the remains of a torn batch never become part of another", () =>
+  test("the remains of a torn batch never become part of another", () => {
     checkCases([120, 500], (size) => {
       const crashes = listCrashes(startLog(), [makeBatch("B", size)]);
       for (const crashed of thinOut(crashes, 11)) checkCrashes(crashed, [makeBatch("C", size)]);
-    }));
+    });
+    checkDirectedRuns([
+      (run) => {
+        run.step("C differs from B only in its last byte");
+        const batch = makeBatch("B", 1100);
+        const state = prepare(createDisk(runLog, 16_384), makeBatch("A", 10));
+        const usedCount = prepare(state, batch).disk.listUsed().length;
+        const nearlyWhole = listCrashes(state, [batch]).find(
+          ({ disk }) => disk.listUsed().length === usedCount - 1,
+        );
+        if (nearlyWhole) checkCrashes(nearlyWhole, [makeTwin("C", batch, -1)]);
+      },
+    ]);
+  });
 
   test("a batch that recovery returned stays in, even if only the process had died", () =>
     checkCases(starts, (start) => {
@@ -264,8 +316,14 @@ describe("Step 6: When fsync fails", () => {
   test("a failed sync costs no acknowledged batch", () =>
     checkCases(starts, (start) => {
       const state = start();
-      for (const failures of listSyncFailures(state, listBatches()))
+      for (const failures of listSyncFailures(state, listBatches())) {
+        // A power cut just after an acknowledgment shows a loss most clearly, so those come first.
+        for (const count of [1, 2]) {
+          const { end } = runSession(state, listBatches().slice(0, count), { failingSyncs: failures });
+          for (const crashed of cutPower(end)) runSession(crashed, []);
+        }
         checkCrashes(state, listBatches(), failures);
+      }
     }));
 
   test("a process that starts after a failed sync loses nothing either", () =>
@@ -283,15 +341,20 @@ describe("Step 6: When fsync fails", () => {
       }
     }));
 
-  test("a large batch survives a failed sync and a restart", () =>
-    checkDirectedRuns([
-      () => {
-        const batches = [makeLargeBatch("B")];
-        const state = prepare(createDiskFor(batches), makeBatch("A", 10));
-        for (const failingSyncs of listSyncFailures(state, batches))
-          checkUsable(killProcess(runSession(state, batches, { failingSyncs }).end));
+  test("a batch of any size survives a failed sync and a restart", () =>
+    checkCases(
+      [...[...sweptSizes, 500, 1000].map((size) => makeBatch("B", size)), makeLargestBatch("B")],
+      (batch) => {
+        const state = prepare(createDiskFor([batch]), makeBatch("A", 10));
+        for (const failingSyncs of listSyncFailures(state, [batch])) {
+          // Other tests have several failures in a row for small batches.
+          if (failingSyncs.length > 1 && batch.length === 1) continue;
+          const { end } = runSession(state, [batch], { failingSyncs });
+          checkUsable(killProcess(end));
+          runSession(cutPower(end)[0] as LogState, []);
+        }
       },
-    ]));
+    ));
 
   test("a sync may also fail during recovery", () =>
     checkDirectedRuns([

@@ -116,7 +116,13 @@ export const { rules, anomalies } = defineRules({
     invariant: [14, "atomic, durable appends"],
     statement:
       "a log must recover every acknowledged batch, in order, and any other either whole or not at all",
-    anomalies: { lostBatch: "Lost batch", partialBatch: "Partial batch", garbledLog: "Garbled log" },
+    anomalies: {
+      lostBatch: "Lost batch",
+      partialBatch: "Partial batch",
+      garbledLog: "Garbled log",
+      falseCorruption: "False report of corruption",
+    },
+    specifics: { falseCorruption: "a log on an undamaged disk must recover every acknowledged batch" },
   },
   stableRecovery: {
     class: "safety",
@@ -136,7 +142,7 @@ export const { rules, anomalies } = defineRules({
     class: "progress",
     invariant: [17, "crash recovery"],
     statement: "a log must report corruption only on a damaged disk, and failure only after a failed sync",
-    anomalies: { falseCorruption: "False report of corruption", falseFailure: "False report of failure" },
+    anomalies: { unusableLog: "Unusable empty log", falseFailure: "False report of failure" },
   },
   cheapAppends: {
     class: "cost",

@@ -23,6 +23,8 @@ export interface PowerCut {
   readonly lost: readonly number[];
   /** The sectors that kept one of their writes, but not the latest. */
   readonly outdated: readonly number[];
+  /** The lost and outdated sectors that were already in doubt when the log last reported success. */
+  readonly overdue: readonly number[];
 }
 
 /** The grader's side of a `BlockDevice`. It doesn't decide which writes have reached the disk until the power fails. */
@@ -33,6 +35,8 @@ export class SimulatedDisk {
   /** For each sector whose latest write may not be durable, all that the disk may hold there, oldest first. */
   #versions = new Map<number, readonly Bytes[]>();
   #dirty = new Set<number>();
+  /** The sectors that have been in doubt ever since the last call of `markOverdue`. */
+  #overdue: readonly number[] = [];
 
   constructor(size: number, sectors: Iterable<readonly [number, Bytes]> = []) {
     this.size = size;
@@ -43,6 +47,7 @@ export class SimulatedDisk {
     const disk = new SimulatedDisk(this.size, this.sectors);
     disk.#versions = new Map(this.#versions);
     disk.#dirty = new Set(this.#dirty);
+    disk.#overdue = this.#overdue;
     return disk;
   }
 
@@ -83,6 +88,12 @@ export class SimulatedDisk {
   sync(isSuccess: boolean): void {
     if (isSuccess) for (const sector of this.#dirty) this.#versions.delete(sector);
     this.#dirty.clear();
+    this.#overdue = this.#overdue.filter((sector) => this.#versions.has(sector));
+  }
+
+  /** Remembers the sectors that are in doubt as a call of the log reports success. That only serves to explain a failure. */
+  markOverdue(): void {
+    this.#overdue = [...this.#versions.keys()];
   }
 
   /** Returns the disks that a power cut could leave now. */
@@ -97,7 +108,7 @@ export class SimulatedDisk {
         if (isSameBytes(bytes, this.read(sector))) fates.kept.push(sector);
         else fates[bytes === versions[0] ? "lost" : "outdated"].push(sector);
       }
-      return { disk, ...fates };
+      return { disk, ...fates, overdue: this.#overdue.filter((sector) => !fates.kept.includes(sector)) };
     });
   }
 

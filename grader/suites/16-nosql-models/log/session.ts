@@ -27,6 +27,8 @@ export interface LogState {
   readonly account: readonly AccountLine[];
   /** The latest fault, in words that can follow "after". */
   readonly situation: string;
+  /** The sectors that the latest power cut lost, and that were already in doubt when the log last reported success. */
+  readonly overdue: readonly number[];
 }
 
 /** The outcome of {@link runSession}. */
@@ -53,6 +55,7 @@ export function createDisk(runLog: Exercise["runLog"], size = 8192): LogState {
     obligations: newLog,
     account: [],
     situation: "no faults at all",
+    overdue: [],
   };
 }
 
@@ -74,16 +77,24 @@ function addFault(state: LogState, line: string, situation: string): LogState {
 
 /** Returns each state that a power cut could leave. */
 export function cutPower(state: LogState): LogState[] {
-  return state.disk.cutPower().map(({ disk, kept, lost, outdated }) => {
+  return state.disk.cutPower().map(({ disk, kept, lost, outdated, overdue }) => {
     const fates = [
       kept.length > 0 && `kept the write to ${formatSectors(kept)}`,
       outdated.length > 0 && `kept only an earlier write to ${formatSectors(outdated)}`,
       lost.length > 0 && `lost the write to ${formatSectors(lost)}`,
     ].filter((fate) => fate !== false);
     if (fates.length === 0)
-      return addFault({ ...state, disk }, "the power fails, with every write durable", "a power cut");
+      return addFault(
+        { ...state, disk, overdue },
+        "the power fails, with every write durable",
+        "a power cut",
+      );
     const text = fates.join(", and ");
-    return addFault({ ...state, disk }, `the power fails: the disk ${text}`, `a power cut that ${text}`);
+    return addFault(
+      { ...state, disk, overdue },
+      `the power fails: the disk ${text}`,
+      `a power cut that ${text}`,
+    );
   });
 }
 
@@ -213,6 +224,7 @@ class SessionFollower {
     if (records) obligations = checkRecovery(obligations, records, this.#state.situation);
     else if (batch && value === true) obligations = acknowledge(obligations, batch);
     else this.#checkRefusal(value);
+    if (records || value === true) this.#state.disk.markOverdue();
     this.#state = { ...this.#state, obligations, account };
     this.#crashPoints.push({ ...this.#state, disk: this.#state.disk.clone() });
 
@@ -232,12 +244,7 @@ class SessionFollower {
       const text = `after ${situation}, ${method} returned ${JSON.stringify(value)}, but no sync of this process had failed`;
       assertThat(this.#hasSyncFailed, anomalies.falseFailure, text);
     } else if (!this.#batch && value === "corrupt") {
-      const expected = joinWords(
-        obligations.allowed.map((log) => formatRecords(log.flat())),
-        "or",
-      );
-      const text = `after ${situation}, open returned "corrupt", but no sector had been damaged. Expected ${expected}`;
-      assertThat(obligations.isDamaged, anomalies.falseCorruption, text);
+      if (!obligations.isDamaged) failFalseCorruption(this.#state);
     } else {
       const expected = this.#batch ? "true or false" : 'an array of arrays of bytes, "corrupt" or "failed"';
       fail(
@@ -246,6 +253,25 @@ class SessionFollower {
       );
     }
   }
+}
+
+/** Fails a log that calls an undamaged disk corrupt. That costs its client every batch in it, if it has any. */
+function failFalseCorruption({ situation, obligations: { allowed }, overdue }: LogState): never {
+  const required = allowed[0]?.flat() ?? [];
+  const expected = joinWords(
+    allowed.map((log) => formatRecords(log.flat())),
+    "or",
+  );
+  if (required.length > 0 && overdue.length > 0)
+    fail(
+      anomalies.lostBatch,
+      `the log had confirmed ${formatRecords(required)} while its write to ${formatSectors(overdue)} wasn't durable. ` +
+        `After ${situation}, recovery failed. Expected ${expected}, got "corrupt"`,
+    );
+  return fail(
+    required.length > 0 ? anomalies.falseCorruption : anomalies.unusableLog,
+    `after ${situation}, open returned "corrupt", but no sector had been damaged. Expected ${expected}`,
+  );
 }
 
 const alteredRunner = "runLog didn't return the events of its session. Restore it to what the stub has";
