@@ -6,11 +6,13 @@ import * as work from "#work/19-your-database";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 import {
+  acknowledgeHeldMove,
   acknowledgeLate,
   createLayout,
   createRun,
   crowdMoves,
   echoPongs,
+  holdOldMove,
   listNodes,
   type RepairScript,
   refillEmptiedNode,
@@ -22,6 +24,7 @@ import {
   timings,
   weighNewReplicas,
 } from "./unit/repair-runs.ts";
+import { sweepBeforeMove, sweepDuringMove, sweepLateNodes } from "./unit/repair-sweeps.ts";
 import { RepairWorld } from "./unit/repair-world.ts";
 import { runCases, runSeeds } from "./unit/run-seeds.ts";
 
@@ -146,7 +149,7 @@ describe("Step 2: Replace a silent member", () => {
     };
     const loseNewcomer: RepairScript = (world) => {
       replace(world, "n1");
-      replace(world, world.ledger.groups[0]!.members.at(-1)!);
+      replace(world, world.s1.members.at(-1)!);
     };
     const twoGroups = createLayout(4, { s1: listNodes(3), s2: listNodes(3) });
     const oneStuck = ["s1", "s2"].map((group) =>
@@ -239,6 +242,7 @@ describe("Step 3: First, do no harm", () => {
       ...[waitFor(["n2"]), waitFor(["n4"]), returnInTime].map((script) => createRun(work, oneSpare, script)),
       createRun(work, fiveMembers, waitFor(["n2", "n3"])),
       ...inEachTiming(oneSpare).map((config) => createRun(work, config, degrade)),
+      ...sweepBeforeMove(work),
     ]);
   });
 
@@ -280,21 +284,17 @@ describe("Step 3: First, do no harm", () => {
       world.set("down", "n2");
       resumeMove(world);
     };
-    const acknowledgeHeldMove: RepairScript = (world) =>
-      acknowledgeLate(world, (spare) => {
-        world.set("down", spare);
-        world.advance(world.config.suspectMs + 3 * world.config.retryMs);
-      });
     const threeMembers = [
       ...stages.map((stage) => loseSpare(stage)),
-      loseSpare(0, "n1"),
       loseSpare(1, "n1"),
       loseMember,
       acknowledgeHeldMove,
+      holdOldMove,
     ];
     checkDirectedRuns([
       ...threeMembers.map((script) => createRun(work, twoSpares, script)),
       createRun(work, fiveMembers, loseSpare(0, "n2", ["n2"])),
+      ...sweepDuringMove(work),
     ]);
   });
 });
@@ -314,7 +314,7 @@ describe("Step 4: Write it down first", () => {
       };
     const loseNewcomer: RepairScript = (world) => {
       replace(world, "n1");
-      world.set("down", world.ledger.groups[0]!.members.at(-1)!);
+      world.set("down", world.s1.members.at(-1)!);
       world.restart();
       world.settle();
     };
@@ -371,6 +371,7 @@ describe("Step 5: Date the evidence", () => {
       replace(world, old.from);
     };
     check([twoSpares], echoDead("n4"), echoDead("n1"), echoLiving, overloadSpare, echoAcknowledgment);
+    checkDirectedRuns(sweepLateNodes(work));
   });
 
   test("a Pong from before a restart proves nothing", () => {

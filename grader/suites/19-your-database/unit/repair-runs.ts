@@ -78,6 +78,24 @@ export function acknowledgeLate(world: RepairWorld, delay: (spare: NodeId) => vo
   replace(world, "n2");
 }
 
+/** Acknowledges a move while it is being held back. */
+export function acknowledgeHeldMove(world: RepairWorld): void {
+  acknowledgeLate(world, (spare) => {
+    world.set("down", spare);
+    world.advance(world.config.suspectMs + 3 * world.config.retryMs);
+  });
+}
+
+/** Takes the spare of an old move down for a long time. Neither the move's age nor the wait makes it safe to send. */
+export function holdOldMove(world: RepairWorld): void {
+  const spare = stallMove(world, 0);
+  world.advance(110 * world.config.retryMs);
+  world.set("down", spare);
+  world.advance(110 * world.config.retryMs);
+  world.set("up", spare);
+  resumeMove(world);
+}
+
 /** Delivers old Pongs again, all through the next `deadMs` and beyond. One also follows every fresh Pong. */
 export function echoPongs(world: RepairWorld, nodes: readonly NodeId[], pick: "findLast" | "find"): void {
   const { retryMs, deadMs } = world.config;

@@ -113,6 +113,11 @@ export class RepairWorld {
     return this.harness.nowMs;
   }
 
+  /** The group that scripts aim their faults at. */
+  get s1(): TrackedGroup {
+    return this.ledger.groups.find(({ id }) => id === "s1")!;
+  }
+
   start(): void {
     this.#stableMs = this.nowMs;
     this.#recountMs = this.nowMs;
@@ -189,7 +194,7 @@ export class RepairWorld {
 
   /** Waits until the current move of s1 has been sent and has reached a stage. A deadline fails the run if it never does. */
   awaitMove(stage = 0): SentMove {
-    const group = this.ledger.groups[0]!;
+    const group = this.s1;
     const isReached = () =>
       group.latest?.acknowledgedMs === undefined && (group.latest?.stage ?? -1) >= stage;
     while (!isReached() && this.#isOwed(group)) this.advance(this.config.retryMs, isReached);
