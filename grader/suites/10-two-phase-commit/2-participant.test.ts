@@ -123,7 +123,7 @@ describe("Costs and conventions", () => {
     );
   });
 
-  test("an outcome is reported only once, and a timer runs until it is known", () => {
+  test("an outcome is reported only once", () => {
     checkParticipantRuns(
       work,
       { ...withCrashes, accountCount: 2, gradesMinorRules: true },

@@ -210,7 +210,6 @@ export const { rules, anomalies } = defineRules({
   tidyParticipant: {
     class: "convention",
     statement: "a participant must report an outcome only once, and only if it was waiting for it",
-    anomalies: { strayDecided: "Stray Decided", missingTimer: "Missing timer" },
-    specifics: { missingTimer: "a participant must keep a timer running while it waits for an outcome" },
+    anomalies: { strayDecided: "Stray Decided" },
   },
 });

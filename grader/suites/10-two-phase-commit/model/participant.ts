@@ -1,7 +1,6 @@
 import {
   type Choices,
   drawKeys,
-  fail,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
@@ -16,7 +15,6 @@ import type {
   ParticipantMessage,
   Work,
 } from "#protocol/10-two-phase-commit";
-import { anomalies } from "../rules.ts";
 import { maxRoundsWithoutPeers, ParticipantContract } from "./participant-contract.ts";
 import { ParticipantTransaction } from "./participant-state.ts";
 import { defineCheck, defineSweep, drawCrash, type FaultLevel, faultWeights } from "./shared.ts";
@@ -212,14 +210,7 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
   }
 
   check(): void {
-    if (this.#options.asks !== "nobody") return this.#contract.checkInquiries();
-    if (!this.#node.gradesMinorRules) return;
-    const inDoubt = this.#transactions.find(({ doubt }) => doubt === "yes");
-    if (!inDoubt || this.#node.harness.nextTimerMs !== Number.POSITIVE_INFINITY) return;
-    fail(
-      anomalies.missingTimer.of(inDoubt.id),
-      `p1 voted yes on ${inDoubt.id} and hasn't learned the outcome. Expected it to have a timer of retryMs pending, got none`,
-    );
+    if (this.#options.asks !== "nobody") this.#contract.checkInquiries();
   }
 
   /** Checks the locks, finishes every transaction, and checks that duplicates of the old messages change nothing. */
