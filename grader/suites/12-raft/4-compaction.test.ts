@@ -18,7 +18,13 @@ import { voterCrashSweep, voterSweep } from "./directed/voter.ts";
 import { leadThroughLongOutage } from "./model/large-situations.ts";
 import { checkLateReplies } from "./model/late-replies.ts";
 import { checkScript, checkServer } from "./model/server.ts";
-import { applyAfterRestart, changeRoles, leaveBehind, overwriteEntries } from "./model/situations.ts";
+import {
+  applyAfterRestart,
+  changeRoles,
+  compactPastFollower,
+  leaveBehind,
+  overwriteEntries,
+} from "./model/situations.ts";
 import { scenarios } from "./scenarios.ts";
 
 describe("Step 1: Take a snapshot", () => {
@@ -66,7 +72,7 @@ describe("Step 5: Send the snapshot", () => {
 
   test("a leader retransmits its snapshot for as long as it takes (§7)", () =>
     checkScript(work, { through: "compaction", config: { members: threeServers } }, 1, (model) => {
-      leaveBehind(model);
+      compactPastFollower(model);
       leadThroughLongOutage(model);
     }));
 

@@ -34,8 +34,14 @@ import { inheritLongLog } from "./model/large-situations.ts";
 import { checkLateReplies } from "./model/late-replies.ts";
 import { sortMembers } from "./model/logs.ts";
 import { checkScript, checkServer } from "./model/server.ts";
-import { fiveMembers } from "./model/setup.ts";
-import { addMemberBack, leaveBehind, overwriteEntries, removeLeader } from "./model/situations.ts";
+import { fiveMembers, self } from "./model/setup.ts";
+import {
+  addMemberBack,
+  compactPastFollower,
+  leaveBehind,
+  overwriteEntries,
+  removeLeader,
+} from "./model/situations.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -152,8 +158,16 @@ describe("Step 6: Remove the leader", () => {
     );
   });
 
-  test("a leader that removes itself carries on, without counting itself, until the change commits (thesis §4.2.2)", () =>
-    checkScript(work, { through: "membership" }, 50, removeLeader));
+  test("a leader that removes itself carries on, without counting itself, until the change commits (thesis §4.2.2)", () => {
+    checkScript(work, { through: "membership" }, 50, removeLeader);
+    // The change can commit only once the departing leader has sent its snapshot.
+    checkScript(work, { through: "membership", config: { members: threeServers } }, 2, (model) => {
+      compactPastFollower(model);
+      model.state.node.deliver(app, { type: "RemoveServer", server: self });
+      model.actions.pause();
+      model.actions.catchUp();
+    });
+  });
 
   test("a leader changes one member at a time, counts only the latest configuration, and can remove itself (thesis §4.1, §4.2.2)", () =>
     checkServer(work, { through: "membership", role: "leader", withoutCrashes: true }, 50));

@@ -209,9 +209,11 @@ export class LeaderRules implements OwnTerm {
     const state = this.#state;
     if (state.maxCommit >= this.log.length || state.minTerm > this.term) return;
     const getMatch = (id: NodeId) => (id === self ? this.#storedIndex : this.#getFollower(id).maxMatch);
+    // A server that is storing a later leader's entries must not have its old replies counted in that leader's configuration.
+    const ownLogs = state.logs.filter(({ entries }) => (entries.at(-1)?.term ?? 0) <= this.term);
     for (const members of new Set([
       this.members,
-      ...state.logs.map(({ configuration }) => configuration.members),
+      ...ownLogs.map(({ configuration }) => configuration.members),
     ])) {
       const index = findMajorityValue(members, getMatch);
       if (index <= state.maxCommit || getTerm(this.log, index) !== this.term) continue;

@@ -334,3 +334,21 @@ export function applyAfterRestart({ actions, rivals, state }: RaftServerModel): 
     state.node.crash();
   }
 }
+
+/** Has the leader of three commit an entry with one follower, and compact all that it has applied. The other then needs the snapshot. */
+export function compactPastFollower({ actions, state }: RaftServerModel): void {
+  const { node, setup } = state;
+  actions.becomeLeader();
+  actions.commitCommand();
+  actions.propose(1);
+  for (let round = 0; round < 2; round++) {
+    node.advance(state.config.heartbeatMs + lagMs);
+    actions.exchange(state.members.find((id) => id !== self));
+  }
+  actions.pause();
+  const { applied } = state;
+  if (applied > 0)
+    node.deliver(app, { type: "Compact", lastIncludedIndex: applied, data: setup.getState(applied) });
+  actions.pause();
+  node.network.inFlight.length = 0;
+}
