@@ -13,6 +13,7 @@ import {
 } from "#engine/testkit/index.ts";
 import { resetStepBudget } from "#lib/exercise";
 import type { NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
 import type { Exercise, Ring } from "#protocol/05-partitioning";
 import * as work from "#work/05-partitioning";
 import { RingModel } from "./model/ring.ts";
@@ -21,31 +22,39 @@ import { checkTokenCollisions } from "./unit/collisions.ts";
 
 const { createRing }: Exercise = work;
 
-/** Removes each of four nodes in turn. Some of their IDs are prefixes of others. */
-function checkEachDeparture(): void {
+/**
+ * Has each of four nodes leave, and each join, and compares the ring with a new one. The keys are looked up before the
+ * change too, in case the ring caches its results. Some of the IDs are prefixes of others.
+ */
+function checkEachChange(subject: string, lookUp: (ring: Ring, key: string) => unknown): void {
   const nodes = ["n1", "n11", "n2", "n21"];
   const keys = Array.from({ length: 40 }, (_, i) => vary(`k${i}`));
-  for (const departed of nodes) {
-    const members = nodes.filter((node) => node !== departed);
-    const ring = buildRing(8, nodes);
-    const twin = buildRing(8, members);
-    ring.remove(departed);
-    for (const key of keys) {
-      const owner = ring.owner(key);
-      const expected = twin.owner(key);
-      assertThat(
-        owner === expected,
-        anomalies.divergentRings.of(key),
-        `two rings have the members ${members.join(", ")}, but ${departed} has also joined and left the first. ` +
-          `They disagree on the owner of "${key}": the first returned ${owner}, and the second ${expected}`,
-      );
+  for (const change of ["remove", "add"] as const)
+    for (const changed of nodes) {
+      const others = nodes.filter((node) => node !== changed);
+      const members = change === "add" ? [...others, changed] : others;
+      const ring = buildRing(8, change === "add" ? others : nodes);
+      for (const key of keys) lookUp(ring, key);
+      ring[change](changed);
+      const twin = buildRing(8, members);
+      for (const key of keys) {
+        const actual = formatValue(lookUp(ring, key));
+        const expected = formatValue(lookUp(twin, key));
+        const history =
+          change === "add" ? "joined the first after some lookups" : "has also joined and left the first";
+        assertThat(
+          actual === expected,
+          anomalies.divergentRings.of(key),
+          `two rings have the members ${members.join(", ")}, but ${changed} ${history}. ` +
+            `They disagree on the ${subject} of "${key}": the first returned ${actual}, and the second ${expected}`,
+        );
+      }
     }
-  }
 }
 
 describe("Step 1: The ring", () => {
   test("rings with the same members agree, whatever their history", () => {
-    checkEachDeparture();
+    checkEachChange("owner", (ring, key) => ring.owner(key));
     checkModel((random, trace) => new RingModel(work, random, trace, { hasTwin: true }), {
       runs: 40,
       steps: 24,
@@ -95,14 +104,17 @@ describe("Step 2: Virtual nodes", () => {
 });
 
 describe("Step 3: Preference lists", () => {
-  test("a preference list has distinct members, which keep their order as nodes join and leave", () =>
+  test("a preference list has distinct members, which keep their order as nodes join and leave", () => {
     checkModel(
       (random, trace) => new RingModel(work, random, trace, { hasPreferenceLists: true, hasTwin: true }),
       {
         runs: 80,
         steps: 24,
       },
-    ));
+    );
+    for (const count of [1, 2, 3, 4, 5])
+      checkEachChange("preference list", (ring, key) => ring.preferenceList(key, count));
+  });
 
   test("a preference list can name every node of a large ring", () => {
     const nodes = makeNodeIds(300);

@@ -3,6 +3,7 @@ import {
   assertThat,
   Choices,
   checkCrashSweep,
+  checkDirectedRuns,
   checkNode,
   checkScriptedRun,
   fuzz,
@@ -21,9 +22,9 @@ import { scenarios } from "./scenarios.ts";
 
 const { Server }: Exercise = work;
 
-/** Starts n1 as the owner of s1. The timeout is long enough that no retransmission is due during a script. */
-function startServer(): RestartableHarness<ServerMessage> {
-  const config = { controller: "d", shards: ["s1"], rowsPerMessage: 2, retryMs: 10_000 };
+/** Starts n1, by default as the owner of s1. The timeout is long enough that no retransmission is due during a script. */
+function startServer(shards = ["s1"]): RestartableHarness<ServerMessage> {
+  const config = { controller: "d", shards, rowsPerMessage: 2, retryMs: 10_000 };
   return new RestartableHarness(() => new Server(config), { self: "n1", peers: ["d", "n2", "c1", "c2"] });
 }
 
@@ -56,6 +57,52 @@ function checkServerScript(role: ServerFeatures, script: (model: ServerModel) =>
   checkScriptedRun<ServerMessage, ServerModel>(
     (_, node) => new ServerModel(work, new Choices([]), node, { ...role, isScripted: true }),
     script,
+  );
+}
+
+/** Sends a target two versions of a row, in each order, with either as a tombstone, and with or without a restart in between. */
+function sweepRowOrders(): void {
+  const move = { shard: "s1", version: 2 };
+  const pairs = [
+    [vary("v1"), vary("v2")],
+    [vary("v1"), null],
+    [null, vary("v2")],
+  ] as const;
+  const cases = pairs.flatMap((values) =>
+    [
+      [1, 2],
+      [2, 1],
+      [1, 2, 1],
+    ].flatMap((order) => [false, true].map((restarts) => ({ values, order, restarts }))),
+  );
+  checkDirectedRuns(
+    cases.map(({ values: [older, newer], order, restarts }) => (run) => {
+      const n1 = startServer([]);
+      for (const version of order) {
+        const value = version === 1 ? older : newer;
+        run.step(`n1 received version ${version} of k1, ${value ?? "a tombstone"}`);
+        const sent = n1.receiveAndSettle("n2", {
+          type: "Rows",
+          ...move,
+          rows: [{ key: "k1", version, value }],
+        });
+        // The model reports a missing reply. Without one, the source wouldn't go on.
+        if (!sent.some(({ message }) => message.type === "RowsOk")) return;
+        if (!restarts) continue;
+        run.step("it restarted");
+        n1.crashAndRestart();
+      }
+      n1.receiveAndSettle("n2", { type: "Handover", ...move, sessions: [] });
+      n1.receiveAndSettle("d", { type: "Activate", ...move });
+      const value = findDone(
+        n1.receiveAndSettle("c1", { ...makeRequest(1, "k1", null), version: move.version }),
+      );
+      assertThat(
+        value === newer,
+        (value === undefined ? anomalies.unavailableShard : anomalies.lostWrite).of("k1"),
+        `the result of get k1 after the Activate: expected ${newer}, got ${value === undefined ? "no Done" : value}`,
+      );
+    }),
   );
 }
 
@@ -168,8 +215,10 @@ describe("Step 6: Receive a shard", () => {
 });
 
 describe("Step 7: Late rows", () => {
-  test("a target acknowledges only what is durable, and serves only after Activate", () =>
-    checkServer({ isTarget: true }, 40, 30));
+  test("a target acknowledges only what is durable, and serves only after Activate", () => {
+    checkServer({ isTarget: true }, 40, 30);
+    sweepRowOrders();
+  });
 });
 
 describe("Step 8: Fencing tokens", () => {

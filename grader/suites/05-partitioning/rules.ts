@@ -8,6 +8,7 @@ export const { rules, anomalies } = defineRules({
     anomalies: {
       unstableHash: "Nondeterministic hash",
       divergentRings: "Divergent rings",
+      nonmember: "Key on a nonmember",
       tokenCollision: "Token collision",
     },
   },

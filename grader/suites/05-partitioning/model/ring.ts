@@ -107,7 +107,7 @@ export class RingModel implements ObjectModel {
           `${isNode ? `, although ${owner} ${absence}` : ""}. ` +
           `Expected ${size === 0 ? "null" : "one of the members"}`;
         this.#fail(
-          anomalies.invalidOwner.of(key),
+          (isNode ? anomalies.nonmember : anomalies.invalidOwner).of(key),
           text,
           key,
           isNode ? [] : [{ ranking: [undefined], members }],
@@ -129,8 +129,11 @@ export class RingModel implements ObjectModel {
     const list = this.#ring.preferenceList(key, count);
     const length = Math.min(count, this.#members.size);
     const summary = `preferenceList(${formatKey(key)}, ${count}) on ${this.#describe()} returned ${formatValue(list)}`;
-    if (!Array.isArray(list) || !list.every((node) => this.#members.has(node)))
+    if (!Array.isArray(list) || !list.every((node) => this.#nodes.includes(node)))
       fail(anomalies.invalidList.of(key), `${summary}. Expected a list of members`);
+    const outsider = list.find((node) => !this.#members.has(node));
+    if (outsider !== undefined)
+      fail(anomalies.nonmember.of(key), `${summary}, but ${outsider} isn't a member`);
     if (new Set(list).size < list.length)
       fail(anomalies.colocatedReplicas.of(key), `${summary}, which puts two replicas on the same node`);
     if (list.length !== length) {
