@@ -1,6 +1,14 @@
 import { describe, test } from "vitest";
-import { assertThat, fuzz, runScenario, vary, varyNumber } from "#engine/testkit/index.ts";
-import { joinWords } from "#lib/text";
+import {
+  assertThat,
+  checkDirectedRuns,
+  type DirectedRun,
+  fuzz,
+  runScenario,
+  vary,
+  varyNumber,
+} from "#engine/testkit/index.ts";
+import { joinWords, pluralize } from "#lib/text";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
@@ -74,6 +82,51 @@ function forEachQuorum(
       `${situation}. Expected one reply, got ${count}`,
     );
   }
+}
+
+/** Has n6 run a Get and a Put that only some replicas answer. Each must succeed if it has its quorums, and not otherwise. */
+function createQuorumRun(replicas: readonly string[], r: number, w: number, liveCount: number): DirectedRun {
+  return (run) => {
+    run.step(
+      `N = ${replicas.length}, R = ${r} and W = ${w}, n6 wasn't a replica, and ${pluralize(liveCount, "replica")} answered`,
+    );
+    const key = vary("x");
+    const n6 = new ReplicaHarness(Replica, { ...baseConfig, replicas, r, w }, "n6");
+    const getId = n6.submit("Get", key);
+    const putId = n6.submit("Put", key, "v1");
+    n6.run(replicas.slice(0, liveCount), operationMs);
+    const isOk = (id: number) => n6.findReply(id)?.outcome === "ok";
+    assertThat(
+      liveCount >= r || !isOk(getId),
+      anomalies.readWithoutQuorum.of(key),
+      `get ${key} succeeded with fewer than R responses`,
+    );
+    assertThat(
+      liveCount >= w || !isOk(putId),
+      anomalies.writeWithoutQuorum.of(key),
+      `put ${key} succeeded with fewer than W acks`,
+    );
+    const stalled = anomalies.stalledOperation.of(key);
+    assertThat(liveCount < r || isOk(getId), stalled, `get ${key} had its quorum, but didn't succeed`);
+    assertThat(
+      liveCount < Math.max(r, w) || isOk(putId),
+      stalled,
+      `put ${key} had both quorums, but didn't succeed`,
+    );
+  };
+}
+
+/** Tries every R and W for up to five replicas, with just enough of them answering, and with one too few. */
+function sweepQuorumSizes(): void {
+  const runs: DirectedRun[] = [];
+  for (let n = 1; n <= 5; n++) {
+    const replicas = Array.from({ length: n }, (_, i) => `n${i + 1}`);
+    for (let r = 1; r <= n; r++)
+      for (let w = 1; w <= n; w++)
+        for (const liveCount of new Set([r - 1, r, w - 1, w]))
+          runs.push(createQuorumRun(replicas, r, w, liveCount));
+  }
+  checkDirectedRuns(runs);
 }
 
 describe("Step 1: The replica", () => {
@@ -283,8 +336,10 @@ describe("Step 7: Timeouts and unknown outcomes", () => {
     );
   });
 
-  test("a coordinator waits for its quorums, and chooses valid versions", () =>
-    checkReplica(exercise, { role: "coordinator", faults: "none" }, 20));
+  test("a coordinator waits for its quorums, and chooses valid versions", () => {
+    checkReplica(exercise, { role: "coordinator", faults: "none" }, 20);
+    sweepQuorumSizes();
+  });
 
   test("a coordinator copes with lost, duplicated and delayed messages", () => {
     checkScript(exercise, {}, (scripts) => scripts.repeatResponses());

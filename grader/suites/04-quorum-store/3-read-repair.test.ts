@@ -143,5 +143,16 @@ describe("Costs and conventions", () => {
       },
       15,
     );
+    const row = makeRow(vary("x"), 9, "n2", vary("v1"));
+    const n6 = new ReplicaHarness(exercise.Replica, { ...baseConfig, readRepair: false }, "n6");
+    n6.storeOnPeer("n2", row);
+    n6.submit("Get", row.key);
+    n6.run(["n2", "n3"], operationMs);
+    assertEqual(
+      n6.listSent("ReplicaWrite").length,
+      0,
+      anomalies.needlessRepair.of(row.key, "n3"),
+      `readRepair is off, and n6's Get found ${formatEntry(row)} on n2 but not on n3. The number of repairs`,
+    );
   });
 });

@@ -2,9 +2,11 @@ import { describe, test } from "vitest";
 import {
   Choices,
   checkCrashSweep,
+  checkDirectedRuns,
   checkNode,
   checkScriptedRun,
   fuzz,
+  type NodeDriver,
   runScenario,
 } from "#engine/testkit/index.ts";
 import type { CpMessage } from "#protocol/07-cap";
@@ -28,6 +30,33 @@ function checkInversions(): void {
     );
 }
 
+/** Leaves n1 with each number of peers, in clusters of two to seven nodes. */
+function sweepPartitions(): void {
+  checkDirectedRuns(
+    [1, 2, 3, 4, 5, 6].flatMap((peerCount) =>
+      Array.from({ length: peerCount + 1 }, (_, reachableCount) => (run) => {
+        run.step(`n1's side of a partition had ${reachableCount + 1} of the ${peerCount + 1} nodes`);
+        const { model } = run.startNode(
+          (random, node: NodeDriver<CpMessage>) => new CpRegisterModel(work, random, node, { peerCount }),
+        );
+        model.requestWithin(reachableCount);
+      }),
+    ),
+  );
+}
+
+function checkSlowQueries(): void {
+  checkDirectedRuns(
+    [true, false].map((isWrite) => (run) => {
+      run.step("the query took half of deadlineMs, and then n1 was cut off");
+      const { model } = run.startNode(
+        (random, node: NodeDriver<CpMessage>) => new CpRegisterModel(work, random, node, {}),
+      );
+      model.delayQuery(isWrite);
+    }),
+  );
+}
+
 function sweepCrashes(): void {
   checkCrashSweep<CpMessage, CpRegisterModel>((random, node) => new CpRegisterModel(work, random, node, {}), {
     run: (model) => model.overlapWrites(),
@@ -36,7 +65,11 @@ function sweepCrashes(): void {
 }
 
 describe("Step 1: Query, then update", () => {
-  test("a request needs a majority, is retransmitted, and ends by its deadline", () => checkRegister({}, 60));
+  test("a request needs a majority, is retransmitted, and ends by its deadline", () => {
+    checkRegister({}, 60);
+    sweepPartitions();
+    checkSlowQueries();
+  });
 
   test("a read writes back the newest value in its quorum, and a write supersedes it", () => {
     checkInversions();

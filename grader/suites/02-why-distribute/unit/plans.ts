@@ -1,4 +1,4 @@
-import { assertThat, type Choices, checkProperty } from "#engine/testkit/index.ts";
+import { assertThat, type Choices, checkDirectedRuns, checkProperty } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import {
   type Exercise,
@@ -98,26 +98,33 @@ export const formatPlan = ({ stage, machine, shards, replicas }: Plan): string =
   return `stage ${stage} with ${shards === 1 ? group : `${shards} shards on ${group} each`}`;
 };
 
-/** Calls `recommend` on generated inputs that have a feasible plan, and passes each result to `check`. */
+/** As the load grows, the cheapest plan changes back and forth between several slow replicas and a few fast ones. */
+const risingLoads: readonly PlannerInput[] = Array.from({ length: 16 }, (_, i) => ({
+  requirements: { ...noRequirements, readsPerS: 1_000 * (i + 1) },
+  machines: [
+    { name: "slow", dataGb: 500, readsPerS: 2_000, centsPerHour: 20 },
+    { name: "fast", dataGb: 500, readsPerS: 5_000, centsPerHour: 45 },
+  ],
+}));
+
+/** Calls `recommend` on generated and fixed inputs that have a feasible plan, and passes each result to `check`. */
 export function forEachRecommendation(
   { recommend }: Exercise,
   check: (result: Recommendation & { readonly input: PlannerInput; readonly lowest: Stage }) => void,
 ): void {
-  checkProperty(
-    (random) => {
-      const input = drawInput(random);
-      const lowest = findLowestStage(input.requirements, input.machines);
-      if (lowest === undefined) return;
-      const actual = recommend(input.requirements, input.machines);
-      assertThat(
-        Boolean(actual?.plan) && Array.isArray(actual?.reasons),
-        anomalies.feasiblePlanMissed,
-        `${formatInput(input)}. Expected a plan in stage ${lowest} with its reasons, got ${formatValue(actual)}`,
-      );
-      check({ input, ...(actual as Recommendation), lowest });
-    },
-    { runs: 150 },
-  );
+  const checkInput = (input: PlannerInput) => {
+    const lowest = findLowestStage(input.requirements, input.machines);
+    if (lowest === undefined) return;
+    const actual = recommend(input.requirements, input.machines);
+    assertThat(
+      Boolean(actual?.plan) && Array.isArray(actual?.reasons),
+      anomalies.feasiblePlanMissed,
+      `${formatInput(input)}. Expected a plan in stage ${lowest} with its reasons, got ${formatValue(actual)}`,
+    );
+    check({ input, ...(actual as Recommendation), lowest });
+  };
+  checkProperty((random) => checkInput(drawInput(random)), { runs: 150 });
+  checkDirectedRuns(risingLoads.map((input) => () => checkInput(input)));
 }
 
 export function dropRequirements(needs: Requirements, names: readonly (keyof Requirements)[]): Requirements {

@@ -18,6 +18,8 @@ import { AbdRules, describe, formatVersion, type Operation } from "./abd-rules.t
 export interface CpFeatures {
   readonly otherCoordinators?: boolean;
   readonly crashes?: boolean;
+  /** The number of other nodes, up to 6. By default, it is drawn. */
+  readonly peerCount?: number;
 }
 
 /** The contract of n1, as a replica and as a coordinator. Its peers are correct replicas. */
@@ -41,7 +43,10 @@ export class CpRegisterModel
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<CpMessage>, features: CpFeatures) {
     super(work, random, node, features);
-    this.peers = ["n2", "n0", "n11", "n3"].slice(0, random.pick([2, 4, 4, 3, 1]));
+    this.peers = ["n2", "n0", "n11", "n3", "n4", "n5"].slice(
+      0,
+      features.peerCount ?? random.pick([2, 4, 4, 3, 1]),
+    );
     this.timeScaleMs = random.pick([100, 60]);
     this.#config = {
       nodes: random.shuffle(["n1", ...this.peers]),
@@ -190,6 +195,29 @@ export class CpRegisterModel
       this.#peers.write([holder]);
       for (const peer of this.peers) this.#requestThrough(peer, false);
     }
+  }
+
+  /** Writes and then reads, with only the first `peerCount` peers in reach. Both must succeed if that makes a majority. */
+  requestWithin(peerCount: number): void {
+    this.#peers.reachable = this.peers.slice(0, peerCount);
+    for (const isWrite of [true, false]) {
+      const operation = this.#request(isWrite);
+      if (peerCount + 1 >= this.#rules.majority) this.#expectSuccess([operation], "got a request");
+      else this.node.runHealthy(2 * this.#config.retryMs);
+    }
+  }
+
+  /** Lets a request's query through only when half of its time is gone, and its update never. */
+  delayQuery(isWrite: boolean): void {
+    const { node } = this;
+    const { deadlineMs } = this.#config;
+    this.#peers.write([this.peers[0] as NodeId]);
+    this.#request(isWrite);
+    node.advance(deadlineMs / 2);
+    for (const type of ["ReplicaRead", "ReplicaReadReply"])
+      for (const envelope of node.network.inFlight.splice(0))
+        if (envelope.message.type === type) node.transmit(envelope);
+    node.runOutage(deadlineMs);
   }
 
   /** Reads, stores another coordinator's write, and then starts two writes in the same instant, which get the same replies. */

@@ -97,10 +97,13 @@ export function listSoloRuns(entry: EntryPoint): GatewayRun[] {
 /** Checks the costs and conventions of a transaction that has no secondary, and of one that has. */
 export function listFinishingRuns(entry: EntryPoint): GatewayRun[] {
   return [["update A"] as const, transfer].map((program) => ({
-    situation: `${describeRequest(entry, program)}, undisturbed`,
+    situation: `${describeRequest(entry, program)}, and any Commit of a secondary is slow`,
     run(g1, node) {
       node.gradesMinorRules = true;
-      g1.run(program, entry);
+      g1.begin(program, entry);
+      g1.runUntil(["Commit", 2]);
+      node.advance(g1.world.config.retryMs / 2);
+      g1.complete();
       g1.finish();
     },
   }));
