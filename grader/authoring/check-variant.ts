@@ -91,14 +91,14 @@ export async function catchWrongAnswer(
 }
 
 /**
- * Returns the base seeds under which a wrong answer passes or, if it violates safety, escapes the cap by only
- * failing for a lesser reason. A student with that bug would get one verdict at home and another in class.
+ * Returns the base seeds under which a wrong answer gets off more lightly than under another: it escapes the safety cap
+ * if `isUnsafe`, and otherwise passes. A student with that bug would get one verdict at home and another in class.
  */
 export async function findLuckySeeds(
   grader: Grader,
-  { variant: { slug, name, expect }, failedTest: onlyTest, ruleClass }: VariantResult,
+  { variant: { slug, name, expect }, failedTest, ruleClass }: VariantResult,
   seeds: readonly number[],
-): Promise<number[]> {
+): Promise<{ lucky: number[]; isUnsafe: boolean }> {
   const overlay = buildVariantOverlay(grader.root, slug, name);
   const submission = {
     chapter: slug,
@@ -106,14 +106,21 @@ export async function findLuckySeeds(
     compiled: await grader.compile(slug, overlay),
     parts: [expect?.part ?? ""],
   };
-  const isCaught = async (options: Partial<GradeOptions>) =>
-    (await grader.grade({ ...submission, ...options })).parts.some(({ tests }) =>
-      tests.some((test) => (ruleClass === "safety" ? isSafetyViolation(test) : test.status === "failed")),
-    );
-  const lucky: number[] = [];
-  for (const seed of seeds)
-    if (!(await isCaught({ seed, onlyTest })) && !(await isCaught({ seed }))) lucky.push(seed);
-  return lucky;
+  const grade = async (options: Partial<GradeOptions>) =>
+    (await grader.grade({ ...submission, ...options })).parts.flatMap(({ tests }) => tests);
+  let unsafeTest = ruleClass === "safety" ? failedTest : undefined;
+  const uncapped: number[] = [];
+  const passed: number[] = [];
+  for (const seed of seeds) {
+    if (unsafeTest && (await grade({ seed, onlyTest: unsafeTest })).some(isSafetyViolation)) continue;
+    // The first failure may be a lesser one, so only the whole part shows whether the cap applies.
+    const tests = await grade({ seed });
+    const violation = tests.find(isSafetyViolation);
+    if (violation) unsafeTest = violation.name;
+    else uncapped.push(seed);
+    if (!tests.some(({ status }) => status === "failed")) passed.push(seed);
+  }
+  return unsafeTest ? { lucky: uncapped, isUnsafe: true } : { lucky: passed, isUnsafe: false };
 }
 
 /**

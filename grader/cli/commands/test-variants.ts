@@ -184,16 +184,16 @@ async function checkChapter(
   return unexpectedCount + problems.length;
 }
 
-/** Regrades the wrong answers under the next nine base seeds, and returns the problems. */
+/** Regrades the wrong answers under this base seed and the next nine, and returns the problems. */
 async function checkLuck(grader: Grader, results: readonly VariantResult[], seed: number): Promise<string[]> {
-  const seeds = Array.from({ length: 9 }, (_, i) => seed + 1 + i);
+  const seeds = Array.from({ length: 10 }, (_, i) => seed + i);
   const caught = results.filter(({ variant, isCaught }) => variant.kind === "wrong" && isCaught);
   const problems: string[] = [];
   for (const result of caught) {
-    const lucky = await findLuckySeeds(grader, result, seeds);
+    const { lucky, isUnsafe } = await findLuckySeeds(grader, result, seeds);
     if (lucky.length > 0)
       problems.push(
-        `wrong/${result.variant.name} ${result.ruleClass === "safety" ? "escapes the safety cap" : "passes"} ` +
+        `wrong/${result.variant.name} ${isUnsafe ? "escapes the safety cap" : "passes"} ` +
           `under base seeds ${lucky.join(", ")}.`,
       );
   }
