@@ -2,13 +2,14 @@ import { describe, test } from "vitest";
 import {
   assertEqual,
   type Choices,
+  checkDirectedRuns,
   checkProperty,
   createMany,
   fail,
   largeCount,
   varyNumber,
 } from "#engine/testkit/index.ts";
-import { type Cell, type Condition, compareCells, toSql } from "#lib/query";
+import { type Cell, type Condition, compareCells, type Query, toSql } from "#lib/query";
 import { formatValue } from "#lib/trace";
 import type { Exercise, RowGroup, ZoneMap } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
@@ -66,6 +67,28 @@ function checkPruning(random: Choices, minConditions: number, maxConditions: num
   const domains = drawDomains(random);
   const where: Condition[] = random.list(minConditions, maxConditions, () => drawCondition(random, domains));
   const rowGroups = random.list(0, 12, () => drawRowGroup(random, domains));
+  checkScans(where, rowGroups);
+}
+
+/** Tries zero to three conditions on row groups that satisfy each subset of them. */
+function sweepConditions(): void {
+  const columns = ["day", "price", "quantity"];
+  const where = columns.map((column): Condition => ({ column, is: "=", to: 1 }));
+  const rowGroups = Array.from({ length: 8 }, (_, subset) => ({
+    rowCount: 2,
+    zoneMaps: Object.fromEntries(columns.map((column, i) => [column, { min: 0, max: (subset >> i) & 1 }])),
+  }));
+  checkDirectedRuns([0, 1, 2, 3].map((count) => () => checkScans(where.slice(0, count), rowGroups)));
+}
+
+function checkColumns(query: Query, expected: readonly string[]): void {
+  const actual = sortList(exercise.listRequiredColumns(query), "listRequiredColumns");
+  const missing = expected.find((name) => !actual.includes(name));
+  const anomaly = missing ? anomalies.missingColumn.of(missing) : anomalies.needlessColumn;
+  assertEqual(actual, expected, anomaly, `the columns required by ${toSql(query)}`);
+}
+
+function checkScans(where: readonly Condition[], rowGroups: readonly RowGroup[]): void {
   const scanned = sortList(exercise.pruneRowGroups([...where], [...rowGroups]), "pruneRowGroups");
   const sql = toSql({ from: "orders", columns: ["id"], where });
   // Check the skipped row groups first, because a wrongly skipped one is the worse mistake.
@@ -105,24 +128,30 @@ describe("Step 1: Columns and row groups", () => {
       { runs: 150 },
     ));
 
-  test("a query requires exactly the table columns that it uses", () =>
+  test("a query requires exactly the table columns that it uses", () => {
     checkProperty((random) => {
       const domains = drawDomains(random);
       const query = drawQuery(random, domains);
-      const expected = findUsedColumns(query, domains).sort();
-      const actual = sortList(exercise.listRequiredColumns(query), "listRequiredColumns");
-      const missing = expected.find((name) => !actual.includes(name));
-      const anomaly = missing ? anomalies.missingColumn.of(missing) : anomalies.needlessColumn;
-      assertEqual(actual, expected, anomaly, `the columns required by ${toSql(query)}`);
-    }));
+      checkColumns(query, findUsedColumns(query, domains).sort());
+    });
+    const aggregates = [{ take: "count", of: null, as: "total" }] as const;
+    checkDirectedRuns([
+      () =>
+        checkColumns({ from: "orders", columns: ["day"], aggregates, orderBy: [{ column: "total" }] }, [
+          "day",
+        ]),
+    ]);
+  });
 });
 
 describe("Step 2: Min-max pruning", () => {
   test("a row group is pruned exactly when its zone map rules out a match", () =>
     checkProperty((random) => checkPruning(random, 1, 1), { runs: 150 }));
 
-  test("any one condition is enough to prune a row group", () =>
-    checkProperty((random) => checkPruning(random, 0, 3), { runs: 100 }));
+  test("any one condition is enough to prune a row group", () => {
+    checkProperty((random) => checkPruning(random, 0, 3), { runs: 100 });
+    sweepConditions();
+  });
 
   test("there may be any number of cells, row groups and values in an `in` list", () => {
     const max = varyNumber(100, 101, 9_000);
