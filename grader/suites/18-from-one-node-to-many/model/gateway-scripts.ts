@@ -185,7 +185,21 @@ function listHeldBackfills(): GatewayRun[] {
       },
     }),
   );
-  return [...outages, ...overlaps];
+  const lateReply: GatewayRun = {
+    situation: "one call of a backfill and two of the next are held up, and then get through one at a time",
+    run(g1, node) {
+      startHeldBackfill(g1, "v1", 1);
+      awaitStep(g1, node, 2);
+      g1.blockLaterCall(2);
+      startHeldBackfill(g1, "v2", 1);
+      for (let count = 0; count < 3; count++) {
+        awaitStep(g1, node, 4);
+        g1.unblockOldestCall();
+      }
+      g1.finishStep();
+    },
+  };
+  return [...outages, ...overlaps, lateReply];
 }
 
 /** Tests a gateway with the directed runs that suit its features, and then with generated sequences of events. */

@@ -123,6 +123,10 @@ export class GatewayModel
     this.#blocked.clear();
   }
 
+  unblockOldestCall(): void {
+    this.#blocked.delete(Math.min(...this.#blocked));
+  }
+
   get isStepAcknowledged(): boolean {
     return this.#rules.steps.current?.ackCount !== 0;
   }
