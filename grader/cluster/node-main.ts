@@ -7,7 +7,6 @@ import { listen } from "./api/listener.ts";
 import type { RequestExecutor } from "./api/store-client.ts";
 import { DatabaseProbe } from "./commit/probe.ts";
 import { serveController } from "./controller-main.ts";
-import { serveMaelstrom } from "./maelstrom.ts";
 import { NodeHost } from "./node-host.ts";
 import type {
   ClusterNodeConfig,
@@ -32,7 +31,6 @@ for (const signal of ["SIGINT", "SIGHUP"] as const) process.on(signal, () => {})
 process.on("disconnect", () => process.exit());
 process.on("uncaughtException", exitWithException);
 process.once("message", (config: NodeProcessConfig) => {
-  if ("maelstrom" in config) return void serveMaelstrom(config, exitWithError).catch(exitWithException);
   setOutputListener((line) => sendToSupervisor({ type: "printed", line }));
   const start = "controller" in config ? serveController(config, exitWithError) : run(config);
   start.catch(exitWithException);

@@ -50,11 +50,6 @@ export interface ClusterNodeConfig extends StoreProcessConfig {
   readonly clientPorts: PortMap;
 }
 
-/** The configuration of a Maelstrom node. Its ID and peers arrive later, in Maelstrom's `init` message. */
-export interface MaelstromNodeConfig extends StoreProcessConfig {
-  readonly maelstrom: true;
-}
-
 /** The configuration of the process that runs 19.9's controller. */
 export interface ControllerProcessConfig extends StoreProcessConfig {
   readonly controller: ControllerConfig;
@@ -79,7 +74,7 @@ export interface CommitHold {
 }
 
 /** The first IPC message that a node process receives. */
-export type NodeProcessConfig = ClusterNodeConfig | MaelstromNodeConfig | ControllerProcessConfig;
+export type NodeProcessConfig = ClusterNodeConfig | ControllerProcessConfig;
 
 /**
  * A later IPC message to a node process: the faults on its outgoing links, a request to freeze until a byte arrives on
