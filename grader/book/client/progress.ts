@@ -22,7 +22,7 @@ import {
 import { isLocalServer } from "./local-api.ts";
 import { showPath } from "./path-view.ts";
 import { readPassedSteps, savePassedSteps } from "./step-progress.ts";
-import { listStoredKeys, readStored, readStoredJson, removeStored, writeStored } from "./storage.ts";
+import { listStoredKeys, readStored, readStoredJson, writeStored } from "./storage.ts";
 
 /** A part's latest score, as the editor or the local server reports it. */
 type PartScore = Pick<PartSummary, "part" | "points" | "status" | "code" | "passedSteps"> & {
@@ -44,15 +44,8 @@ type ScoreBasis = Pick<PartScore, "code" | "change"> & {
 const sum = (numbers: readonly number[]) => numbers.reduce((total, value) => total + value, 0);
 const basesKey = "points/code";
 const readBases = () => readStoredJson<{ [part: string]: ScoreBasis | undefined }>(basesKey) ?? {};
-/** Release 1.0 kept the terminal's scores under the second key, and showed the higher of the two. */
 const scoresKey = "points/page";
-const legacyKey = "points/terminal";
-
-function readScores(): { [part: string]: number } {
-  const [scores = {}, legacy = {}] = [scoresKey, legacyKey].map(readStoredJson<{ [part: string]: number }>);
-  for (const [part, points] of Object.entries(legacy)) scores[part] = Math.max(scores[part] ?? 0, points);
-  return scores;
-}
+const readScores = () => readStoredJson<{ [part: string]: number }>(scoresKey) ?? {};
 
 /** The requests to the local server go one at a time, so that an old score never replaces a newer one. */
 let lastRequest: Promise<unknown> = Promise.resolve();
@@ -134,7 +127,7 @@ function saveScores(scores: readonly PartScore[], bases = readBases()): void {
     };
   }
   writeStored(basesKey, bases);
-  if (writeStored(scoresKey, saved)) removeStored(legacyKey);
+  writeStored(scoresKey, saved);
   savePassedSteps(scores);
   showProgress();
 }

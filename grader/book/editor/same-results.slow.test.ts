@@ -171,10 +171,12 @@ describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI giv
     onTestFinished(() => page.close());
     await page.route(languageWorkerUrl, () => {});
     const storage = Object.fromEntries(
-      [undefined, ...listLayerSlugs(slug)].map((layer) => [
-        `work/${layer ?? slug}`,
-        JSON.stringify(selectLayerFiles(texts, layer)),
-      ]),
+      [undefined, ...listLayerSlugs(slug)].flatMap((layer) =>
+        Object.entries(selectLayerFiles(texts, layer)).map(([file, text]) => [
+          `work/${layer ?? slug}/${file}`,
+          JSON.stringify({ text }),
+        ]),
+      ),
     );
     await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(storage)});
       addEventListener("graded", ({ detail }) => { window.verdict = detail; });`);

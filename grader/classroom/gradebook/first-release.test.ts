@@ -40,4 +40,7 @@ test("a class from release 1.0 opens, and its unfair marks are corrected", async
   );
   expect(zoned.rows[2]?.marks[1]?.due, "an extension of two days").toBe("2026-11-02T23:59:00-05:00");
   expect(zoned.warnings).toEqual([]);
+
+  const withOldReports = await update({ "reports/autograders/results.json": {} });
+  expect(withOldReports.warnings).toEqual([expect.stringContaining("has marks from release 1.0")]);
 });

@@ -9,7 +9,7 @@ export type FileTree = ReadonlyMap<string, Buffer>;
 
 /**
  * The content of handout.json. It records the files as handed out, so that an update can detect a learner's edits.
- * The command of release 1.1 must be able to read it, so neither the schema nor the hash may change.
+ * The update command of earlier releases must be able to read it, so neither the schema nor the hash may change.
  */
 export interface HandoutManifest {
   readonly schema: 1;

@@ -47,9 +47,7 @@ export async function writeReports(gradebook: Gradebook): Promise<WrittenReports
   for (const chapter of gradebook.chapters) await writeChapter(out, gradebook, chapter);
   writeAssets(out);
   out.write("index.html", renderClassPage(gradebook));
-  // Release 1.0 wrote marks to autograders/, which would go out of date.
-  for (const folder of ["autograders", "course", ...listChapters(gradebook.folder.root)])
-    out.removeStale(folder);
+  for (const folder of ["course", ...listChapters(gradebook.folder.root)]) out.removeStale(folder);
   return { classPage: join(path, "index.html"), changed: out.changed };
 }
 

@@ -4,7 +4,6 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } 
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { handoutManifestFile } from "#engine/course/chapters.ts";
-import { getCommandFile } from "#engine/course/commands.mjs";
 import { folders } from "#engine/course/paths.ts";
 import { joinWords } from "#lib/text";
 import { displayPath, isFolder } from "#support/files.ts";
@@ -193,8 +192,6 @@ export function assertIsSuccessor(
   const ownVersion = readVersion(readFileSync(join(root, "package.json")));
   if (version.localeCompare(ownVersion, "en", { numeric: true }) < 0)
     refuse(`has release ${version}, which is older than your ${ownVersion}.`);
-  if (!files.has(getCommandFile("update")))
-    refuse("has release 1.1 or an earlier one, which is older than yours.");
   // All the handouts of a term have the same version, so an earlier one shows only in what it lacks.
   const lacking = [...new Set([...oldStubs.keys()].map((path) => path.split("/")[1] ?? ""))].filter(
     (slug) => ![...files.keys()].some((path) => path.startsWith(`${folders.exercises}/${slug}/`)),

@@ -18,7 +18,6 @@ export function createRelease(stubs: CourseTexts, others: CourseTexts = {}): Cou
       imports: { "#lib/*": "./lib/*/index.ts" },
     }),
     "grader/cli.mjs": "// The entry point.\n",
-    "grader/cli/commands/update.ts": "// The command.\n",
     "grader/suites/90-sums/stubs.json": formatStubFile(stubs),
     "lib/exercise/index.ts": "export declare function todo(part: string): never;\nexport const limit = 9;\n",
     ...inChapter(stubs),

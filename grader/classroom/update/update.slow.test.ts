@@ -202,8 +202,6 @@ test("a folder must hold an intact, later release of the same kind", async () =>
   const root = createFolder(withVersion("1.10.0"));
   const handout = createFolder(asHandout(getRelease(1)));
   await expect(update(root, createFolder(withVersion("1.9.0")))).rejects.toThrow("older than your 1.10.0");
-  const { "grader/cli/commands/update.ts": _command, ...withoutCommand } = withVersion("1.10.0");
-  await expect(update(root, createFolder(withoutCommand))).rejects.toThrow("release 1.1 or an earlier one");
   const longerHandout = createFolder(
     asHandout({
       ...getRelease(1),
@@ -253,13 +251,4 @@ test("an interrupted update blocks other commands, and finishes without a workin
   expect(readText(root, backup, "edited-later/lib/kernel.ts")).toBe("// Edited later.\n");
   expect(readdirSync(join(root, ".workbook"))).toEqual(["backups"]);
   expect(await update(root)).toContain("Already up to date");
-});
-
-test("the command's old name leads to the new one", () => {
-  const { status, stderr } = spawnSync(
-    process.execPath,
-    [join(projectRoot, "grader/cli.mjs"), "handout:update"],
-    { encoding: "utf8" },
-  );
-  expect([status, stderr]).toEqual([2, expect.stringContaining("is now `npm run update`")]);
 });

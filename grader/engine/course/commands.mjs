@@ -193,7 +193,7 @@ export const commands = {
   },
 };
 
-/** The new name of each command that an earlier release called something else. Its old script remains, to say so. */
+/** The new name of each command that an earlier release called something else. */
 export const renamedCommands = { "handout:update": "update" };
 
 /** Returns the module that implements a command, relative to the project root. */

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { commands, getCommandFile, renamedCommands } from "./commands.mjs";
+import { commands, getCommandFile } from "./commands.mjs";
 import { projectRoot } from "./paths.ts";
 
 const names = Object.keys(commands);
@@ -9,9 +9,7 @@ const names = Object.keys(commands);
 test("package.json has exactly one script for each command, in table order", () => {
   const { scripts } = JSON.parse(readFileSync(join(projectRoot, "package.json"), "utf8"));
   const cliScripts = Object.entries<string>(scripts).filter(([, script]) => script.includes("cli.mjs"));
-  expect(cliScripts).toEqual(
-    [...names, ...Object.keys(renamedCommands)].map((name) => [name, `node grader/cli.mjs ${name}`]),
-  );
+  expect(cliScripts).toEqual(names.map((name) => [name, `node grader/cli.mjs ${name}`]));
 });
 
 test("every command has a module, and every module has a command", () => {

@@ -38,19 +38,18 @@ interface SavedFile {
 export function createBrowserStorage(slug: string, stubs: FileContents): FileStorage {
   const prefix = `work/${slug}/`;
   const readFile = (file: string) => readStoredJson<SavedFile>(prefix + file);
-  const unmigrated = migrateChapterEntry(slug, stubs);
-  const readText = (file: string) => readFile(file)?.text ?? unmigrated[file] ?? stubs[file] ?? "";
+  const readText = (file: string) => readFile(file)?.text ?? stubs[file] ?? "";
   let hasRequestedPersistence = false;
   return {
     saveDelayMs: 0,
     read: async () => {
       const saved = listStoredKeys(prefix).map((key) => key.slice(prefix.length));
-      const files = [...Object.keys({ ...stubs, ...unmigrated }), ...saved];
+      const files = [...Object.keys(stubs), ...saved];
       return Object.fromEntries(files.map((file) => [file, readText(file)]));
     },
     write: async (file, text, expected) => {
       if (readText(file) !== expected) return readText(file);
-      if (text === (stubs[file] ?? "") && !(file in unmigrated)) removeStored(prefix + file);
+      if (text === (stubs[file] ?? "")) removeStored(prefix + file);
       else saveFile(prefix + file, { text, stub: readFile(file)?.stub ?? stubs[file] });
       // Browsers may evict a site's storage unless it is marked as persistent.
       if (!hasRequestedPersistence) navigator.storage?.persist?.().catch(() => {});
@@ -87,27 +86,6 @@ function saveFile(key: string, entry: SavedFile): void {
     const problem = isFull ? "storage for this site is full" : "settings don't let this site store data";
     throw new Error(`Your browser's ${problem}.`, { cause });
   }
-}
-
-/**
- * Splits the single entry in which earlier editions kept a whole chapter. Returns the files that there was no room for,
- * in which case the old entry is kept.
- */
-function migrateChapterEntry(slug: string, stubs: FileContents): FileContents {
-  const unmigrated: { [file: string]: string } = {};
-  for (const [file, text] of Object.entries(readStoredJson<FileContents>(`work/${slug}`) ?? {})) {
-    const key = `work/${slug}/${file}`;
-    const saved = readStoredJson<SavedFile>(key);
-    try {
-      if (!saved) saveFile(key, { text, stub: stubs[file] });
-      else if (saved.text !== text && !addBackup(slug, file, text, "from an earlier edition of the book"))
-        unmigrated[file] = text;
-    } catch {
-      unmigrated[file] = text;
-    }
-  }
-  if (Object.keys(unmigrated).length === 0) removeStored(`work/${slug}`);
-  return unmigrated;
 }
 
 /** Browsers refuse `keepalive` requests above 64 KiB, and a character takes up to three bytes. */

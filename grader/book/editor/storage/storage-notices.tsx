@@ -1,5 +1,6 @@
 import { diffComm } from "node-diff3";
 import { useLayoutEffect, useState } from "preact/hooks";
+import { readStoredJson } from "#book/client/storage.ts";
 import { mergeStub } from "#engine/course/merge-stub.ts";
 import { exportWork } from "./transfer.ts";
 import type { StubUpdate, WorkspaceFiles } from "./workspace-files.ts";
@@ -26,6 +27,7 @@ export function StorageNotices({ workspace }: { readonly workspace: WorkspaceFil
           </button>
         </div>
       )}
+      <OldFormatNotice slug={workspace.slug} />
       {[...workspace.conflicts.keys()].map((file) => (
         <ConflictNotice key={file} workspace={workspace} file={file} onResolved={rerender} />
       ))}
@@ -33,6 +35,23 @@ export function StorageNotices({ workspace }: { readonly workspace: WorkspaceFil
         const update = workspace.findStubUpdate(file);
         return update && <StubUpdateNotice key={file} workspace={workspace} file={file} update={update} />;
       })}
+    </div>
+  );
+}
+
+/** Editions before 1.0 kept a chapter in one entry. A reader can't choose a host's release, so this also shows the code. */
+function OldFormatNotice({ slug }: { readonly slug: string }) {
+  const files = Object.entries(readStoredJson(`work/${slug}`) ?? {});
+  if (files.length === 0) return null;
+  return (
+    <div role="status">
+      <details>
+        <summary>
+          <b>Some of your work is in an old format.</b> Copy it from here, or open this editor once in release
+          1.2.
+        </summary>
+        <pre tabIndex={0}>{files.map(([file, text]) => `// ${file}\n${text}\n`)}</pre>
+      </details>
     </div>
   );
 }

@@ -222,8 +222,8 @@ describe.skipIf(missingBrowserReason !== undefined)("the editor never loses work
     await selectFile(page, "renamed");
     await expectCode(page, "// in a file that is gone");
     await page.reload();
-    await selectFile(page, "client");
-    await expectCode(page, "// in the old format");
+    await page.getByText("Some of your work is in an old format").click();
+    await page.getByText("// in the old format").waitFor();
   });
 
   describe("under npm start", () => {
