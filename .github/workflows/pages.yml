@@ -28,7 +28,7 @@ jobs:
       - id: pages
         uses: actions/configure-pages@v6
       # For a class, remove --with-solution, which publishes the solutions that the SQL console runs.
-      - run: npm run build:book -- --with-solution --url=${{ steps.pages.outputs.base_url }}
+      - run: npm run class book -- --with-solution --url=${{ steps.pages.outputs.base_url }}
       - run: npm run build:api
       - run: cp -r .workbook/api .workbook/book/api
       - uses: actions/upload-pages-artifact@v5

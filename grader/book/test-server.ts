@@ -64,7 +64,7 @@ export async function serveBook(folder: string): Promise<BookServer> {
 }
 
 /**
- * Runs `npm run build:book`, and returns what it printed. A first build takes minutes, so the first test file to ask
+ * Runs `npm run class book`, and returns what it printed. A first build takes minutes, so the first test file to ask
  * runs it, and the others wait for its result.
  */
 export async function buildBook(): Promise<string> {
@@ -73,7 +73,7 @@ export async function buildBook(): Promise<string> {
   if (isFirst) {
     const result = await promisify(execFile)(
       process.execPath,
-      ["grader/cli.mjs", "build:book", "--url=https://example.com/course"],
+      ["grader/cli.mjs", "class", "book", "--url=https://example.com/course"],
       {
         cwd: projectRoot,
       },

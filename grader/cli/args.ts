@@ -1,4 +1,5 @@
 import { parseArgs } from "node:util";
+import { getScriptName } from "#engine/course/commands.mjs";
 import { formatCommand } from "#engine/course/format-command.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { formatCommandHelp, formatUsage, HelpRequested, type OptionSpecs } from "./help.ts";
@@ -57,7 +58,7 @@ export function parseArguments<Options extends OptionSpecs>(
  */
 function recoverNpmFlags(command: string, args: readonly string[], options: OptionSpecs): string[] {
   const flags: string[] = [];
-  if (process.env.npm_lifecycle_event !== command) return flags;
+  if (process.env.npm_lifecycle_event !== getScriptName(command)) return flags;
   const separated: string[] = [];
   for (const [name, { placeholder }] of Object.entries(options)) {
     const value = readNpmConfig(name);

@@ -1,4 +1,4 @@
-/* What `grade:class` and `grade:merge` print. */
+/* What `class grade` and `class merge` print. */
 
 import { listWarnings, updateGradebook } from "#classroom/gradebook/build-gradebook.ts";
 import type { ClassFolder } from "#classroom/gradebook/class-folder.ts";
@@ -77,7 +77,7 @@ export async function publishMarks(
 async function printOutdatedResults(folder: ClassFolder): Promise<void> {
   const outdated = await describeOutdatedResults(folder);
   if (outdated.length === 0) return;
-  const regrade = formatCommand("grade:class", [`--class=${displayPath(folder.path) || "."}`, "--regrade"]);
+  const regrade = formatCommand("class grade", [`--class=${displayPath(folder.path) || "."}`, "--regrade"]);
   printSection("Stored results were kept, and not regraded:", [
     ...outdated,
     "New submissions get the current grader and runs, so equal code may have different marks until you regrade.",

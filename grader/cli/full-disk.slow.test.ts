@@ -52,7 +52,7 @@ describe.skipIf(checkSandboxSupport() !== undefined)("on a nearly full disk", ()
       const { status, lastLine } = await runCommand(
         course,
         pages,
-        "grade:class export --class=class --chapters=91",
+        "class grade export --class=class --chapters=91",
       );
       if (status === 0) break;
       expect({ status, lastLine }).toEqual({ status: 2, lastLine: expect.stringMatching(sentence) });

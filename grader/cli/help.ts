@@ -71,6 +71,22 @@ export function formatCommandList(): string {
   return ["Usage: npm run COMMAND help", ...groups].join("\n\n");
 }
 
+/** Formats the output of `npm run class help`. */
+export function formatClassHelp(): string {
+  const names = listCommands(({ audience }) => audience === "instructor").map((name) =>
+    name.replace("class ", ""),
+  );
+  const width = Math.max(...names.map((name) => name.length));
+  return [
+    "Usage: npm run class SUBCOMMAND [ARGUMENTS] -- [OPTIONS]",
+    "",
+    ...names.flatMap((name) => formatEntry(name, width, commands[`class ${name}`]?.summary)),
+    "",
+    "For its options: npm run class SUBCOMMAND help",
+    "For a whole term, step by step: docs/instructors.md",
+  ].join("\n");
+}
+
 function formatFlag(name: string, options: OptionSpecs): string {
   const placeholder = options[name]?.placeholder;
   return placeholder === undefined ? `--${name}` : `--${name}=${placeholder.replaceAll(" | ", "|")}`;

@@ -6,7 +6,13 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { ensurePackages } from "#engine/build/install-packages.mjs";
-import { commands, getCommandFile, renamedCommands } from "#engine/course/commands.mjs";
+import {
+  commands,
+  getCommandFile,
+  getScriptName,
+  renamedCommands,
+  splitCommandLine,
+} from "#engine/course/commands.mjs";
 import { describeFullDisk } from "#support/full-disk.mjs";
 
 function exitWithError(message) {
@@ -32,8 +38,8 @@ process.on("uncaughtExceptionMonitor", exitIfDiskIsFull);
 
 /** Installs what the command needs, if npm started it. Handouts have no `devDependencies`, so there both scopes agree. */
 async function installOnFirstUse(name) {
-  if (process.env.npm_lifecycle_event !== name || !Object.hasOwn(commands, name)) return;
-  const problem = await ensurePackages(commands[name].audience === "learner" ? "learner" : "all");
+  if (process.env.npm_lifecycle_event !== getScriptName(name)) return;
+  const problem = await ensurePackages(commands[name]?.audience === "learner" ? "learner" : "all");
   if (problem !== undefined) exitWithError(problem);
 }
 
@@ -61,11 +67,11 @@ async function loadCli(command) {
   return { main, load: (name) => import(`../../${getCommandFile(name)}`) };
 }
 
-const args = process.argv.slice(2);
-if (Object.hasOwn(renamedCommands, args[0]))
+const { name, args } = splitCommandLine(process.argv.slice(2));
+if (Object.hasOwn(renamedCommands, name))
   exitWithError(
-    `\`npm run ${args[0]}\` is now \`npm run ${renamedCommands[args[0]]}\`, which takes the same arguments.`,
+    `\`npm run ${name}\` is now \`npm run ${renamedCommands[name]}\`, which takes the same arguments.`,
   );
-await installOnFirstUse(args[0]);
-const { main, load } = await loadCli(args[0]);
-process.exitCode = await main(args, load);
+await installOnFirstUse(name);
+const { main, load } = await loadCli(name);
+process.exitCode = await main(name, args, load);

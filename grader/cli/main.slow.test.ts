@@ -156,6 +156,9 @@ test.each([
   [["grade", "90.1/test2"], "Specify its part, 90.1, or rerun just that test: npm run replay 90.1/test2"],
   [["update", "--into=."], "must go through release 1.2"],
   [["handout:update"], "is now `npm run update`"],
+  [["grade:class", "export"], "is now `npm run class grade`"],
+  [["class", "build:book"], "is now `npm run class book`"],
+  [["class", "help", "exam"], "npm run class exam help"],
   [["dance"], 'Unknown command "dance"'],
   [["constructor"], 'Unknown command "constructor"'],
   [["grade", "90", "--speed"], "Unknown option '--speed'"],
@@ -205,6 +208,26 @@ test("--help prints the usage and exits with 0", async () => {
   const all = await run(fixture, "--help");
   expect(all.output).toMatch(/^For learners:.*^ {2}grade +Grades one.*^For maintainers:\n {2}generate/ms);
   expect(all.status).toBe(0);
+});
+
+test.each([
+  [["help"], 0, "Usage: npm run class SUBCOMMAND"],
+  [[], 2, "Specify a subcommand."],
+  [["dance"], 2, 'Unknown subcommand "dance".'],
+  [["--", "--class=a", "grade"], 2, "Specify a subcommand before --class=a."],
+])("class %j lists the subcommands", async (args, status, message) => {
+  const result = await run(fixture, "class", ...args);
+  expect(result).toMatchObject({ status, output: expect.stringContaining(message) });
+  expect(result.output).toMatch(/^ {2}init +Creates a class folder/m);
+});
+
+test("under npm, a subcommand runs in the user's folder, with the flags that npm consumed", async () => {
+  const root = copyFixture("subcommand");
+  const folder = join(root, "exercises");
+  vi.stubEnv("INIT_CWD", folder).stubEnv("npm_lifecycle_event", "class");
+  vi.stubEnv("npm_config_class", join(folder, "autumn"));
+  const { output } = await run(root, "class", "similarity").finally(vi.unstubAllEnvs);
+  expect(output).toContain("npm run class init autumn");
 });
 
 test("exits quietly when the output pipe is closed", async () => {

@@ -1,8 +1,8 @@
-import { commands } from "#engine/course/commands.mjs";
+import { commands, getScriptName, renamedCommands } from "#engine/course/commands.mjs";
 import { describeFullDisk } from "#support/full-disk.mjs";
 import { UsageError } from "#support/usage-error.ts";
 import { wrapOutput } from "#support/wrap.ts";
-import { formatCommandList, HelpRequested, isCommandAvailable } from "./help.ts";
+import { formatClassHelp, formatCommandList, HelpRequested, isCommandAvailable } from "./help.ts";
 
 /** The exports of a file in `commands/`. */
 export interface CommandModule {
@@ -11,16 +11,18 @@ export interface CommandModule {
 }
 
 /**
- * Runs the command named by the first argument, reports any error, and returns the exit status.
+ * Runs a command, reports any error, and returns the exit status.
  *
  * @param load Imports a command's module, from the bundle or from its source file.
  */
 export async function main(
-  [name = "--help", ...args]: string[],
+  name: string,
+  args: string[],
   load: (name: string) => Promise<CommandModule>,
 ): Promise<number> {
   try {
     if (name === "--help" || name === "-h") throw new HelpRequested(formatCommandList());
+    if (name === "class" && isCommandAvailable("class grade")) throw explainSubcommands(args);
     assertAvailable(name);
     returnToUserFolder(name);
     return await (await load(name)).command(args);
@@ -43,16 +45,34 @@ export async function main(
  */
 function returnToUserFolder(name: string): void {
   const { INIT_CWD, npm_lifecycle_event } = process.env;
-  if (INIT_CWD && npm_lifecycle_event === name) process.chdir(INIT_CWD);
+  if (INIT_CWD && npm_lifecycle_event === getScriptName(name)) process.chdir(INIT_CWD);
+}
+
+/** Returns the help or the error for arguments of `class` that don't start with a subcommand. */
+function explainSubcommands(args: readonly string[]): Error {
+  const [word, topic] = args.filter((arg) => arg !== "--");
+  const refuse = (problem: string) => new UsageError(`${problem}\n\n${formatClassHelp()}`);
+  // npm may have consumed flags, so a script that forgot the subcommand must not appear to succeed.
+  if (word === undefined) return refuse("Specify a subcommand.");
+  if (["help", "--help", "-h"].includes(word)) {
+    if (topic === undefined) return new HelpRequested(formatClassHelp());
+    if (!isCommandAvailable(`class ${topic}`)) return refuse(`Unknown subcommand "${topic}".`);
+    return new UsageError(`The subcommand comes first: npm run class ${topic} help`);
+  }
+  if (Object.hasOwn(renamedCommands, word))
+    return new UsageError(`\`${word}\` is now \`npm run ${renamedCommands[word]}\`.`);
+  return refuse(
+    word.startsWith("-") ? `Specify a subcommand before ${word}.` : `Unknown subcommand "${word}".`,
+  );
 }
 
 function assertAvailable(name: string): void {
   if (isCommandAvailable(name)) return;
-  if (Object.hasOwn(commands, name))
+  if (name === "class" || Object.hasOwn(commands, name))
     throw new UsageError(
       `\`npm run ${name}\` isn't included in handouts. Run it in a full clone of the course.`,
     );
-  const names = Object.keys(commands).filter(isCommandAvailable).join(", ");
+  const names = [...new Set(Object.keys(commands).filter(isCommandAvailable).map(getScriptName))].join(", ");
   throw new UsageError(`Unknown command "${name}". Available commands: ${names}.`);
 }
 

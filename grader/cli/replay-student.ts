@@ -29,7 +29,7 @@ export async function readStudentCode(
   login: string,
   chapter: string,
 ): Promise<StudentCode> {
-  if (!isCommandAvailable("grade:class"))
+  if (!isCommandAvailable("class grade"))
     throw new UsageError("--class isn't included in handouts. Use it in a full clone of the course.");
   const { findSubmission } = await import(pathToFileURL(await bundleProgram("find-submission")).href);
   return await findSubmission(root, classFolder, login, chapter);

@@ -141,7 +141,7 @@ export async function* benchmarkStartMemory(): AsyncGenerator<BenchmarkResult> {
 export async function* benchmarkStart(): AsyncGenerator<BenchmarkResult> {
   const reason = missingProcReason ?? missingBrowserReason;
   if (reason) return console.error(`Skipping the benchmark of npm start: ${reason}`);
-  execFileSync(process.execPath, ["grader/cli.mjs", "build:book"], { cwd: projectRoot });
+  execFileSync(process.execPath, ["grader/cli.mjs", "class", "book"], { cwd: projectRoot });
   const built = await preview({
     configFile: false,
     build: { outDir: statePath(projectRoot, "book") },
@@ -191,7 +191,7 @@ export async function* benchmarkHandout(): AsyncGenerator<BenchmarkResult> {
     copyProject(clone);
     const build = (out: string) =>
       measureCpuMs(() =>
-        execFileSync(process.execPath, ["grader/cli.mjs", "handout", "--out", join(clone, out)], {
+        execFileSync(process.execPath, ["grader/cli.mjs", "class", "handout", "--out", join(clone, out)], {
           cwd: clone,
         }),
       );

@@ -51,7 +51,7 @@ export async function* benchmarkBook(): AsyncGenerator<BenchmarkResult> {
     console.error(`Skipping the book's browser benchmarks: ${missingBrowserReason}`);
     return;
   }
-  spawnSync(process.execPath, [join(projectRoot, "grader/cli.mjs"), "build:book"], { cwd: projectRoot });
+  spawnSync(process.execPath, [join(projectRoot, "grader/cli.mjs"), "class", "book"], { cwd: projectRoot });
   const browser = await openBrowser();
   try {
     const chapters = readdirSync(book).filter((name) => /^\d\d-.*\.html$/.test(name));

@@ -12,7 +12,7 @@ import { type BenchmarkResult, measureBestSeconds, SideBySideResult } from "./re
 /** Partitioning makes the most function calls, and Raft has the most events. */
 const chapters = ["05-partitioning", "12-raft"];
 
-/** Measures the overhead of the sandboxes that `npm run grade:class` uses. */
+/** Measures the overhead of the sandboxes that `npm run class grade` uses. */
 export async function* benchmarkSandbox(): AsyncGenerator<BenchmarkResult> {
   const problem = checkSandboxSupport();
   if (problem !== undefined) {

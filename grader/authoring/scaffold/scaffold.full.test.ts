@@ -57,7 +57,7 @@ test.each([
   ["generate chapter 77-other", 2, "already has that number"],
   ["generate chapter ../up", 2, "Expected a name"],
   ["generate chapter 79-other --example=paxos", 2, "expected server or replicas"],
-  ["handout:branches --chapters=77", 2, "your last commit, which lacks 77-id-manager"],
+  ["class branches --chapters=77", 2, "your last commit, which lacks 77-id-manager"],
   ["generate 77 --check", 0, "Everything is up to date"],
   ["grade 77", 1, "not started"],
   ["grade 77 --against=solutions", 0, "10 of 10"],
@@ -75,7 +75,7 @@ test("it passes the linter, the type checker and the checks that read every chap
 });
 
 test("a sealed handout grades it", () => {
-  run(course, "handout --out=../handout --chapters=77 --suites=sealed");
+  run(course, "class handout --out=../handout --chapters=77 --suites=sealed");
   linkPackages(handout);
   cpSync(solutionPath(course, slug), exercisePath(handout, slug), { recursive: true });
   expect(run(handout, "grade 77")).toContain("10 of 10");
@@ -84,12 +84,12 @@ test("a sealed handout grades it", () => {
 test("a class grades it, and has no exam on it", () => {
   run(handout, "pack 77");
   cpSync(join(handout, "submission-77.zip"), join(folder, "uploads/ada.zip"));
-  run(course, "class:init ../class");
+  run(course, "class init ../class");
   writeFileSync(join(folder, "class/roster.csv"), "login,name\nada,Ada\n");
   writeFileSync(join(folder, "class/class.json"), JSON.stringify({ chapters: { 77: {} } }));
-  run(course, "grade:class ../uploads --class=../class");
+  run(course, "class grade ../uploads --class=../class");
   expect(readFileSync(join(folder, "class/reports/gradebook.csv"), "utf8")).toMatch(/^ada,.*,10,10,/m);
-  expect(run(course, "class:exam --class=../class --name=final", 2)).toContain("has no quiz questions");
+  expect(run(course, "class exam --class=../class --name=final", 2)).toContain("has no quiz questions");
 });
 
 test.skipIf(lacksBrowser)("the book grades it", async () => {

@@ -8,7 +8,7 @@ export const isLocalServer =
 /** Whether that server is in a full clone, which unlike a handout has the solutions and the variants. */
 export const isFullClone = isLocalServer && document.documentElement.dataset.clone !== undefined;
 
-/** Whether the SQL console can load our solution: in a full clone, or after `build:book -- --with-solution`. */
+/** Whether the SQL console can load our solution: in a full clone, or after `class book -- --with-solution`. */
 export const hasDatabaseSolution =
   isFullClone || (typeof document === "object" && document.documentElement.dataset.solution !== undefined);
 

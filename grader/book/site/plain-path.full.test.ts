@@ -65,9 +65,9 @@ describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)(
       expect(actual).toEqual(expected);
     });
 
-    test("npm run build:book writes the book", async () => {
+    test("npm run class book writes the book", async () => {
       copyBookCache(copy);
-      await promisify(execFile)(process.execPath, ["grader/cli.mjs", "build:book"], { cwd: copy });
+      await promisify(execFile)(process.execPath, ["grader/cli.mjs", "class", "book"], { cwd: copy });
       expect(existsSync(statePath(copy, "book", "offline.json"))).toBe(true);
     });
   },

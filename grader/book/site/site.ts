@@ -28,7 +28,7 @@ interface BookSiteOptions {
 }
 
 /**
- * Provides the files of the book, for both `npm start` and `npm run build:book`. Each method builds only what it
+ * Provides the files of the book, for both `npm start` and `npm run class book`. Each method builds only what it
  * returns, unless that is cached, and throws a `UsageError` if the build fails.
  */
 export class BookSite {

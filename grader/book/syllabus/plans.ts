@@ -1,5 +1,5 @@
 /*
- * The plans for a term. docs/syllabus.md, the preface's reading paths and `class:init --weeks` are all made from them.
+ * The plans for a term. docs/syllabus.md, the preface's reading paths and `class init --weeks` are all made from them.
  * They hold only decisions: titles, parts, hours and citations come from the chapters. After a change, run
  * `npm run generate syllabus`.
  */

@@ -117,14 +117,14 @@ function renderSyllabus(weeks: readonly ScheduledWeek[], outlines: readonly Chap
       weeks.findIndex(({ hasMidterm }) => hasMidterm),
     ),
   );
-  const exam = (flags: string) => `    npm run class:exam -- --class=../class ${flags} --version-count=2`;
+  const exam = (flags: string) => `    npm run class exam -- --class=../class ${flags} --version-count=2`;
   return [
     formatTable(["Week", "Topic", "Work", "Due (points)", "Hours"], rows),
     `The midterm covers the assigned parts of chapters ${list.format(midterm)}, and the final ` +
       `covers the whole term. This plan leaves out the exercises of chapters ${list.format(omitted)}.`,
     "For the instructor, these commands set up the deadlines and points, and write both exams:",
     [
-      `    npm run class:init ../class -- --weeks=${weeks.length} --start=2027-01-11`,
+      `    npm run class init ../class -- --weeks=${weeks.length} --start=2027-01-11`,
       exam(`--name=midterm --chapters="${midterm.join(",")}" --questions=20`),
       exam("--name=final --avoid=midterm --questions=36"),
     ].join("\n"),

@@ -12,7 +12,7 @@ import { examLimits, renderAnswerSheet, renderKey, renderPaper } from "./pages.t
 const folder = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test("class:exam writes an exam on real parts", () => {
+test("class exam writes an exam on real parts", () => {
   writeFileSync(join(folder, "roster.csv"), "login,name\nada,Ada Lovelace\n");
   writeFileSync(join(folder, "secret.txt"), "5f1d0c9a7be24e3688a1c47d90b3e6f2\n");
   initClassFolder(folder, projectRoot);
@@ -23,10 +23,14 @@ test("class:exam writes an exam on real parts", () => {
     "--questions=3",
     "--version-count=2",
   ];
-  const { status, stdout, stderr } = spawnSync(process.execPath, ["grader/cli.mjs", "class:exam", ...flags], {
-    cwd: projectRoot,
-    encoding: "utf8",
-  });
+  const { status, stdout, stderr } = spawnSync(
+    process.execPath,
+    ["grader/cli.mjs", "class", "exam", ...flags],
+    {
+      cwd: projectRoot,
+      encoding: "utf8",
+    },
+  );
   expect(status, stderr).toBe(0);
   expect(stdout).toMatch(/03-leader-follower +2\.5 h +2 questions on 03\.7\n/);
   expect(stdout).toMatch(/08-clocks +0\.8 h +1 question on 08\.2\n/);

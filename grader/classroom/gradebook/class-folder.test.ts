@@ -170,7 +170,7 @@ test("a new class folder needs only its roster filled in, and its secret must st
   const path = mkdtempSync(join(tmpdir(), "workbook-"));
   onTestFinished(() => rmSync(path, { recursive: true }));
   const read = () => readClassFolder(path, projectRoot);
-  expect(read).toThrow(/class.json is missing. To create it, run: npm run class:init/);
+  expect(read).toThrow(/class.json is missing. To create it, run: npm run class init/);
   expect(initClassFolder(path, projectRoot)).toEqual(["class.json", "roster.csv", "secret.txt"]);
   expect(readFileSync(join(path, "class.json"), "utf8")).toMatch(/"01"[^1]*"02"/);
   expect(read).toThrow("roster.csv lists no students");

@@ -52,7 +52,7 @@ export interface ClassFolder {
 /** The `--class` flag that every class command takes. */
 export const classFlag = {
   placeholder: "DIR",
-  description: "the class folder, which `npm run class:init` creates",
+  description: "the class folder, which `npm run class init` creates",
 } as const;
 
 /** The options of {@link readClassFolder}. */
@@ -74,7 +74,7 @@ export function readClassFolder(
 ): ClassFolder {
   if (!folder)
     throw new UsageError(
-      "Specify the class folder with --class=DIR. To create one, run: npm run class:init DIR",
+      "Specify the class folder with --class=DIR. To create one, run: npm run class init DIR",
     );
   const path = resolve(folder);
   const read = (name: string): [text: string, path: string] => {
@@ -82,7 +82,7 @@ export function readClassFolder(
     if (existsSync(file)) return [readTextFile(file), displayPath(file)];
     const advice = existsSync(join(path, classFiles.store))
       ? "Restore it from your backup."
-      : `To create it, run: ${formatCommand("class:init", [displayPath(path) || "."])}`;
+      : `To create it, run: ${formatCommand("class init", [displayPath(path) || "."])}`;
     throw new UsageError(`${displayPath(file)} is missing. ${advice}`);
   };
   const policyFile = read(classFiles.policy);
@@ -117,7 +117,7 @@ function parseSecret(text: string, path: string): string {
   if (/^[0-9a-f]{32,}$/.test(secret) && new Set(secret).size >= 7 && new Set(steps).size >= 7) return secret;
   throw new UsageError(
     `${path} is too easy to guess: it must hold at least 32 random hexadecimal digits. ` +
-      "Delete it, and run `npm run class:init` on its folder to get a new one.",
+      "Delete it, and run `npm run class init` on its folder to get a new one.",
   );
 }
 

@@ -30,7 +30,7 @@ test("a secret that is copied to a later term is refused, but a deadline may sli
   assertSameTerm(summer);
   copyFileSync(join(spring.path, "secret.txt"), join(summer.path, "secret.txt"));
   expect(() => assertSameTerm(summer)).toThrow(
-    /secret.txt seems to come from an earlier term.*2027-01-17.*class:init/s,
+    /secret.txt seems to come from an earlier term.*2027-01-17.*class init/s,
   );
 });
 

@@ -48,7 +48,7 @@ export function assertSameTerm(folder: ClassFolder): void {
       `${subject} seems to come from an earlier term: its first deadline was on ${earlier}, ` +
         `and that of ${classFiles.policy} is on ${current}.`,
       "Each term needs a new secret, or former students could pass on what they learned about the graded runs. " +
-        "Run `npm run class:init` on a new folder, " +
+        "Run `npm run class init` on a new folder, " +
         `and copy only ${classFiles.policy} and ${classFiles.roster} into it.`,
       `If this is still the same term, ${noted ? "change the last line of" : "add a line to"} ` +
         `${classFiles.secret} to say "${formatNote(current)}".`,

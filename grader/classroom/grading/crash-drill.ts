@@ -1,4 +1,4 @@
-/* Kills `grade:class` while it works, and checks that it loses nothing and does nothing twice. */
+/* Kills `class grade` while it works, and checks that it loses nothing and does nothing twice. */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { statSync } from "node:fs";
@@ -130,9 +130,9 @@ export async function runKillDrill(count: number, killsPerCommand: number): Prom
     }
   };
   try {
-    await runWithKills("grade:class export --class=class --jobs=2", 4 * count);
+    await runWithKills("class grade export --class=class --jobs=2", 4 * count);
     drill.fixSuite();
-    await runWithKills("grade:class --class=class --regrade --jobs=2", 2 * count);
+    await runWithKills("class grade --class=class --regrade --jobs=2", 2 * count);
     return { kills, defects: await drill.listDefects() };
   } finally {
     drill.close();
@@ -154,10 +154,10 @@ export async function runQueueDrill(count: number): Promise<QueueDrillResult> {
   const options = ["--port", String(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"];
   const redis = spawn("redis-server", options, { stdio: "ignore" });
   const queue = `--queue=redis://127.0.0.1:${port} --jobs=1`;
-  const worker = drill.start(`grade:class ${queue}`);
+  const worker = drill.start(`class grade ${queue}`);
   try {
     await Promise.race([once(worker.stdout as Readable, "data"), waitForCommand(worker)]);
-    const grader = drill.start(`grade:class export --class=class ${queue}`);
+    const grader = drill.start(`class grade export --class=class ${queue}`);
     const exited = waitForCommand(grader);
     while (drill.pollResults() < count / 2 && grader.exitCode === null) await setTimeout(200);
     const kills = Number(worker.kill("SIGKILL"));

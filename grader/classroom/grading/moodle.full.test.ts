@@ -32,7 +32,7 @@ describeConfined("a class on Moodle", () => {
       "--time-zone=Europe/Berlin",
     ];
     const grade = async (args: readonly string[]) => {
-      const command = [join(projectRoot, "grader/cli.mjs"), "grade:class", `--class=${folder}`, ...args];
+      const command = [join(projectRoot, "grader/cli.mjs"), "class", "grade", `--class=${folder}`, ...args];
       const { status, output } = await waitForCommand(spawn(process.execPath, command));
       expect(status, output).toBe(0);
       return output;

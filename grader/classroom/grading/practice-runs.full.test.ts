@@ -29,7 +29,7 @@ function createClass() {
   const submit = async (code: string) => {
     const add = `import { todo } from "#lib/exercise";\n${sampleWork.add["add.ts"].replace("return a + b", `${code}\nreturn a + b`)}`;
     for (const login of ["ada", "bob"]) course.upload("export", login, "91", { "add.ts": add });
-    const { status, output } = await course.run("grade:class export --class=class --on-time");
+    const { status, output } = await course.run("class grade export --class=class --on-time");
     expect(status, output).toBe(0);
     const folder = join(course.path, "class/reports", chapter, "feedback/ada");
     return readdirSync(folder)

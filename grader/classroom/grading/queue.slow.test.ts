@@ -45,7 +45,7 @@ describe.skipIf(!hasQueue)("the queue", () => {
     await (await createQueueRunner(getAddress("127.0.0.2", port, "right"), root, "")).close();
     vi.stubEnv("WORKBOOK_QUEUE_PASSWORD", "CANARY");
     onTestFinished(() => void vi.unstubAllEnvs());
-    const { status, output } = await testClass.run(`grade:class --queue=redis://127.0.0.2:${port}`);
+    const { status, output } = await testClass.run(`class grade --queue=redis://127.0.0.2:${port}`);
     expect([status, output]).toEqual([2, expect.stringMatching(/^Can't connect to Redis .*WRONGPASS.*\n$/)]);
     expect(output).not.toContain("CANARY");
   });

@@ -29,7 +29,7 @@ export async function createVerifiedSandboxCommand(): Promise<SandboxCommand> {
   const reason =
     typeof problem === "string"
       ? problem
-      : `${problem.guarantee}: ${problem.failure}. See \`npm run doctor\`.`;
+      : `${problem.guarantee}: ${problem.failure}. See \`npm run class doctor\`.`;
   throw new UsageError(`No submission was run, because no secure sandbox is available. ${reason}`);
 }
 

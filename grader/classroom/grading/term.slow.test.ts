@@ -33,7 +33,7 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
   );
   onTestFinished(() => term.close());
   const gradeClass = async (args: string) => {
-    const { status, output } = await term.run(`grade:class --class=class --jobs=2 ${args}`.trim());
+    const { status, output } = await term.run(`class grade --class=class --jobs=2 ${args}`.trim());
     expect(status, output).toBe(0);
     return output;
   };
@@ -41,7 +41,7 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
   term.upload("week1", "ada", "91", { ...offByOne, ...counter });
   term.upload("week1", "cy", "91", { ...counter, "counter (1).ts": "// Newer.", "add.js": "" });
   const dryRun = await gradeClass("week1 --chapters=91 --on-time --dry-run");
-  const wrongChapter = await term.run("grade:class week1 --class=class --chapters=92 --on-time");
+  const wrongChapter = await term.run("class grade week1 --class=class --chapters=92 --on-time");
   expect(dryRun).toContain("2 taken");
   expect(wrongChapter).toEqual({ status: 2, output: expect.stringContaining("Nothing was taken") });
   expect(existsSync(join(term.path, "class/gradebook"))).toBe(false);
@@ -109,7 +109,7 @@ cy            10      7.5       10   27.5  92: missing, override
   expect(term.read("class/reports/92-counter/canvas-grades.csv")).toContain("Cy Young,,,cy,,7.5");
 
   term.setPolicy({ chapters: { 91: { due: "2024-09-01T23:59:00+02:00" } } });
-  expect((await term.run("grade:class --class=class")).output).toContain(
+  expect((await term.run("class grade --class=class")).output).toContain(
     "secret.txt seems to come from an earlier term",
   );
 });

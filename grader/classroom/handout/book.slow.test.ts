@@ -19,9 +19,13 @@ import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 const folder = mkdtempSync(join(tmpdir(), "workbook-handout-"));
 
 beforeAll(async () => {
-  await promisify(execFile)("node", ["grader/cli.mjs", "handout", "--out", folder, "--chapters", "05"], {
-    cwd: projectRoot,
-  });
+  await promisify(execFile)(
+    "node",
+    ["grader/cli.mjs", "class", "handout", "--out", folder, "--chapters", "05"],
+    {
+      cwd: projectRoot,
+    },
+  );
   symlinkSync(realpathSync(join(projectRoot, "node_modules")), join(folder, "node_modules"));
   return () => rmSync(folder, { recursive: true, force: true });
 });

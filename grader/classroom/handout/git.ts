@@ -182,14 +182,7 @@ export class GitRepository {
    */
   moveBranch(branch: string, commit: string, before: string | undefined): void {
     const zero = "0".repeat(commit.length);
-    this.run([
-      "update-ref",
-      "-m",
-      "npm run handout:branches",
-      `refs/heads/${branch}`,
-      commit,
-      before ?? zero,
-    ]);
+    this.run(["update-ref", "-m", "npm run class branches", `refs/heads/${branch}`, commit, before ?? zero]);
   }
 
   /** Returns the content of every commit, tree and blob that is reachable from a branch, keyed by ID and path. */

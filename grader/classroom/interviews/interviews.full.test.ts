@@ -55,13 +55,19 @@ test.skipIf(checkSandboxSupport() !== undefined)(
   },
 );
 
-describeConfined("class:interview", () => {
+describeConfined("class interview", () => {
   const scratch = useScratchFolder();
   const folder = join(scratch, "class");
   const pages = join(folder, "reports/interviews", chapter);
   const run = (command: string, ...args: string[]) =>
     waitForCommand(
-      spawn(process.execPath, [join(projectRoot, "grader/cli.mjs"), command, `--class=${folder}`, ...args]),
+      spawn(process.execPath, [
+        join(projectRoot, "grader/cli.mjs"),
+        "class",
+        command,
+        `--class=${folder}`,
+        ...args,
+      ]),
     );
 
   test("writes a sheet and a key for each student, and changes no mark", { timeout: 900_000 }, async () => {
@@ -71,12 +77,12 @@ describeConfined("class:interview", () => {
       "class/secret.txt": "9f86d081884c7d659a2feaa0c55ad015",
       [`export/ada/exercises/${chapter}/participant.ts`]: participant,
     });
-    const graded = await run("grade:class", join(scratch, "export"));
+    const graded = await run("grade", join(scratch, "export"));
     expect(graded.status, graded.output).toBe(0);
     const readMarks = () => readFileSync(join(folder, "reports/gradebook.csv"), "utf8");
     const marks = readMarks();
 
-    const { status, output } = await run("class:interview", "--chapters=10");
+    const { status, output } = await run("interview", "--chapters=10");
     expect(status, output).toBe(0);
     expect(output).toContain("ada: 2 questions.");
     expect(output).toContain("bob: 0 questions. There is no graded submission");
@@ -90,9 +96,7 @@ describeConfined("class:interview", () => {
     expect(readdirSync(join(pages, "saved"))).toHaveLength(1);
     expect(readMarks()).toBe(marks);
 
-    expect((await run("class:interview", "--chapters=10", "--only=eve")).output).toContain(
-      `"eve" isn't the login`,
-    );
-    expect((await run("class:interview")).output).toContain("Say which chapter");
+    expect((await run("interview", "--chapters=10", "--only=eve")).output).toContain(`"eve" isn't the login`);
+    expect((await run("interview")).output).toContain("Say which chapter");
   });
 });

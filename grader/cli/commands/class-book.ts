@@ -21,7 +21,7 @@ const options = {
 
 /** Builds the book as a static website. */
 export async function command(args: string[]): Promise<number> {
-  const { values } = parseArguments("build:book", args, options, 0);
+  const { values } = parseArguments("class book", args, options, 0);
   const url = values.url === undefined ? undefined : parseBookUrl(values.url);
   const notes = await checkGeneratedFiles(projectRoot, listChapters(projectRoot), "Then build again.");
   const files = await writeBook(projectRoot, {

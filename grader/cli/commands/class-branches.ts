@@ -3,11 +3,11 @@ import { GitRepository } from "#classroom/handout/git.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { pluralize } from "#lib/text";
 import { parseArguments } from "../args.ts";
-import { selectionFlags } from "./handout.ts";
+import { selectionFlags } from "./class-handout.ts";
 
 /** Creates or updates the branches `handout` and `solutions`, without touching the working tree or the index. */
 export async function command(args: string[]): Promise<number> {
-  const { values } = parseArguments("handout:branches", args, selectionFlags, 0);
+  const { values } = parseArguments("class branches", args, selectionFlags, 0);
   for (const branch of await updateBranches(projectRoot, values)) {
     console.log(formatBranch(branch));
   }

@@ -44,7 +44,7 @@ const options = {
 
 /** Writes a printable exam, its answer sheet and its key to the class's reports. */
 export async function command(args: string[]): Promise<number> {
-  const { values } = parseArguments("class:exam", args, options, 0);
+  const { values } = parseArguments("class exam", args, options, 0);
   const name = parseName("name", values.name ?? "");
   const questionCount = parseCount("questions", values.questions ?? "20", examLimits.questions);
   const versionCount = parseCount("version-count", values["version-count"] ?? "1", examLimits.versions);

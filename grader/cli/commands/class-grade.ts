@@ -76,7 +76,7 @@ type Flags = ParsedArguments<typeof flags>["values"];
 
 /** Adds exports to a class's gradebook, grades what is new or was asked for, and publishes the marks. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals: exports, values } = parseArguments("grade:class", args, flags, 10_000);
+  const { positionals: exports, values } = parseArguments("class grade", args, flags, 10_000);
   // A worker and its sandbox take turns, so a job keeps only one core busy.
   const jobs = parseInteger("jobs", values.jobs, 1, availableParallelism());
   const queue = values.queue === undefined ? undefined : parseQueueAddress(values.queue);
@@ -111,7 +111,7 @@ export async function command(args: string[]): Promise<number> {
   if (values.shard === undefined)
     return await publishMarks(folder, chapters, values.only === undefined ? undefined : includes);
   console.log(
-    `Shard ${values.shard} is done, with ${pluralize(failures, "failure")}. Pass this class folder to \`npm run grade:merge\`.`,
+    `Shard ${values.shard} is done, with ${pluralize(failures, "failure")}. Pass this class folder to \`npm run class merge\`.`,
   );
   return failures === 0 ? 0 : 2;
 }
@@ -142,7 +142,7 @@ function chooseChapters(
   if (!absent) return named ?? collected;
   throw new UsageError(
     `There are no submissions of ${absent} to regrade. ` +
-      `Add them with: npm run grade:class EXPORT -- --class=DIR --chapters=${absent.slice(0, 2)}`,
+      `Add them with: npm run class grade EXPORT -- --class=DIR --chapters=${absent.slice(0, 2)}`,
   );
 }
 

@@ -13,7 +13,7 @@ import { UsageError } from "#support/usage-error.ts";
 import { parseArguments } from "../args.ts";
 import type { OptionSpecs } from "../help.ts";
 
-/** The flags that select the work, which `handout:branches` shares. */
+/** The flags that select the work, which `class branches` shares. */
 export const selectionFlags = {
   chapters: {
     placeholder: "01,08.2",
@@ -38,9 +38,10 @@ export async function command(args: string[]): Promise<number> {
       description: "include the suites as source code, obfuscated, or not at all (default: sealed)",
     },
   } as const;
-  const { values } = parseArguments("handout", args, flags, 0);
+  const { values } = parseArguments("class handout", args, flags, 0);
   const { out, suites = "sealed" } = values;
-  if (out === undefined) throw new UsageError("Specify an output folder: npm run handout -- --out=DIR.");
+  if (out === undefined)
+    throw new UsageError("Specify an output folder: npm run class handout -- --out=DIR.");
   if (!isSuiteMode(suites)) throw new UsageError(`--suites must be open, sealed or none, got "${suites}".`);
   const folder = resolve(out);
   if (folder === projectRoot)

@@ -33,10 +33,10 @@ const options = {
 
 /** Creates a class folder, or the files that one lacks. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = parseArguments("class:init", args, options, 1);
+  const { positionals, values } = parseArguments("class init", args, options, 1);
   const [folder] = positionals;
   if (folder === undefined)
-    throw new UsageError("Specify a folder outside the repository: npm run class:init ../class");
+    throw new UsageError("Specify a folder outside the repository: npm run class init ../class");
   if (`${resolve(folder)}${sep}`.startsWith(`${resolve(chaptersRoot)}${sep}`))
     throw new UsageError(
       `${folder} is inside the course's repository, where the secret ` +
@@ -54,7 +54,7 @@ export async function command(args: string[]): Promise<number> {
     console.log(
       `Kept ${path}/${classFiles.secret}\n  If it comes from another term, delete it and run this command again.`,
     );
-  const grade = formatCommand("grade:class", ["EXPORT", `--class=${path}`, "--chapters=01"]);
+  const grade = formatCommand("class grade", ["EXPORT", `--class=${path}`, "--chapters=01"]);
   console.log(`\nAfter the first deadline, download the submissions and run:\n  ${grade}`);
   return 0;
 }

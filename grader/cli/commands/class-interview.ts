@@ -32,7 +32,7 @@ const options = {
 
 /** Writes a sheet and a key for each student, from the submission that counts. It only reads the gradebook. */
 export async function command(args: string[]): Promise<number> {
-  const { values } = parseArguments("class:interview", args, options, 0);
+  const { values } = parseArguments("class interview", args, options, 0);
   const jobs = parseInteger("jobs", values.jobs, 1, availableParallelism());
   const gradebook = await readGradebook(readClassFolder(values.class, chaptersRoot));
   const chapters = chooseChapters(gradebook, values.chapters);
@@ -92,7 +92,7 @@ function chooseChapters({ chapters }: Gradebook, list: string | undefined): Grad
     const chapter = chapters.find((candidate) => candidate.slug === slug);
     if (chapter) return chapter;
     throw new UsageError(
-      `The class has no submissions of ${slug}. Grade them first, with \`npm run grade:class\`.`,
+      `The class has no submissions of ${slug}. Grade them first, with \`npm run class grade\`.`,
     );
   });
 }

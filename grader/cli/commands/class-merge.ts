@@ -11,9 +11,9 @@ import { publishMarks } from "../class-output.ts";
 
 /** Merges the results of shards that were graded on different machines, and publishes the marks. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals: shards, values } = parseArguments("grade:merge", args, { class: classFlag }, 10_000);
+  const { positionals: shards, values } = parseArguments("class merge", args, { class: classFlag }, 10_000);
   if (shards.length === 0)
-    throw new UsageError("Specify the shards' class folders: npm run grade:merge DIR1 DIR2 -- --class=DIR");
+    throw new UsageError("Specify the shards' class folders: npm run class merge DIR1 DIR2 -- --class=DIR");
   const folder = readClassFolder(values.class, chaptersRoot);
   assertSameTerm(folder);
   await lockClassFolder(folder.path);

@@ -21,7 +21,7 @@ const options = {
 
 /** Compares the graded submissions with each other and with the public solutions. It only reads the gradebook. */
 export async function command(args: string[]): Promise<number> {
-  const { values } = parseArguments("class:similarity", args, options, 0);
+  const { values } = parseArguments("class similarity", args, options, 0);
   const folder = readClassFolder(values.class, chaptersRoot);
   const gradebook = await readGradebook(folder);
   const collected = gradebook.chapters.map(({ slug }) => slug);
@@ -29,7 +29,7 @@ export async function command(args: string[]): Promise<number> {
   const absent = slugs.find((slug) => !collected.includes(slug));
   if (absent !== undefined || slugs.length === 0)
     throw new UsageError(
-      `The class has no submissions${absent ? ` of ${absent}` : ""} to compare. Grade them first, with \`npm run grade:class\`.`,
+      `The class has no submissions${absent ? ` of ${absent}` : ""} to compare. Grade them first, with \`npm run class grade\`.`,
     );
   const unsupportedReason = checkSandboxSupport();
   if (unsupportedReason !== undefined) throw new UsageError(unsupportedReason);

@@ -4,7 +4,7 @@ export type CommandAudience = "learner" | "instructor" | "maintainer";
 /** One entry in the table of commands. The command's own module declares its flags. */
 export interface CommandSpec {
   readonly audience: CommandAudience;
-  /** Keeps a command for learners out of handouts. Its script remains, to say so. */
+  /** Keeps a command for learners out of handouts. */
   readonly needsSolutions?: true;
   /** Runs the command from a cached bundle, which starts faster than loading its sources through tsx. */
   readonly bundled?: true;
@@ -18,8 +18,14 @@ export interface CommandSpec {
   readonly exitStatus?: string;
 }
 
-/** All commands by name, in the order in which `--help` lists them. */
+/** All commands by name, in the order in which `--help` lists them. A subcommand's name has two words. */
 export declare const commands: { readonly [name: string]: CommandSpec };
+
+/** Returns the script in package.json that runs a command, such as "class" for "class grade". */
+export declare function getScriptName(name: string): string;
+
+/** Splits a command line into the command's name, which includes any subcommand, and its arguments. */
+export declare function splitCommandLine(words: readonly string[]): { name: string; args: string[] };
 
 /** Returns the module that implements a command, relative to the project root. */
 export declare function getCommandFile(name: string): string;

@@ -104,59 +104,59 @@ export const commands = {
     exitStatus: "0 the workbook is up to date, 2 it could not be updated.",
   },
 
-  handout: {
+  "class doctor": {
     audience: "instructor",
     args: "",
-    summary: "Writes a handout (the course without solutions) to a folder, or updates one.",
+    summary: "Tries to escape from the sandbox that `class grade` uses on this machine.",
+    exitStatus: "0 the sandbox is secure, 2 it is insecure or unavailable.",
   },
-  "handout:branches": {
-    audience: "instructor",
-    args: "",
-    summary: "Creates or updates the Git branches `handout` and `solutions` from HEAD.",
-  },
-  "build:book": {
-    audience: "instructor",
-    args: "",
-    summary: "Builds the book as a static website.",
-  },
-  "class:init": {
+  "class init": {
     audience: "instructor",
     args: "DIR",
     summary: "Creates a class folder, with a policy, a roster and a secret.",
   },
-  "grade:class": {
+  "class handout": {
+    audience: "instructor",
+    args: "",
+    summary: "Writes a handout (the course without solutions) to a folder, or updates one.",
+  },
+  "class branches": {
+    audience: "instructor",
+    args: "",
+    summary: "Creates or updates the Git branches `handout` and `solutions` from HEAD.",
+  },
+  "class book": {
+    audience: "instructor",
+    args: "",
+    summary: "Builds the book as a static website.",
+  },
+  "class grade": {
     audience: "instructor",
     args: "[EXPORT …]",
     summary: "Grades new submissions in sandboxes, regrades on request, and updates the gradebook.",
     exitStatus: "0 every submission was graded, 2 some were not.",
   },
-  "grade:merge": {
+  "class merge": {
     audience: "instructor",
     args: "DIR1 DIR2 …",
-    summary: "Merges the class folders of several runs of `grade:class --shard` into one.",
+    summary: "Merges the class folders of several runs of `class grade --shard` into one.",
     exitStatus: "0 every submission was graded, 2 some were not.",
   },
-  "class:interview": {
+  "class similarity": {
+    audience: "instructor",
+    args: "",
+    summary: "Lists submissions that resemble a classmate's or a public solution, as leads to examine.",
+  },
+  "class interview": {
     audience: "instructor",
     args: "",
     summary: "Writes an interview sheet and its key from each student's own submission.",
     exitStatus: "0 every student has a sheet, 2 the grader failed on some.",
   },
-  "class:similarity": {
-    audience: "instructor",
-    args: "",
-    summary: "Lists submissions that resemble a classmate's or a public solution, as leads to examine.",
-  },
-  "class:exam": {
+  "class exam": {
     audience: "instructor",
     args: "",
     summary: "Writes a printable exam, its answer sheet and its key, with questions that aren't in the quiz.",
-  },
-  doctor: {
-    audience: "instructor",
-    args: "",
-    summary: "Tries to escape from the sandbox that `grade:class` uses on this machine.",
-    exitStatus: "0 the sandbox is secure, 2 it is insecure or unavailable.",
   },
 
   generate: {
@@ -194,11 +194,36 @@ export const commands = {
 };
 
 /** The new name of each command that an earlier release called something else. */
-export const renamedCommands = { "handout:update": "update" };
+export const renamedCommands = {
+  "handout:update": "update",
+  doctor: "class doctor",
+  "class:init": "class init",
+  handout: "class handout",
+  "handout:branches": "class branches",
+  "build:book": "class book",
+  "grade:class": "class grade",
+  "grade:merge": "class merge",
+  "class:similarity": "class similarity",
+  "class:interview": "class interview",
+  "class:exam": "class exam",
+};
+
+/** Returns the script in package.json that runs a command, such as "class" for "class grade". */
+export function getScriptName(name) {
+  return name.split(" ")[0];
+}
+
+/** Splits a command line into the command's name, which includes any subcommand, and its arguments. */
+export function splitCommandLine([first = "--help", ...args]) {
+  // npm removes the "--" that precedes a script's flags, but pnpm passes it on.
+  const [second, ...rest] = args.filter((arg) => arg !== "--");
+  const name = `${first} ${second}`;
+  return Object.hasOwn(commands, name) ? { name, args: rest } : { name: first, args };
+}
 
 /** Returns the module that implements a command, relative to the project root. */
 export function getCommandFile(name) {
-  return `grader/cli/commands/${name.replace(":", "-")}.ts`;
+  return `grader/cli/commands/${name.replace(/[: ]/, "-")}.ts`;
 }
 
 /** Returns the names of the commands that match a predicate, in table order. */

@@ -150,7 +150,7 @@ export class SuiteRun {
     if (this.needsRerun) return true;
     const { residentBytes = 0 } = readHeartbeat(attempt.folder, journal?.pid ?? 0) ?? {};
     const usage = residentBytes > 0 ? `, and last used ${Math.round(residentBytes / 1e6)} MB of memory` : "";
-    const advice = attempt.isSandboxed ? "Run `npm run doctor`, free some memory" : "Free some memory";
+    const advice = attempt.isSandboxed ? "Run `npm run class doctor`, free some memory" : "Free some memory";
     this.machineFailure =
       `The process that runs ${this.name} was killed from outside ` +
       `or couldn't start ${maxKilledAttempts} times${usage}. ${advice}, and try again.`;

@@ -30,7 +30,7 @@ test.each([
   ["npm run grade 05 --watch", "don't follow --"],
   ["npm run grade 05 -- --watch --seed 3", "--name=value"],
   ["-- --compare etcd", "--name=value"],
-  ["npm run handout -- --chapters=01,05", "commas"],
+  ["npm run class handout -- --chapters=01,05", "commas"],
   ["npm run grade -- --json=a.json", "same name"],
 ])("%s is reported", (command, advice) => {
   expect(checkCommands(command)).toEqual([expect.stringContaining(advice)]);

@@ -72,6 +72,7 @@ const runCli = (columns: number, ...args: string[]) =>
 
 test.each<[number, string[]]>([
   [80, ["--help"]],
+  [80, ["class", "help"]],
   ...listCommands(({ audience, bundled }) => audience === "learner" && bundled === true).map(
     (name): [number, string[]] => [80, [name, "--help"]],
   ),

@@ -70,7 +70,7 @@ jobs:
         run: |
           echo "$CLASS_SECRET" > class/secret.txt
           tar -xf submissions.tar
-          node course/grader/cli.mjs grade:class "$PREFIX-submissions" --class=class --chapters="$CHAPTERS" \
+          node course/grader/cli.mjs class grade "$PREFIX-submissions" --class=class --chapters="$CHAPTERS" \
             --times="$PREFIX-pushes.csv" --shard="$SHARD" $REGRADE | tee log.txt
           grep -q "^Shard $SHARD is done" log.txt
           tar -cf shard.tar -C class gradebook
@@ -98,7 +98,7 @@ jobs:
         run: |
           echo "$CLASS_SECRET" > class/secret.txt
           for shard in shards/*; do tar -xf "$shard/shard.tar" -C "$shard"; done
-          node course/grader/cli.mjs grade:merge shards/* --class=class || test -f class/reports/index.html
+          node course/grader/cli.mjs class merge shards/* --class=class || test -f class/reports/index.html
           cd class
           git add gradebook
           git diff --cached --quiet || git -c user.name=grader -c user.email=grader@example.org commit --quiet --message="Grade $CHAPTERS"

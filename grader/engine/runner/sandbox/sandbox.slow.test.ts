@@ -17,7 +17,7 @@ describe.skipIf(unsupportedReason !== undefined)("in a sandbox", () => {
   });
 
   test("no escape succeeds where /proc/sys is read-only, as in a container", () => {
-    const script = 'mount --bind -o ro /proc/sys /proc/sys && exec "$0" grader/cli.mjs doctor';
+    const script = 'mount --bind -o ro /proc/sys /proc/sys && exec "$0" grader/cli.mjs class doctor';
     const args = ["--map-root-user", "--mount", "sh", "-c", script, process.execPath];
     const { status, stdout, stderr } = spawnSync("unshare", args, { cwd: projectRoot, encoding: "utf8" });
     expect(status, stdout + stderr).toBe(0);

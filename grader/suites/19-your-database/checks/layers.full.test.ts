@@ -137,7 +137,7 @@ describeConfined("a student whose sealed handout omits chapter 05, and whose Raf
       "roster.csv": "login,name\nada,Ada",
       "class.json": JSON.stringify({ chapters: { 19: {} }, runs: 2 }),
     });
-    const log = runCommand(projectRoot, "grade:class", uploads, `--class=${classPath}`);
+    const log = runCommand(projectRoot, "class", "grade", uploads, `--class=${classPath}`);
     const [entry] = listChapterMarks(await readGradebook(readClassFolder(classPath, projectRoot)), database);
     const parts = entry?.mark.submission?.report.parts ?? [];
     expect(parts[0]?.status, log).toBe("passed");
