@@ -62,7 +62,7 @@ test.each([
 
 test("every script starts with an entry point", () => {
   const isChecked = (name: string): boolean => {
-    const line: string = scripts[`pre${name}`] ?? scripts[name];
+    const line: string = scripts[name];
     const [, delegate] = /^npm run --silent (\S+)/.exec(line) ?? [];
     return delegate ? isChecked(delegate) : entryPoints.some((path) => line.startsWith(`node ${path}`));
   };

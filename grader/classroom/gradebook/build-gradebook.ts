@@ -202,7 +202,7 @@ export function assertTeamsUnchanged({ path, roster, chapters }: ClassFolder): v
       ...moves,
       'To change teams from chapter 05 on, for example, undo the edit and add a column "team 05". ' +
         "A Moodle worksheet with groups changes teams too. If the old teams were a mistake, " +
-        "run class grade with --reassign, along with the export if a team is new.",
+        "run `npm run class grade` with --reassign, along with the export if a team is new.",
     ].join("\n"),
   );
 }
