@@ -11,7 +11,7 @@ import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 import { listSeriousViolations } from "#support/test-accessibility.ts";
 import { buildLongRun, getSampleRun, type SampleName } from "./sample-runs.ts";
 import { viewerLimits } from "./serialize.ts";
-import { renderTraceHtml } from "./trace-html.ts";
+import { renderTraceHtml } from "./trace-html.tsx";
 import { buildHostileData, hostileStrings } from "./xss-fixtures.ts";
 
 if (missingBrowserReason !== undefined) {

@@ -5,7 +5,7 @@ import { listRecordedLines, type Recording } from "#lib/trace";
 import { toOperationBar } from "./client/client-history.tsx";
 import { getSampleRun } from "./sample-runs.ts";
 import { packViewerData, type ViewerLimits, viewerLimits } from "./serialize.ts";
-import { renderTraceHtml } from "./trace-html.ts";
+import { renderTraceHtml } from "./trace-html.tsx";
 import { buildHostileData, hostileStrings } from "./xss-fixtures.ts";
 
 const repack = (data: ViewerData, limits: Partial<ViewerLimits> = {}) =>

@@ -11,7 +11,7 @@ import { listReplacedLayers, listReplayArguments } from "#engine/runner/layer-fi
 import type { ChapterVerdict, PartVerdict, TestVerdict } from "#engine/runner/score.ts";
 import { displayPath, writeFileAtomic } from "#support/files.ts";
 import type { ViewerLimits } from "./serialize.ts";
-import { renderTraceHtml } from "./trace-html.ts";
+import { renderTraceHtml } from "./trace-html.tsx";
 
 /** Deletes the trace viewer pages of a verdict's parts, and returns an explainer that writes new ones in `.workbook/traces`. */
 export function createViewerExplainer(

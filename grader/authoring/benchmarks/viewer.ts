@@ -5,7 +5,7 @@ import { pathToFileURL } from "node:url";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 import { buildLongRun } from "#viewer/sample-runs.ts";
 import { viewerLimits } from "#viewer/serialize.ts";
-import { renderTraceHtml } from "#viewer/trace-html.ts";
+import { renderTraceHtml } from "#viewer/trace-html.tsx";
 import type { BenchmarkResult } from "./result.ts";
 
 /** Users notice the delay if stepping to the next event takes longer than this. */

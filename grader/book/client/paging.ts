@@ -1,5 +1,5 @@
 /*
- * Shows one page of a chapter at a time (see pages/split-pages.ts). The open page is the one that contains the target of
+ * Shows one page of a chapter at a time (see pages/split-pages.tsx). The open page is the one that contains the target of
  * the URL's hash. With "?all" in the URL, every page is shown.
  */
 

@@ -1,4 +1,4 @@
-/* Runs the ticks and the buttons that pages/steps.ts puts into a lesson. */
+/* Runs the ticks and the buttons that pages/steps.tsx puts into a lesson. */
 import type { StepTarget } from "./editor-target.ts";
 import { countSteps } from "./progress.ts";
 

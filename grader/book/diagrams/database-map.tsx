@@ -1,6 +1,6 @@
 /*
  * The map of chapter 19's database, for the preface and the cover. Its links have no targets here: the book adds them
- * (book/pages/diagrams.ts), and marks the parts that the reader has passed (book/client/progress.ts).
+ * (book/pages/diagrams.tsx), and marks the parts that the reader has passed (book/client/progress.ts).
  */
 
 import type { ComponentChildren } from "preact";

@@ -2,7 +2,7 @@
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import { type PlannedWeek, termPlans } from "../syllabus/plans.ts";
 import type { CourseChapter } from "./course.ts";
-import { formatChapterTitle, renderDocument, renderLinkList } from "./document.ts";
+import { formatChapterTitle, renderDocument, renderLinkList } from "./document.tsx";
 
 /** A week of one of the syllabus's plans, with the parts that it assigns. */
 export interface RecitationWeek extends Pick<PlannedWeek, "theme" | "excerpt"> {

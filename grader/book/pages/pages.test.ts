@@ -6,11 +6,11 @@ import { parseMarkdown } from "#engine/course/parse-markdown.ts";
 import { chapterPath, projectRoot } from "#engine/course/paths.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import { loadCourse } from "./course.ts";
-import { linkDatabaseMap } from "./diagrams.ts";
-import { parseGlossary } from "./glossary.ts";
-import { createRenderer } from "./markdown.ts";
+import { linkDatabaseMap } from "./diagrams.tsx";
+import { parseGlossary } from "./glossary.tsx";
+import { createRenderer } from "./markdown.tsx";
 import { BookPages } from "./pages.ts";
-import { readHeading, splitChapter } from "./split-pages.ts";
+import { readHeading, splitChapter } from "./split-pages.tsx";
 
 const coreChapters = await listCoreChapters(projectRoot);
 const pages = new BookPages(projectRoot);

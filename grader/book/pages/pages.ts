@@ -2,15 +2,15 @@ import { readdirSync } from "node:fs";
 import { readChapterText } from "#engine/course/chapter-text.ts";
 import { chapterPath } from "#engine/course/paths.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { insertStills } from "../stills/still-file.ts";
+import { insertStills } from "../stills/still-file.tsx";
 import { type CourseChapter, loadCourse } from "./course.ts";
-import { renderCover } from "./cover.ts";
-import { linkDatabaseMap } from "./diagrams.ts";
+import { renderCover } from "./cover.tsx";
+import { linkDatabaseMap } from "./diagrams.tsx";
 import { generatedPages } from "./generated-pages.ts";
-import { linkDefiningSections, parseGlossary } from "./glossary.ts";
+import { linkDefiningSections, parseGlossary } from "./glossary.tsx";
 import { renderLecturesPage } from "./lectures.ts";
-import { createRenderer, type RenderedPage } from "./markdown.ts";
-import { renderChapterPage } from "./page.ts";
+import { createRenderer, type RenderedPage } from "./markdown.tsx";
+import { renderChapterPage } from "./page.tsx";
 
 /** A page of stretch parts is shown within its chapter. */
 const chapterFile = /^(?!stretch-)[a-z0-9-]+\.md$/;

@@ -124,7 +124,7 @@ describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)("under np
       edit("grader/book/client/main.ts", /$/, "document.body.id = ;");
       await page.getByRole("alert").getByText("Could not build client/main.ts").first().waitFor();
       edit("grader/book/client/main.ts", "id = ;", 'id = "script";');
-      edit("grader/book/pages/document.ts", "<body", "<body data-renderer");
+      edit("grader/book/pages/document.tsx", "<body", "<body data-renderer");
       edit("grader/book/server/local-api.ts", "<html data-local", "<html data-server data-local");
       await page.locator("[data-server] #script[data-renderer]").waitFor();
     },

@@ -12,7 +12,7 @@ import type { Figure } from "../figures/frame.tsx";
 import { createComputer } from "../figures/precompute.ts";
 import { listClasses, selectRules } from "../text/svg-file.ts";
 import { renderFrames } from "./render-frames.tsx";
-import { formatStill, getStillPath, listStills, readFigureStyles, readStillSource } from "./still-file.ts";
+import { formatStill, getStillPath, listStills, readFigureStyles, readStillSource } from "./still-file.tsx";
 
 type Browser = Awaited<ReturnType<typeof openBrowser>>;
 type Page = Awaited<ReturnType<Browser["newPage"]>>;

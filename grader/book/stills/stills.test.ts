@@ -4,7 +4,7 @@ import { readChapterText } from "#engine/course/chapter-text.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { listLiveFigures, replaceLiveFigures } from "#engine/course/live-figures.ts";
 import { projectRoot as root } from "#engine/course/paths.ts";
-import { getStillPath, insertStills, listStills } from "./still-file.ts";
+import { getStillPath, insertStills, listStills } from "./still-file.tsx";
 
 const figures = listChapters(root).flatMap((slug) =>
   listLiveFigures(readChapterText(root, slug)).map((figure) => ({ slug, figure })),

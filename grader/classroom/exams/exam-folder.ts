@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { displayPath, writeFileAtomic } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { type Exam, toLetter } from "./build-exam.ts";
-import { getExamCode, renderAnswerSheet, renderKey, renderPaper } from "./pages.ts";
+import { getExamCode, renderAnswerSheet, renderKey, renderPaper } from "./pages.tsx";
 import type { ExamHistory } from "./plan-exam.ts";
 
 interface ExamRecord {

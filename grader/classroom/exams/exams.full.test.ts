@@ -11,7 +11,7 @@ import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 import { planDeadlines } from "../gradebook/plan-deadlines.ts";
 import { collectSecretLines } from "../handout/leak-scan.ts";
 import { buildExam, type Exam, loadExamChapters } from "./build-exam.ts";
-import { renderPaper } from "./pages.ts";
+import { renderPaper } from "./pages.tsx";
 import type { ExamChapter } from "./question-pool.ts";
 import { measureAdvantage, type SurfaceCue, surfaceCues } from "./surface-cues.ts";
 

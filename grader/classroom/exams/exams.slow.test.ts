@@ -7,7 +7,7 @@ import { projectRoot } from "#engine/course/paths.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 import { initClassFolder } from "../gradebook/class-folder.ts";
 import type { Exam } from "./build-exam.ts";
-import { examLimits, renderAnswerSheet, renderKey, renderPaper } from "./pages.ts";
+import { examLimits, renderAnswerSheet, renderKey, renderPaper } from "./pages.tsx";
 
 const folder = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -3,7 +3,7 @@ import { buildExam, loadExamChapters } from "#classroom/exams/build-exam.ts";
 import { describeCoverage } from "#classroom/exams/coverage.ts";
 import { countRepeats, listLegacyExams, readExamHistory, writeExam } from "#classroom/exams/exam-folder.ts";
 import { readOwnQuestions } from "#classroom/exams/own-questions.ts";
-import { examLimits } from "#classroom/exams/pages.ts";
+import { examLimits } from "#classroom/exams/pages.tsx";
 import type { ExamChapter } from "#classroom/exams/question-pool.ts";
 import { assertPointsPossible } from "#classroom/gradebook/build-gradebook.ts";
 import { classFiles, classFlag, readClassFolder } from "#classroom/gradebook/class-folder.ts";

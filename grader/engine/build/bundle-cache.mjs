@@ -22,7 +22,7 @@ const programs = {
   worker: "grader/engine/runner/worker/main.ts",
   "cluster-node": "grader/cluster/node-main.ts",
   "history-checker": "grader/history/checker-main.ts",
-  "history-viewer": "grader/viewer/history-html.ts",
+  "history-viewer": "grader/viewer/history-html.tsx",
   "sql-engine": "grader/cluster/sql/engine-main.ts",
   compiler: "grader/engine/runner/sandbox/compiler-main.ts",
   "find-submission": "grader/classroom/gradebook/find-submission.ts",

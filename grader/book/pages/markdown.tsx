@@ -5,13 +5,13 @@ import { parseMarkdown } from "#engine/course/parse-markdown.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import { escapeHtml } from "#support/escape-html.ts";
 import { applyBookWording } from "./book-wording.ts";
-import { inlineDiagrams } from "./diagrams.ts";
-import { type GlossaryTerm, markGlossaryLinks } from "./glossary.ts";
+import { inlineDiagrams } from "./diagrams.tsx";
+import { type GlossaryTerm, markGlossaryLinks } from "./glossary.tsx";
 import { highlightTypeScript } from "./highlight-code.ts";
-import { renderPredictBoxes } from "./predict.ts";
-import { formatLessons, renderStarterCaption } from "./steps.ts";
-import { renderTextTable } from "./text-tables.ts";
-import { renderTraceBlock } from "./trace-block.ts";
+import { renderPredictBoxes } from "./predict.tsx";
+import { formatLessons, renderStarterCaption } from "./steps.tsx";
+import { renderTextTable } from "./text-tables.tsx";
+import { renderTraceBlock } from "./trace-block.tsx";
 import { linkTraceLines } from "./trace-links.ts";
 
 /** A Markdown document rendered as HTML, with the metadata that its page needs. */

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { escapeHtml } from "#support/escape-html.ts";
 import { formatPagePolicy, frameScript } from "../isolation/policies.ts";
 import { type CourseChapter, groupIntoSections } from "./course.ts";
-import { buildDefaultPath, renderChapterNote, renderPathChoice } from "./path.ts";
+import { buildDefaultPath, renderChapterNote, renderPathChoice } from "./path.tsx";
 
 /** The name of the book. */
 export const bookTitle = "The Distributed Databases Workbook";

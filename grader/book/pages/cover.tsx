@@ -1,6 +1,6 @@
 import { type CourseChapter, groupIntoSections } from "./course.ts";
-import { bookTitle, renderDocument, renderLinkList, renderNumber, serverIcon } from "./document.ts";
-import { buildDefaultPath, renderChapterNote, renderPathChoice } from "./path.ts";
+import { bookTitle, renderDocument, renderLinkList, renderNumber, serverIcon } from "./document.tsx";
+import { buildDefaultPath, renderChapterNote, renderPathChoice } from "./path.tsx";
 
 const pitch =
   "Write replication, sharding, Raft and distributed SQL in TypeScript. " +

@@ -4,7 +4,7 @@ import { HistoryView, layOutHistory } from "#drawing/history-view.tsx";
 import type { Operation } from "#lib/history";
 import { formatMessage, formatValue } from "#lib/trace";
 import { readViewerStyle } from "./assets.ts";
-import { escapeLine } from "./trace-html.ts";
+import { escapeLine } from "./trace-html.tsx";
 
 /** A client history that failed a consistency check, with the checker's explanation. */
 export interface HistoryPageOptions {

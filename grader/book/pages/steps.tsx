@@ -1,7 +1,7 @@
 /* Marks up the lessons of a rendered chapter. client/steps.ts makes the ticks and the buttons work. */
 import { getStepNumber } from "#engine/course/rubric.ts";
 import { escapeHtml } from "#support/escape-html.ts";
-import { readHeading } from "./split-pages.ts";
+import { readHeading } from "./split-pages.tsx";
 
 /** Sets each part's line of facts as a subtitle, and gives each of its steps a tick, an Edit button and a Grade button. */
 export function formatLessons(html: string): string {

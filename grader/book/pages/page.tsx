@@ -1,9 +1,9 @@
 import { escapeHtml } from "#support/escape-html.ts";
 import type { CourseChapter, CoursePart } from "./course.ts";
-import { formatChapterTitle, renderDocument, renderLinkList } from "./document.ts";
-import type { RenderedPage } from "./markdown.ts";
-import { buildDefaultPath, sideTripNote } from "./path.ts";
-import { type ChapterPage, readHeading, splitChapter, splitGlossary } from "./split-pages.ts";
+import { formatChapterTitle, renderDocument, renderLinkList } from "./document.tsx";
+import type { RenderedPage } from "./markdown.tsx";
+import { buildDefaultPath, sideTripNote } from "./path.tsx";
+import { type ChapterPage, readHeading, splitChapter, splitGlossary } from "./split-pages.tsx";
 
 interface PagerLink {
   readonly href: string;
