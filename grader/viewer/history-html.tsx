@@ -1,10 +1,9 @@
-import { h } from "preact";
 import { renderToString } from "preact-render-to-string";
 import { HistoryView, layOutHistory } from "#drawing/history-view.tsx";
 import type { Operation } from "#lib/history";
 import { formatMessage, formatValue } from "#lib/trace";
 import { readViewerStyle } from "./assets.ts";
-import { escapeLine } from "./trace-html.tsx";
+import { toSingleLine } from "./trace-html.tsx";
 
 /** A client history that failed a consistency check, with the checker's explanation. */
 export interface HistoryPageOptions {
@@ -43,29 +42,32 @@ export function renderHistoryHtml({
     isWitness: witness.includes(operation.id),
   }));
   const timeFormat = hasTimes ? {} : { formatTime: (position: number) => `${unit} ${position}` };
-  const summary = `${bars.length} of ${operations.length} operations, labeled with their ${unit} numbers in ${escapeLine(title)}`;
-  return `<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${escapeLine(title)}</title>
-<style>${readViewerStyle()}</style>
-</head>
-<body>
-<main class="viewer">
-<header class="failure">
-<h1>${escapeLine(heading)}</h1>
-<p>${escapeLine(explanation)}</p>
-</header>
-<section class="pane">
-<h2>Client history <small>${summary}</small></h2>
-${renderToString(h(HistoryView, { layout: layOutHistory(bars), ...timeFormat }))}
-</section>
-</main>
-</body>
-</html>
-`;
+  const summary = `${bars.length} of ${operations.length} operations, labeled with their ${unit} numbers in ${toSingleLine(title)}`;
+  const html = renderToString(
+    <html lang="en">
+      <head>
+        <meta charset="utf-8" />
+        <meta name="viewport" content="width=device-width, initial-scale=1" />
+        <title>{toSingleLine(title)}</title>
+        <style dangerouslySetInnerHTML={{ __html: readViewerStyle() }} />
+      </head>
+      <body>
+        <main class="viewer">
+          <header class="failure">
+            <h1>{toSingleLine(heading)}</h1>
+            <p>{toSingleLine(explanation)}</p>
+          </header>
+          <section class="pane">
+            <h2>
+              Client history <small>{summary}</small>
+            </h2>
+            <HistoryView layout={layOutHistory(bars)} {...timeFormat} />
+          </section>
+        </main>
+      </body>
+    </html>,
+  );
+  return `<!doctype html>\n${html}\n`;
 }
 
 /** Returns the witness and the operations invoked closest to it, sorted by invocation time. */

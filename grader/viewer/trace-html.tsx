@@ -1,6 +1,10 @@
+// tsx applies the JSX settings only to files that a tsconfig.json includes, and a handout has none for the grader.
+/* @jsxRuntime automatic */
+/* @jsxImportSource preact */
+
 import { createHash } from "node:crypto";
+import { renderToString } from "preact-render-to-string";
 import type { ViewerData } from "#engine/replay/viewer-data.ts";
-import { escapeHtml } from "#support/escape-html.ts";
 import { loadViewerAssets } from "./assets.ts";
 import { packViewerData, type ViewerLimits } from "./serialize.ts";
 
@@ -17,32 +21,35 @@ export async function renderTraceHtml(data: ViewerData, limits?: ViewerLimits): 
     "base-uri 'none'",
     "form-action 'none'",
   ].join("; ");
-  return `<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="${policy}">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<meta name="color-scheme" content="light dark">
-<title>${escapeLine(`${data.part}: ${data.recording.failure?.anomalyName ?? data.test}`)}</title>
-<style>${style}</style>
-</head>
-<body>
-<noscript>The trace viewer requires JavaScript.</noscript>
-<script type="application/json" id="data">${packViewerData(data, limits)}</script>
-<script>${script}</script>
-</body>
-</html>
-`;
+  const html = renderToString(
+    <html lang="en">
+      <head>
+        <meta charset="utf-8" />
+        <meta http-equiv="Content-Security-Policy" content={policy} />
+        <meta name="viewport" content="width=device-width, initial-scale=1" />
+        <meta name="color-scheme" content="light dark" />
+        <title>{toSingleLine(`${data.part}: ${data.recording.failure?.anomalyName ?? data.test}`)}</title>
+        <style dangerouslySetInnerHTML={{ __html: style }} />
+      </head>
+      <body>
+        <noscript>The trace viewer requires JavaScript.</noscript>
+        <script
+          type="application/json"
+          id="data"
+          dangerouslySetInnerHTML={{ __html: packViewerData(data, limits) }}
+        />
+        <script dangerouslySetInnerHTML={{ __html: script }} />
+      </body>
+    </html>,
+  );
+  return `<!doctype html>\n${html}\n`;
 }
 
 function toCspHash(text: string): string {
   return `'sha256-${createHash("sha256").update(text).digest("base64")}'`;
 }
 
-/** Escapes untrusted text as a single line. Control characters, including bidirectional ones, become spaces. */
-export function escapeLine(text: string): string {
-  return escapeHtml(
-    text.replace(/\p{Surrogate}/gu, "\ufffd").replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_C}]/gu, " "),
-  );
+/** Turns untrusted text into a single line. Control characters, including bidirectional ones, become spaces. */
+export function toSingleLine(text: string): string {
+  return text.replace(/\p{Surrogate}/gu, "\ufffd").replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_C}]/gu, " ");
 }

@@ -22,9 +22,10 @@ export function enableGlossaryPopups(): void {
     const term = terms[decodeURIComponent(link.hash.slice(1))];
     if (!term) return;
     hide();
+    const name = Object.assign(document.createElement("b"), { textContent: term.name });
     // innerHTML is safe here: the definition was rendered from the glossary at build time, and isn't user input.
-    popup.innerHTML = `<b></b><p>${term.definition}</p>`;
-    (popup.firstChild as HTMLElement).textContent = term.name;
+    const definition = Object.assign(document.createElement("p"), { innerHTML: term.definition });
+    popup.replaceChildren(name, definition);
     popup.hidden = false;
     activeLink = link;
     link.setAttribute("aria-describedby", popup.id);

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import type { MarkdownIt } from "markdown-it";
 import { chapterPath, projectRoot } from "#engine/course/paths.ts";
-import { escapeHtml } from "#support/escape-html.ts";
 import type { CourseChapter } from "./course.ts";
+import { RawHtml, renderBlock } from "./html.ts";
 
 /**
  * Replaces each paragraph that shows a diagram of grader/book/diagrams with the layouts in the diagram's file. Unlike
@@ -19,12 +19,16 @@ export function inlineDiagrams(md: MarkdownIt): void {
       if (!layouts) continue;
       // Screen readers don't look inside an image, so a diagram with links has to be a group.
       const isMap = layouts[0].includes("<a data-target=");
-      const labeled = `<svg role="${isMap ? "group" : "img"}" aria-label="${escapeHtml(image.content)}"`;
+      const labeled = `<svg role="${isMap ? "group" : "img"}" aria-label="${md.utils.escapeHtml(image.content)}"`;
       const svgs = layouts.map(
         (svg) => labeled + svg.slice("<svg".length).replace(/ style="display:none"|\n/g, ""),
       );
       const figure = new Token("html_block", "", 0);
-      figure.content = `<figure class="static-diagram${isMap ? " database-map" : ""}">${svgs.join("")}</figure>\n`;
+      figure.content = renderBlock(
+        <figure class={isMap ? "static-diagram database-map" : "static-diagram"}>
+          <RawHtml html={svgs.join("")} />
+        </figure>,
+      );
       tokens.splice(i - 1, 3, figure);
     }
   });

@@ -1,5 +1,7 @@
 import type { MarkdownIt, StateCore, Token } from "markdown-it";
+import type { VNode } from "preact";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
+import { RawHtml, renderBlock } from "./html.ts";
 
 /** An entry in the glossary. */
 export interface GlossaryTerm {
@@ -78,7 +80,7 @@ export function markGlossaryLinks(md: MarkdownIt, terms: readonly GlossaryTerm[]
 /** Inserts the definitions of the terms that a top-level block introduces before that block, where they float in the margin. */
 function addMarginNotes(state: StateCore, byHref: ReadonlyMap<string, GlossaryTerm>): void {
   const defined = new Set<GlossaryTerm>();
-  const notes = new Map<Token, string>();
+  const notes = new Map<Token, VNode[]>();
   let block: Token | undefined;
   for (const token of state.tokens) {
     if (token.level === 0 && token.nesting === 1) block = token;
@@ -89,23 +91,31 @@ function addMarginNotes(state: StateCore, byHref: ReadonlyMap<string, GlossaryTe
       const content = token.children?.slice(i + 1).find(({ type, content }) => type !== "text" || content);
       if (!term || content?.type !== "strong_open" || defined.has(term)) continue;
       defined.add(term);
-      notes.set(block, (notes.get(block) ?? "") + renderNote(state.md, term));
+      notes.set(block, [...(notes.get(block) ?? []), renderNote(state.md, term)]);
     }
   }
   state.tokens = state.tokens.flatMap((token) => {
     if (!notes.has(token)) return [token];
-    const content = `<div class="margin-notes" role="note">${notes.get(token)}</div>\n`;
+    const content = renderBlock(
+      <div class="margin-notes" role="note">
+        {notes.get(token)}
+      </div>,
+    );
     return [Object.assign(new state.Token("html_block", "", 0), { content }), token];
   });
 }
 
 /** Renders the first sentence of a definition, without its links and its source. The popup has the rest. */
-function renderNote(md: MarkdownIt, { name, definition }: GlossaryTerm): string {
+function renderNote(md: MarkdownIt, { name, definition }: GlossaryTerm): VNode {
   const text = definition
     .replace(/\[([^\]]*)\]\([^)]*\)/g, "$1")
     .replace(/\s+/g, " ")
     .replace(/ \(\d\d(, \d\d)*\)$/, "");
   const [sentence = ""] = text.replace(/ \([^()]*\d{4}\)(?=\.)/g, "").split(/(?<=[^A-Z]\.) (?=[A-Z*(])/);
-  const render = (markdown: string) => md.renderInline(markdown, { isGlossary: true });
-  return `<p><b>${render(name)}</b> ${render(sentence)}</p>`;
+  const render = (markdown: string) => <RawHtml html={md.renderInline(markdown, { isGlossary: true })} />;
+  return (
+    <p>
+      <b>{render(name)}</b> {render(sentence)}
+    </p>
+  );
 }

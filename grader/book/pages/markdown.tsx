@@ -1,17 +1,17 @@
 import createMarkdown, { type MarkdownIt, type Token } from "markdown-it";
 import anchor from "markdown-it-anchor";
+import { renderToString } from "preact-render-to-string";
 import { replaceLiveFigures } from "#engine/course/live-figures.ts";
-import { parseMarkdown } from "#engine/course/parse-markdown.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
-import { escapeHtml } from "#support/escape-html.ts";
 import { applyBookWording } from "./book-wording.ts";
 import { inlineDiagrams } from "./diagrams.tsx";
 import { type GlossaryTerm, markGlossaryLinks } from "./glossary.tsx";
 import { highlightTypeScript } from "./highlight-code.ts";
+import { RawHtml, renderBlock } from "./html.ts";
 import { renderPredictBoxes } from "./predict.tsx";
-import { formatLessons, renderStarterCaption } from "./steps.tsx";
-import { renderTextTable } from "./text-tables.tsx";
-import { renderTraceBlock } from "./trace-block.tsx";
+import { formatLessons, StarterCaption } from "./steps.tsx";
+import { TextTable } from "./text-tables.tsx";
+import { TraceBlock } from "./trace-block.tsx";
 import { linkTraceLines } from "./trace-links.ts";
 
 /** A Markdown document rendered as HTML, with the metadata that its page needs. */
@@ -41,33 +41,18 @@ export function createRenderer(
   md.disable("replacements");
 
   md.renderer.rules.fence = (tokens, index) => {
-    const { info, content } = tokens[index] as Token;
-    const [lang = "", ...words] = info.split(/\s+/);
-    const attributes = new Map(words.map((word) => word.split(/=(.*)/s).slice(0, 2) as [string, string]));
-    const snippet = attributes.get("quote");
-    const live = attributes.get("live");
-    if (live) return renderFigurePlaceholder(live, content);
-    // The live puzzle has this code next to its stage.
-    if (attributes.has("puzzle")) return "";
-    if (attributes.has("trace")) return renderTraceBlock(content, attributes);
-    if (attributes.has("figure")) return renderTextTable(content);
-    if (lang === "ts") {
-      const [file = "", names] = (snippet ?? "").split("#");
-      const source = snippet ? `<figcaption><code>${escapeHtml(file)}</code></figcaption>` : "";
-      const starter = attributes.get("starter");
-      const caption = starter ? renderStarterCaption(starter) : source;
-      const code = `<pre tabindex="0"><code>${highlightTypeScript(content.trimEnd())}</code></pre>`;
-      return `<figure class="code" ${names ? `aria-label="${escapeHtml(names)}"` : ""}>${caption}${code}</figure>\n`;
-    }
-    // A step's failure is one paragraph, which has to fit the narrow column next to the editor.
-    if (attributes.has("after"))
-      return `<pre class="terminal reflowed"><code>${escapeHtml(content.trim().replaceAll("\n", " "))}</code></pre>\n`;
-    const kind = attributes.has("verdict") ? "terminal" : "plain";
-    return `<pre class="${kind}" tabindex="0"><code>${escapeHtml(content)}</code></pre>\n`;
+    const element = renderFence(tokens[index] as Token);
+    return element ? renderBlock(element) : "";
   };
   md.renderer.rules.code_block = (tokens, index) =>
-    '<figure class="code"><figcaption>In a terminal</figcaption>' +
-    `<pre class="terminal" tabindex="0"><code>${escapeHtml(tokens[index]?.content ?? "")}</code></pre></figure>\n`;
+    renderBlock(
+      <figure class="code">
+        <figcaption>In a terminal</figcaption>
+        <pre class="terminal" tabindex={0}>
+          <code>{tokens[index]?.content}</code>
+        </pre>
+      </figure>,
+    );
   md.renderer.rules.table_open = () => '<div class="wide" tabindex="0"><table>\n';
   md.renderer.rules.table_close = () => "</table></div>\n";
 
@@ -78,28 +63,91 @@ export function createRenderer(
       text,
       ({ figure, question, instruction }) => `~~~text live=${figure}\n${question}\n${instruction}\n~~~`,
     );
-    const html = formatLessons(formatHeadings(md.render(applyBookWording(fenced), env)));
-    const { headings, paragraphs } = parseMarkdown(text.split("\n## ")[0] ?? "");
+    const tokens = md.parse(applyBookWording(fenced), env);
+    const html = formatLessons(formatHeadings(md.renderer.render(tokens, md.options, env)));
     const mentioned = [...(env.terms ?? [])].map(
       ({ id, name, definition }) =>
         [id, { name, definition: md.renderInline(definition, { isGlossary: true }) }] as const,
     );
     return {
-      title: headings[0]?.text ?? "",
-      description: paragraphs[0]?.text ?? "",
+      title: readFirstBlock(tokens, "heading_open"),
+      description: readFirstBlock(tokens, "paragraph_open"),
       html,
       terms: Object.fromEntries(mentioned),
     };
   };
 }
 
+/** Returns the plain text of the first heading or paragraph, or "" if there is none. */
+function readFirstBlock(tokens: readonly Token[], opening: "heading_open" | "paragraph_open"): string {
+  const children = tokens.find((_, i) => tokens[i - 1]?.type === opening)?.children ?? [];
+  return children.map(({ type, content }) => (type === "softbreak" ? " " : content)).join("");
+}
+
+function renderFence({ info, content }: Token) {
+  const [lang = "", ...words] = info.split(/\s+/);
+  const attributes = new Map(words.map((word) => word.split(/=(.*)/s).slice(0, 2) as [string, string]));
+  const live = attributes.get("live");
+  if (live) return <FigurePlaceholder name={live} text={content} />;
+  // The live puzzle has this code next to its stage.
+  if (attributes.has("puzzle")) return null;
+  if (attributes.has("trace")) return <TraceBlock text={content} attributes={attributes} />;
+  if (attributes.has("figure")) return <TextTable text={content} />;
+  if (lang === "ts") {
+    const [file, names] = attributes.get("quote")?.split("#") ?? [];
+    const source = file && (
+      <figcaption>
+        <code>{file}</code>
+      </figcaption>
+    );
+    const starter = attributes.get("starter");
+    return (
+      <figure class="code" aria-label={names}>
+        {starter ? <StarterCaption place={starter} /> : source}
+        <pre tabindex={0}>
+          <code dangerouslySetInnerHTML={{ __html: highlightTypeScript(content.trimEnd()) }} />
+        </pre>
+      </figure>
+    );
+  }
+  // A step's failure is one paragraph, which has to fit the narrow column next to the editor.
+  if (attributes.has("after"))
+    return (
+      <pre class="terminal reflowed">
+        <code>{content.trim().replaceAll("\n", " ")}</code>
+      </pre>
+    );
+  return (
+    <pre class={attributes.has("verdict") ? "terminal" : "plain"} tabindex={0}>
+      <code>{content}</code>
+    </pre>
+  );
+}
+
 /** Sets off the numbers of the chapter and its parts, and groups the title with its subtitle and signature figure. */
 function formatHeadings(html: string): string {
   return html
-    .replace(/(<h[12] id=[^>]*><a [^>]*><span>)(\d\d(?:\.\d+)?) /g, '$1<span class="number">$2</span> ')
+    .replace(
+      /(<h[12] id=[^>]*><a [^>]*><span>)(\d\d(?:\.\d+)?) /g,
+      (_, tags, number) =>
+        tags +
+        renderToString(
+          <>
+            <span class="number">{number}</span>{" "}
+          </>,
+        ),
+    )
     .replace(
       /^(<h1 .*?<\/h1>)\n(?:(<p>(?:(?!<\/p>).)*<\/p>)\n(<figure [^>]*data-live=.*?<\/figure>))?/s,
-      '<div class="opening"><hgroup>$1$2</hgroup>$3</div>\n',
+      (_, title, subtitle = "", figure = "") =>
+        renderBlock(
+          <div class="opening">
+            <hgroup>
+              <RawHtml html={title + subtitle} />
+            </hgroup>
+            <RawHtml html={figure} />
+          </div>,
+        ),
     );
 }
 
@@ -129,11 +177,14 @@ function demoteEmptyHeaders(md: MarkdownIt): void {
   });
 }
 
-/** Renders the placeholder for an interactive figure, with the first line of its caption in bold. */
-function renderFigurePlaceholder(name: string, text: string): string {
-  const [question = "", ...rest] = text.trim().split("\n");
+/** Stands in for an interactive figure, with the first line of its caption in bold. */
+function FigurePlaceholder({ name, text }: { name: string; text: string }) {
+  const [question, ...rest] = text.trim().split("\n");
   return (
-    `<figure data-live="${escapeHtml(name)}"><figcaption><b>${escapeHtml(question)}</b> ` +
-    `${escapeHtml(rest.join(" "))}</figcaption></figure>\n`
+    <figure data-live={name}>
+      <figcaption>
+        <b>{question}</b> {rest.join(" ")}
+      </figcaption>
+    </figure>
   );
 }

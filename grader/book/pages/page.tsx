@@ -1,8 +1,8 @@
-import { escapeHtml } from "#support/escape-html.ts";
 import type { CourseChapter, CoursePart } from "./course.ts";
-import { formatChapterTitle, renderDocument, renderLinkList } from "./document.tsx";
+import { formatChapterTitle, LinkList, renderDocument } from "./document.tsx";
+import { RawHtml } from "./html.ts";
 import type { RenderedPage } from "./markdown.tsx";
-import { buildDefaultPath, sideTripNote } from "./path.tsx";
+import { buildDefaultPath, SideTripNote } from "./path.tsx";
 import { type ChapterPage, readHeading, splitChapter, splitGlossary } from "./split-pages.tsx";
 
 interface PagerLink {
@@ -13,6 +13,16 @@ interface PagerLink {
   readonly audience?: "path-only" | "whole-only";
 }
 
+interface ArticleProps {
+  readonly course: readonly CourseChapter[];
+  readonly chapter: CourseChapter;
+  /** All the pages of the chapter. */
+  readonly pages: readonly ChapterPage[];
+  readonly page: ChapterPage;
+  /** The title of the document, which is also that of its first page. */
+  readonly title: string;
+}
+
 /** Renders the complete HTML document for a chapter, with all of its pages. */
 export function renderChapterPage(
   chapter: CourseChapter,
@@ -20,59 +30,93 @@ export function renderChapterPage(
   course: readonly CourseChapter[],
 ): string {
   const pages = listPages(chapter, html);
-  const listed = pages.filter(({ continues }) => !continues);
-  const path = buildDefaultPath(course);
-  const isSideTrip = ({ part }: ChapterPage) =>
-    part !== undefined && path.kind !== "whole" && !path.includes(part);
-  const renderPager = (index: number) =>
-    ([-1, 1] as const).flatMap((step) =>
-      listPagerLinks(course, chapter, pages, index, step).map((link) =>
-        renderPagerLink(link, step < 0 ? "prev" : "next"),
-      ),
-    );
-  const deadline = course[0]?.path?.deadlines?.[chapter.name.slice(0, 2)];
-  const due = deadline
-    ? `<p><strong>Due on ${deadline.text}</strong>, unless you have an extension.</p>`
-    : "";
-  const articles = pages.map((page, i) => {
-    const part = chapter.parts.find((candidate) => candidate.part === page.part);
-    const position = part ? ` · Part ${chapter.parts.indexOf(part) + 1} of ${chapter.parts.length}` : "";
-    const note = isSideTrip(page) ? '<span class="path-note"> · Side trip</span>' : "";
-    // The chapter's own <h1> is hidden with its first page.
-    const eyebrow =
-      i === 0
-        ? ""
-        : `<p class="eyebrow" role="heading" aria-level="1">${formatChapterTitle(chapter)}${position}${note}</p>`;
-    const pageTitle = i === 0 ? escapeHtml(title) : `${formatPageTitle(page)} · ${chapter.title}`;
-    const outline = i === 0 && chapter.parts.length > 0 ? due + renderOutline(listed, isSideTrip) : "";
-    const file = part ? ` data-file="${part.file}"` : "";
-    const tab = page.continues ? ` data-continues="${page.continues}"` : "";
-    // Unlike plain `hidden`, "until-found" lets the browser's Find command search the whole chapter.
-    const hidden = i === 0 ? "" : ' hidden="until-found"';
-    return `<article class="page" tabindex="-1" data-title="${pageTitle}"${file}${tab}${hidden}>
-${eyebrow}${page.html}${outline}${part ? renderYourTurn(part) : ""}
-<div class="pager">${renderPager(i).join("")}</div>
-</article>`;
-  });
-  const tabs = listed.map(
-    ({ id, part, title, label }) =>
-      `<a href="#${id}" title="${title}">${label}${part ? `<span class="part-title"> ${title}</span>` : ""}</a>`,
+  const body = (
+    <>
+      <main id="text" tabindex={-1}>
+        {pages.map((page) => (
+          <Article course={course} chapter={chapter} pages={pages} page={page} title={title} />
+        ))}
+      </main>
+      <section id="workspace" aria-label="Exercises" hidden />
+    </>
   );
-  const slidesLink = `<a href="./lectures.html?slides=${chapter.name}"><span class="number"></span><span>Slides</span></a>`;
-  const slides = chapter.parts.length > 0 ? renderLinkList([slidesLink]) : "";
+  const tabs = (
+    <nav id="page-tabs" aria-label="Pages of this chapter">
+      {pages.filter(isListed).map(({ id, part, title, label }) => (
+        <a href={`#${id}`} title={title}>
+          {label}
+          {part && <span class="part-title"> {title}</span>}
+        </a>
+      ))}
+    </nav>
+  );
+  const pageList = (
+    <>
+      <p class="eyebrow">{formatChapterTitle(chapter)}</p>
+      <PageList course={course} pages={pages} />
+      {chapter.parts.length > 0 && (
+        <LinkList>
+          <a href={`./lectures.html?slides=${chapter.name}`}>
+            <span class="number" />
+            <span>Slides</span>
+          </a>
+        </LinkList>
+      )}
+    </>
+  );
   return renderDocument({
     title,
     description,
     name: chapter.name,
     course,
-    body: `<main id="text" tabindex="-1">${articles.join("\n")}</main>
-<section id="workspace" aria-label="Exercises" hidden></section>`,
+    body,
     data: { terms },
-    ...(pages.length > 1 && {
-      tabs: `<nav id="page-tabs" aria-label="Pages of this chapter">${tabs.join("")}</nav>`,
-      pageList: `<p class="eyebrow">${formatChapterTitle(chapter)}</p>${renderPageList(listed, isSideTrip)}${slides}`,
-    }),
+    ...(pages.length > 1 && { tabs, pageList }),
   });
+}
+
+function Article({ course, chapter, pages, page, title }: ArticleProps) {
+  const index = pages.indexOf(page);
+  const isFirst = index === 0;
+  const part = chapter.parts.find((candidate) => candidate.part === page.part);
+  const deadline = course[0]?.path?.deadlines?.[chapter.name.slice(0, 2)];
+  return (
+    <article
+      class="page"
+      tabindex={-1}
+      // Unlike plain `hidden`, "until-found" lets the browser's Find command search the whole chapter.
+      hidden={isFirst ? undefined : "until-found"}
+      data-title={isFirst ? title : `${formatPageTitle(page)} · ${chapter.title}`}
+      data-file={part?.file}
+      data-continues={page.continues}
+    >
+      {/* The chapter's own <h1> is hidden with its first page. */}
+      {!isFirst && (
+        <p class="eyebrow" role="heading" aria-level={1}>
+          {formatChapterTitle(chapter)}
+          {part && ` · Part ${chapter.parts.indexOf(part) + 1} of ${chapter.parts.length}`}
+          {isSideTrip(course, page) && <span class="path-note"> · Side trip</span>}
+        </p>
+      )}
+      <RawHtml html={page.html} />
+      {isFirst && chapter.parts.length > 0 && (
+        <>
+          {deadline && (
+            <p>
+              <strong>Due on {deadline.text}</strong>, unless you have an extension.
+            </p>
+          )}
+          <h3>In this chapter</h3>
+          <PageList course={course} pages={pages.slice(1)} />
+        </>
+      )}
+      {part && <YourTurn {...part} />}
+      <div class="pager">
+        {listPagerLinks(course, chapter, pages, index, -1).map((link) => renderPagerLink(link, "prev"))}
+        {listPagerLinks(course, chapter, pages, index, 1).map((link) => renderPagerLink(link, "next"))}
+      </div>
+    </article>
+  );
 }
 
 /**
@@ -124,26 +168,46 @@ function formatPageTitle({ part, title }: ChapterPage): string {
   return part ? `${part} ${title}` : title;
 }
 
-function renderOutline(pages: readonly ChapterPage[], isSideTrip: (page: ChapterPage) => boolean): string {
-  return `<h3>In this chapter</h3>${renderPageList(pages.slice(1), isSideTrip)}`;
+function isListed({ continues }: ChapterPage): boolean {
+  return !continues;
 }
 
-function renderPageList(pages: readonly ChapterPage[], isSideTrip: (page: ChapterPage) => boolean): string {
-  const links = pages.map((page) => {
-    const { id, part = "", title } = page;
-    return `<a href="#${id}"><span class="number">${part}</span><span>${title}${isSideTrip(page) ? sideTripNote : ""}</span></a>`;
-  });
-  return renderLinkList(links, "page-list");
+function isSideTrip(course: readonly CourseChapter[], { part }: ChapterPage): boolean {
+  const path = buildDefaultPath(course);
+  return part !== undefined && path.kind !== "whole" && !path.includes(part);
 }
 
-function renderYourTurn({ part, file }: CoursePart): string {
-  return `<a class="your-turn" href="#workspace" data-editor="${part}"><small>Your turn · ${part}</small>Write and grade ${file}</a>`;
+function PageList({ course, pages }: Pick<ArticleProps, "course" | "pages">) {
+  const links = pages.filter(isListed).map((page) => (
+    <a href={`#${page.id}`}>
+      <span class="number">{page.part}</span>
+      <span>
+        {page.title}
+        {isSideTrip(course, page) && <SideTripNote />}
+      </span>
+    </a>
+  ));
+  return <LinkList kind="page-list">{links}</LinkList>;
 }
 
-function renderPagerLink(link: PagerLink, rel: "prev" | "next"): string {
+function YourTurn({ part, file }: CoursePart) {
+  return (
+    <a class="your-turn" href="#workspace" data-editor={part}>
+      <small>Your turn · {part}</small>Write and grade {file}
+    </a>
+  );
+}
+
+function renderPagerLink({ href, title, isOtherChapter, audience }: PagerLink, rel: "prev" | "next") {
   const [label, direction] = rel === "prev" ? ["Previous", "back"] : ["Next", "forward"];
   return (
-    `<a class="${[direction, link.audience ?? []].flat().join(" ")}"${link.isOtherChapter ? ` rel="${rel}"` : ""} href="${link.href}">` +
-    `<small>${label}</small>${link.title}</a>`
+    <a
+      class={[direction, audience ?? []].flat().join(" ")}
+      rel={isOtherChapter ? rel : undefined}
+      href={href}
+    >
+      <small>{label}</small>
+      {title}
+    </a>
   );
 }

@@ -8,6 +8,7 @@ import { renderCover } from "./cover.tsx";
 import { linkDatabaseMap } from "./diagrams.tsx";
 import { generatedPages } from "./generated-pages.ts";
 import { linkDefiningSections, parseGlossary } from "./glossary.tsx";
+import { extractText } from "./html.ts";
 import { renderLecturesPage } from "./lectures.ts";
 import { createRenderer, type RenderedPage } from "./markdown.tsx";
 import { renderChapterPage } from "./page.tsx";
@@ -126,18 +127,12 @@ export class BookPages {
 
 /** Extracts the searchable text from HTML, leaving out traces and SVG images. */
 function toPlainText(html: string): string {
-  return html
+  const searchable = html
     .replace(
       /<figure class="run".*?<\/figure>|<svg.*?<\/svg>|<template>.*?<\/template>|<div class="margin-notes".*?<\/div>/gs,
       " ",
     )
     .replace(/<button [^>]*class="(edit-step|copy-code)".*?<\/button>/g, " ")
-    .replace(/<\/(p|li|i|figcaption)>/g, " ")
-    .replace(/<[^>]+>/g, "")
-    .replace(
-      /&(lt|gt|amp|quot|#39);/g,
-      (_, name: string) => ({ lt: "<", gt: ">", amp: "&", "#39": "'" })[name] ?? '"',
-    )
-    .replace(/\s+/g, " ")
-    .trim();
+    .replace(/<\/(p|li|i|figcaption)>/g, " ");
+  return extractText(searchable).replace(/\s+/g, " ").trim();
 }

@@ -10,23 +10,44 @@ export function buildDefaultPath(course: readonly CourseChapter[]): LearningPath
   );
 }
 
-/** Renders a note for a list of chapters: that this one is a side trip, or which parts are on the path if only some are. */
-export function renderChapterNote(path: LearningPath<CoursePart>, { name, parts }: CourseChapter): string {
+/** Notes in a list of chapters that this one is a side trip, or which parts are on the path if only some are. */
+export function ChapterNote({ path, chapter }: { path: LearningPath<CoursePart>; chapter: CourseChapter }) {
+  const { name, parts } = chapter;
   const included = path.list({ chapter: name.slice(0, 2) });
-  if (parts.length === 0 || path.kind === "whole") return "";
-  if (included.length === 0) return sideTripNote;
-  const isWhole = parts.every((part) => part.isStretch || included.includes(part));
-  return isWhole ? "" : ` <small class="path-note">(${formatPartRange(included)})</small>`;
+  if (parts.length === 0 || path.kind === "whole") return null;
+  if (included.length === 0) return <SideTripNote />;
+  if (parts.every((part) => part.isStretch || included.includes(part))) return null;
+  return (
+    <>
+      {" "}
+      <small class="path-note">({formatPartRange(included)})</small>
+    </>
+  );
 }
 
 /** Marks a chapter or a part in a list of links. */
-export const sideTripNote = ' <small class="path-note side-trip">side trip</small>';
+export function SideTripNote() {
+  return (
+    <>
+      {" "}
+      <small class="path-note side-trip">side trip</small>
+    </>
+  );
+}
 
-/** Renders the choice between the main path and the whole course, which an assignment doesn't offer. */
-export function renderPathChoice(path: LearningPath<CoursePart>, name: string): string {
-  if (path.kind !== "main") return "";
-  const renderOption = (value: string, label: string) =>
-    `<label><input type="radio" name="${name}" value="${value}"${value === "main" ? " checked" : ""}>${label}</label>`;
-  const options = renderOption("main", "The main path") + renderOption("whole", "The whole course");
-  return `<div class="path-choice" role="radiogroup" aria-label="Your path">${options}</div>`;
+/** Shows the choice between the main path and the whole course, which an assignment doesn't offer. */
+export function PathChoice({ path, name }: { path: LearningPath<CoursePart>; name: string }) {
+  if (path.kind !== "main") return null;
+  return (
+    <div class="path-choice" role="radiogroup" aria-label="Your path">
+      <label>
+        <input type="radio" name={name} value="main" checked />
+        The main path
+      </label>
+      <label>
+        <input type="radio" name={name} value="whole" />
+        The whole course
+      </label>
+    </div>
+  );
 }

@@ -5,6 +5,7 @@ import {
   type PredictAnswer,
   type PredictBox,
 } from "../text/predictions.ts";
+import { RawHtml, renderBlock } from "./html.ts";
 
 /**
  * Adds a markdown-it rule that renders each Predict box with its choices, or with a text field if it has none. The
@@ -34,19 +35,43 @@ function renderBox(
 ): string {
   const buttons = choices.map((choice, i) => {
     const text = render([choice]).replace(/^\(\w\)\s+/, "");
-    return `<li><button type="button"><i>${getChoiceLetter(i).toUpperCase()}</i><span>${text}</span></button></li>`;
+    return (
+      <li>
+        <button type="button">
+          <i>{getChoiceLetter(i).toUpperCase()}</i>
+          <span dangerouslySetInnerHTML={{ __html: text }} />
+        </button>
+      </li>
+    );
   });
   const input =
-    choices.length > 0
-      ? `<ol class="answer-choices">${buttons.join("")}</ol>`
-      : "<form>" +
-        '<textarea rows="2" required aria-label="Your prediction" placeholder="Your prediction, in a few words"></textarea>' +
-        '<button class="button">Check my prediction</button></form>';
+    choices.length > 0 ? (
+      <ol class="answer-choices">{buttons}</ol>
+    ) : (
+      <form>
+        <textarea
+          rows={2}
+          required
+          aria-label="Your prediction"
+          placeholder="Your prediction, in a few words"
+        />
+        <button type="submit" class="button">
+          Check my prediction
+        </button>
+      </form>
+    );
   const explanation = render(answer?.tokens ?? []).replace(
     /<em>.*?<\/em>\s*(<strong>\(\w\)<\/strong>\s*)?/s,
     "",
   );
   const right = choices.findIndex((_, i) => getChoiceLetter(i) === answer?.letter);
-  return `<div class="predict" role="group" aria-label="Predict" data-right="${right}"><p class="eyebrow">Predict</p>
-${question}${input}<div class="explanation" tabindex="-1"></div><template>${explanation}</template></div>\n`;
+  return renderBlock(
+    <div class="predict" role="group" aria-label="Predict" data-right={right}>
+      <p class="eyebrow">Predict</p>
+      <RawHtml html={question} />
+      {input}
+      <div class="explanation" tabindex={-1} />
+      <template dangerouslySetInnerHTML={{ __html: explanation }} />
+    </div>,
+  );
 }

@@ -2,7 +2,9 @@
  * Divides a rendered chapter into pages. They share one HTML document, of which client/paging.ts shows one page at a
  * time. A link therefore needs no more than the anchor that works on GitHub, and turning a page doesn't reload the editor.
  */
+
 import { reflectionHeading } from "#engine/course/lessons.ts";
+import { extractText, renderBlock } from "./html.ts";
 
 /** One page of a chapter. */
 export interface ChapterPage {
@@ -10,7 +12,7 @@ export interface ChapterPage {
   readonly id: string;
   /** The short name for the top bar, such as "05.2". */
   readonly label: string;
-  /** The title as HTML, without the number of the part. */
+  /** The title as plain text, without the number of the part. */
   readonly title: string;
   /** The part that the page teaches, such as "05.2". */
   readonly part?: string;
@@ -28,9 +30,16 @@ const closingPages = new Map([
 
 /** Splits a chapter into its opening page, one page per part and per puzzle, and the closing pages, to which it adds any quiz. */
 export function splitChapter(name: string, html: string, hasQuiz: boolean): ChapterPage[] {
-  const quiz = `<h2 id="quiz">Quiz</h2>
-<p>Predict what happens next in a run, find a bug, or break a protocol. Questions come back for review after a few days.</p>
-<section class="quiz" data-chapter="${name}"></section>\n`;
+  const quiz = renderBlock(
+    <>
+      <h2 id="quiz">Quiz</h2>
+      <p>
+        Predict what happens next in a run, find a bug, or break a protocol. Questions come back for review
+        after a few days.
+      </p>
+      <section class="quiz" data-chapter={name} />
+    </>,
+  );
   const sections = html.replace(/(?=<h2 id="problems")|$/, hasQuiz ? quiz : "").split(/(?=<h2 id=")/);
   const pages: ChapterPage[] = [];
   for (const section of sections) {
@@ -90,7 +99,7 @@ export function splitGlossary(html: string): ChapterPage[] {
   const letterPages = groups.map(({ first, last, html: text }, i) => {
     const label = first === last ? first : `${first}–${last}`;
     const opening =
-      i === 0 ? introduction + heading : `<h2 id="letter-${first.toLowerCase()}">${label}</h2>\n`;
+      i === 0 ? introduction + heading : renderBlock(<h2 id={`letter-${first.toLowerCase()}`}>{label}</h2>);
     return { id: readHeading(opening).id, label, title: label, html: opening + text };
   });
   return [
@@ -102,8 +111,8 @@ export function splitGlossary(html: string): ChapterPage[] {
   ];
 }
 
-/** Returns the ID and the text, without tags, of the first heading in some HTML. */
+/** Returns the ID and the plain text of the first heading in some HTML. */
 export function readHeading(html: string): { id: string; text: string } {
   const [, id = "", content = ""] = /<h\d id="([^"]*)"[^>]*>(.*?)<\/h\d>/s.exec(html) ?? [];
-  return { id, text: content.replace(/<[^>]+>/g, "") };
+  return { id, text: extractText(content) };
 }

@@ -8,6 +8,7 @@ import { chapterPath, folders, statePath } from "#engine/course/paths.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { generatedPages } from "../pages/generated-pages.ts";
 import type { BookFiles } from "./cache.ts";
+import { addLinkPreview } from "./link-preview.tsx";
 import { type BundleChunk, buildManifest } from "./offline-manifest.ts";
 import { BookSite } from "./site.ts";
 
@@ -117,18 +118,6 @@ export async function addDatabaseSolution(
   files.set(`assets/${name}`, data);
   const tag = `<html data-solution data-postgres-data="${name}" `;
   files.set(`${slug}.html`, String(files.get(`${slug}.html`)).replace("<html ", tag));
-}
-
-function addLinkPreview(html: string, name: string, url: URL): string {
-  const base = url.href.replace(/\/?$/, "/").replaceAll("&", "&amp;");
-  return html.replace(
-    "</head>",
-    () => `<meta property="og:url" content="${base}${name === "index" ? "" : `${name}.html`}">
-<meta property="og:image" content="${base}preview.png">
-<meta property="og:image:alt" content="The book's cover, which shows a cluster of servers">
-<meta name="twitter:card" content="summary_large_image">
-</head>`,
-  );
 }
 
 /** Returns the licenses of the bundled fonts, which the Open Font License requires to accompany them. */

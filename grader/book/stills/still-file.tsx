@@ -2,11 +2,14 @@
  * A still is an SVG picture for GitHub and VS Code, which carries the HTML that it was drawn from. The book shows that
  * HTML instead of the picture, because it reflows as the live figure does, and so the page doesn't jump.
  */
+
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
+import { renderToString } from "preact-render-to-string";
 import { stillsFolder } from "#engine/course/live-figures.ts";
 import { chapterPath, folders, suiteFolders, suitePath } from "#engine/course/paths.ts";
+import { RawHtml } from "../pages/html.ts";
 
 /** What a still's picture was drawn from. Neither field depends on a browser or on fonts. */
 export interface StillSource {
@@ -64,6 +67,12 @@ export function insertStills(root: string, slug: string, html: string): string {
   return html.replace(/<figure data-live="([^"]+)">/g, (tag, figure: string) => {
     const still = readStillSource(getStillPath(root, slug, figure));
     if (!still) return tag;
-    return `${tag}<div class="figure-still" aria-hidden="true" inert><style>${readFigureStyles(root, slug)}</style>${still.frames}</div>`;
+    const frames = (
+      <div class="figure-still" aria-hidden="true" inert>
+        <style dangerouslySetInnerHTML={{ __html: readFigureStyles(root, slug) }} />
+        <RawHtml html={still.frames} />
+      </div>
+    );
+    return tag + renderToString(frames);
   });
 }

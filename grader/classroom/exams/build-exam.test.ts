@@ -9,6 +9,7 @@ import { buildExam, type Exam, type ExamRequest } from "./build-exam.ts";
 import { describeCoverage } from "./coverage.ts";
 import { countRepeats, listLegacyExams, readExamHistory, writeExam } from "./exam-folder.ts";
 import { parseOwnQuestions } from "./own-questions.ts";
+import { renderAnswerSheet, renderKey, renderPaper } from "./pages.tsx";
 import type { ExamChapter } from "./question-pool.ts";
 
 const seeds: number[] = [];
@@ -179,7 +180,7 @@ test("the files reveal no seed, a printed exam keeps its key, and a later exam c
   const everything = readdirSync(join(folder, "midterm")).map(read).join();
   const secrets = [request.secret, ...new Set(seeds.filter((seed) => seed > 4).map(String))];
   expect(secrets.filter((secret) => everything.includes(secret))).toEqual([]);
-  expect(read("version-B.html")).toContain("runs &lt;log&gt;");
+  expect(read("version-B.html")).toContain("runs &lt;log>");
   expect(read("answer-sheet.html").match(/<tr>/g)).toHaveLength(16);
   for (const giveaway of ['class="correct"', "Entries are consecutive"]) {
     expect(read("key.html")).toContain(giveaway);
@@ -209,4 +210,36 @@ test("the files reveal no seed, a printed exam keeps its key, and a later exam c
     "key.html",
     "version-A.html",
   ]);
+});
+
+test("an instructor's text is printed as text", () => {
+  const mark = (field: string) => `${field} Map<K, V> & "x"`;
+  const question = {
+    part: "90.1",
+    fingerprint: "",
+    answer: 0,
+    setting: mark("setting"),
+    code: [mark("code")],
+    run: [mark("run")],
+    question: mark("question"),
+    choices: [mark("choice")],
+    explanation: mark("explanation"),
+    next: [mark("next")],
+  };
+  const exam: Exam = { name: mark("name"), versions: [[question]] };
+  const key = renderKey(exam, mark("class"));
+  for (const field of [
+    "name",
+    "class",
+    "setting",
+    "code",
+    "run",
+    "question",
+    "choice",
+    "explanation",
+    "next",
+  ])
+    expect(key).toContain(`${field} Map&lt;K, V> &amp; &quot;x&quot;`);
+  for (const page of [key, renderPaper(exam, 0, mark("class")), renderAnswerSheet(exam, mark("class"))])
+    expect(page).not.toContain("Map<");
 });
