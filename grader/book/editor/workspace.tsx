@@ -163,13 +163,14 @@ type PaneProps = WorkspaceProps & { readonly model: ReturnType<typeof useWorkspa
 /** A verdict comes from a worker, and may be malformed. It must not stand between the reader and their code after a reload. */
 function GuardedWorkspace(props: WorkspaceProps) {
   const [error] = useErrorBoundary((thrown) => {
-    discardVerdict(props.rubric);
+    // The render that failed has yet to run its effects, one of which saves the verdict.
+    addEventListener("pagehide", () => discardVerdict(props.rubric));
     reportError(thrown);
   });
   if (!error) return <Workspace {...props} />;
   return (
     <RetryNotice
-      message="The editor has stopped, and has discarded its last result."
+      message="The editor has stopped, and will reopen without its last result."
       onRetry={() => location.reload()}
     />
   );
