@@ -52,14 +52,16 @@ export class ReplyRules {
         `${self} sent ${formatReply(reply)} with ID ${reply.id}, but has no such request`,
       );
     const { request, startMs, deadlineMs } = operation;
+    // A second reply with another outcome may be false, which is worse than being the second.
+    if (reply.type === "WriteReply" && reply.outcome !== operation.reply?.message.outcome)
+      this.#checkWriteReply(operation, reply);
     if (operation.reply)
       fail(
         anomalies.secondReply.of(request.key),
         `expected exactly one reply to ${formatRequest(request)}, ` +
           `got ${formatReply(operation.reply.message)}, and then ${formatReply(reply)}`,
       );
-    if (reply.type === "WriteReply") this.#checkWriteReply(operation, reply);
-    else if (reply.outcome === "ok") this.#checkReadReply(operation, reply);
+    if (reply.type === "ReadReply" && reply.outcome === "ok") this.#checkReadReply(operation, reply);
     if (reply.outcome !== "ok" && node.nowMs < deadlineMs)
       fail(
         anomalies.prematureTimeout.of(request.key),
