@@ -57,7 +57,7 @@ export class WriteAheadLog implements DurableLog {
    * oldest first. It may read and write as much as it likes.
    *
    * Safety: return every acknowledged batch, and nothing that wasn't appended.
-   * A false "corrupt" loses them all.
+   * A false "corrupt" or "failed", or an exception, loses them all.
    *
    * Safety: the result is final, whatever crashes follow. A batch that you
    * return counts as acknowledged, and one that you leave out never comes back.

@@ -121,8 +121,12 @@ export const { rules, anomalies } = defineRules({
       partialBatch: "Partial batch",
       garbledLog: "Garbled log",
       falseCorruption: "False report of corruption",
+      failedRecovery: "Failed recovery",
     },
-    specifics: { falseCorruption: "a log on an undamaged disk must recover every acknowledged batch" },
+    specifics: {
+      falseCorruption: "a log on an undamaged disk must recover every acknowledged batch",
+      failedRecovery: "a log on an undamaged disk must recover every acknowledged batch",
+    },
   },
   stableRecovery: {
     class: "safety",

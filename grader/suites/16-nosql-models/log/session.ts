@@ -1,6 +1,14 @@
 /* Runs a log for the life of one process, checks its results, and lists the states in which a fault could find it. */
-import { type AccountLine, assertThat, fail, setCallAccount } from "#engine/testkit/index.ts";
+import {
+  type AccountLine,
+  AssertionFailure,
+  assertThat,
+  fail,
+  isDeliberateError,
+  setCallAccount,
+} from "#engine/testkit/index.ts";
 import { resetStepBudget } from "#lib/exercise";
+import { formatAnomaly } from "#lib/sim";
 import { joinWords, pluralize } from "#lib/text";
 import { formatValue } from "#lib/trace";
 import type { Bytes, Exercise, LogEvent, LogSession } from "#protocol/16-nosql-models";
@@ -126,11 +134,39 @@ export function runSession(
     batches.length === 0 ? "" : `, and appends ${joinWords(batches.slice(0, 6).map(formatRecords))}`;
   // This is the account if the submission throws.
   setCallAccount([...state.account, { text: `a new process calls open()${plan}`, argument: session }]);
-  resetStepBudget();
-  const events = state.runLog(session);
+  const events = callLog(state, session);
   const follower = new SessionFollower(state, batches, session, options.listsWrites ?? false);
   for (const event of Array.isArray(events) ? events : []) follower.follow(event);
   return follower.finish();
+}
+
+/** Returns whether `open` must return at least one batch, unless a sync fails. */
+function mustRecover({ obligations: { allowed, isDamaged } }: LogState): boolean {
+  return !isDamaged && allowed.every((log) => log.length > 0);
+}
+
+/** Runs the submission. If `open` throws without a fault to excuse it, it will every time, and so its batches are lost. */
+function callLog(state: LogState, session: LogSession): LogEvent[] {
+  resetStepBudget();
+  try {
+    return state.runLog(session);
+  } catch (thrown) {
+    const error = thrown instanceof Error ? thrown : new Error(String(thrown));
+    if (!mustRecover(state) || !isDeliberateError(error)) throw thrown;
+    if (session.batches.length > 0 || session.failingSyncs.length > 0) {
+      // An append or a failed sync may be the cause, so try without them.
+      callLog(state, { ...session, batches: [], failingSyncs: [] });
+      throw thrown;
+    }
+    const text = `after ${state.situation}, with no sector damaged, open threw ${error.name}: ${error.message}`;
+    const failure = new AssertionFailure(
+      anomalies.failedRecovery,
+      formatAnomaly(anomalies.failedRecovery, text),
+    );
+    // The report finds the learner's line through the cause.
+    failure.cause = error;
+    throw failure;
+  }
 }
 
 /** Applies a session's events to the disk and to the obligations. */
@@ -242,7 +278,8 @@ class SessionFollower {
     const method = this.#batch ? "append" : "open";
     if (value === (this.#batch ? false : "failed")) {
       const text = `after ${situation}, ${method} returned ${JSON.stringify(value)}, but no sync of this process had failed`;
-      assertThat(this.#hasSyncFailed, anomalies.falseFailure, text);
+      const losesBatches = !this.#batch && mustRecover(this.#state);
+      assertThat(this.#hasSyncFailed, losesBatches ? anomalies.failedRecovery : anomalies.falseFailure, text);
     } else if (!this.#batch && value === "corrupt") {
       if (!obligations.isDamaged) failFalseCorruption(this.#state);
     } else {
