@@ -79,4 +79,4 @@ jobs:
       # Ubuntu restricts user namespaces even in an unconfined container.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: docker build -t workbook .
-      - run: docker run --rm --security-opt seccomp=unconfined --security-opt apparmor=unconfined workbook doctor
+      - run: docker run --rm --security-opt seccomp=unconfined --security-opt apparmor=unconfined workbook class doctor
