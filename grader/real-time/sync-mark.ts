@@ -18,7 +18,8 @@ export function encodeMark(positions: readonly DiskPosition[]): string {
 
 /** Returns the positions of a mark, or undefined if it is damaged. An empty one, which any disk satisfies, is the start. */
 export function decodeMark(text: string): readonly DiskPosition[] | undefined {
-  if (text === "") return [[0, ""]];
+  // A power cut after the first write can save the file's new length without its contents, which then read as zeros.
+  if (text === "" || text === "\0".repeat(markLength)) return [[0, ""]];
   try {
     const [positions] = JSON.parse(text);
     return encodeMark(positions) === text ? positions : undefined;
