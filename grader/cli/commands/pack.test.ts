@@ -38,7 +38,7 @@ test("packs the changed and added files, and names those that aren't graded", as
   expect(String(await files[0]?.read())).toBe(add);
   expect(hasErrors).toBe(false);
   expect(lines.join("\n")).toMatch(
-    /old\.ts \(1 line\)\nNot started.*counter\.ts\.\nIgnored .*old\.ts.*\nLeft out .*counter \(1\)\.ts/,
+    /old\.ts \(1 line\)\nNot started.*counter\.ts\.\nFor grading: Ignored .*old\.ts.*\nLeft out .*counter \(1\)\.ts/,
   );
 });
 

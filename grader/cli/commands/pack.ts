@@ -108,7 +108,7 @@ export async function packChapters(
       ([name, text]) => `  ${name} (${pluralize(text.trimEnd().split("\n").length, "line")})`,
     ),
     ...(stubs.length > 0 ? [`Not started, and so not included: ${stubs.join(", ")}.`] : []),
-    ...new Set(notes.map(({ text }) => text)),
+    ...new Set(notes.map(({ text }) => `For grading: ${text}`)),
     ...skipped,
     ...notices,
     "",
