@@ -1,9 +1,8 @@
 import { type SeedKey, selectKeyedSeeds } from "#engine/runner/seed-key.ts";
 import { defineTask } from "#engine/runner/task.ts";
 import { importSubmission, importTests } from "#engine/runner/worker/chapter-modules.ts";
-import type { SerializedError } from "#engine/runner/worker/explain-error.ts";
 import type { TestOutcome } from "#engine/runner/worker/journal.ts";
-import { beginTest, endTest } from "#engine/runner/worker/test-outcome.ts";
+import { runTest } from "#engine/runner/worker/test-outcome.ts";
 import { setInstanceWrapper } from "#engine/testkit/context/module-instances.ts";
 import { reportProgress } from "#engine/testkit/context/progress.ts";
 import { defaultSeed, setSettings } from "#engine/testkit/context/settings.ts";
@@ -36,15 +35,8 @@ export const wrappedSolutionTask = defineTask<WrappedRun, Outcomes>(
       const outcomes: Outcomes = [];
       for (const { name, run } of await importTests(chapter, part, wrap(solution))) {
         reportProgress(`"${name}" was running`);
-        const errors: SerializedError[] = [];
         selectKeyedSeeds(settings, part, name);
-        beginTest();
-        try {
-          await run();
-        } catch (error) {
-          errors.push(error as SerializedError);
-        }
-        outcomes.push([name, endTest(errors).outcome]);
+        outcomes.push([name, await runTest(run)]);
       }
       return outcomes;
     };

@@ -19,7 +19,7 @@ import { startTestMeter, stopTestMeter } from "./liveness/progress.ts";
  * A test ends with an outcome and a record of two events that fail it even if it threw nothing: reaching a `todo`, and
  * exceeding the step limit.
  */
-export interface TestEnd {
+interface TestEnd {
   readonly outcome: TestOutcome;
   /** The first `todo` that was reached, even if the submission caught the error. */
   readonly todo: ReachedTodo | undefined;
@@ -38,7 +38,7 @@ export function beginTest(): void {
 }
 
 /** Determines the outcome of a test from the errors that it threw and the state that it left. */
-export function endTest(errors: readonly SerializedError[]): TestEnd {
+function endTest(errors: readonly SerializedError[]): TestEnd {
   const [todo] = getReachedTodos();
   const runaway = takeRunaway();
   const plot = takeTestPlot();
