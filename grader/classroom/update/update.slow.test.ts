@@ -133,7 +133,9 @@ describe.each([
       /clash with your work.*\n.*b\.ts\nRead what changed in .*not-applied\.diff/,
     );
     expect(readAll(root)).toEqual({ ...wrap(getRelease(3)), ...getWork(3), ...ownFiles, ...edits });
-    expect(readText(root, backup, "not-applied.diff")).toContain("-   // Advice 2.\n+   // Advice 3.");
+    // A second backup at the same time must not overwrite the first.
+    const second = backup.replace("000Z", "001Z");
+    expect(readText(root, second, "not-applied.diff")).toContain("-   // Advice 2.\n+   // Advice 3.");
   });
 });
 
