@@ -224,7 +224,12 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     const container = await figure("19/console");
     return {
       container,
-      click: (name: string) => container.getByRole("button", { name, exact: true }).click(),
+      async click(name: string) {
+        // An experiment suggests its first statement only once it has looked for a saved database.
+        if (name === "Run")
+          await expect.poll(() => container.getByRole("textbox", { name: "SQL" }).inputValue()).not.toBe("");
+        await container.getByRole("button", { name, exact: true }).click();
+      },
       waitForReply: (text: string | RegExp) =>
         container.locator(".entry:last-child", { hasText: text }).waitFor(),
       async type(sql: string) {
