@@ -111,7 +111,7 @@ export class InvariantMonitor {
       case "HintAck":
         this.ackedHints.push(message);
         this.#holdersOf(message.key, message.version).add(node);
-        return;
+        return this.#recordHint(node, message.key, message.version);
       case "MerkleRows":
         for (const row of message.rows) this.#onRow(node, row);
         return;
@@ -172,7 +172,7 @@ export class InvariantMonitor {
 
   /** Returns whether a node has told anyone that it has this version or a newer one. */
   #isHolder(node: NodeId, key: string, version: Version): boolean {
-    const known = this.#known.get(`${node} ${key}`)?.version ?? this.#hintsReturned.get(`${node} ${key}`);
+    const known = this.#known.get(`${node} ${key}`)?.version ?? this.#newestHints.get(`${node} ${key}`);
     return this.#holdersOf(key, version).has(node) || (known !== undefined && !isOlder(known, version));
   }
 
@@ -191,11 +191,14 @@ export class InvariantMonitor {
     else if (!known.hasCrashed) known.threats.push(version);
   }
 
+  #recordHint(node: NodeId, key: string, version: Version): void {
+    const name = `${node} ${key}`;
+    if (isOlder(this.#newestHints.get(name), version)) this.#newestHints.set(name, version);
+  }
+
   #onReadResponse(node: NodeId, key: string, row: Row | null): void {
     if (!this.#config.replicas.includes(node)) {
-      const name = `${node} ${key}`;
-      if (row && isOlder(this.#hintsReturned.get(name), row.version))
-        this.#hintsReturned.set(name, row.version);
+      if (row) this.#recordHint(node, key, row.version);
       return;
     }
     const known = this.#known.get(`${node} ${key}`);
@@ -218,8 +221,8 @@ export class InvariantMonitor {
     return this.#newestTombstone.has(key) && !isOlder(this.#newestTombstone.get(key), version);
   }
 
-  /** The newest version that each fallback node has returned. It may later hand that hint off and forget it. */
-  readonly #hintsReturned = new Map<string, Version>();
+  /** The newest version that each fallback node has acknowledged or returned. It may later hand that hint off and forget it. */
+  readonly #newestHints = new Map<string, Version>();
   readonly #newestTombstone = new Map<string, Version>();
   readonly #failed = new Set<number>();
   readonly #repliedIds = new Set<number>();
