@@ -104,7 +104,7 @@ describe.skipIf(skipReason !== undefined)("on Windows", () => {
     const output = await run(`npm run reset .\\exercises\\${slug}\\hash.ts`, 0);
     const [backup = "no backup"] = /\.workbook\/backups\/[\w-]+/.exec(output) ?? [];
     expect(readFileSync(machine.coursePath(exercise), "utf8")).toBe(stub);
-    expect(readFileSync(machine.coursePath(backup, slug, "hash.ts"), "utf8")).toContain(
+    expect(readFileSync(machine.coursePath(backup, exercise), "utf8")).toContain(
       solution.replaceAll("\n", "\r\n"),
     );
   });
