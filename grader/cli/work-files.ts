@@ -39,7 +39,7 @@ export function readWorkFiles(root: string, folders: readonly string[]) {
       if (text !== undefined && !problem) files.set(path, text);
       else
         skipped.push(
-          `Left out ${path}, because ${problem ?? `it isn't a text file of at most ${maxFileBytes / 1e6} MB`}.`,
+          `Left out ${path}, because ${problem ?? `it isn't plain text of at most ${maxFileBytes / 1e6} MB`}.`,
         );
     }
   };

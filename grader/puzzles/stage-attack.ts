@@ -108,7 +108,7 @@ function stall(trial: TrialGame, timer: Move, count: number, fate: "drop" | "del
   return trial;
 }
 
-/** Delivers what is waiting, oldest first, since a harm counts only once someone hears of it. */
+/** Delivers what is waiting, oldest first, since a harm counts only once someone learns of it. */
 function drain(trial: TrialGame): TrialGame {
   for (let count = 0; count < maxRandomMoves; count++)
     if (!trial.listWaiting("deliver").some((move) => trial.play(move))) break;

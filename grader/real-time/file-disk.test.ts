@@ -148,14 +148,14 @@ test("refuses an older file, even a longer one, and the same writes from another
   expect(openAs(last)).toEqual({ value: "c" });
 });
 
-test("opens a file whose first mark a power cut left as zeros, and protects it from then on", () => {
+test("opens a file whose first mark a power cut left as zeros, and protects it afterward", () => {
   const { markPath, versions, last, openAs } = writeMarked("n5", ["a", "b"]);
   writeFileSync(markPath, readFileSync(markPath).fill(0));
   expect(openAs(last)).toEqual({ value: "b" });
   expect(() => openAs(versions[0]!)).toThrow("truncated or replaced");
 });
 
-test("opens a file that has never had a mark, and protects it from then on", () => {
+test("opens a file that has never had a mark, and protects it afterward", () => {
   const { bytes } = writeBalances("n4");
   const { last, openAs } = writeMarked("n4", []);
   expect(() => openAs(bytes.subarray(0, bytes.length / 3))).toThrow("truncated or replaced");

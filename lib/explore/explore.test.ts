@@ -118,7 +118,7 @@ test("applies budgets globally, per node and per timer kind", () => {
   expect(summary).toBe(
     "Visited every state reachable with 1 crash, 2 timers of kind tick on n1, " +
       "and any loss, delay, duplication or reordering of messages. " +
-      "Clocks stood still, each random choice had one outcome, and state outside the nodes' fields was only spot-checked.",
+      "Clocks were frozen, each random choice had one outcome, and state outside the nodes' fields was only spot-checked.",
   );
 });
 

@@ -88,7 +88,7 @@ export function buildResult(
       const conditions = `with ${budgetText}, and any loss, delay, duplication or reordering of messages${exception}`;
       const caveat = options.trustsFields
         ? ""
-        : " Clocks stood still, each random choice had one outcome, and state outside the nodes' fields was only spot-checked.";
+        : " Clocks were frozen, each random choice had one outcome, and state outside the nodes' fields was only spot-checked.";
       return { stopped: "complete", summary: `Visited every state reachable ${conditions}.${caveat}` };
     }
     case "violation": {

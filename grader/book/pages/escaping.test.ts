@@ -38,11 +38,11 @@ const chapter: CourseChapter = {
 const course = [chapter, { name: "guide", title: mark("guide"), manifest: {}, hasQuiz: false, parts: [] }];
 const contentsFields = ["title", "section", "guide"];
 
-test("the cover shows authors' text as text", () => {
+test("the cover shows authors' text literally", () => {
   expectEscaped(renderCover(course, "", ""), [...contentsFields, "summary", "invitation"]);
 });
 
-test("a chapter shows authors' text as text", () => {
+test("a chapter shows authors' text literally", () => {
   const blocks = {
     heading: `# 01 ${mark("heading")}`,
     subtitle: mark("subtitle"),
@@ -60,7 +60,7 @@ test("a chapter shows authors' text as text", () => {
   expectEscaped(html, [...contentsFields, ...Object.keys(blocks), "term", "file", "deadline"]);
 });
 
-test("the list of lectures shows authors' text as text", () => {
+test("the list of lectures shows authors' text literally", () => {
   const html = renderLectureList(course, [
     { weekCount: 10, number: 1, theme: mark("theme"), chapters: [], excerpt: ["01", mark("excerpt")] },
   ]);

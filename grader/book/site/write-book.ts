@@ -94,7 +94,7 @@ async function collectFiles(
   if (url) files.set("preview.png", readFileSync(join(root, folders.book, "client/preview.png")));
   const manifest = buildManifest(files, new Map(Object.entries(chunks)), slugs);
   files.set("offline.json", JSON.stringify(manifest));
-  // client/service-worker.ts checks its cache against these. They also make a browser install it anew for each edition.
+  // client/service-worker.ts checks its cache against these. They also make a browser reinstall it for each edition.
   const hashes = [...files].map(([path, content]) =>
     createHash("sha256").update(`${path}\n`).update(content).digest("base64").slice(0, 16),
   );

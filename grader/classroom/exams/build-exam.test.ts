@@ -212,7 +212,7 @@ test("the files reveal no seed, a printed exam keeps its key, and a later exam c
   ]);
 });
 
-test("an instructor's text is printed as text", () => {
+test("an instructor's text is printed literally", () => {
   const mark = (field: string) => `${field} Map<K, V> & "x"`;
   const question = {
     part: "90.1",

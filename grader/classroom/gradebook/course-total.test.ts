@@ -111,7 +111,7 @@ test("every report agrees with the totals that were computed by hand", async () 
     expect(readReport(file)).toMatch(/^(?!.*hospital).*excused/s);
 });
 
-test("less than half of the supervised points is flagged beside the total in every report", async () => {
+test("less than half of the supervised points is flagged next to the total in every report", async () => {
   for (const login of ["ada", "bob", "cy"])
     for (const chapter of [first, second]) submit(login, chapter, 10, 0);
   const excused = [{ for: "cy", from: ["exam"], reason: "Ill." }];

@@ -105,7 +105,7 @@ export function formatCourseTotal({ percent, minPercent, awaited }: CourseTotal)
 /** The share of the supervised points that the syllabus requires for a pass. */
 const minSupervisedPercent = 50;
 
-/** Returns the warning to show beside a total if the supervised marks are all in, and too low for a pass. */
+/** Returns the warning to show next to a total if the supervised marks are all in, and too low for a pass. */
 export function flagSupervisedWork(course: CourseTotal | undefined): string | undefined {
   const percent = course?.supervisedPercent;
   if (percent === undefined || percent >= minSupervisedPercent) return undefined;

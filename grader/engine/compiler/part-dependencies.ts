@@ -84,7 +84,7 @@ export class ModuleGraph {
     const loading = imported
       .flatMap((file) => this.#list(file))
       .filter((piece) => piece.runsOnLoad || this.#isNewLibraryImport(piece));
-    // Another part's file fails by itself, so what it does while loading matters only if that touches these files.
+    // Another part's file fails on its own, so what it does while loading matters only if that touches these files.
     const meddling = relevant
       .filter((file) => !imported.includes(file))
       .flatMap((file) => this.#list(file))

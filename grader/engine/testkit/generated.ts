@@ -37,7 +37,7 @@ export interface ModelOptions extends PropertyOptions {
  * Calls `property` once per seed, and fails the test if a run throws. It reports the first safety violation, or else the
  * first failure. That carries its seed, so that `grader/engine/replay` can shrink it and list its calls to the submission.
  *
- * After a lesser failure it may return, so that the test's other checks can still find a safety violation. The test fails all the same.
+ * After a lesser failure it may return, so that the test's other checks can still find a safety violation. The test still fails.
  *
  * A run must depend only on `random`, and so must create all of its state itself.
  *

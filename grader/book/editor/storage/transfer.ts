@@ -102,7 +102,7 @@ async function planImport(slug: string, uploads: readonly File[]) {
     // The old text only moves, to a backup.
     length += JSON.stringify([path, text, workspace.stub(file)]).length;
   }
-  // Where storage is blocked, an import is the only way to go on with downloaded work.
+  // Where storage is blocked, an import is the only way to resume downloaded work.
   if (hasRoom(0) && !hasRoom(length + reservedLength))
     throw new Error(
       "Your browser's storage for this site has no room for it. In a clone, use npm run unpack.",
