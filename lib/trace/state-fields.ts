@@ -9,10 +9,12 @@ export type InspectedFields = readonly (readonly [name: string, value: unknown])
  */
 export function inspectFields(node: object | undefined): InspectedFields {
   if (node === undefined) return [];
-  return listShownFields(node).map(([name, value]) => [
-    name,
-    replaceAliases(inspectState({ value }, { repeatsSmallValues: true }).fields.value),
-  ]);
+  return listShownFields(node).map(([name, value]) => [name, inspectField(value)]);
+}
+
+/** Copies the value of one field for display. */
+export function inspectField(value: unknown): unknown {
+  return replaceAliases(inspectState({ value }, { repeatsSmallValues: true }).fields.value);
 }
 
 /** Replaces the remaining repeated references by a placeholder. They are cycles, or too large to repeat. */

@@ -1,6 +1,6 @@
-import type { DiskImage, Json } from "#lib/sim";
+import { type DiskImage, type Json, listShownFields } from "#lib/sim";
 import { shareUnchanged } from "./recording/json-changes.ts";
-import { inspectFields } from "./state-fields.ts";
+import { inspectField } from "./state-fields.ts";
 
 /** A change that one event made to one field of a node's memory or disk. */
 export interface StateChange {
@@ -16,38 +16,86 @@ export interface StateChange {
   readonly value: unknown;
 }
 
+type Fields = ReadonlyMap<string, unknown>;
+
+/** What was recorded of a node at its latest event. */
+interface TrackedNode {
+  readonly row: number;
+  readonly node: object | undefined;
+  readonly memory: Fields;
+  readonly disk: Fields;
+  readonly eventCount: number;
+  /** The fields that have changed while the node was running. */
+  readonly changedFields: Set<string>;
+}
+
+/** The number of a node's events after which a sparse tracker stops waiting for an object's first change. */
+const maxWatchedEvents = 200;
+
 /** Computes state changes by comparing a node's memory and disk after each event with their previous contents. */
 export class StateTracker {
-  readonly changes: StateChange[] = [];
-  readonly #memories = new Map<string, Map<string, unknown>>();
-  readonly #disks = new Map<string, Map<string, Json>>();
+  readonly #changes: StateChange[] = [];
+  readonly #nodes = new Map<string, TrackedNode>();
+  readonly #isSparse: boolean;
 
-  record(row: number, actor: string, node: object | undefined, disk: DiskImage): void {
-    const before = this.#memories.get(actor);
-    const memory = new Map<string, unknown>();
-    for (const [name, value] of inspectFields(node))
-      memory.set(name, shareUnchanged(before?.get(name), value));
-    this.#recordChanges(row, actor, "memory", before, memory);
-    this.#memories.set(actor, memory);
-    const contents = flattenDisk(disk);
-    this.#recordChanges(row, actor, "disk", this.#disks.get(actor), contents);
-    this.#disks.set(actor, contents);
+  /** @param isSparse Whether to skip the values that an object in memory has between its first change and its last. */
+  constructor(isSparse: boolean) {
+    this.#isSparse = isSparse;
   }
 
-  /** Compares with `!==`, which is enough, because unchanged values keep their identity. */
-  #recordChanges(
-    row: number,
-    actor: string,
-    where: StateChange["where"],
-    before: ReadonlyMap<string, unknown> | undefined,
-    after: ReadonlyMap<string, unknown>,
-  ): void {
-    for (const [field, value] of after) {
-      if (before?.get(field) !== value) this.changes.push({ row, actor, where, field, value });
+  /** Lists the changes in row order. Those that were skipped are attributed to their node's latest event. */
+  listChanges(): readonly StateChange[] {
+    if (!this.#isSparse) return this.#changes;
+    const skipped = [...this.#nodes].flatMap(([actor, { row, node, memory }]) => [
+      ...compareFields({ row, actor, where: "memory" }, memory, copyMemory(node, memory)),
+    ]);
+    return [...this.#changes, ...skipped].sort((a, b) => a.row - b.row);
+  }
+
+  record(row: number, actor: string, node: object | undefined, image: DiskImage): void {
+    const before = this.#nodes.get(actor);
+    const eventCount = (before?.eventCount ?? 0) + 1;
+    const changedFields = before?.changedFields ?? new Set<string>();
+    const isSkipped = (field: string) =>
+      this.#isSparse && (changedFields.has(field) || eventCount > maxWatchedEvents);
+    const memory = copyMemory(node, before?.memory, isSkipped);
+    for (const change of compareFields({ row, actor, where: "memory" }, before?.memory, memory)) {
+      this.#changes.push(change);
+      if (node && before?.node) changedFields.add(change.field);
     }
-    for (const field of before?.keys() ?? []) {
-      if (!after.has(field)) this.changes.push({ row, actor, where, field, value: undefined });
-    }
+    const disk = flattenDisk(image);
+    for (const change of compareFields({ row, actor, where: "disk" }, before?.disk, disk))
+      this.#changes.push(change);
+    this.#nodes.set(actor, { row, node, memory, disk, eventCount, changedFields });
+  }
+}
+
+/** Copies a node's fields. One that holds an object keeps its previous value if `isSkipped` says so. */
+function copyMemory(
+  node: object | undefined,
+  before: Fields | undefined,
+  isSkipped?: (field: string) => boolean,
+): Fields {
+  const memory = new Map<string, unknown>();
+  for (const [field, value] of node ? listShownFields(node) : []) {
+    const previous = before?.get(field);
+    const isKept = typeof value === "object" && value !== null && before?.has(field) && isSkipped?.(field);
+    memory.set(field, isKept ? previous : shareUnchanged(previous, inspectField(value)));
+  }
+  return memory;
+}
+
+/** Compares with `!==`, which is enough, because unchanged values keep their identity. */
+function* compareFields(
+  { row, actor, where }: Pick<StateChange, "row" | "actor" | "where">,
+  before: Fields | undefined,
+  after: Fields,
+): Generator<StateChange> {
+  for (const [field, value] of after) {
+    if (before?.get(field) !== value) yield { row, actor, where, field, value };
+  }
+  for (const field of before?.keys() ?? []) {
+    if (!after.has(field)) yield { row, actor, where, field, value: undefined };
   }
 }
 

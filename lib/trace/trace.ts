@@ -125,15 +125,16 @@ export class Trace implements Recorder {
    * Creates an empty trace.
    *
    * @param options Set `states` to also record each node's memory and disk after every event. This makes a run several
-   * times slower, so it is off by default.
+   * times slower, so it is off by default. `"latest"` is cheaper, and suits a view of only the run's latest state: once a
+   * field that holds an object has changed, or has long stayed the same, it is copied only when `states` is read.
    */
-  constructor(options: { readonly states?: boolean } = {}) {
-    this.#states = options.states ? new StateTracker() : undefined;
+  constructor(options: { readonly states?: boolean | "latest" } = {}) {
+    this.#states = options.states ? new StateTracker(options.states === "latest") : undefined;
   }
 
-  /** The changes to node state, in row order. Empty unless the trace was created with `states: true`. */
+  /** The changes to node state, in row order. Empty unless the trace was created with `states`. */
   get states(): readonly StateChange[] {
-    return this.#states?.changes ?? [];
+    return this.#states?.listChanges() ?? [];
   }
 
   /** Appends a row and returns its number. The simulator calls this; see {@link TraceRow} for the parameters. */

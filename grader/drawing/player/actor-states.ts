@@ -63,6 +63,37 @@ export function findLatest<Item>(
 const emptyDisk: DiskContents = { records: {}, log: [], logStart: 0 };
 const maxRecentKeys = 8;
 
+/** A disk's records after a write. They are assembled on demand, since a copy for each write would take quadratic time. */
+interface RecordsVersion {
+  readonly previous?: RecordsVersion;
+  readonly set?: DiskContents["records"] | undefined;
+  readonly deleted?: readonly string[];
+  contents?: DiskContents["records"];
+}
+
+function assembleRecords(version: RecordsVersion): DiskContents["records"] {
+  const writes: RecordsVersion[] = [];
+  let base = version;
+  for (; !base.contents && base.previous; base = base.previous) writes.push(base);
+  const records = new Map(Object.entries(base.contents ?? {}));
+  for (const { set = {}, deleted = [] } of writes.reverse()) {
+    for (const [key, value] of Object.entries(set)) records.set(key, value);
+    for (const key of deleted) records.delete(key);
+  }
+  return Object.fromEntries(records);
+}
+
+function createDisk(version: RecordsVersion, log: DiskContents["log"], logStart: number): DiskContents {
+  return {
+    get records() {
+      version.contents ??= assembleRecords(version);
+      return version.contents;
+    },
+    log,
+    logStart,
+  };
+}
+
 /** Follows one actor through a run. */
 class ActorReplay {
   readonly #actor: RecordedActor;
@@ -77,6 +108,7 @@ class ActorReplay {
   #durable = emptyDisk;
   /** The disk as the node sees it, with its unsynced writes. */
   #written = emptyDisk;
+  #records: RecordsVersion = { contents: emptyDisk.records };
   #unsynced: SceneData = {};
   #recentKeys: readonly string[] = [];
   /** The state after the latest event. */
@@ -103,18 +135,18 @@ class ActorReplay {
     if (kind === "sync" || kind === "crash") {
       this.#durable = kind === "sync" ? this.#written : (disk ?? this.#durable);
       this.#written = this.#durable;
+      if (kind === "crash") this.#records = { contents: this.#durable.records };
       this.#unsynced = {};
     }
     this.state = this.#takeSnapshot(ms);
   }
 
   #write(change: DiskWrite): void {
-    const { records, log, logStart } = this.#written;
+    const { log, logStart } = this.#written;
     if (change.write === "set" || change.write === "delete") {
       const [set, deleted] = change.write === "set" ? [change.records, []] : [change.set, change.records];
-      const kept: Record<string, unknown> = { ...records, ...set };
-      for (const key of deleted) delete kept[key];
-      this.#written = { records: kept, log, logStart };
+      this.#records = { previous: this.#records, set, deleted };
+      this.#written = createDisk(this.#records, log, logStart);
       this.#unsynced = {
         ...this.#unsynced,
         ...Object.fromEntries(deleted.map((key) => [key, null])),
@@ -122,17 +154,18 @@ class ActorReplay {
       };
       this.#recentKeys = [...new Set([...Object.keys(set), ...this.#recentKeys])].slice(0, maxRecentKeys);
     } else if (change.write === "append") {
-      this.#written = { records, log: [...log, change.entry], logStart };
+      this.#written = createDisk(this.#records, [...log, change.entry], logStart);
     } else {
       const position = Math.max(0, change.index - logStart);
       this.#written =
         change.write === "truncate"
-          ? { records, log: log.slice(0, position), logStart }
-          : { records, log: log.slice(position), logStart: logStart + position };
+          ? createDisk(this.#records, log.slice(0, position), logStart)
+          : createDisk(this.#records, log.slice(position), logStart + position);
     }
   }
 
   #takeSnapshot(ms: number): ReplayedState {
+    const { id, kind, host } = this.#actor;
     const sent = this.#sent;
     const received = this.#received;
     const durable = this.#durable;
@@ -140,21 +173,25 @@ class ActorReplay {
     const receivedCount = received.length;
     const { log, logStart } = this.#written;
     return {
-      ...this.#actor,
+      id,
+      kind,
       isUp: this.#isUp,
       isPaused: this.#isPaused,
       memory: this.#memory,
       durable,
       written: this.#written,
-      disk: durable.records,
       unsynced: this.#unsynced,
       recentKeys: this.#recentKeys,
       log: log as readonly SceneData[],
       logStart,
       sentBeforeCrash: this.#sentBeforeCrash,
       receivedBeforeCrash: this.#receivedBeforeCrash,
+      ...(host !== undefined && { host }),
       operation: findOperation(this.#operations, ms),
       // These are computed on demand, since doing it for every event would take quadratic time.
+      get disk() {
+        return durable.records;
+      },
       get durableLogLength() {
         const first = log.findIndex((entry, i) => entry !== durable.log[i + logStart - durable.logStart]);
         return first < 0 ? log.length : first;

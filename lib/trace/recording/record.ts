@@ -44,7 +44,7 @@ export function recordRun<Impl>(scenario: Scenario<Impl>, impl: Impl, options: R
 
 /**
  * Converts a trace to a recording. The trace may come from a simulation, from the model checker, or from a test that
- * drives one node and plays its peers. Memory is included only if the trace was created with `states: true`.
+ * drives one node and plays its peers. Memory is included only if the trace was created with `states`.
  *
  * @example
  * const trace = new Trace({ states: true });

@@ -98,7 +98,8 @@ class EventList {
 function addStates(trace: Trace, findEvent: (row: number) => DraftEvent | undefined): void {
   const nodes = new Map<string, Record<"memory" | "disk", Map<string, unknown>>>();
   const simplified = new WeakMap<object, unknown>();
-  for (const [i, { row, actor, where, field, value }] of trace.states.entries()) {
+  const { states } = trace;
+  for (const [i, { row, actor, where, field, value }] of states.entries()) {
     const node = nodes.get(actor) ?? { memory: new Map(), disk: new Map() };
     nodes.set(actor, node);
     const before = node[where].get(field);
@@ -107,7 +108,7 @@ function addStates(trace: Trace, findEvent: (row: number) => DraftEvent | undefi
     else node[where].set(field, after);
     const event = findEvent(row);
     if (event?.kind === "crash") {
-      if (where === "disk" && trace.states[i + 1]?.row !== row) event.disk = toDiskContents(node.disk);
+      if (where === "disk" && states[i + 1]?.row !== row) event.disk = toDiskContents(node.disk);
     } else if (event && where === "memory") {
       const changes: JsonChange[] = listChanges(before, after, [field.replace(/^#/, "")]);
       if (changes.length > 0) event.memory = [...(event.memory ?? []), ...changes];

@@ -22,7 +22,7 @@ export interface PositionRequest {
 /** A run after its moves. */
 export interface TakeoverPosition extends BoardOffer, Pick<OriginalRun, "judgesMoves" | "setup"> {
   readonly played: MoveReplay;
-  /** The whole run so far. */
+  /** The whole run so far. Unless it was finished, the nodes' memory is exact only at its end. */
   readonly recording: Recording;
   /** The index in the recording of the latest move's first event. */
   readonly firstIndex: number;

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createTestFile } from "#book/server/local-api.ts";
+import { replayEvents } from "#drawing/player/actor-states.ts";
 import { readSubmissionSource } from "#engine/compiler/compile-folder.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { checkMoves } from "#engine/replay/check-moves.ts";
@@ -76,6 +77,25 @@ test.each(["", read])("saving the moves `%s` says whether the test passes", asyn
   const wrong = await play(await open('throw new Error("oops");'), moves, "save");
   expect(wrong.savedOutcome?.status).toBe("failed");
   expect((await play(await open(), moves, "save")).savedOutcome?.status).toBe("passed");
+});
+
+test("a position has the latest memory, and only a finished run has all of its history", async () => {
+  const session = await open("if (from !== ctx.self) (this.writes ??= []).push(from);");
+  const visit = async (mode: PositionRequest["mode"]) => {
+    const played = { replay: "04/fault-free:1", eventCount: 300, moves: [] };
+    const { recording } = (await session.getPosition({ played, mode })) as TakeoverPosition;
+    const events = replayEvents(recording).filter(({ actor }) => actor === "n1");
+    const writes = events.filter(
+      ({ kind, message }) => kind === "message" && message.type === "ReplicaWrite",
+    );
+    expect(writes.length).toBeGreaterThan(2);
+    expect(events.at(-1)?.now.memory.writes).toEqual(writes.map(({ peer }) => peer));
+    const copies = events.filter(({ memory }) => memory?.some(([[field]]) => field === "writes"));
+    return { writes, copies };
+  };
+  expect((await visit("play")).copies).toHaveLength(2);
+  const { writes, copies } = await visit("finish");
+  expect(copies).toHaveLength(writes.length);
 });
 
 test("the simulator can finish the run", async () => {

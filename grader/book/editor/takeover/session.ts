@@ -28,7 +28,7 @@ interface LiveRun {
 
 /** Laying out a longer recording would stall the page. */
 const maxRecordedEvents = 6_000;
-/** Copying the nodes' memory after more events than this would make every move take seconds. */
+/** Copying the nodes' memory after more events than this would hold up the playback of a finished run. */
 const maxEventsWithMemory = 5_000;
 
 /** Keeps the latest run alive, so that a further move of the player's costs only its own events. Anything else replays from the start. */
@@ -60,9 +60,7 @@ export class TakeoverSession {
         : await this.#depart(original, { played, mode }, onMove);
       if (mode !== "save") return position;
       const savesMoves = !isFollowing && original.judgesMoves;
-      const { failure } = savesMoves
-        ? await this.#depart(original, { played, mode: "finish" }, onMove)
-        : original;
+      const failure = savesMoves ? await this.#finish(original, played, onMove) : original.failure;
       return { ...position, savedOutcome: failure ?? { status: "passed", message: "" } };
     } catch (error) {
       this.#live = undefined;
@@ -135,12 +133,11 @@ export class TakeoverSession {
     { played, mode }: PositionRequest,
     onMove: (index: number) => void,
   ): Promise<TakeoverPosition> {
+    // The board shows only the latest state, whereas a finished run can be inspected at any event.
+    if (mode === "finish")
+      this.#live = await this.#start(original, played, played.eventCount <= maxEventsWithMemory);
     const { driver, trace, moveRows, skipped } = await this.#play(original, played, onMove);
-    if (mode === "finish") {
-      this.#live = undefined;
-      onMove(played.moves.length);
-      driver.runToEnd();
-    }
+    if (mode === "finish") await this.#finish(original, played, onMove);
     const whole = buildRecording(trace, { failure: driver.failure, virtualMs: driver.now });
     const recording = mode === "finish" ? shorten(whole) : whole;
     const firstIndex = findRowIndex(recording, moveRows.at(-1));
@@ -160,6 +157,15 @@ export class TakeoverSession {
     };
   }
 
+  /** Lets the simulator finish the run after the moves, and returns its failure, if any. */
+  async #finish(original: OriginalRun, played: MoveReplay, onMove: (index: number) => void) {
+    const { driver } = await this.#play(original, played, onMove);
+    this.#live = undefined;
+    onMove(played.moves.length);
+    driver.runToEnd();
+    return driver.failure && explainFailure(driver.failure);
+  }
+
   #describeRun(
     original: OriginalRun,
     { played, recording, firstIndex }: Pick<TakeoverPosition, "played" | "recording" | "firstIndex">,
@@ -171,11 +177,13 @@ export class TakeoverSession {
       ? []
       : original.record(played.eventCount).actors.filter(({ kind }) => kind !== "server");
     const actors = [...new Map([...peers, ...recording.actors].map((actor) => [actor.id, actor])).values()];
+    // The cast and the caption share one recording, so that its events are replayed only once.
+    const shown = { ...recording, actors };
     return {
       judgesMoves,
       setup,
-      cast: describeCast(judgesMoves ? recording : { ...recording, actors }, this.#scene),
-      caption: narrateSince(recording, firstIndex, latest),
+      cast: describeCast(shown, this.#scene),
+      caption: narrateSince(shown, firstIndex, latest),
       sent: judgesMoves ? [] : listSentSince(recording, firstIndex),
     };
   }
@@ -184,7 +192,7 @@ export class TakeoverSession {
     const known = this.#live?.played;
     const start = { ...played, moves: played.moves.slice(0, known?.moves.length) };
     const isContinued = known && formatMoveReplay(known) === formatMoveReplay(start);
-    const live = (isContinued && this.#live) || (await this.#start(original, played));
+    const live = (isContinued && this.#live) || (await this.#start(original, played, "latest"));
     this.#live = live;
     this.#trace = live.trace;
     for (const [index, move] of played.moves.entries()) {
@@ -197,8 +205,8 @@ export class TakeoverSession {
     return live;
   }
 
-  async #start(original: OriginalRun, played: MoveReplay): Promise<LiveRun> {
-    const trace = new Trace({ states: played.eventCount <= maxEventsWithMemory });
+  async #start(original: OriginalRun, played: MoveReplay, states: boolean | "latest"): Promise<LiveRun> {
+    const trace = new Trace({ states });
     this.#trace = trace;
     return {
       driver: await original.takeOver(played.eventCount, trace),
