@@ -196,7 +196,7 @@ export function useCodeEditor(
     workspace.onExternalChange(reload);
     // The compilers are large downloads, which someone who is only reading doesn't need.
     const startWorkers = () => {
-      warmUp();
+      warmUp(workspace.toSource());
       language.start();
       editor.current?.checkTypes();
     };

@@ -4,8 +4,8 @@
  */
 
 import { findScene } from "#drawing/find-scene.ts";
-import { compileFiles, listLocations } from "#engine/compiler/compile-files.ts";
-import type { CompiledSubmission, SubmissionSource } from "#engine/compiler/submission.ts";
+import { CompilerError, compileFiles, listLocations } from "#engine/compiler/compile-files.ts";
+import type { CompiledFile, CompiledSubmission, SubmissionSource } from "#engine/compiler/submission.ts";
 import { diagnosePart } from "#engine/replay/diagnosis/diagnose-part.ts";
 import type { Diagnosis, DiagnosisRequest } from "#engine/replay/diagnosis/request.ts";
 import type { PassingRun, PassingRunRequest } from "#engine/replay/passing-run.ts";
@@ -24,8 +24,9 @@ import type { LocationEvent } from "./last-location.ts";
 import { getSubmission, setSubmission } from "./submission.ts";
 import { loadSwc } from "./swc-shim.ts";
 
-/** A request from the page. The first one must be "load". */
+/** A request from the page. Only "precompile" may come before "load". */
 export type BrowserWorkerRequest =
+  | { readonly type: "precompile"; readonly source: SubmissionSource }
   | { readonly type: "load"; readonly source: SubmissionSource; readonly settings: RunSettings }
   | { readonly type: "grade"; readonly part: string; readonly finished: readonly string[] }
   | { readonly type: "diagnose"; readonly request: DiagnosisRequest }
@@ -55,6 +56,7 @@ const post = (event: BrowserWorkerEvent) => scope.postMessage(event);
 const postOutput = (line: string) => post({ event: "output", line });
 const postProgress = (progress: string | undefined) => post({ event: "progress", progress });
 
+const compiledFiles = new Map<string, CompiledFile>();
 let slug = "";
 let takeover: TakeoverSession | undefined;
 let queue: Promise<unknown> = Promise.resolve();
@@ -74,7 +76,8 @@ loadSwc();
 post({ event: "ready" });
 
 async function handleRequest(request: BrowserWorkerRequest): Promise<void> {
-  if (request.type === "load") await load(request.source, request.settings);
+  if (request.type === "precompile") precompile(request.source);
+  else if (request.type === "load") await load(request.source, request.settings);
   else if (request.type === "grade") await gradePart(request.part, new Set(request.finished));
   else if (request.type === "capture")
     post({ event: "captured", lines: await captureFailureOutput(request.failure, slug) });
@@ -92,6 +95,16 @@ async function handleRequest(request: BrowserWorkerRequest): Promise<void> {
   }
 }
 
+/** Compiles an earlier version of the submission without running it, so that "load" has to compile only the edited files. */
+function precompile(source: SubmissionSource): void {
+  try {
+    compileFiles(source, compiledFiles);
+  } catch (error) {
+    // If the file is still the same by then, "load" reports this.
+    if (!(error instanceof CompilerError)) throw error;
+  }
+}
+
 async function load(source: SubmissionSource, settings: RunSettings): Promise<void> {
   const start = performance.now();
   slug = source.slug;
@@ -99,7 +112,7 @@ async function load(source: SubmissionSource, settings: RunSettings): Promise<vo
   setOutputListener(postOutput);
   setProgressListener(postProgress);
   setLoadingListener((file) => post({ event: "loading", file }));
-  const compiled = compileFiles(source);
+  const compiled = compileFiles(source, compiledFiles);
   post({ event: "compiled", todos: compiled.todos, ...(compiled.layers && { layers: compiled.layers }) });
   setSubmission(await instantiate(compiled));
   post({ event: "loaded", ms: performance.now() - start, locations: listLocations(compiled) });

@@ -30,9 +30,10 @@ export function startReplayWorker(source: SubmissionSource): WorkerClient {
 /** A worker started in advance, so that grading doesn't have to wait for one to load. */
 let spareWorker: WorkerClient | undefined;
 
-/** Starts a spare worker if there isn't one. */
-export function warmUp(): void {
+/** Starts a spare worker if there isn't one. `source` is the code that it will probably get an edited version of. */
+export function warmUp(source?: SubmissionSource): void {
   if (!spareWorker || spareWorker.hasFailed) spareWorker = new WorkerClient();
+  if (source) spareWorker.send({ type: "precompile", source });
 }
 
 let currentSession: GradingSession | undefined;
@@ -46,7 +47,7 @@ export async function grade(request: GradingRequest): Promise<GradingResult | un
   const session = new GradingSession(request);
   currentSession = session;
   const result = await session.run().finally(() => session.terminate());
-  warmUp();
+  warmUp(request.source);
   return result;
 }
 
@@ -163,9 +164,10 @@ class GradingSession {
     if (!blockingTest || !part) return;
     const worker = this.#startWorker("", undefined, blockingTest.replacedLayers);
     const trial = createPartState(part.rubric);
-    warmUp();
     const result = await recheckBlockingTest(part.rubric, blockingTest, async (title) => {
       await this.#runPart(worker, trial, Math.min(...testTimeoutsMs), title);
+      // Any earlier, the next worker's downloads would delay those of this one's suite.
+      warmUp();
       return trial.outcomes.get(title);
     });
     worker.terminate();
