@@ -2,7 +2,7 @@
  * "Take the controls" must work wherever a verdict offers it, and be offered for most failures that involve a node. The
  * full tier tries every wrong answer of the cores, as a learner would. The others try a few, on their recorded tests.
  */
-import { afterAll, beforeAll, expect, inject, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { readFailingTests } from "#authoring/failing-tests.ts";
 import { listCoreChapters } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
@@ -36,22 +36,28 @@ test.each([
   expect(result).toEqual({ involvesNode: true, isOffered: true });
 });
 
-test.runIf(inject("tier") === "full")(
-  "the first failures of the cores' wrong answers can be taken over",
-  { timeout: 14_400_000 },
-  async () => {
-    const results: (FollowedFailure & { readonly slug: string; readonly name: string })[] = [];
-    for (const slug of await listCoreChapters(projectRoot)) {
+describe.runIf(inject("tier") === "full")("the first failures of the cores' wrong answers", async () => {
+  const allResults: FollowedFailure[] = [];
+
+  test.each(await listCoreChapters(projectRoot))(
+    "are reproduced wherever they can be taken over, in %s",
+    { timeout: 3_600_000 },
+    async (slug) => {
+      const results: (FollowedFailure & { readonly name: string })[] = [];
       for (const variant of await listCoreWrongAnswers(projectRoot, slug))
-        results.push({ slug, name: variant.name, ...(await followWrongAnswer(grader, variant)) });
-      const { offered, withNode } = count(results.filter((each) => each.slug === slug));
+        results.push({ name: variant.name, ...(await followWrongAnswer(grader, variant)) });
+      allResults.push(...results);
+      const { offered, withNode } = count(results);
       console.log(`${slug}: offered for ${offered} of the ${withNode} failures that involve a node`);
-    }
-    expect(results.filter(({ problem }) => problem !== undefined)).toEqual([]);
-    const { offered, withNode } = count(results);
+      expect(results.filter(({ problem }) => problem !== undefined)).toEqual([]);
+    },
+  );
+
+  test("can mostly be taken over, if they involve a node", () => {
+    const { offered, withNode } = count(allResults);
     expect(offered / withNode).toBeGreaterThanOrEqual(minOfferedShare);
-  },
-);
+  });
+});
 
 function count(results: readonly FollowedFailure[]) {
   return {
