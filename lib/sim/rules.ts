@@ -21,6 +21,8 @@ export interface Rule {
   readonly invariant?: { readonly number: number; readonly name: string };
   /** Marks a rule that goes without saying, such as not throwing, so that verdicts don't quote it. */
   readonly isImplicit?: true;
+  /** Marks a rule about the form of messages or results, as opposed to a guarantee of the protocol. */
+  readonly isAboutForm?: true;
   /** Makes a violation in one test fail the other tests of its part too, so that the part earns nothing. */
   readonly failsEveryTest?: true;
 }

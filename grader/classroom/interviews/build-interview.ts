@@ -99,9 +99,8 @@ export async function buildInterview(grader: Grader, request: InterviewRequest):
  */
 export function breaksGuarantee(anomaly: Anomaly | undefined): anomaly is Anomaly {
   if (!anomaly) return false;
-  const { name, rule } = anomaly;
-  const isAboutForm = name.startsWith("Malformed") || /^wellFormed|Protocol$/.test(rule.id);
-  return !rule.isImplicit && !isMinorRule(rule) && !isAboutForm;
+  const { rule } = anomaly;
+  return !rule.isImplicit && !isMinorRule(rule) && !rule.isAboutForm;
 }
 
 /** Two dropped syncs have the same answer, whereas two checks in different functions rarely do. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { commonAnomalies } from "#engine/course/rules.ts";
+import { commonAnomalies, defineRules } from "#engine/course/rules.ts";
 import { deriveSeedKey } from "#engine/runner/seed-key.ts";
 import { anomalies } from "#suites/05-partitioning/rules.ts";
 import type { ClassFolder } from "../gradebook/class-folder.ts";
@@ -91,6 +91,18 @@ test("a change makes a question only if it breaks a guarantee that the key can n
   ];
   expect(candidates.filter(breaksGuarantee)).toEqual([staleAssign, missingReply]);
   expect(staleAssign.rule.statement).toContain("compare-and-swap");
+});
+
+test("a mistake of form is recognized by its declaration, whatever it and its rule are called", () => {
+  const rule = {
+    class: "progress",
+    statement: "a decision must be final",
+    anomalies: { tree: "Malformed tree", vote: "Garbled vote" },
+  } as const;
+  const declare = (key: string) => defineRules({ commitProtocol: { ...rule, aboutForm: [key] } }).anomalies;
+  const { tree, vote } = declare("vote");
+  expect([tree, vote].filter(breaksGuarantee)).toEqual([tree]);
+  expect(() => declare("veto")).toThrow("has no anomaly veto");
 });
 
 test("a submission's text is escaped and bounded, and the sheet has no answer", () => {

@@ -22,6 +22,8 @@ export interface RuleDefinition {
   readonly statement: string;
   /** Leaves the statement out of verdicts, because it would add nothing to the messages. */
   readonly isImplicit?: true;
+  /** Marks all of its anomalies, or those with these identifiers, as mistakes of form, which interviews don't ask about. */
+  readonly aboutForm?: true | readonly string[];
   /** Makes a violation in one test fail the other tests of its part too, so that the part earns nothing. */
   readonly failsEveryTest?: true;
   /** For each anomaly that `statement` is too broad to explain, by identifier, the requirement to print instead. */
@@ -54,7 +56,7 @@ export interface DeclaredRules<Definitions extends RuleDefinitions> {
  *
  * @throws Error if two rules have the same number, or two anomalies the same identifier or name.
  * @throws Error if a shared anomaly has an unusual class without a reason, or if a reason isn't needed.
- * @throws Error if `specifics` names an anomaly that its rule doesn't have.
+ * @throws Error if `specifics` or `aboutForm` names an anomaly that its rule doesn't have.
  * @example
  * export const { rules, anomalies } = defineRules({
  *   uniqueIds: {
@@ -73,7 +75,7 @@ export function defineRules<Definitions extends RuleDefinitions>(
   const anomalies: [string, DeclaredAnomaly][] = [];
   for (const [
     id,
-    { invariant, anomalies: names, overrides = {}, specifics = {}, ...fields },
+    { invariant, anomalies: names, overrides = {}, specifics = {}, aboutForm = [], ...fields },
   ] of Object.entries(definitions)) {
     assertSharedClasses(id, fields.class, Object.values(names), overrides);
     const rule: Rule = {
@@ -85,8 +87,17 @@ export function defineRules<Definitions extends RuleDefinitions>(
     rules.push({ ...rule, anomalyNames: Object.values(names) });
     const unknown = Object.keys(specifics).find((key) => !Object.hasOwn(names, key));
     if (unknown) throw new Error(`The rule ${id} has no anomaly ${unknown}. Remove it from the specifics.`);
-    for (const [key, name] of Object.entries(names))
-      anomalies.push([key, declareAnomaly(name, { ...rule, statement: specifics[key] ?? rule.statement })]);
+    const formKeys = aboutForm === true ? Object.keys(names) : aboutForm;
+    const stray = formKeys.find((key) => !Object.hasOwn(names, key));
+    if (stray) throw new Error(`The rule ${id} has no anomaly ${stray}. Remove it from aboutForm.`);
+    for (const [key, name] of Object.entries(names)) {
+      const specific: Rule = {
+        ...rule,
+        statement: specifics[key] ?? rule.statement,
+        ...(formKeys.includes(key) && { isAboutForm: true }),
+      };
+      anomalies.push([key, declareAnomaly(name, specific)]);
+    }
   }
   assertDistinct(
     "invariant number",

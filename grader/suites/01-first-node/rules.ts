@@ -114,6 +114,7 @@ export const { rules, anomalies } = defineRules({
   wellFormedMessages: {
     class: "progress",
     statement: "a node must send each message when, where and in the form that protocol.ts specifies",
+    aboutForm: true,
     anomalies: {
       malformedMessage: "Malformed message",
       misdirectedMessage: "Misdirected message",
@@ -134,6 +135,7 @@ export const { rules, anomalies } = defineRules({
     class: "progress",
     statement:
       "a verdict must come with its proof: a valid linearization, or else the operation that rules one out",
+    aboutForm: ["malformedVerdict"],
     anomalies: {
       malformedVerdict: "Malformed verdict",
       invalidLinearization: "Invalid linearization",

@@ -184,6 +184,7 @@ export const { rules, anomalies } = defineRules({
   wellFormed: {
     class: "progress",
     statement: "a node must send each message when, where and in the form that protocol.ts specifies",
+    aboutForm: true,
     anomalies: {
       misdirectedMessage: "Misdirected message",
       strayMessage: "Stray message",

@@ -170,6 +170,7 @@ export const { rules, anomalies } = defineRules({
   wellFormedMessages: {
     class: "progress",
     statement: "a node must send each message when, where and in the form that protocol.ts specifies",
+    aboutForm: true,
     anomalies: {
       malformedMessage: "Malformed message",
       misdirectedMessage: "Misdirected message",

@@ -29,6 +29,7 @@ export const { rules, anomalies } = defineRules({
     class: "progress",
     invariant: [4, "cheapest plan"],
     statement: "the plan that is named for a load must be the cheapest at that load",
+    aboutForm: ["malformedRanges"],
     anomalies: { missedCheaperPlan: "Missed cheaper plan", malformedRanges: "Malformed ranges" },
   },
   linearizability: {
@@ -158,6 +159,7 @@ export const { rules, anomalies } = defineRules({
   wellFormedMessages: {
     class: "progress",
     statement: "a node must send each message when, where and in the form that protocol.ts specifies",
+    aboutForm: true,
     anomalies: {
       malformedMessage: "Malformed message",
       misdirectedMessage: "Misdirected message",

@@ -103,6 +103,7 @@ export const { rules, anomalies } = defineRules({
   controllerProtocol: {
     class: "progress",
     statement: "the controller must send only Ping and MoveReplica, as protocol.ts describes them",
+    aboutForm: true,
     anomalies: { malformedMessage: "Malformed message" },
   },
   cheapRepair: {
@@ -114,6 +115,7 @@ export const { rules, anomalies } = defineRules({
   clientProtocol: {
     class: "progress",
     statement: "a node must send its clients the messages that protocol.ts describes",
+    aboutForm: true,
     anomalies: {
       malformedReply: "Malformed reply",
       missingResults: "Missing results",
