@@ -25,7 +25,12 @@ export interface PlannedWeek {
   /** The written homework, from one of the week's chapters. */
   readonly problem: PlannedProblem;
   /** A puzzle, by the title in its heading, and a problem that is never homework. Both may come from earlier weeks. */
-  readonly recitation: { readonly puzzle: string; readonly problem: PlannedProblem };
+  readonly recitation: {
+    readonly puzzle: string;
+    readonly problem: PlannedProblem;
+    /** The last part that the problem builds on, which must have been assigned by this week. */
+    readonly needs: string;
+  };
   /** Marks the week of the midterm, which covers the chapters that were due in earlier weeks. */
   readonly hasMidterm?: true;
 }
@@ -57,7 +62,7 @@ const tenWeeks: readonly PlannedWeek[] = [
     work: ["01.4", "02", "03.5"],
     papers: [rifl],
     problem: ["01", 2],
-    recitation: { puzzle: "who left the oven on?", problem: ["01", 1] },
+    recitation: { puzzle: "who left the oven on?", problem: ["01", 1], needs: "01.4" },
   },
   {
     theme: "Quorums and hashing",
@@ -65,7 +70,7 @@ const tenWeeks: readonly PlannedWeek[] = [
     work: ["04.3", "05.2"],
     papers: [["Dynamo:", "sections 4.2, 4.5 and 6.2"]],
     problem: ["05", 3],
-    recitation: { puzzle: "time runs backward", problem: ["03", 2] },
+    recitation: { puzzle: "time runs backward", problem: ["03", 2], needs: "03.5" },
   },
   {
     theme: "Shards, partitions and clocks",
@@ -76,7 +81,7 @@ const tenWeeks: readonly PlannedWeek[] = [
     work: ["05.4", "06.1", "07.1", "08.3"],
     papers: [cap],
     problem: ["07", 3],
-    recitation: { puzzle: "the early flight", problem: ["08", 2] },
+    recitation: { puzzle: "the early flight", problem: ["08", 2], needs: "08.3" },
   },
   {
     theme: "Consistency and atomic commit",
@@ -87,7 +92,7 @@ const tenWeeks: readonly PlannedWeek[] = [
     work: ["09.1", "10.4", "11"],
     papers: [presumedAbort],
     problem: ["10", 3],
-    recitation: { puzzle: "flight and hotel", problem: ["10", 1] },
+    recitation: { puzzle: "flight and hotel", problem: ["10", 1], needs: "10.3" },
   },
   {
     theme: "Raft: elections and the log",
@@ -95,7 +100,7 @@ const tenWeeks: readonly PlannedWeek[] = [
     work: ["12.2"],
     papers: [raftBasics],
     problem: ["12", 1],
-    recitation: { puzzle: "going, going, gone", problem: ["03", 1] },
+    recitation: { puzzle: "going, going, gone", problem: ["03", 1], needs: "03.5" },
   },
   {
     theme: "Raft in practice",
@@ -103,7 +108,7 @@ const tenWeeks: readonly PlannedWeek[] = [
     work: ["12.5"],
     papers: [raftInPractice],
     problem: ["12", 2],
-    recitation: { puzzle: "growing pains", problem: ["12", 3] },
+    recitation: { puzzle: "growing pains", problem: ["12", 3], needs: "12.5" },
     hasMidterm: true,
   },
   {
@@ -115,7 +120,7 @@ const tenWeeks: readonly PlannedWeek[] = [
     work: ["12.6", "13.4"],
     papers: [raftClients],
     problem: ["13", 3],
-    recitation: { puzzle: "the wrong gate", problem: ["13", 1] },
+    recitation: { puzzle: "the wrong gate", problem: ["13", 1], needs: "13.4" },
   },
   {
     theme: "Distributed transactions",
@@ -126,7 +131,7 @@ const tenWeeks: readonly PlannedWeek[] = [
     work: ["14.5"],
     papers: [percolator],
     problem: ["14", 3],
-    recitation: { puzzle: "a hundred gold bars", problem: ["14", 1] },
+    recitation: { puzzle: "a hundred gold bars", problem: ["14", 1], needs: "14.4" },
   },
   {
     theme: "Databases in practice",
@@ -137,7 +142,7 @@ const tenWeeks: readonly PlannedWeek[] = [
     work: ["14.7", "15", "16", "17", "18", "19.2"],
     papers: [isolationLevels],
     problem: ["14", 2],
-    recitation: { puzzle: "the night shift", problem: ["01", 3] },
+    recitation: { puzzle: "the night shift", problem: ["01", 3], needs: "01.4" },
   },
   {
     theme: "Term project, and testing",
@@ -148,7 +153,7 @@ const tenWeeks: readonly PlannedWeek[] = [
     work: ["19.5", "20.4"],
     papers: [spanner],
     problem: ["19", 1],
-    recitation: { puzzle: "the old dose", problem: ["20", 1] },
+    recitation: { puzzle: "the old dose", problem: ["20", 1], needs: "20.3" },
   },
 ];
 
@@ -162,7 +167,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     work: ["01.5", "02.6"],
     papers: [rifl],
     problem: ["01", 2],
-    recitation: { puzzle: "who left the oven on?", problem: ["01", 1] },
+    recitation: { puzzle: "who left the oven on?", problem: ["01", 1], needs: "01.4" },
   },
   {
     theme: "Single-leader replication",
@@ -173,7 +178,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     work: ["03.7"],
     papers: [["Chain Replication", "sections 1 to 3"]],
     problem: ["03", 2],
-    recitation: { puzzle: "the missing runner", problem: ["03", 1] },
+    recitation: { puzzle: "the missing runner", problem: ["03", 1], needs: "03.5" },
   },
   {
     theme: "Leaderless replication",
@@ -184,7 +189,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     work: ["04.4"],
     papers: [["Dynamo:", "sections 4.4 to 4.7"]],
     problem: ["04", 3],
-    recitation: { puzzle: "the embarrassing photo", problem: ["03", 3] },
+    recitation: { puzzle: "the embarrassing photo", problem: ["03", 3], needs: "03.7" },
   },
   {
     theme: "Partitioning",
@@ -198,7 +203,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
       ["Amazon DynamoDB", "sections 4.4 and 6.6"],
     ],
     problem: ["05", 3],
-    recitation: { puzzle: "back to level seven", problem: ["06", 2] },
+    recitation: { puzzle: "back to level seven", problem: ["06", 2], needs: "06.3" },
   },
   {
     theme: "CAP and causality",
@@ -206,7 +211,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     work: ["07.5", "08.2"],
     papers: [cap],
     problem: ["07", 3],
-    recitation: { puzzle: "the last bicycle", problem: ["07", 1] },
+    recitation: { puzzle: "the last bicycle", problem: ["07", 1], needs: "07.2" },
   },
   {
     theme: "Clocks and session guarantees",
@@ -217,7 +222,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     work: ["08.5", "09.2"],
     papers: [["Time, Clocks", "all of it"]],
     problem: ["08", 1],
-    recitation: { puzzle: "first come, first served", problem: ["08", 3] },
+    recitation: { puzzle: "first come, first served", problem: ["08", 3], needs: "08.5" },
   },
   {
     theme: "Causal broadcast and locking",
@@ -225,7 +230,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     work: ["09.4", "10.2"],
     papers: [["Session Guarantees", "the sections that define the guarantees and provide them"]],
     problem: ["09", 3],
-    recitation: { puzzle: "the team chat", problem: ["09", 1] },
+    recitation: { puzzle: "the team chat", problem: ["09", 1], needs: "09.3" },
     hasMidterm: true,
   },
   {
@@ -234,7 +239,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     work: ["10.6", "11.3"],
     papers: [presumedAbort, ["Paxos Made Simple", "section 2"]],
     problem: ["11", 3],
-    recitation: { puzzle: "a Saturday in June", problem: ["10", 3] },
+    recitation: { puzzle: "a Saturday in June", problem: ["10", 3], needs: "10.3" },
   },
   {
     theme: "Raft: elections and the log",
@@ -245,7 +250,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     work: ["12.3"],
     papers: [raftBasics],
     problem: ["12", 1],
-    recitation: { puzzle: "going, going, gone", problem: ["11", 1] },
+    recitation: { puzzle: "going, going, gone", problem: ["11", 1], needs: "11.3" },
   },
   {
     theme: "Raft in practice",
@@ -253,7 +258,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     work: ["12.6"],
     papers: [raftInPractice],
     problem: ["12", 2],
-    recitation: { puzzle: "growing pains", problem: ["12", 3] },
+    recitation: { puzzle: "growing pains", problem: ["12", 3], needs: "12.5" },
   },
   {
     theme: "A service on Raft, and MVCC",
@@ -264,7 +269,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     work: ["13.5", "14.2"],
     papers: [raftClients, isolationLevels],
     problem: ["13", 2],
-    recitation: { puzzle: "the wrong gate", problem: ["13", 1] },
+    recitation: { puzzle: "the wrong gate", problem: ["13", 1], needs: "13.4" },
   },
   {
     theme: "Distributed transactions",
@@ -275,7 +280,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     work: ["14.7", "15", "16"],
     papers: [percolator],
     problem: ["14", 3],
-    recitation: { puzzle: "a hundred gold bars", problem: ["14", 1] },
+    recitation: { puzzle: "a hundred gold bars", problem: ["14", 1], needs: "14.4" },
   },
   {
     theme: "Term project: assembling your database",
@@ -286,7 +291,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     work: ["17", "18", "19.4"],
     papers: [spanner, ["Large-scale Incremental Processing", "section 2.3"]],
     problem: ["19", 3],
-    recitation: { puzzle: "the old dose", problem: ["14", 2] },
+    recitation: { puzzle: "the old dose", problem: ["14", 2], needs: "14.5" },
   },
   {
     theme: "Term project, and testing",
@@ -297,7 +302,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
     work: ["19.6", "20.4"],
     papers: [],
     problem: ["19", 1],
-    recitation: { puzzle: "please do not sell", problem: ["20", 1] },
+    recitation: { puzzle: "please do not sell", problem: ["20", 1], needs: "20.3" },
     challenge: "19.7",
   },
 ];

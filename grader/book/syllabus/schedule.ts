@@ -18,8 +18,8 @@ export interface ChapterOutline {
   /** The numbers of the chapters that it recommends having seen. */
   readonly prerequisites: readonly string[];
   readonly citations: readonly { readonly title: string; readonly citation: string }[];
-  /** The kind of each written problem, such as "An argument", and the IDs of the parts that it mentions. */
-  readonly problems: readonly { readonly kind: string; readonly parts: readonly string[] }[];
+  /** The kind of each written problem, such as "An argument". */
+  readonly problems: readonly { readonly kind: string }[];
   /** The title of each puzzle, and the ID of the first part after it. */
   readonly puzzles: readonly {
     readonly title: string;
@@ -90,10 +90,7 @@ function parseChapter(slug: string, text: string) {
     problems: problems
       .split(/^\d+\. \*\*/m)
       .slice(1)
-      .map((problem) => ({
-        kind: problem.slice(0, problem.search(/[*.]/)),
-        parts: problem.match(/\b\d\d\.\d\b/g) ?? [],
-      })),
+      .map((problem) => ({ kind: problem.slice(0, problem.search(/[*.]/)) })),
     puzzles: [...text.matchAll(/(?<=^## Puzzle: ).+/gm)].map(({ 0: title, index }) => ({
       title,
       nextPart: /(?<=^## )\d\d\.\d+/m.exec(text.slice(index))?.[0],
@@ -186,7 +183,6 @@ function findRecitationPuzzle(
   );
 }
 
-/** This sees only the parts that a problem mentions by number. Whether it needs any others is for the plan's author to judge. */
 function findRecitationProblem(
   { recitation }: PlannedWeek,
   plan: readonly PlannedWeek[],
@@ -198,8 +194,8 @@ function findRecitationProblem(
   const chapter = done.find((assignment) => assignment.chapter.number === chapterNumber)?.chapter;
   const found = chapter?.problems[number - 1];
   if (!chapter || !found) return fail(`${subject}, which isn't in the chapters so far`);
-  const missing = found.parts.find((part) => !done.some(({ soFar }) => soFar.parts.includes(part)));
-  if (missing) fail(`${subject}, which needs ${missing}`);
+  if (!done.some(({ soFar }) => soFar.parts.includes(recitation.needs)))
+    fail(`${subject}, which needs ${recitation.needs}`);
   const homework = plan.findIndex(({ problem }) => problem.join() === recitation.problem.join());
   if (homework >= 0) fail(`${subject}, which is the homework of week ${homework + 1}`);
   return { chapter, number, kind: found.kind };

@@ -41,7 +41,11 @@ test("the ten-week course is the main path", () => {
   expect(parts).toEqual(outlines.flatMap(listCoreParts));
 });
 
-const recitation: PlannedWeek["recitation"] = { puzzle: "one room, two keys", problem: ["01", 2] };
+const recitation: PlannedWeek["recitation"] = {
+  puzzle: "one room, two keys",
+  problem: ["01", 2],
+  needs: "01.4",
+};
 
 test.each<[Partial<PlannedWeek>, string]>([
   [{ work: ["14"] }, "has chapter 14, which should come after chapter 10"],
@@ -61,7 +65,10 @@ test.each<[Partial<PlannedWeek>, string]>([
   [{ recitation: { ...recitation, problem: ["01", 4] } }, "isn't in the chapters so far"],
   [{ recitation: { ...recitation, problem: ["03", 1] } }, "isn't in the chapters so far"],
   [
-    { work: ["01.4", "02", "03.5", "04.3"], recitation: { ...recitation, problem: ["04", 1] } },
+    {
+      work: ["01.4", "02", "03.5", "04.3"],
+      recitation: { ...recitation, problem: ["04", 1], needs: "04.7" },
+    },
     "which needs 04.7",
   ],
 ])("a week with %j is rejected", (change, message) => {
