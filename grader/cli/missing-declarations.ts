@@ -1,10 +1,13 @@
 import { existsSync } from "node:fs";
-import { splitIntoDeclarations } from "#engine/compiler/declarations.ts";
+import { type CodeDeclaration, splitIntoDeclarations } from "#engine/compiler/declarations.ts";
 import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
 import { exercisePath, suitePath } from "#engine/course/paths.ts";
 import { listPartFiles, type PartRubric } from "#engine/course/rubric.ts";
 import { joinWords } from "#lib/text";
 import { readTextFile } from "#support/text-file.ts";
+
+/** Returns a declaration's name without its class, as a hint writes it. */
+const getShortName = ({ name }: CodeDeclaration) => name.slice(name.lastIndexOf(".") + 1);
 
 /**
  * Returns a paragraph for each of a part's files that lacks something which its stub declares and `hint` names. That
@@ -17,11 +20,13 @@ export function describeMissingDeclarations(root: string, rubric: PartRubric, hi
   const stubs = readPristineStubs(root, slug);
   return listPartFiles(rubric).flatMap((file) => {
     const path = exercisePath(root, slug, file);
-    const words = new Set(existsSync(path) ? readTextFile(path).match(/#?\w+/g) : []);
+    const declared = splitIntoDeclarations(file, existsSync(path) ? readTextFile(path) : "").map(
+      getShortName,
+    );
     const missing = splitIntoDeclarations(file, stubs[file] ?? "")
       .filter(({ kind, name }) => kind !== "import" && name !== "")
-      .map(({ name }) => name.replace(/.*\./, ""))
-      .filter((name) => hint.includes(`\`${name}\``) && !words.has(name))
+      .map(getShortName)
+      .filter((name) => hint.includes(`\`${name}\``) && !declared.includes(name))
       .map((name) => `\`${name}\``);
     if (missing.length === 0) return [];
     return (

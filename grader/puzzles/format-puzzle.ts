@@ -21,7 +21,6 @@ export function formatPuzzleAnswer(puzzle: Puzzle): string[] {
   });
   return [
     puzzle.goal,
-    // The book's list of puzzles reads this line.
     `Par: ${pluralize(moves.length, "move")}.`,
     ...puzzle.hints.map((hint, i) => `Hint ${i + 1}. ${hint}`),
     "",

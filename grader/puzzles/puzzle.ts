@@ -74,7 +74,7 @@ export interface Puzzle<Code = object> {
   readonly hints: readonly [string, string];
   /** A question that leads to the intended repair, without its code. Only a puzzle that has `waitsMs` can do without. */
   readonly repairHint?: string;
-  /** A shortest way to win, in the notation of `formatMoves`. Its length is the par. */
+  /** A shortest way to win, in the notation of `formatMoves`. Its length is the par. Write it as one string literal. */
   readonly solution: string;
   /** The standard name of what happens, in lowercase unless it is a proper name. */
   readonly anomaly: string;

@@ -141,8 +141,12 @@ describe.each(puzzles)("$id", ({ slug, name, id, puzzle, text }) => {
   });
 
   test("the list of puzzles has its goal and its par", () => {
-    const listed = readPuzzles(slug, readChapterText(projectRoot, slug)).find((each) => each.id === id);
-    expect(listed).toMatchObject({ goal: puzzle.goal, par: solution.length });
+    const listed = readPuzzles(projectRoot, slug, readChapterText(projectRoot, slug)).find(
+      (each) => each.id === id,
+    );
+    expect(listed, "It needs a section in the text, and a solution that is one string literal").toMatchObject(
+      { goal: puzzle.goal, par: solution.length },
+    );
   });
 
   test("it looks the same with compiled code, which is what the book runs", async () => {

@@ -1,7 +1,12 @@
-/* Reads the puzzles from the chapters' text, so that rendering a page needn't load and play them all. */
+/* Lists the puzzles. It parses their definitions, because importing them all would delay the book's first page. */
 
+import { existsSync } from "node:fs";
+import { readLiteralField } from "#engine/compiler/read-definition.ts";
 import { listFigureReferences } from "#engine/course/live-figures.ts";
+import { suiteFolders, suitePath } from "#engine/course/paths.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
+import { parseMoves } from "#lib/harness";
+import { readTextFile } from "#support/text-file.ts";
 
 /** A puzzle, as the book lists it. */
 export interface CoursePuzzle {
@@ -13,21 +18,27 @@ export interface CoursePuzzle {
   readonly par: number;
 }
 
-/** Lists the puzzles in a chapter's Markdown. One whose answer hasn't been generated yet has no par, and is left out. */
-export function readPuzzles(slug: string, text: string): CoursePuzzle[] {
+/** Lists the puzzles in a chapter's Markdown. One without a readable solution is left out, which fails the chapter's check. */
+export function readPuzzles(root: string, slug: string, text: string): CoursePuzzle[] {
   const puzzles: CoursePuzzle[] = [];
   for (const section of text.split(/^(?=## )/m)) {
     const [, heading, name = ""] = /^## (Puzzle: (.+))/.exec(section) ?? [];
     if (!heading) continue;
     for (const { figure: id, question: goal } of listFigureReferences(section)) {
-      const [, par] = new RegExp(`answer=${id}\\n[^\`]*?^Par: (\\d+)`, "m").exec(text) ?? [];
+      const par = readPar(root, slug, id.slice("NN/".length));
       if (!par) continue;
       const title = name.charAt(0).toUpperCase() + name.slice(1);
       const href = `./${slug}.html#${slugifyHeading(heading)}`;
-      puzzles.push({ id, title, href, goal, par: Number(par) });
+      puzzles.push({ id, title, href, goal, par });
     }
   }
   return puzzles;
+}
+
+function readPar(root: string, slug: string, name: string): number | undefined {
+  const path = suitePath(root, slug, suiteFolders.puzzles, name, "puzzle.ts");
+  const solution = existsSync(path) && readLiteralField(readTextFile(path), "definePuzzle", "solution");
+  return typeof solution === "string" ? parseMoves(solution).length : undefined;
 }
 
 /** Returns the puzzles of some chapters, easiest first: by par, and then in the book's order. */

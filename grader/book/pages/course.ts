@@ -52,7 +52,7 @@ export async function loadCourse(root: string, names: readonly string[]): Promis
         ...(index === 0 && { path: readPathDefinition(root) }),
         hasQuiz: existsSync(suitePath(root, name, questionBankFile)),
         hasLectures: existsSync(lecturePath(root, name)),
-        puzzles: readPuzzles(name, text),
+        puzzles: readPuzzles(root, name, text),
         parts: parts.map((partRubric) => {
           const { part, title: partTitle, file, points, stretch = false } = partRubric;
           const stepCount = listStepHeadings(partRubric).length;

@@ -7,6 +7,7 @@ import { parseMarkdown } from "#engine/course/parse-markdown.ts";
 import { chapterPath, projectRoot } from "#engine/course/paths.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import { loadCourse } from "./course.ts";
+import { readPuzzles } from "./course-puzzles.ts";
 import { linkDatabaseMap } from "./diagrams.tsx";
 import { listGeneratedPages } from "./generated-pages.ts";
 import { parseGlossary } from "./glossary.tsx";
@@ -181,6 +182,12 @@ test("the puzzles are listed by par, and a handout lists only those of its chapt
   const handout = new BookPages(projectRoot, await loadCourse(projectRoot, ["05-partitioning"]));
   const links = (await handout.renderHtml("puzzles")).match(/[\w-]+\.html#puzzle-[\w-]+/g);
   expect(new Set(links)).toEqual(new Set(["05-partitioning.html#puzzle-back-to-level-seven"]));
+});
+
+test("a puzzle's par comes from its definition, whatever its printed answer says", () => {
+  const text = readChapterText(projectRoot, "04-quorum-store").replaceAll("Par: ", "Par: 1");
+  const puzzles = readPuzzles(projectRoot, "04-quorum-store", text);
+  expect(puzzles.find(({ id }) => id === "04/time-runs-backward")?.par).toBe(9);
 });
 
 test("the search index has the plain text of each section", () => {

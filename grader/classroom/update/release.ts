@@ -3,6 +3,7 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { readLiteralField } from "#engine/compiler/read-definition.ts";
 import { handoutManifestFile, renumberingAdvice } from "#engine/course/chapters.ts";
 import { folders } from "#engine/course/paths.ts";
 import { joinWords } from "#lib/text";
@@ -215,10 +216,13 @@ export function assertIsSuccessor(
 /** Returns the slug of an instructor's own chapter whose number belongs to one of the course's chapters in a release. */
 function findNumberClash(root: string, release: FileTree): string | undefined {
   const rubricPath = new RegExp(`^${folders.suites}/(\\d\\d-[^/]+)/rubric\\.ts$`);
+  // The release's rubrics can't be imported, since it isn't installed yet.
+  const isLocalRubric = (content: Buffer) =>
+    readLiteralField(decodeText(content), "rubric", "isLocal") === true;
   const listSlugs = (files: FileTree, isLocal: boolean) =>
     [...files].flatMap(([path, content]) => {
       const slug = rubricPath.exec(path)?.[1];
-      return slug && /\bisLocal: true\b/.test(decodeText(content)) === isLocal ? slug : [];
+      return slug && isLocalRubric(content) === isLocal ? slug : [];
     });
   const taken = listSlugs(release, false).map((slug) => slug.slice(0, 2));
   const rubrics = readFolder(root, (path) => rubricPath.test(path));

@@ -204,17 +204,17 @@ describe("an instructor's own chapter", () => {
       [`exercises/${slug}/c.ts`]: stubs["c.ts"],
       [`exercises/${slug}/protocol.ts`]: stubs["protocol.ts"],
       [`solutions/${slug}/c.ts`]: solve(stubs["c.ts"]),
-      [`grader/suites/${slug}/rubric.ts`]: rubric,
+      [`grader/suites/${slug}/rubric.ts`]: `export default rubric({ ${rubric} });`,
       [`grader/suites/${slug}/stubs.json`]: formatStubFile(stubs),
     };
   }
-  const next = { ...getRelease(2), ...createChapter("20-testing", "ours") };
+  const next = { ...getRelease(2), ...createChapter("20-testing", "/* isLocal: true */") };
   const advice = /a number from 50 up, as "Renumbering a chapter"/;
 
   test.each(["20-election", "20-testing"])(
     "stops an update that would take the number of %s",
     async (slug) => {
-      const files = { ...getRelease(1), ...createChapter(slug, "isLocal: true") };
+      const files = { ...getRelease(1), ...createChapter(slug, "isLocal:true") };
       const root = createFolder(files);
       await expect(update(root, createFolder(next))).rejects.toThrow(advice);
       expect(readAll(root)).toEqual(files);

@@ -8,9 +8,6 @@ function hasReported(facts: PuzzleFacts, party: string, outcome: code.Outcome): 
 
 const tones: Record<string, Tone> = { Commit: "v1", Abort: "v2" };
 const toChip = (text: string): Chip => ({ text, tone: tones[text] });
-const bothVote = `deliver.notary.bank.Prepare deliver.notary.registry.Prepare deliver.bank.notary.Vote
-  deliver.registry.notary.Vote`;
-
 export const puzzle = definePuzzle({
   goal: "Leave Ann or Bob with neither the house nor the money.",
   code,
@@ -29,13 +26,17 @@ export const puzzle = definePuzzle({
     code.parties.every((party) => hasReported(facts, party, "Commit"))
       ? undefined
       : "The bank and the registry must both commit the sale.",
-  setbacks: [`${bothVote} drop.notary.registry.Commit crash.notary restart.notary`],
+  setbacks: [
+    `deliver.notary.bank.Prepare deliver.notary.registry.Prepare deliver.bank.notary.Vote
+    deliver.registry.notary.Vote drop.notary.registry.Commit crash.notary restart.notary`,
+  ],
   hints: [
     "At the instant when the first Commit leaves, what is durable on the notary's disk?",
     "A crash can fall in the middle of a handler. Interrupt the one that decides, when it has told somebody.",
   ],
   repairHint: "Read `decide` one line at a time. After which line can a crash no longer change the decision?",
-  solution: `${bothVote}=2 restart.notary deliver.notary.bank.Commit deliver.notary.registry.Abort`,
+  solution: `deliver.notary.bank.Prepare deliver.notary.registry.Prepare deliver.bank.notary.Vote
+    deliver.registry.notary.Vote=2 restart.notary deliver.notary.bank.Commit deliver.notary.registry.Abort`,
   anomaly: "atomicity violation",
   explanation:
     "The notary wrote its decision before announcing it, but a write means nothing until it is synced. It restarted " +
