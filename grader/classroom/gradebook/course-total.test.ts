@@ -6,6 +6,7 @@ import { beforeEach, expect, test } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { writeFiles } from "../intake/test-exports.ts";
+import { explainWithheldColumns, toCanvasCsv, toMoodleCsv } from "../reports/csv-exports.ts";
 import { samplePart, sampleSecret } from "../reports/sample-gradebook.ts";
 import { writeReports } from "../reports/write-reports.ts";
 import { listWarnings, updateGradebook } from "./build-gradebook.ts";
@@ -97,13 +98,16 @@ test("every report agrees with the totals that were computed by hand", async () 
   expect(readColumn("gradebook.csv", -4)).toEqual(["supervised %", "80", "", "50"]);
   expect(readReport("course/feedback/ada.html")).toContain("The supervised work alone earns 80%.");
   expect(parse(readReport("canvas.csv")).map((row) => row.slice(6).join())).toEqual([
-    "05 Partitioning and sharding,written-1,written-2,written-3,exam,total,supervised minimum met",
-    "60,10,10,10,50,100,1",
-    "42,4,9,7.5,40,79.5,1",
-    "EX,10,0,6,EX,60,EX",
-    "60,10,,8,25,,",
+    "05 Partitioning and sharding,written-1,written-3,exam",
+    "60,10,10,50",
+    "42,4,7.5,40",
+    "EX,10,6,EX",
+    "60,10,8,25",
   ]);
-  expect(readColumn("moodle.csv", -2)).toEqual(["total", "79.5", "60", ""]);
+  expect(parse(readReport("moodle.csv"))[0]?.slice(7)).toEqual(["written-1", "written-3", "exam"]);
+  expect(readReport("index.html")).toMatch(
+    /written-2\S* is left out of canvas.csv and moodle.csv. No mark for cy. Fill in scores.csv/,
+  );
   expect(readColumn("moodle.csv", 5).slice(1)).toEqual(["42", "", "60"]);
   expect(readReport("index.html")).toMatch(/ada\.html">79\.5<.*bob\.html">60<.*cy\.html">≥ 68</s);
   expect(readReport("course/feedback/bob.html")).toContain(
@@ -114,6 +118,30 @@ test("every report agrees with the totals that were computed by hand", async () 
   );
   for (const file of ["course/feedback/bob.html", `${second}/feedback/bob/05-feedback.html`])
     expect(readReport(file)).toMatch(/^(?!.*hospital).*excused/s);
+
+  await writeReports((await update({ excused }, scores.replace("10;;8", "10;0;8"))).gradebook);
+  expect(readColumn("canvas.csv", -2)).toEqual(["total", "100", "79.5", "60", "68"]);
+  expect(readColumn("moodle.csv", -2)).toEqual(["total", "79.5", "60", "68"]);
+});
+
+test.each([
+  ["a deadline", { chapters: policy.chapters }, ""],
+  ["an override", { overrides: [{ for: "bob", chapter: "05", points: 0, reason: "Absent." }] }, ""],
+  ["an excusal", { excused: [{ for: "bob", from: "05" }] }, ""],
+  ["an excusal from everything", { excused: [{ for: "bob", from: ["01", "05"] }] }, ""],
+  ["dropping them", {}, "dropped"],
+])("a column that waits for a student who never submits is released by %s", async (_, remedy, status) => {
+  for (const chapter of [first, second]) submit("ada", chapter, 10, 0);
+  const open = { chapters: { "01": { due }, "05": {} }, components: { programming: { weight: 100 } } };
+  const roster = "login,name,status\nada,Ada,\nbob,Bob,";
+  const before = (await update(open, "login", roster)).gradebook;
+  expect(explainWithheldColumns(before)[0]).toMatch(/^"05 .* No mark for bob. Give the chapter a "due" date/);
+  const after = (await update({ ...open, ...remedy }, "login", roster + status)).gradebook;
+  expect(explainWithheldColumns(after)).toEqual([]);
+  for (const toCsv of [toCanvasCsv, toMoodleCsv]) {
+    expect(toCsv(before)).not.toMatch(/05 Partitioning|,total/);
+    expect(toCsv(after)).toMatch(/05 Partitioning.*,total/);
+  }
 });
 
 test("less than half of the supervised points is flagged next to the total in every report", async () => {

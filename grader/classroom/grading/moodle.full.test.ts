@@ -41,6 +41,7 @@ describeConfined("a class on Moodle", () => {
     };
     const readMarks = (file: string, column: number) => {
       const rows = parse(readFileSync(join(folder, "reports", file)), { fromLine: 2 });
+      if (file === "moodle.csv") expect(rows.map((row) => row[column] ?? "")).not.toContain("");
       return Object.fromEntries(rows.map((row) => [row[0]?.split("@")[0], Number(row[column] || 0)]));
     };
     return { folder, intake, grade, readMarks };
@@ -68,7 +69,24 @@ describeConfined("a class on Moodle", () => {
       Object.fromEntries(Object.entries(marks).map(([login, points]) => [login, 2 * points])),
     );
 
-    writeFiles(folder, { "class.json": JSON.stringify({ ...policy, drafts: "ignore" }) });
+    // The teacher never gets a score, but isn't in the worksheet, and so mustn't hold the column back.
+    const components = { programming: { weight: 50 }, exam: { weight: 50, points: 10 } };
+    const scores = Object.keys(marks).map((login) => `${login}@example.edu,7`);
+    const overrides = [{ for: "prof@example.edu", chapter: "01", points: 0, reason: "Teaches the class." }];
+    writeFiles(folder, {
+      "class.json": JSON.stringify({ ...policy, components, overrides }),
+      "scores.csv": ["login,exam", ...scores.slice(1)].join("\n"),
+    });
+    expect(await grade([])).toContain('"exam" is left out of canvas.csv and moodle.csv. No mark for draft@');
+    expect(parse(readFileSync(join(folder, "reports/moodle.csv")))[0]).not.toContain("exam");
+    writeFiles(folder, { "scores.csv": ["login,exam", ...scores].join("\n") });
+    expect(await grade([])).toContain('"exam" is left out of canvas.csv. No mark for prof@');
+    expect(Object.values(readMarks("moodle.csv", 5))).toEqual(scores.map(() => 7));
+
+    writeFiles(folder, {
+      "scores.csv": "login",
+      "class.json": JSON.stringify({ ...policy, overrides, drafts: "ignore" }),
+    });
     expect(await grade([])).toMatch(
       /1 earlier mark changed:\n.*draft@.* 50 → \w+ \(drafts no longer count\)/,
     );

@@ -2,6 +2,7 @@ import type { VNode } from "preact";
 import { pluralize } from "#lib/text";
 import type { Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
 import { CourseTable } from "./course-page.tsx";
+import { explainWithheldColumns } from "./csv-exports.ts";
 import { BarChart, binMarks, ChangeTable, countFlags, getFeedbackHref, getMedian } from "./mark-views.tsx";
 import {
   formatTime,
@@ -66,8 +67,11 @@ export function renderClassPage(gradebook: Gradebook): string {
       <p>
         <a href="gradebook.csv">gradebook.csv</a> has the marks for each part. Importing{" "}
         <a href="canvas.csv">canvas.csv</a> or <a href="moodle.csv">moodle.csv</a> replaces the platform's
-        grades in all of its columns, and an empty cell erases one.
+        grades in all of its columns. An empty cell would erase a grade, so they leave out incomplete columns.
       </p>
+      {explainWithheldColumns(gradebook).map((line) => (
+        <p>{line}</p>
+      ))}
       <h2 id="marks">Marks</h2>
       <MarkTable gradebook={gradebook} />
       <CourseTable gradebook={gradebook} />

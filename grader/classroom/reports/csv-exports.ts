@@ -1,15 +1,16 @@
 /*
  * The CSV exports. Canvas and Moodle both erase an existing grade when they import an empty cell, and have no way to skip
- * one. Their files therefore leave out the columns and the students that have no mark at all.
+ * one. Their files therefore leave out the students who have no mark at all, and every column in which anyone else lacks one.
  */
 import { stringify } from "csv-stringify/sync";
 import { listLayers } from "#engine/course/layers.ts";
-import { pluralize } from "#lib/text";
+import { joinWords } from "#lib/text";
 import { explainCourseTotal, flagSupervisedWork } from "../gradebook/course-total.ts";
 import type { ChapterMark, CourseTotal, Gradebook } from "../gradebook/gradebook.ts";
 import { roundPoints } from "../gradebook/marks.ts";
 import { findParticipant, getMoodleMaximum } from "../gradebook/platform-facts.ts";
 import { listScoreColumns, programming } from "../gradebook/policy.ts";
+import type { Student } from "../gradebook/roster.ts";
 import { describeStack, explainMark, listChapterMarks, listFlags } from "./marks.ts";
 import { toStudentView } from "./student-view.ts";
 
@@ -100,6 +101,8 @@ interface ExportedCell {
   readonly isExcused?: boolean | undefined;
   /** The sentences that explain the mark to the student. */
   readonly feedback?: readonly string[] | undefined;
+  /** What the instructor can do if there is no mark. */
+  readonly remedy?: string;
 }
 
 const isMarked = ({ points, isExcused }: ExportedCell = {}) => points !== undefined || isExcused;
@@ -120,49 +123,101 @@ function listColumns(gradebook: Gradebook): ExportedColumn[] {
       isExcused: mark.isExcused,
       // The reasons why work is ungraded may quote the grader's errors, which students mustn't see.
       feedback: explainMark(toStudentView(mark)),
+      remedy: suggestRemedy(mark),
     })),
   }));
   const scores = listScoreColumns(folder.policy).map(({ name, maxPoints }) => {
     const cells = rows.map(({ course }) => {
       const item = course?.components.flatMap(({ items }) => items).find((other) => other.name === name);
-      return { points: item?.points, isExcused: item?.status === "excused" };
+      return {
+        points: item?.points,
+        isExcused: item?.status === "excused",
+        remedy: "Fill in scores.csv, with 0 for work that wasn't done.",
+      };
     });
     return { name, maxPoints, cells };
   });
   const totals = rows.map(({ course }) => ({
     points: course?.percent,
+    isExcused: course?.weight === 0,
+    remedy: "A total needs all of the student's other marks.",
     feedback: course && explainCourseTotal(course),
   }));
   return [...chapters, ...scores, { name: "total", maxPoints: 100, cells: totals }].filter(hasMarks);
 }
 
-/** Returns the students who have a mark or are excused in some column, each with their cells. */
-function listMarkedRows({ rows }: Gradebook, columns: readonly ExportedColumn[]) {
-  return rows
-    .map(({ student }, index) => ({
-      student,
-      cells: columns.map((column): ExportedCell => column.cells[index] ?? {}),
-    }))
-    .filter(({ cells }) => cells.some(isMarked));
+function suggestRemedy({ status, due }: ChapterMark): string {
+  if (status === "ungraded") return "Grade a corrected submission, or set the mark with an override.";
+  return due === undefined
+    ? 'Give the chapter a "due" date in class.json, after which missing work earns 0.'
+    : "Grade again after their deadline, when missing work earns 0.";
 }
 
-/**
- * Names the exported columns in which a listed student has neither a mark nor an excusal, as in "midterm (2 students)".
- * Importing one erases any grade that was entered for that student only on the platform.
- */
-export function listIncompleteColumns(gradebook: Gradebook): string[] {
-  const columns = listColumns(gradebook);
-  const rows = listMarkedRows(gradebook, columns);
-  return columns.flatMap(({ name }, index) => {
-    const empty = rows.filter(({ cells }) => !isMarked(cells[index]));
-    return empty.length > 0 ? `${name} (${pluralize(empty.length, "student")})` : [];
+/** Decides which students and columns a platform's file has. Someone whom it doesn't list can't hold a column back. */
+function planExport(
+  { rows }: Gradebook,
+  candidates: readonly ExportedColumn[],
+  isOnPlatform: (student: Student) => boolean = () => true,
+) {
+  const listed = rows
+    .map(({ student }, index) => ({ student, index }))
+    .filter(
+      ({ student, index }) => isOnPlatform(student) && candidates.some(({ cells }) => isMarked(cells[index])),
+    );
+  const gaps = candidates.flatMap((column) =>
+    listed
+      .filter(({ index }) => !isMarked(column.cells[index]))
+      .map(({ student, index }) => ({ column, student, remedy: column.cells[index]?.remedy })),
+  );
+  const columns = candidates.filter((column) => !gaps.some((gap) => gap.column === column));
+  const records = listed.map(({ student, index }) => ({
+    student,
+    cells: columns.map((column): ExportedCell => column.cells[index] ?? {}),
+  }));
+  return { columns, records, gaps };
+}
+
+function planCanvasExport(gradebook: Gradebook) {
+  return planExport(gradebook, [...listColumns(gradebook), ...listSupervisedColumn(gradebook)]);
+}
+
+function planMoodleExport(gradebook: Gradebook) {
+  const worksheets = [...gradebook.folder.platformFacts.values()].filter(({ moodle }) => moodle.length > 0);
+  return planExport(
+    gradebook,
+    listColumns(gradebook),
+    (student) => worksheets.length === 0 || worksheets.some((facts) => findParticipant(facts, student)),
+  );
+}
+
+const maxNamedStudents = 10;
+
+/** Says which columns the platforms' files leave out, whose marks they lack, and what to do. It is empty if there are none. */
+export function explainWithheldColumns(gradebook: Gradebook): string[] {
+  // Canvas's file is made from every student and column that Moodle's is, so it has all the gaps.
+  const { gaps } = planCanvasExport(gradebook);
+  if (gaps.length === 0) return [];
+  const withheldFromMoodle = new Set(planMoodleExport(gradebook).gaps.map(({ column }) => column.name));
+  const lines = [...new Set(gaps.map(({ column }) => column))].map((column) => {
+    const own = gaps.filter((gap) => gap.column === column);
+    const advice = [...new Set(own.map(({ remedy }) => remedy))].map((remedy) => {
+      const logins = own.filter((gap) => gap.remedy === remedy).map(({ student }) => student.login);
+      const rest = logins.length > maxNamedStudents ? [`${logins.length - maxNamedStudents} more`] : [];
+      return `No mark for ${joinWords([...logins.slice(0, maxNamedStudents), ...rest])}. ${remedy}`;
+    });
+    const files = withheldFromMoodle.has(column.name) ? "canvas.csv and moodle.csv" : "canvas.csv";
+    return `"${column.name}" is left out of ${files}. ${advice.join(" ")}`;
   });
+  return [
+    ...lines,
+    'You can also list the work under "excused" in class.json, or give a student who has left the status "dropped" in roster.csv.',
+  ];
 }
 
 /** Returns a column with 1 or 0 for each student with a total, unless the class has no such students with supervised work. */
 function listSupervisedColumn({ rows }: Gradebook): ExportedColumn[] {
   const cells = rows.map(({ course }): ExportedCell => {
-    if (course?.percent === undefined) return {};
+    if (!course || course.awaited.length > 0) return { remedy: "It is exported with the total." };
     if (course.supervisedPercent === undefined) return { isExcused: true };
     return { points: flagSupervisedWork(course) ? 0 : 1 };
   });
@@ -178,11 +233,11 @@ function listSupervisedColumn({ rows }: Gradebook): ExportedColumn[] {
  * the rule on supervised work gets a column of its own.
  */
 export function toCanvasCsv(gradebook: Gradebook): string {
-  const columns = [...listColumns(gradebook), ...listSupervisedColumn(gradebook)];
+  const { columns, records } = planCanvasExport(gradebook);
   return toCsv([
     ["Student", "ID", "SIS User ID", "SIS Login ID", "Section", ...columns.map(({ name }) => name)],
     ["Points Possible", "", "", "", "", ...columns.map(({ maxPoints }) => maxPoints)],
-    ...listMarkedRows(gradebook, columns).map(({ student, cells }) => [
+    ...records.map(({ student, cells }) => [
       student.name,
       // Canvas reads an ID with Ruby's `to_i`, so "123abc" would give the mark to user 123.
       /^\d+$/.test(student.id ?? "") ? student.id : "",
@@ -199,17 +254,13 @@ export function toCanvasCsv(gradebook: Gradebook): string {
  * An excused student gets an empty cell, which erases any grade from an earlier import.
  */
 export function toMoodleCsv(gradebook: Gradebook): string {
-  const columns = listColumns(gradebook);
-  const worksheets = [...gradebook.folder.platformFacts.values()].filter(({ moodle }) => moodle.length > 0);
-  const listed = listMarkedRows(gradebook, columns).filter(
-    ({ student }) => worksheets.length === 0 || worksheets.some((facts) => findParticipant(facts, student)),
-  );
+  const { columns, records } = planMoodleExport(gradebook);
   const headings = columns.flatMap(({ name, cells }) =>
     cells[0]?.feedback ? [name, `${name} feedback`] : name,
   );
   return toCsv([
     ["username", "email", "id", ...headings],
-    ...listed.map(({ student, cells }) => [
+    ...records.map(({ student, cells }) => [
       // Moodle's user names are always lowercase.
       ...[student.login.toLowerCase(), student.email, student.id],
       ...columns.flatMap((column, index) => toMoodleCells(column, cells[index])),

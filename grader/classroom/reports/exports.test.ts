@@ -2,7 +2,7 @@ import { parse } from "csv-parse/sync";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { GradebookChapter } from "../gradebook/gradebook.ts";
-import { listIncompleteColumns, toCanvasCsv, toGradebookCsv, toMoodleCsv } from "./csv-exports.ts";
+import { explainWithheldColumns, toCanvasCsv, toGradebookCsv, toMoodleCsv } from "./csv-exports.ts";
 import { toJUnitXml } from "./junit.ts";
 import { listChapterMarks } from "./marks.ts";
 import { sampleGradebook, samplePart, sampleSubmission } from "./sample-gradebook.ts";
@@ -39,7 +39,7 @@ test("the gradebook has final, raw and per-part points, and tells no mark from 0
   ]);
 });
 
-test("the Canvas and Moodle files omit a student without marks, whose grades an empty row would erase", () => {
+test("the Canvas and Moodle files have no empty mark, which would erase an existing grade", () => {
   expect(toCanvasCsv(gradebook).split("\r\n")).toEqual([
     "Student,ID,SIS User ID,SIS Login ID,Section,90 Counter",
     "Points Possible,,,,,10",
@@ -58,16 +58,29 @@ test("the Canvas and Moodle files omit a student without marks, whose grades an 
   expect(rows[1]?.[4]).toContain("It was 2 days late, which costs 20% and leaves 4.");
 });
 
-test("a column is reported as incomplete only if the exports have an empty cell in it", () => {
-  expect(listIncompleteColumns(gradebook)).toEqual([]);
-  const next = { ...chapter, slug: "91-queue", title: "Queue" };
-  const rows = gradebook.rows.map((row) => ({
-    ...row,
-    marks: row.marks.flatMap((mark) => [mark, { ...mark, chapter: next.slug, points: 1 }]),
-  }));
-  expect(listIncompleteColumns({ ...gradebook, chapters: [chapter, next], rows })).toEqual([
-    "90 Counter (2 students)",
-  ]);
+test("whichever marks are missing, a column is either exported without an empty mark or reported", () => {
+  const chapters = [chapter, { ...chapter, slug: "91-queue", title: "Queue" }];
+  const cell = fc.constantFrom(undefined, 0, 7);
+  fc.assert(
+    fc.property(fc.array(fc.tuple(cell, cell), { maxLength: 5 }), (table) => {
+      const rows = gradebook.rows.map((row, i) => ({
+        ...row,
+        marks: row.marks.flatMap((mark) =>
+          chapters.map(({ slug }, j) => ({ ...mark, chapter: slug, points: table[i]?.[j] })),
+        ),
+      }));
+      const sparse = { ...gradebook, chapters, rows };
+      const canvas = parse(toCanvasCsv(sparse)).flatMap((row) => row.slice(5));
+      const moodle = parse(toMoodleCsv(sparse)).flatMap((row) => row.slice(3));
+      for (const cells of [canvas, moodle]) {
+        expect(cells).not.toContain("");
+        for (const [j, name] of ["90 Counter", "91 Queue"].entries()) {
+          const isReported = explainWithheldColumns(sparse).join().includes(name);
+          expect(cells.includes(name)).toBe(table.some((row) => row[j] !== undefined) && !isReported);
+        }
+      }
+    }),
+  );
 });
 
 test("Moodle's feedback doesn't quote the grader's errors, which could reveal a graded run", () => {
