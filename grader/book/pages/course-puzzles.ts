@@ -1,7 +1,7 @@
 /* Lists the puzzles. It parses their definitions, because importing them all would delay the book's first page. */
 
 import { existsSync } from "node:fs";
-import { readLiteralField } from "#engine/compiler/read-definition.ts";
+import { readLiteralField } from "#engine/compiler/ast.ts";
 import { listFigureReferences } from "#engine/course/live-figures.ts";
 import { suiteFolders, suitePath } from "#engine/course/paths.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";

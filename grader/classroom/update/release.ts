@@ -3,7 +3,7 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { readLiteralField } from "#engine/compiler/read-definition.ts";
+import { readLiteralField } from "#engine/compiler/ast.ts";
 import { handoutManifestFile, renumberingAdvice } from "#engine/course/chapters.ts";
 import { folders } from "#engine/course/paths.ts";
 import { joinWords } from "#lib/text";

@@ -204,3 +204,28 @@ export function formatIdentifier(node: AstNode | undefined): string | undefined 
   if (node?.type === "PrivateIdentifier") return `#${node.name}`;
   return node?.type === "Identifier" ? String(node.name) : undefined;
 }
+
+/**
+ * Reads a field of a top-level definition such as `rubric({ isLocal: true })`, without running the module or needing its imports.
+ * Returns undefined if the field is absent or isn't a literal, or if the module has a syntax error.
+ *
+ * @param callee The name of the function that takes the definition, such as "rubric".
+ */
+export function readLiteralField(text: string, callee: string, field: string): unknown {
+  const tree = tryParse(text);
+  if (!tree) return undefined;
+  const call = getChildren(tree, "body")
+    .map((statement) => getChild(statement, "declaration") ?? statement)
+    .flatMap((node) => [node, ...getChildren(node, "declarations").map((each) => getChild(each, "init"))])
+    .map(unwrapExpression)
+    .find((node) => node && formatIdentifier(getChild(node, "callee")) === callee);
+  const definition = call && unwrapExpression(getChildren(call, "arguments")[0]);
+  const properties = definition ? getChildren(definition, "properties") : [];
+  const property = properties.find(
+    (each) => (getDeclaredName(each) ?? getChild(each, "key")?.value) === field,
+  );
+  const value = property && unwrapExpression(getChild(property, "value"));
+  if (value?.type !== "TemplateLiteral") return value?.value;
+  const [first, ...rest] = getChildren(value, "quasis");
+  return first && rest.length === 0 ? (first.value as { cooked: string }).cooked : undefined;
+}

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readLiteralField } from "./read-definition.ts";
+import { readLiteralField } from "./ast.ts";
 
 test.each([
   ["isLocal:true", true],
