@@ -6,6 +6,7 @@ import { beforeEach, expect, test } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { writeFiles } from "../intake/test-exports.ts";
+import type { MoodleParticipant } from "../intake/times.ts";
 import { explainWithheldColumns, toCanvasCsv, toMoodleCsv } from "../reports/csv-exports.ts";
 import { samplePart, sampleSecret } from "../reports/sample-gradebook.ts";
 import { writeReports } from "../reports/write-reports.ts";
@@ -142,6 +143,16 @@ test.each([
     expect(toCsv(before)).not.toMatch(/05 Partitioning|,total/);
     expect(toCsv(after)).toMatch(/05 Partitioning.*,total/);
   }
+});
+
+test("someone who isn't in Moodle's worksheet withholds a column only from Canvas", async () => {
+  submit("ada", first, 10, 0);
+  const { gradebook } = await update({}, "login,exam\nada,7\nbob,7");
+  const moodle = ["ada", "bob"].map((login) => ({ login }) as MoodleParticipant);
+  const platformFacts = new Map([[first, { moodle, canvas: [], chapterCount: 1 }]]);
+  const onMoodle = { ...gradebook, folder: { ...gradebook.folder, platformFacts } };
+  expect(explainWithheldColumns(onMoodle)[0]).toContain('"exam" is left out of canvas.csv. No mark for cy.');
+  expect(parse(toMoodleCsv(onMoodle)).map((row) => row[5])).toEqual(["exam", "7", "7"]);
 });
 
 test("less than half of the supervised points is flagged next to the total in every report", async () => {
