@@ -14,30 +14,41 @@ import { createViewerExplainer } from "#viewer/viewer-files.ts";
 /**
  * Finalizes a verdict, and then explains it. `onLayerCheck` gets the first failure with its diagnosis before any long wait.
  *
- * @param canRedraw Whether the listeners can take back what they show. If not, they get only final verdicts.
+ * @param canRedraw Whether the listeners can take back what they show. If not, they get only final verdicts, and
+ * `onLayerCheck` is never called.
  */
 export async function finalizeAndExplain(
   grader: Grader,
   graded: ChapterVerdict,
   options: GradeOptions & { readonly overlay: Overlay },
-  listeners: Pick<ExplainOptions, "onNextPart" | "onLayerCheck" | "postponeRanking">,
+  {
+    onLayerCheck: preview,
+    ...listeners
+  }: Pick<ExplainOptions, "onNextPart" | "onLayerCheck" | "postponeRanking">,
   canRedraw = false,
 ): Promise<ChapterVerdict> {
   const announced = { ...options, onExperiment: announceLayerChecks(options.chapter) };
-  const explainer = createViewerExplainer(grader, graded, options.overlay, { ...announced, ...listeners });
+  const explainer = createViewerExplainer(grader, graded, options.overlay, {
+    ...announced,
+    ...listeners,
+    ...(canRedraw && preview && { onLayerCheck: preview }),
+  });
   const onLayerCheck = canRedraw
     ? (soFar: ChapterVerdict, part: string) => explainer.preview(soFar, part)
     : announceProvisionalFailure();
   return await explainer.explain(await finalizeVerdict(grader, graded, { ...announced, onLayerCheck }));
 }
 
-/** Returns a listener that prints the first failure without a score, which a substitute for a broken layer may yet change. */
+/**
+ * Returns a listener that prints the first failure without a score, which a substitute for a broken layer may yet change.
+ * That is for someone who is waiting at a terminal. In a pipe or a file, it would only duplicate the verdict.
+ */
 function announceProvisionalFailure(): (verdict: ChapterVerdict, part: string) => void {
   let isAnnounced = false;
   return ({ parts }, name) => {
     const part = parts.find(({ rubric }) => rubric.part === name);
     const failure = part && findPrimaryFailure(part);
-    if (isAnnounced || !failure) return;
+    if (isAnnounced || !failure || !process.stdout.isTTY) return;
     isAnnounced = true;
     const lines = [
       "",

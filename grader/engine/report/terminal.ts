@@ -65,13 +65,11 @@ const barWidth = Math.min(40, terminalWidth - 30);
  * line, and one that failed gets one failure in full, and the commands for investigating it.
  *
  * @param pendingPart A part that is still to be diagnosed. The result then ends where the diagnosis would change it.
- * @param isDiagnosed Whether only the layers of that part are still to be checked, so that its failure can be included.
  */
 export function formatChapter(
   verdict: ChapterVerdict,
   context: TerminalContext,
   pendingPart?: string,
-  isDiagnosed = false,
 ): string[] {
   const { chapter, title } = verdict.rubric;
   const isLesson = verdict.parts.every((part) => formatStepCount(part) !== undefined);
@@ -89,7 +87,6 @@ export function formatChapter(
         ? formatFailedHeading(part, context)
         : formatPart(part, verdict.parts.slice(0, i), context)),
     );
-    if (isPending && isDiagnosed) lines.push(...formatPrimaryFailure(part, verdict.parts.slice(0, i)));
     if (isPending) break;
   }
   return lines.filter((line, index) => line !== "" || (lines[index + 1] ?? "") !== "");

@@ -126,6 +126,8 @@ describeConfined("a student whose sealed handout omits chapter 05, and whose Raf
     expect(output).toMatch(
       /stands in for chapter 05.*graded 19\.4 on the built-in.*✗ 19\.4.*Run: npm run grade 14\.1/,
     );
+    expect(output.match(/npm run replay/g), output).toHaveLength(1);
+    expect(output).not.toContain("no verdict yet");
     expect(output).not.toContain("type error");
     expect(runCommand(handout, "hint")).toContain("npm run grade 14.1");
     expect(runCommand(handout, "replay")).toMatch(/built-in replicated log.*✗.*--substitute=12/);
