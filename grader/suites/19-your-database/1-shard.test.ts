@@ -12,31 +12,33 @@ describe("Step 1: Elect a leader", () => {
   });
 });
 
-describe("Step 2: Propose, apply, reply", () => {
-  test("three replicas answer calls as one shard would", () => {
-    runSeeds(scenarios.shard, work, 1);
-    runSeeds(scenarios.electionWrites, work, 2);
-  });
-
+describe("Step 2: Serve calls from the leader", () => {
   test("commands that arrive at the same instant take effect one at a time", () => {
     runSeeds(scenarios.shardInstants, work, 1);
   });
 });
 
-describe("Step 3: Linearizable reads", () => {
+describe("Step 3: Propose, apply, reply", () => {
+  test("three replicas answer calls as one shard would", () => {
+    runSeeds(scenarios.shard, work, 1);
+    runSeeds(scenarios.electionWrites, work, 2);
+  });
+});
+
+describe("Step 4: Linearizable reads", () => {
   test("calls are linearizable just after an election", () => {
     runCases(scenarios.shardWindow, work);
     runSeeds(scenarios.shardRaces, work, 2);
   });
 });
 
-describe("Step 4: Compact the log", () => {
+describe("Step 5: Compact the log", () => {
   test("reads don't fill the disk", () => {
     runSeeds(scenarios.readStorage, work, 1);
   });
 });
 
-describe("Step 5: Restore a snapshot", () => {
+describe("Step 6: Restore a snapshot", () => {
   test("a shard's whole state survives a restart of every node", () => {
     runCases(scenarios.shardRestores, work);
     runSeeds(scenarios.shardRestart, work, 1);
@@ -48,7 +50,7 @@ describe("Step 5: Restore a snapshot", () => {
   });
 });
 
-describe("Step 6: Save only what matters", () => {
+describe("Step 7: Save only what matters", () => {
   test("requests that change nothing don't fill the disk", () => {
     runSeeds(scenarios.shardStorage, work, 1);
   });
