@@ -49,8 +49,8 @@ function Viewer({ data, scene }: { data: ViewerData; scene: Scene | undefined })
         <section class="pane" aria-label="Event list">
           <EventList {...{ lines, current, keyEvents }} onSelect={setCurrent} />
           <p class="shortcuts">
-            <kbd>←</kbd> <kbd>→</kbd> keyframe · <kbd>p</kbd> <kbd>n</kbd> keyframe on this node ·{" "}
-            <kbd>End</kbd> failure · <kbd>/</kbd> search
+            <kbd>←</kbd> <kbd>→</kbd> step · <kbd>p</kbd> <kbd>n</kbd> step on this node · <kbd>End</kbd>{" "}
+            failure · <kbd>/</kbd> search
           </p>
         </section>
         <section class="pane details" aria-label="Selected event" tabindex={0}>
