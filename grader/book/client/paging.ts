@@ -3,7 +3,7 @@
  * the URL's hash. With "?all" in the URL, every page is shown. The hash also selects one of the page's passages, and next to
  * the editor, the style sheet hides the others.
  */
-import { listPassages, type PagePassage } from "./passages.ts";
+import { findPagePart, listPassages, type PagePassage } from "./passages.ts";
 
 const pages = [...document.querySelectorAll<HTMLElement>(".page")];
 const showsAll = new URLSearchParams(location.search).has("all");
@@ -19,7 +19,7 @@ export function onPageTurn(listener: () => void): void {
 
 /** Returns whether a part's page is open, as opposed to an introduction, a puzzle or a closing page. */
 export function showsExercise(): boolean {
-  return showsAll || openPassage?.page.dataset.part !== undefined;
+  return showsAll || findPagePart(openPassage?.page) !== undefined;
 }
 
 /** Returns the passage that the URL points into. */

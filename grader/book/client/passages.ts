@@ -27,6 +27,12 @@ export function listPassages(page: HTMLElement): PagePassage[] {
   });
 }
 
+/** Returns the part that a page teaches, such as "05.2", even if it is the second page of a long lesson. */
+export function findPagePart(page: Element | null | undefined): string | undefined {
+  const first = page?.matches("[data-continues]") ? page.previousElementSibling : page;
+  return first?.getAttribute("data-part") ?? undefined;
+}
+
 /** Returns the ID of the heading that follows a lesson's steps, which a long lesson has on a second page. */
 export function findClosingAnchor(page: HTMLElement): string | undefined {
   const next = page.nextElementSibling;

@@ -96,8 +96,34 @@ describeBook("the workbench on a small laptop", () => {
       await getButton("Take the controls").click();
       await page.locator('.takeover[aria-busy="false"]').waitFor();
       await expectAtMostControls(22);
+
+      await getButton("Skip to the failure").click();
+      await page.locator(".takeover article.failed").waitFor();
+      const readPosition = () => page.locator('.takeover[aria-busy="false"] .takeover-checks').textContent();
+      const position = await readPosition();
+      for (const names of [["Hint", "See the run"], ["Grade"]]) {
+        for (const name of names) await getButton(name).click();
+        await getButton("Back to your place in the run").waitFor();
+        await waitForVerdict(page);
+        await getButton("Back to your place in the run").click();
+        expect(await readPosition()).toBe(position);
+      }
     },
   );
+
+  test("the editor stays open on the second page of a long lesson", async () => {
+    await page.goto(`${book.base}12-raft.html`);
+    const lesson = page.locator(".page:has(+ [data-continues])").last();
+    const part = (await lesson.getAttribute("data-part")) ?? expect.fail();
+    await turnToPage(page, part);
+    await getButton("Editor").click();
+    await page.locator(".cm-content:focus").waitFor();
+    await lesson.locator(".pager .forward").first().dispatchEvent("click");
+    await page.locator("#page-title", { hasText: "What you just built" }).waitFor();
+    expect(await page.locator(".cm-content").isVisible()).toBe(true);
+    await page.reload();
+    expect(await getButton("Grade").getAttribute("title")).toContain(part);
+  });
 
   test("on a phone, the editor opens at the step that is in view, and returns to it", async () => {
     await page.setViewportSize({ width: 390, height: 664 });

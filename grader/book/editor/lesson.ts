@@ -2,12 +2,14 @@
 import { listPartFiles, listStepHeadings, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
 import type { EditorTarget } from "../client/editor-target.ts";
 import { getOpenPassage, turnTo } from "../client/paging.ts";
+import { findPagePart } from "../client/passages.ts";
 import { countSteps, hasFullMarks } from "../client/progress.ts";
 import { findStepAnchor, listStepMentions } from "../client/steps.ts";
 import { findBlockInView, findPartHeading, openWorkbench } from "./layout.ts";
 import type { EditorPlace } from "./navigation.ts";
 import { findStepPlace } from "./step-place.ts";
 import type { WorkspaceFiles } from "./storage/workspace-files.ts";
+import { parseMoveLink } from "./takeover/export-moves.ts";
 
 /** The part whose text is shown, and the number of the step, unless the text is past the steps or has none. */
 export interface ShownLesson {
@@ -18,7 +20,7 @@ export interface ShownLesson {
 /** Returns the lesson that is shown, or undefined on a page without an exercise. */
 export function findShownLesson(rubric: Rubric): ShownLesson | undefined {
   const passage = getOpenPassage();
-  const part = rubric.parts.find((each) => each.part === passage?.page.dataset.part);
+  const part = rubric.parts.find((each) => each.part === findPagePart(passage?.page));
   return part && { part, step: passage?.step };
 }
 
@@ -30,15 +32,17 @@ export function listLessonFiles(part: PartRubric): string[] {
 /** Opens the workbench next to the passage that is being read or, failing that, the step that the reader has reached. */
 export function openBesideLesson({ chapter, parts }: Rubric, target: EditorTarget): void {
   const origin = target.origin ?? findBlockInView() ?? getOpenPassage()?.blocks[0];
-  const partInView = origin?.closest<HTMLElement>(".page")?.dataset.part;
+  const partInView = findPagePart(origin?.closest(".page"));
   // The link at the end of a page stands for its whole part.
   if (partInView && partInView === (target.part ?? partInView) && !origin?.matches(".your-turn")) {
     turnTo(origin);
     openWorkbench(origin);
     return;
   }
+  const link = target.file ? undefined : parseMoveLink(location.hash);
+  const linkedPart = link && "part" in link ? link.part : undefined;
   const named = parts.filter(
-    (each) => each.part === (target.part ?? partInView) || each.file === target.file,
+    (each) => each.part === (target.part ?? partInView ?? linkedPart) || each.file === target.file,
   );
   const candidates = named.length > 0 ? named : parts;
   const part = candidates.find((each) => !hasFullMarks(chapter, each.part)) ?? (candidates[0] as PartRubric);

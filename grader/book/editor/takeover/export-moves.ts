@@ -1,11 +1,12 @@
 /* Turns a run that was played by hand into a link or a test. Neither contains any of the reader's code. */
 import { formatMoveReplay, type MoveReplay, parseMoveReplay } from "#engine/replay/move-replay.ts";
+import { parseTestReplay } from "#engine/runner/test-replay.ts";
 import { describeMove, formatMoves } from "#lib/harness";
 import { hashString } from "#lib/random";
 
 /** The contents of a link, or the reason that it is refused. */
 export type LinkedMoves =
-  | { readonly played: MoveReplay; readonly setupHash: string }
+  | { readonly played: MoveReplay; readonly setupHash: string; readonly part: string | undefined }
   | { readonly refusal: string };
 
 /** Every fragment that starts with "#run=" opens the workbench. */
@@ -16,9 +17,9 @@ export function hashForLink(text: string): string {
   return (hashString(text) >>> 0).toString(36);
 }
 
-/** Returns the fragment of a link to some moves. */
-export function formatMoveLink(played: MoveReplay, setup: string): string {
-  const body = `${formatMoveReplay(played)}~${hashForLink(setup)}`;
+/** Returns the fragment of a link to some moves. It names their part, since several parts may share a scenario. */
+export function formatMoveLink(played: MoveReplay, setup: string, part?: string): string {
+  const body = `${formatMoveReplay(played)}~${hashForLink(setup)}${part ? `~${part}` : ""}`;
   return `${prefix}${body}~${hashForLink(body)}`;
 }
 
@@ -34,8 +35,10 @@ export function parseMoveLink(fragment: string): LinkedMoves | undefined {
       refusal:
         "The book no longer opens links that carry code, so ask the sender for the run's replay string or a link to their moves.",
     };
-  const [replay = "", setupHash = "", ...checksum] = text.slice(prefix.length).split("~");
-  if (checksum.join("~") !== hashForLink(`${replay}~${setupHash}`))
+  const fields = text.slice(prefix.length).split("~");
+  const checksum = fields.pop();
+  const [replay = "", setupHash = "", part] = fields;
+  if (checksum !== hashForLink(fields.join("~")))
     return {
       refusal: "This link is damaged: part of it is missing or was changed. Ask its sender to copy it again.",
     };
@@ -44,7 +47,9 @@ export function parseMoveLink(fragment: string): LinkedMoves | undefined {
     return { refusal: "This link has characters that no replay string has, so it wasn't made by the book." };
   try {
     const played = parseMoveReplay(replay);
-    return played ? { played, setupHash } : { refusal: "This link has no point of takeover." };
+    if (!played) return { refusal: "This link has no point of takeover." };
+    // The links of release 1.2 name no part, but a test's replay string does.
+    return { played, setupHash, part: parseTestReplay(played.replay)?.part ?? part };
   } catch (error) {
     return { refusal: `This link is from another edition of the book. ${(error as Error).message}.` };
   }

@@ -6,17 +6,18 @@ import type { TakeoverPosition } from "./position.ts";
 
 interface SavedTestProps {
   readonly slug: string;
+  readonly part: string | undefined;
   /** A position that has a `savedOutcome`. */
   readonly position: TakeoverPosition;
   readonly replacedLayers: readonly string[];
 }
 
 /** Saves a run as a test when it is mounted, and says where the test is and whether the current code passes it. */
-export function SavedTest({ slug, position, replacedLayers }: SavedTestProps) {
+export function SavedTest({ slug, part, position, replacedLayers }: SavedTestProps) {
   const { setup, savedOutcome, judgesMoves } = position;
   const [status, setStatus] = useState("");
   // The position comes from the worker, and ends up in a test file, so check it like a stranger's link.
-  const fragment = formatMoveLink(position.played, setup);
+  const fragment = formatMoveLink(position.played, setup, part);
   const checked = parseMoveLink(fragment);
   const played = checked && "played" in checked ? checked.played : undefined;
   useEffect(() => {

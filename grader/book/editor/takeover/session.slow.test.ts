@@ -196,12 +196,23 @@ test("saving a test never overwrites a file", () => {
 test("a link survives intact, and is refused if it is cut short or changed anywhere", () => {
   const played = { replay: "04/quorum:3:crash.n1.2=1", eventCount: 7, moves: parseMoves(`${write}=1`) };
   expect(parseMoveReplay(formatMoveReplay(played))).toEqual(played);
-  const link = formatMoveLink(played, "setup");
-  expect(parseMoveLink(link.replaceAll("+", "%2B"))).toEqual({ played, setupHash: hashForLink("setup") });
+  const link = formatMoveLink(played, "setup", "04.2");
+  expect(parseMoveLink(link.replaceAll("+", "%2B"))).toEqual({
+    played,
+    setupHash: hashForLink("setup"),
+    part: "04.2",
+  });
   for (let i = "#run=moves:".length; i < link.length; i++) {
     expect(parseMoveLink(link.slice(0, i))).toHaveProperty("refusal");
     expect(parseMoveLink(`${link.slice(0, i)}X${link.slice(i + 1)}`)).toHaveProperty("refusal");
   }
+});
+
+test("a link without a part still opens, at its test's part if it has a test", () => {
+  const parse = (replay: string) =>
+    parseMoveLink(formatMoveLink({ replay, eventCount: 7, moves: [] }, "setup"));
+  expect(parse("04.3/test2-kqz:41")).toHaveProperty("part", "04.3");
+  expect(parse("04/quorum:3")).toHaveProperty("played.eventCount", 7);
 });
 
 test("a link that would put shell syntax into the replay command is refused", () => {

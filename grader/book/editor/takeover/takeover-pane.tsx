@@ -1,5 +1,5 @@
 /* The pane in which the reader plays the network in a run of their own code. */
-import { useEffect, useMemo } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo } from "preact/hooks";
 import type { MoveReplay } from "#engine/replay/move-replay.ts";
 import { findHandlingNode } from "#lib/harness";
 import { formatRule, isEffect } from "#lib/trace";
@@ -34,7 +34,7 @@ export function TakeoverPane({ start, link, onChange, onLeave }: TakeoverPanePro
   const undone = isOnStage ? undoMove(played, current) : played;
   const eventCount = current?.next && current.failingEventCount;
   const canFinish = current?.judgesMoves && current.wait && played.moves.length > 0;
-  useEffect(() => onChange(played), [played]);
+  useLayoutEffect(() => onChange(played), [played]);
   useEffect(() => () => link.onKeyframe(undefined), []);
   useEffect(() => {
     // After an edit, new marks would take the reader away from what they are typing.
@@ -71,6 +71,7 @@ export function TakeoverPane({ start, link, onChange, onLeave }: TakeoverPanePro
       {position?.savedOutcome && request.mode === "save" && !isBusy && (
         <SavedTest
           slug={link.workspace.slug}
+          part={start.part}
           position={position}
           replacedLayers={start.replacedLayers ?? []}
         />

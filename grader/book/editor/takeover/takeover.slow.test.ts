@@ -68,5 +68,6 @@ test.skipIf(missingBrowserReason !== undefined)(
     await page.goto("about:blank");
     await page.goto(link);
     await pane.getByText("You have left the original run").waitFor();
+    expect(await page.locator("#page-title").textContent()).toContain("01.2");
   },
 );

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { MoveReplay } from "#engine/replay/move-replay.ts";
 import { pluralize } from "#lib/text";
 import type { RunLink } from "../results/run-view.tsx";
@@ -10,9 +10,9 @@ import "./takeover.css";
 
 /**
  * Decides whether a takeover or the verdict fills the results. Grading or another panel interrupts a takeover, and
- * its moves stay one click away. A link to moves opens on them.
+ * its position stays one click away. A link to moves opens on them.
  */
-export function useTakeoverSlot(isInterrupted: boolean) {
+export function useTakeoverSlot(part: string, isInterrupted: boolean) {
   const [linked] = useState(() => parseMoveLink(location.hash));
   const [start, setStart] = useState<TakeoverStart | undefined>(
     linked && "played" in linked ? linked : undefined,
@@ -26,13 +26,13 @@ export function useTakeoverSlot(isInterrupted: boolean) {
     addEventListener("hashchange", reloadForLink);
     return () => removeEventListener("hashchange", reloadForLink);
   }, []);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!isInterrupted) return;
     setShown(false);
     setRefusal(undefined);
   }, [isInterrupted]);
   const takeOver = (next: TakeoverStart) => {
-    setStart(next);
+    setStart({ part, ...next });
     setShown(true);
     // The button that was pressed is about to disappear.
     document.getElementById("results")?.focus();
@@ -44,6 +44,7 @@ export function useTakeoverSlot(isInterrupted: boolean) {
     if (start && isShown)
       return <TakeoverPane {...{ start, link, onChange }} onLeave={() => setShown(false)} />;
     const played = latest.current;
+    const moveCount = played?.moves.length ?? 0;
     return (
       <>
         {refusal !== undefined && (
@@ -51,10 +52,10 @@ export function useTakeoverSlot(isInterrupted: boolean) {
             <p role="alert">{refusal}</p>
           </article>
         )}
-        {start && played && played.moves.length > 0 && (
+        {start && played && (moveCount > 0 || (start.part ?? part) === part) && (
           <p class="recheck">
-            <button type="button" onClick={() => takeOver({ ...start, played })}>
-              Back to your {pluralize(played.moves.length, "move")}
+            <button type="button" onClick={() => takeOver({ ...start, played, isResumed: true })}>
+              Back to your {moveCount > 0 ? pluralize(moveCount, "move") : "place in the run"}
             </button>
           </p>
         )}

@@ -16,6 +16,10 @@ export interface TakeoverStart {
   readonly replacedLayers?: readonly string[] | undefined;
   /** The hash of the setup that a link was made for. */
   readonly setupHash?: string;
+  /** The part whose test made the run, such as "04.2". */
+  readonly part?: string | undefined;
+  /** Whether the reader is returning to this position, which must then open exactly as they left it. */
+  readonly isResumed?: boolean;
 }
 
 /** The answer to a request. If there is a problem, the position is the last one that could be reached. */
@@ -34,7 +38,10 @@ const editDelayMs = 800;
 
 /** Has a worker compute each position that is requested, and compute it again whenever the code changes. */
 export function useTakeover(start: TakeoverStart, workspace: WorkspaceFiles) {
-  const [request, setRequest] = useState<PositionRequest>({ played: start.played, mode: "open" });
+  const [request, setRequest] = useState<PositionRequest>({
+    played: start.played,
+    mode: start.isResumed ? "play" : "open",
+  });
   const [answer, setAnswer] = useState<TakeoverAnswer>({ texts: {} });
   const worker = useRef<{ readonly code: string; readonly client: WorkerClient }>(undefined);
   // An edit is compared with the position at which the reader began it, and not with the previous keystroke's.
