@@ -1,5 +1,5 @@
 import { Person } from "#drawing/cast.tsx";
-import type { Tone } from "#drawing/chip.ts";
+import { charWidth, type Tone } from "#drawing/chip.ts";
 import { clamp } from "#drawing/geometry.ts";
 import type { RecordedEvent } from "#lib/trace";
 import {
@@ -122,12 +122,13 @@ function drawItem(
   const from = xs[item.from]!;
   const to = xs[item.to]!;
   const direction = Math.sign(to - from);
-  // On a phone, a pill would hide its arrow, so the name goes above the arrow instead.
-  const [x, y] = isWide ? [from + (direction * spacing) / 2, 16] : [(from + to) / 2, 24];
+  // On a phone, or with a long name, a pill would hide its arrow, so the name goes above the arrow instead.
+  const hasPill = isWide && text.length * charWidth + 8 < spacing;
+  const [x, y] = hasPill ? [from + (direction * spacing) / 2, 16] : [(from + to) / 2, 24];
   return layOut(
-    (detail ? 50 : 33) + (isWide ? 0 : 2),
-    !isWide && label([x, 12], text, `data halo ${look}`),
-    arrow([from, y], [to - 2 * direction, y], look, isWide ? text : "", spacing / 2 / Math.abs(to - from)),
+    (detail ? 50 : 33) + (hasPill ? 0 : 2),
+    !hasPill && label([x, 12], text, `data halo ${look}`),
+    arrow([from, y], [to - 2 * direction, y], look, hasPill ? text : "", spacing / 2 / Math.abs(to - from)),
     detail && label([x, 38], detail, "aside"),
   );
 }

@@ -114,8 +114,8 @@ export function SaleDrawing({ width, time, losses, attempts, variant, onChange }
           number={i + 1}
           text={
             message.kind === "request"
-              ? `${variant && width > 420 ? "#1 " : ""}sell ${seatsSold}`
-              : `${attempts[message.attempt]?.reply ?? "?"} left`
+              ? `${variant && width > 420 ? "#1 " : ""}Add −${seatsSold}`
+              : formatReply(attempts[message.attempt]?.reply)
           }
           lane={lane}
           y={centerY + 6 + (i - (messages.length - 1) / 2) * pitch}
@@ -127,6 +127,10 @@ export function SaleDrawing({ width, time, losses, attempts, variant, onChange }
       ))}
     </Drawing>
   );
+}
+
+function formatReply(value: number | null | undefined): string {
+  return typeof value === "number" ? `Ok ${value}` : "?";
 }
 
 interface MessageRowProps {

@@ -17,15 +17,18 @@ import { lerp } from "#drawing/geometry.ts";
 export const diagrams: DiagramSet = {
   "06-cross-shard-queries-scatter-gather"({ width, isWide }) {
     const center = width / 2;
-    const client = isWide ? 60 : 22;
+    const client = isWide ? 60 : 14;
     const shards = spread(4, isWide ? 60 : 32, width - (isWide ? 60 : 32));
     return layOut(
       222,
       <Person name="client" x={client} y={26} />,
-      [arrow([client + 26, 22], [center - 46, 22]), label([(client + center) / 2 - 9, 10], "query")],
+      [
+        arrow([client + 26, 22], [center - 46, 22]),
+        label([(client + center) / 2 - 13, isWide ? 10 : 2], "QueryRequest"),
+      ],
       [
         arrow([center - 46, 36], [client + 26, 36], "v1"),
-        label([(client + center) / 2 - 9, 48], "result", "v1"),
+        label([(client + center) / 2 - 12, 49], "QueryResult", "v1"),
       ],
       host([center, 28], "router", {}, false),
       label([center + 52, 28], "rewrites the query, then merges the rows", "aside start", isWide ? 150 : 112),
@@ -38,8 +41,8 @@ export const diagrams: DiagramSet = {
           host([x, 195], `s${i}`),
         ];
       }),
-      label([isWide ? 112 : 40, 102], "shard\nquery"),
-      label([width - (isWide ? 116 : 46), 106], "rows", "v1"),
+      label([isWide ? 112 : 40, 102], "Select"),
+      label([width - (isWide ? 116 : 46), 106], "Rows", "v1"),
     );
   },
 

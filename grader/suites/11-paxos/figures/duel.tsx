@@ -130,7 +130,7 @@ function Requests({ state, layout, index, onMove }: PartProps & { onMove(move: D
         const [from, to] = layout.link(index, i);
         const [x, y] = lerpPoint(from, to, layout.progress(i));
         const answer =
-          answers[i] === undefined ? "" : answers[i] ? (value ? "accepted ✓" : "promised ✓") : "rejected";
+          answers[i] === undefined ? "" : answers[i] ? (value ? "Accepted" : "PromiseReply") : "Nack";
         const description = `p${index + 1}'s ${chip.text} to ${name}`;
         return (
           <g key={name}>

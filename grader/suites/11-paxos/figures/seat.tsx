@@ -49,11 +49,16 @@ function describe({ step, chosen, proposal }: SeatFrame): string {
     : "Bob’s own round only confirms that the seat is {v1:Ann’s}.";
 }
 
-function getBobsMessage({ step, findReport, proposal = "Bob" }: SeatFrame, acceptor: number): Chip {
-  if (step === 1) return { text: "Taken?" };
-  if (step === 3) return toChip(proposal, `Sell to ${proposal}`);
+function getBobsMessage(
+  { step, findReport, proposal = "Bob" }: SeatFrame,
+  acceptor: number,
+  isWide: boolean,
+): Chip {
+  if (step === 1) return { text: "Prepare" };
+  if (step === 3) return toChip(proposal, `Accept ${proposal}`);
   const report = findReport(acceptor);
-  return report ? toChip(report, `${report} has it`) : { text: "No sale", look: "open" };
+  const text = isWide ? `PromiseReply: ${report ?? "none"}` : "PromiseReply";
+  return report ? toChip(report, text) : { text, look: "open" };
 }
 
 function getBobsStatus({ step, chosen, proposal }: SeatFrame): Chip {
@@ -98,7 +103,7 @@ function Majorities({ frame, width }: { frame: SeatFrame; width: number }) {
   const toSide = (acceptor: number, personX: number, personY: number, y: number): [Point, Point] => [
     [personX + Math.sign(getX(acceptor) - personX) * 26, personY],
     // On a phone the links fan out, so that their two messages fit side by side.
-    [getX(acceptor) + (isWide ? 0 : Math.sign(getX(acceptor) - personX) * 30), y],
+    [getX(acceptor) + (isWide ? 0 : Math.sign(getX(acceptor) - personX) * (acceptor === 1 ? 50 : 8)), y],
   ];
   const annStatus = toChip("Ann", chosen.has("Ann") ? "has the seat ✓" : "wants the seat");
   return (
@@ -125,7 +130,7 @@ function Majorities({ frame, width }: { frame: SeatFrame; width: number }) {
             key={i}
             from={from}
             to={to}
-            chip={step === 0 ? toChip("Ann", "Sell to Ann") : undefined}
+            chip={step === 0 ? toChip("Ann", "Accept Ann") : undefined}
           />
         );
       })}
@@ -138,7 +143,7 @@ function Majorities({ frame, width }: { frame: SeatFrame; width: number }) {
               key={i}
               from={from}
               to={to}
-              chip={getBobsMessage(frame, i)}
+              chip={getBobsMessage(frame, i, isWide)}
               progress={step === 2 ? 0.35 : 0.65}
             />
           );

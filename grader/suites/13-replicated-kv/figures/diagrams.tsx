@@ -77,7 +77,7 @@ export const diagrams: DiagramSet = {
         { from: 1, to: 0, text: "lease for 2 s", look: "v1" },
         { at: 1, text: "restarts, and\nforgets the lease" },
         { from: 2, to: 1, text: "RequestVote", look: "v2" },
-        { from: 1, to: 2, text: "granted", look: "v2" },
+        { from: 1, to: 2, text: "RequestVoteReply", detail: "granted", look: "v2" },
         { at: 2, text: "leads, and commits x = new with n2" },
         { at: 0, text: "✗ serves x = old\nunder its lease" },
       ],

@@ -113,11 +113,11 @@ function RetryPanel(props: PanelProps) {
     <Drawing width={width} height={366} label="Two clients, two servers and the log that the servers apply">
       <Person name={["Ann", "Ann waits", "Ann waits", "Ann retries"][step]!} x={left} y={26} />
       <Person name={step < 3 ? "Bob" : "Bob wrote x = b"} x={right} y={26} />
-      {step === 0 && <MessageOnLink from={c1!} to={n1!} chip={toChip("a", "put x=a")} />}
+      {step === 0 && <MessageOnLink from={c1!} to={n1!} chip={toChip("a", "Request x=a")} />}
       {step === 1 && <MessageOnLink from={n1!} to={c1!} chip={{ text: "Reply" }} isLost />}
-      <MessageOnLink from={c2!} to={n2!} chip={step === 2 ? toChip("b", "put x=b") : undefined} />
+      <MessageOnLink from={c2!} to={n2!} chip={step === 2 ? toChip("b", "Request x=b") : undefined} />
       {step === 3 && (
-        <MessageOnLink from={toNewLeader[0]} to={toNewLeader[1]} chip={toChip("a", "put x=a")} />
+        <MessageOnLink from={toNewLeader[0]} to={toNewLeader[1]} chip={toChip("a", "Request x=a")} />
       )}
       <Server
         name="n1"

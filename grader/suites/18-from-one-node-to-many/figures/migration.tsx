@@ -166,7 +166,7 @@ function Requests({
         return (
           <ChipView
             key={`first ${i}`}
-            chip={{ text: "write ✓", tone: getTone(version) }}
+            chip={{ text: "Write ✓", tone: getTone(version) }}
             isPill
             x={x}
             y={y}
@@ -176,10 +176,10 @@ function Requests({
       {shown.map(({ gateway, store, kind, version, ms: arrivalMs }, i) => {
         const [from, to] = layout.link(gateways.indexOf(gateway), store);
         const tip = lerpPoint(from, to, 0.2 + 0.6 * (1 - (arrivalMs - ms) / hopMs));
-        const write: Chip = { text: "write", tone: getTone(version) };
-        const backfill: Chip = { text: `${page.length} old rows`, tone: "v1" };
-        const copy: Chip = { ...write, text: "same write" };
-        const chip: Chip = { read: { text: "read" }, scan: { text: "scan" }, write, copy, backfill }[kind];
+        const write: Chip = { text: "Write", tone: getTone(version) };
+        const backfill: Chip = { text: "PutIfNewer", tone: "v1" };
+        const copy: Chip = { ...write, text: "PutIfNewer" };
+        const chip: Chip = { read: { text: "Read" }, scan: { text: "Scan" }, write, copy, backfill }[kind];
         return (
           <g key={i}>
             <path class={`request-trail ${chip.tone ?? "ink"}`} d={toPath(from, tip)} />

@@ -84,7 +84,7 @@ export function watchOracle(work: Exercise, replay: string): TimedRun<ClientView
       if (request.asked.size === 0) for (const [, other] of nodes) other.message = undefined;
       requests.set(message.requestId, request);
       node.status ??= "router";
-      node.message = { chip: { text: "ts?", look: "open" } };
+      node.message = { chip: { text: "GetTimestamp", look: "open" } };
       return `The client asks ${[...request.asked.add(actor)].join(" and ")} for a timestamp.`;
     }
     if (!isToClient(event)) return undefined;
@@ -100,7 +100,7 @@ export function watchOracle(work: Exercise, replay: string): TimedRun<ClientView
       text: String(ts),
       tone: state.isViolated ? "fault" : deposed && deposed !== actor ? "v2" : "v1",
     };
-    node.message = { chip, isReply: true };
+    node.message = { chip: { ...chip, text: "TimestampReply" }, isReply: true };
     if (answered.has(message.requestId) && !state.isViolated)
       return `${actor} answers the same request with {${chip.tone}:${ts}}, but the client keeps the first reply.`;
     answered.add(message.requestId);
@@ -131,14 +131,14 @@ export function watchTransfer(work: Exercise, replay: string): TimedRun<ClientVi
       return `${actor} {fault:crashes}, and its reply is lost. Ann can’t tell whether she has paid.`;
     }
     if (isFromClient(event) && message.type === "Transact" && !asked.has(actor)) {
-      Object.assign(node, { status: "running", message: { chip: { text: "pay $10", look: "open" } } });
+      Object.assign(node, { status: "running", message: { chip: { text: "Transact", look: "open" } } });
       return asked.add(actor).size === 1
         ? `Ann sends her transfer to ${actor}.`
         : `Ann sends the same transfer to ${actor}.`;
     }
     if (!isToClient(event) || asked.size === 0 || message.type === "Elected") return undefined;
     if (message.type === "Transacted") {
-      node.message = { chip: { text: "OK" }, isReply: true };
+      node.message = { chip: { text: "Transacted" }, isReply: true };
       node.status = message.results ? "committed" : "duplicate";
     }
     const balance = (message.results as readonly (readonly SceneData[])[] | null)?.at?.(-1)?.[0]?.balance;

@@ -42,6 +42,9 @@ export function ClientView({ run, ms, width, client, label }: ClientViewProps) {
           [x, isLeader ? 166 : 188],
         ];
         const [from, to] = message?.isReply ? [ends[1], ends[0]] : ends;
+        // Neighboring messages are too wide to sit side by side.
+        const depth = i % 2 === 0 ? 0.66 : 0.28;
+        const progress = message?.isReply ? 1 - depth : depth;
         return (
           <g key={id}>
             {isCutOff && <Tear from={[x + pitch / 2, 180]} to={[x + pitch / 2, 300]} />}
@@ -56,7 +59,7 @@ export function ClientView({ run, ms, width, client, label }: ClientViewProps) {
                 disk: log.map((chip) => [chip]),
               }}
             />
-            <MessageOnLink {...{ from, to }} chip={message?.chip} isLost={isDown} />
+            <MessageOnLink {...{ from, to, progress }} chip={message?.chip} isLost={isDown} />
           </g>
         );
       })}

@@ -28,7 +28,7 @@ export function watchRepair(work: Exercise, replay: string): TimedRun<ClientView
   function narrateRepair({ kind, message }: SceneEvent): string | undefined {
     if (kind === "send" && message.type === "MoveReplica" && spare === undefined) {
       spare = String(message.to);
-      group.message = { chip: { text: `add ${spare}`, look: "open" } };
+      group.message = { chip: { text: `MoveReplica ${spare}`, look: "open" } };
       group.status = `${spare === "n4" ? 2 : 3} of 4 up`;
       return `The controller declares n1 dead, and asks to add ${spare}. Four members need three votes.`;
     }
@@ -37,7 +37,7 @@ export function watchRepair(work: Exercise, replay: string): TimedRun<ClientView
     isWatching = true;
     Object.assign(group, {
       status: "3 of 3 up",
-      message: { chip: { text: "moved", tone: "v2" }, isReply: true },
+      message: { chip: { text: "ReplicaMoved", tone: "v2" }, isReply: true },
     });
     state.nodes[spare!]!.status = "in s1";
     return `${spare} has {v2:replaced} n1, so s1 can afford another failure.`;

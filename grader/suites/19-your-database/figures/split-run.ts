@@ -29,7 +29,7 @@ function narrateEntry({ group, body }: Crossing, { nodes }: ClientViewState): st
   if (group !== "s2" || child.log) return undefined;
   if (parent.log?.[1] === lockEntry) parent.log[1] = { text: "refused", look: "ghost" };
   parent.message = undefined;
-  Object.assign(child, { log: [lockEntry], message: { chip: lockEntry } });
+  Object.assign(child, { log: [lockEntry], message: { chip: { ...lockEntry, text: "Prewrite D" } } });
   return "The Prewrite is sent again, and reaches the log of s2.";
 }
 
@@ -58,7 +58,7 @@ function narrateMessage({ actor, peer, body }: RunEvent, state: ClientViewState)
   const chip: Chip = state.isViolated ? { text: "no lock", tone: "fault" } : { text: "Locked", tone: "v2" };
   state.values.push(chip);
   parent.message = undefined;
-  child.message = { chip, isReply: true };
+  child.message = { chip: { ...chip, text: String(Object(body.reply).type) }, isReply: true };
   return state.isViolated
     ? "A reader asks s2 for D, and finds {fault:no lock}, although the transaction was told that it has one."
     : "A reader asks s2 for D, and finds the {v2:lock} in the group that owns the key.";
