@@ -6,7 +6,13 @@ import { getSlidesPage } from "./generated-pages.ts";
 import { RawHtml } from "./html.ts";
 import type { RenderedPage } from "./markdown.tsx";
 import { buildDefaultPath, OptionalNote } from "./path.tsx";
-import { type ChapterPage, readHeading, splitChapter, splitGlossary } from "./split-pages.tsx";
+import {
+  type ChapterPage,
+  readHeading,
+  splitChapter,
+  splitGlossary,
+  splitTestingReference,
+} from "./split-pages.tsx";
 
 interface PagerLink {
   readonly href: string;
@@ -170,6 +176,7 @@ function listPagerLinks(
 
 function listPages({ name, title, parts, hasQuiz }: CourseChapter, html: string): ChapterPage[] {
   if (name === "glossary") return splitGlossary(html);
+  if (name === "testing") return splitTestingReference(html);
   return parts.length > 0
     ? splitChapter(name, html, hasQuiz)
     : [{ id: readHeading(html).id, label: title, title, html }];

@@ -131,6 +131,14 @@ export function splitGlossary(html: string): ChapterPage[] {
   ];
 }
 
+/** Splits the reference for `#lib/testing` into a page on describing a cluster, and one on the ways to run it. */
+export function splitTestingReference(html: string): ChapterPage[] {
+  return html.split(/(?=<h2 id="fuzz-it")/).map((section, i) => {
+    const title = i === 0 ? "Writing a test" : "Running it";
+    return { id: readHeading(section).id, label: title, title, html: section };
+  });
+}
+
 /** Returns the ID and the plain text of the first heading in some HTML. */
 export function readHeading(html: string): { id: string; text: string } {
   const [, id = "", content = ""] = /<h\d id="([^"]*)"[^>]*>(.*?)<\/h\d>/s.exec(html) ?? [];
