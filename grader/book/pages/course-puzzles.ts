@@ -6,6 +6,7 @@ import { listFigureReferences } from "#engine/course/live-figures.ts";
 import { suiteFolders, suitePath } from "#engine/course/paths.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import { parseMoves } from "#lib/harness";
+import { MisuseError } from "#lib/sim";
 import { readTextFile } from "#support/text-file.ts";
 
 /** A puzzle, as the book lists it. */
@@ -38,7 +39,14 @@ export function readPuzzles(root: string, slug: string, text: string): CoursePuz
 function readPar(root: string, slug: string, name: string): number | undefined {
   const path = suitePath(root, slug, suiteFolders.puzzles, name, "puzzle.ts");
   const solution = existsSync(path) && readLiteralField(readTextFile(path), "definePuzzle", "solution");
-  return typeof solution === "string" ? parseMoves(solution).length : undefined;
+  if (typeof solution !== "string") return undefined;
+  try {
+    return parseMoves(solution).length;
+  } catch (error) {
+    // A typo in one puzzle must not take down every page.
+    if (error instanceof MisuseError) return undefined;
+    throw error;
+  }
 }
 
 /** Returns the puzzles of some chapters, easiest first: by par, and then in the book's order. */

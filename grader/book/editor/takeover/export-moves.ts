@@ -45,6 +45,8 @@ export function parseMoveLink(fragment: string): LinkedMoves | undefined {
   // Anyone can compute the checksum, and the replay string ends up in a command for the reader's shell.
   if (/[^\w./:+=-]/.test(replay))
     return { refusal: "This link has characters that no replay string has, so it wasn't made by the book." };
+  if (fields.length > 3 || (part !== undefined && !/^\d\d\.\d+$/.test(part)))
+    return { refusal: "This link names no valid part, so it wasn't made by the book." };
   try {
     const played = parseMoveReplay(replay);
     if (!played) return { refusal: "This link has no point of takeover." };
