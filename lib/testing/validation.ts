@@ -40,6 +40,7 @@ export function checkInteger(value: unknown, where: string, min = 1): void {
 /** Requires a synchronous function that can be called without `new`. */
 export function checkFunction(value: unknown, where: string, example: string): void {
   if (typeof value !== "function") rejectValue(value, where, `a function, such as ${example}`);
+  if (value === String || value === Number || value === Boolean) return;
   const tag = Object.prototype.toString.call(value);
   const isAsync = tag === "[object AsyncFunction]" || tag === "[object AsyncGeneratorFunction]";
   // A class's prototype can't be replaced, whereas a plain function's can, unless the function is frozen.
