@@ -159,7 +159,9 @@ function checkChapterName(path: string, node: AstNode, parent: AstNode | undefin
   const text = node.type === "TemplateElement" ? (node.value as { raw: string }).raw : node.value;
   if (typeof text !== "string") return undefined;
   const isCompared = /^(BinaryExpression|CallExpression|Property|SwitchCase)$/.test(parent?.type ?? "");
-  const isName = /(^|\/)[01]\d-([a-z]{3}|$)|^[01]\d\.\d$/.test(text) || (isCompared && /^[01]\d$/.test(text));
+  const isName =
+    /(^|\/)(?:[01]\d|20)-([a-z]{3}|$)|^(?:[01]\d|20)\.\d$/.test(text) ||
+    (isCompared && /^(?:[01]\d|20)$/.test(text));
   return isName && !chapterSpecificPaths.some((pattern) => pattern.test(path))
     ? `names a chapter in "${text}"; move it to the chapter's folder, or add a field to the rubric`
     : undefined;
