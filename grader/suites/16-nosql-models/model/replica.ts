@@ -52,9 +52,10 @@ export class ReplicaModel extends ReplicaContract implements NodeModel<ReplicaMe
     node: NodeDriver<ReplicaMessage>,
     features: readonly ReplicaFeature[],
     peerCount = random.pick([1, 2, 2, 2, 4]),
+    syncMs = random.pick([50, 20, 400]),
   ) {
     const peers = ["n2", "n22", "n11", "n3"].slice(0, peerCount);
-    super(node, peers, random.pick([50, 20, 400]));
+    super(node, peers, syncMs);
     this.#work = work;
     this.#random = random;
     this.#features = features;
