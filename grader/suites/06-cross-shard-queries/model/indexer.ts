@@ -60,7 +60,9 @@ export class IndexerModel implements NodeModel<IndexMessage> {
     this.#node = node;
     this.#features = features;
     const shards = drawNodeIds(random, random.between(1, 7), "s");
-    this.#settings = { shards, retryMs: random.between(50, 200) };
+    // The tests without faults come before the step that adds retries, so no reply may take as long as retryMs.
+    const retryMs = features.faults ? random.between(50, 200) : random.between(250, 400);
+    this.#settings = { shards, retryMs };
     this.peers = shards;
     this.timeScaleMs = this.#settings.retryMs;
     this.#store = new Store(shards);

@@ -136,9 +136,8 @@ export function overwriteEntries(model: RaftServerModel, through: "entries" | "s
   actions.commitCommand();
 }
 
-/** Has the server lead, and replicate many entries to only one member. Returns that member. */
+/** Has a leader replicate many entries to only one member. Returns that member. */
 function replicateToOneMember({ random, actions, state }: RaftServerModel): string {
-  actions.becomeLeader();
   actions.commitCommand();
   const witness = random.pick(state.members.filter((id) => id !== self));
   random.list(8, 16, () => actions.propose(1));
@@ -153,6 +152,7 @@ function replicateToOneMember({ random, actions, state }: RaftServerModel): stri
 /** Has one of five members acknowledge entries that are then overwritten. Once reelected, the server hears from only one other. */
 export function leadAfterOverwrite(model: RaftServerModel): void {
   const { actions, rivals, state } = model;
+  actions.becomeLeader();
   const witness = replicateToOneMember(model);
   const rival = rivals.takeOver();
   if (!rival) return;
@@ -168,7 +168,10 @@ export function leadAfterOverwrite(model: RaftServerModel): void {
 
 /** Has one member acknowledge entries that are then overwritten. The next leader removes it, and the server adds it back. */
 export function addMemberBack(model: RaftServerModel): void {
-  const { actions, rivals } = model;
+  const { actions, rivals, state } = model;
+  actions.becomeLeader();
+  // A leader that inherits its own removal must step down, which is a later step's rule.
+  if (!state.members.includes(self)) return;
   const witness = replicateToOneMember(model);
   const rival = rivals.takeOver();
   if (!rival) return;
