@@ -157,6 +157,7 @@ describe("Step 6: Remove the leader", () => {
       model.actions.pause();
       model.actions.catchUp();
     });
+    checkBasicRuns(work, "membership", [basics.leaveAfterCompaction]);
   });
 });
 

@@ -1,6 +1,7 @@
 import { describe, test } from "vitest";
 import { fuzz, largeCount, runScenario } from "#engine/testkit/index.ts";
 import * as work from "#work/12-raft";
+import { leaveWithoutQuorum } from "./directed/basics.ts";
 import { checkClusterSizes, leaderSweep } from "./directed/leader.ts";
 import {
   changeRoles,
@@ -9,7 +10,7 @@ import {
   hearFromSome,
   hearOnlyStaleReplies,
 } from "./directed/server.ts";
-import { checkCrashes, checkEvents } from "./directed/sweep.ts";
+import { checkBasicRuns, checkCrashes, checkEvents } from "./directed/sweep.ts";
 import { voterCrashSweep, voterSweep } from "./directed/voter.ts";
 import { checkServer } from "./model/server.ts";
 import { fiveMembers } from "./model/setup.ts";
@@ -72,6 +73,7 @@ describe("Step 2: CheckQuorum", () => {
     checkServerRun(work, preVoteWithThree, 30, hearFromSome);
     checkServerRun(work, { through: "preVote", config: { members: fiveMembers } }, 25, hearFromSome);
     checkServerRun(work, preVoteWithThree, 1, hearOnlyStaleReplies);
+    checkBasicRuns(work, "preVote", [leaveWithoutQuorum]);
   });
 });
 

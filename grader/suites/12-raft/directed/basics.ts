@@ -1,4 +1,4 @@
-/* Short runs for single steps of 12.2 to 12.6. None needs the code of a later step, such as that which commits entries. */
+/* Short runs for single steps of 12.2 to 12.7. None needs the code of a later step, such as that which commits entries. */
 
 import { assertThat } from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
@@ -337,6 +337,32 @@ export function removeOnlyMember(scene: RaftScene): void {
   scene.win();
   scene.commitCommand();
   scene.changeMembers("RemoveServer", self);
+}
+
+/** The straggler's only possible heartbeat is the snapshot, and the change stays uncommitted. */
+export function leaveAfterCompaction(scene: RaftScene): void {
+  inherit(scene);
+  scene.run.step("it committed a command, compacted its log, and got RemoveServer n1");
+  scene.commitCommand();
+  scene.awaitReports();
+  scene.compact();
+  scene.pause();
+  scene.changeMembers("RemoveServer", self);
+  for (let i = 0; i < 2; i++) scene.awaitHeartbeat();
+}
+
+/** Two replies make a majority only for a leader that still counts itself. */
+export function leaveWithoutQuorum(scene: RaftScene): void {
+  const { node, state } = scene;
+  inherit(scene);
+  scene.run.step("it got RemoveServer n1, and then heard from only 2 of the 4 remaining members");
+  scene.commitCommand();
+  const reply = ack(state.sentTerm, state.cluster.getPeer("n2").log.length);
+  scene.changeMembers("RemoveServer", self);
+  for (let round = 0; round < 5; round++) {
+    for (const from of ["n2", "n10"]) node.deliver(from, reply);
+    node.runOutage(Math.floor(0.7 * state.config.electionMaxMs));
+  }
 }
 
 /** Nobody acknowledges anything, so it doesn't matter yet what sends the next batch. */
