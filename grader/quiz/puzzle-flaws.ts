@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { suiteFolders, suitePath } from "#engine/course/paths.ts";
+import { registerProbes } from "#engine/testkit/context/probe-counters.ts";
 import { createAuthoringError } from "#engine/variants/authoring-error.ts";
 import { applyPatch, type FilePatch, parsePatches, splitLines } from "#engine/variants/patch.ts";
 import { type Move, parseMoves } from "#lib/harness";
@@ -109,11 +110,11 @@ export class FlawedPuzzle {
   /** Returns the indexes of the lines that run in a flaw's moves. */
   async listLinesRun(flaw: PuzzleFlaw): Promise<number[]> {
     const puzzle = await this.loadDefinition();
-    // Lines are tracked only in the code that was loaded last, so this can't use the cache.
-    const run = new PuzzleRun(
-      puzzle,
-      await loadPuzzleCode(compilePuzzleCode(this.publicCode, this.applyEdits([flaw]).join("\n"))),
-    );
+    const compiled = compilePuzzleCode(this.publicCode, this.applyEdits([flaw]).join("\n"));
+    const code = await loadPuzzleCode(compiled);
+    // Lines are tracked only in the code that was registered last, and another caller may have loaded some meanwhile.
+    registerProbes(compiled);
+    const run = new PuzzleRun(puzzle, code);
     return traceLines(run.game, () => flaw.moves.every((move) => run.play(move))).map((line) => line - 1);
   }
 

@@ -7,11 +7,19 @@ import { generateWebQuestions } from "#quiz/for-web.ts";
 import { recordTraceSnippet } from "../text/trace-snippets.ts";
 import type { BookFiles } from "./cache.ts";
 
+type RecordingJob = { readonly folder: "traces" | "questions" | "steps"; readonly slug: string };
+
+let lastJob: Promise<unknown> = Promise.resolve();
+
 /** Records a chapter's quiz questions, our steps and repairs, or its `trace=` blocks, such as "traces/12-3.json". */
-export async function buildFiles(
-  root: string,
-  { folder, slug }: { folder: "traces" | "questions" | "steps"; slug: string },
-): Promise<BookFiles> {
+export function buildFiles(root: string, job: RecordingJob): Promise<BookFiles> {
+  // The loaded submission is global to the process, so jobs that overlap could change each other's output.
+  const files = lastJob.then(() => record(root, job));
+  lastJob = files.catch(() => {});
+  return files;
+}
+
+async function record(root: string, { folder, slug }: RecordingJob): Promise<BookFiles> {
   const files = new Map<string, string>();
   if (folder === "steps") {
     const steps = readChapterSteps(root, await loadRubric(root, slug));
