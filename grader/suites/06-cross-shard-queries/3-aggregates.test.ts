@@ -1,9 +1,23 @@
 import { describe, test } from "vitest";
-import { checkNode, checkProperty, createMany, largeCount, vary } from "#engine/testkit/index.ts";
+import {
+  checkNode,
+  checkNodeRun,
+  checkProperty,
+  createMany,
+  largeCount,
+  vary,
+} from "#engine/testkit/index.ts";
 import type { Aggregate } from "#lib/query";
 import { type Exercise, type RouterMessage, shardOf } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { allTakes, drawQuery, drawTable, placeRows, type QueryFeatures } from "./model/queries.ts";
+import {
+  allTakes,
+  createDenseTable,
+  drawQuery,
+  drawTable,
+  placeRows,
+  type QueryFeatures,
+} from "./model/queries.ts";
 import { assertAllShapesCorrect, assertCorrectResult, assertPushedDown } from "./model/results.ts";
 import { RouterModel } from "./model/router.ts";
 import { bestSellers, saleRows } from "./scenarios/figure-scenarios.ts";
@@ -108,7 +122,18 @@ describe("Step 3: Holistic aggregates", () => {
       { runs: 1 },
     ));
 
-  test("a shard ships summaries instead of rows", () => checkPushdown(false));
+  test("a shard ships summaries instead of rows", () => {
+    checkPushdown(false);
+    // Every row has its own ID, so a shard that also groups by the filtered column ships them all.
+    const data = createDenseTable();
+    for (const take of allTakes)
+      assertPushedDown(exercise, data, {
+        from: data.table.name,
+        columns: [],
+        aggregates: [{ take, of: "day", as: "result1" }],
+        where: [{ column: "id", is: ">=", to: 1 }],
+      });
+  });
 });
 
 describe("Step 4: Grouping by the shard key", () => {
@@ -119,9 +144,14 @@ describe("Step 4: Grouping by the shard key", () => {
 });
 
 describe("The whole part", () => {
-  test("the router runs aggregate queries, even if every shard is pruned", () =>
+  test("the router runs aggregate queries, even if every shard is pruned", () => {
     checkNode<RouterMessage>(
       (random, node) => new RouterModel(exercise, random, node, { takes: allTakes, prunedChance: 0.5 }),
       { runs: 15, steps: 15 },
-    ));
+    );
+    checkNodeRun<RouterMessage, RouterModel>(
+      (random, node) => new RouterModel(exercise, random, node, {}),
+      (model) => model.runPrunedCount(),
+    );
+  });
 });

@@ -2,6 +2,7 @@ import { describe, test } from "vitest";
 import {
   assertEqual,
   checkNode,
+  checkNodeRun,
   createMany,
   fuzz,
   LargeRun,
@@ -27,6 +28,13 @@ function checkIndexer(features: IndexerFeatures, runs: number, steps = 40, grade
   });
 }
 
+function checkIndexerRun(script: (model: IndexerModel) => void, gradesMinorRules = false): void {
+  checkNodeRun<IndexMessage, IndexerModel>((random, node) => {
+    node.gradesMinorRules = gradesMinorRules;
+    return new IndexerModel(exercise, random, node, { faults: true });
+  }, script);
+}
+
 const everything = { saves: true, finds: true, rivals: true, faults: true };
 
 describe("Step 1: Save, with compare-and-swap", () => {
@@ -44,7 +52,10 @@ describe("Step 3: The ABA problem", () => {
   test("a Save survives lost requests and replies to its earlier attempts", () =>
     checkIndexer({ saves: true, rivals: true, faults: true }, 50));
 
-  test("a Find survives lost and duplicated messages while rows change", () => checkIndexer(everything, 50));
+  test("a Find survives lost and duplicated messages while rows change", () => {
+    checkIndexer(everything, 50);
+    checkIndexerRun((model) => model.runLostReads());
+  });
 
   test("many users can share an email, and a Save outlasts many conflicts", () =>
     checkIndexer({ ...everything, isLarge: true }, 2, 8));
@@ -125,5 +136,6 @@ describe("Costs and conventions", () => {
   test("a Save deletes the entry that it makes stale, and no request is wasted", () => {
     checkIndexer({ saves: true, rivals: true, faults: true }, 50, 40, true);
     checkIndexer(everything, 6, 40, true);
+    checkIndexerRun((model) => model.runRepeatedRejection(), true);
   });
 });

@@ -4,7 +4,7 @@ import { pluralize } from "#lib/text";
 import type { Deployment, Exercise, Latency, RoundTrips } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
 import { anomalies } from "./rules.ts";
-import { buildRoundTrips, measureLatency, regions } from "./scenarios/regions.ts";
+import { buildRoundTrips, measureLatency, regions, world } from "./scenarios/regions.ts";
 
 const exercise: Exercise = work;
 
@@ -81,8 +81,21 @@ describe("Step 1: Leader and quorum latency", () => {
   test("a write waits for the leader and its synchronous followers", () =>
     checkProperty((random) => assertLatency(exercise, drawCase(random, "leader"), "writeMs"), { runs: 80 }));
 
-  test("a read takes one round trip to the replica that serves it", () =>
-    checkProperty((random) => assertLatency(exercise, drawCase(random, "leader"), "readMs"), { runs: 80 }));
+  test("a read takes one round trip to the replica that serves it", () => {
+    checkProperty((random) => assertLatency(exercise, drawCase(random, "leader"), "readMs"), { runs: 80 });
+    // Some clients have no replica in their region, and are nearer to a follower than to the leader.
+    const replicas = ["eu", "us", "asia"];
+    for (const readsNearest of [false, true]) {
+      const deployment: Deployment = {
+        kind: "leader",
+        replicas,
+        leader: "eu",
+        syncFollowers: 1,
+        readsNearest,
+      };
+      for (const from of regions) assertLatency(exercise, { deployment, roundTrips: world, from }, "readMs");
+    }
+  });
 
   test("with quorums, the nearest replica coordinates and waits for w or r replies", () =>
     checkProperty(

@@ -122,6 +122,7 @@ describe("Costs and conventions", () => {
     checkServer({}, 10, true);
     checkServer({ hasConflicts: true }, 50, true);
     checkLatency(work, (model) => model.runSimilarKeys());
+    checkLatency(work, (model) => model.runPastQueue());
   });
 
   test("neither a duplicate nor a crash prolongs the wait", () => {

@@ -3,7 +3,12 @@ import { runScenario } from "#engine/testkit/index.ts";
 import type { Work } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
 import { exploreModel } from "./directed/model-check.ts";
-import { checkParticipantRuns, checkRefusalCrashes, listInquiryRuns } from "./directed/participant.ts";
+import {
+  checkParticipantRuns,
+  checkRefusalCrashes,
+  listInquiryRuns,
+  lostPrepareRun,
+} from "./directed/participant.ts";
 import { checkParticipant } from "./model/participant.ts";
 import { explorations, scenarios } from "./scenarios/index.ts";
 
@@ -58,6 +63,7 @@ describe("The whole part", () => {
   test("participants ask and answer each other across crashes", () => {
     checkParticipantRuns(work, { ...withCrashes, accountCount: 2 }, listInquiryRuns(true));
     checkParticipant(work, withCrashes, 60);
+    checkParticipantRuns(work, { ...withCrashes, accountCount: 2 }, [lostPrepareRun]);
   });
 
   test("model checking: two cooperating participants agree despite one crash", () => {

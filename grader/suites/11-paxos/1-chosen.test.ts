@@ -40,22 +40,29 @@ function drawBallots(random: Choices, count: number): Ballot[] {
   return random.shuffle(ballots).slice(0, count);
 }
 
+function assertOrder(a: Ballot, b: Ballot): void {
+  const actual = exercise.isHigher(a, b);
+  const names = [formatBallot(a), formatBallot(b)];
+  // Paxos is safe under any total order, but not if two different ballots tie.
+  const isTie = names[0] !== names[1] && !actual && !exercise.isHigher(b, a);
+  const anomaly = isTie ? anomalies.unorderedBallots : anomalies.wrongOrder;
+  assertEqual(actual, isHigher(a, b), anomaly.of(...names), `isHigher(${names.join(", ")})`);
+}
+
 describe("Step 1: Ballots", () => {
-  test("ballots are ordered by round, then by proposer ID", () =>
+  test("ballots are ordered by round, then by proposer ID", () => {
     checkProperty((random) => {
       // `>` sorts capitals first. Locale order doesn't, and it varies between machines.
       const proposers = [...drawNodeIds(random, 3, "p"), "P3"];
       const base = random.size(1, 1_000_000);
       const drawBallot = () => ballot(base + random.size(0, 12), random.pick(proposers));
-      const a = drawBallot();
-      const b = drawBallot();
-      const actual = exercise.isHigher(a, b);
-      const names = [formatBallot(a), formatBallot(b)];
-      // Paxos is safe under any total order, but not if two different ballots tie.
-      const isTie = names[0] !== names[1] && !actual && !exercise.isHigher(b, a);
-      const anomaly = isTie ? anomalies.unorderedBallots : anomalies.wrongOrder;
-      assertEqual(actual, isHigher(a, b), anomaly.of(...names), `isHigher(${names.join(", ")})`);
-    }));
+      assertOrder(drawBallot(), drawBallot());
+    });
+    const ballots = [9, 10].flatMap((round) =>
+      ["p1", "p2", "p10", "P3"].map((id) => ballot(round, vary(id))),
+    );
+    for (const a of ballots) for (const b of ballots) assertOrder(a, b);
+  });
 });
 
 function drawPromises(random: Choices): PromiseReply[] {
@@ -71,6 +78,32 @@ function drawPromises(random: Choices): PromiseReply[] {
       accepted: slots.map((used) => ({ slot: used, ...random.pick(proposals) })),
     };
   });
+}
+
+function sortValues(values: readonly Json[]): Json[] {
+  return values.toSorted((a, b) => (canonical(a) < canonical(b) ? -1 : 1));
+}
+
+/** Has every acceptor accept each command in a ballot of its own, and expects each distinct one to be listed once. */
+function assertChosenCommands(commands: readonly string[]): void {
+  const acceptors = ["a1", "a2", "a3"];
+  const createValue = (command: string) => ({ command: [command] });
+  const history = commands.flatMap((command, i) => {
+    const proposed = ballot(i + 1, `p${i + 1}`);
+    return acceptors.map((acceptor) => ({
+      acceptor,
+      slot: 1,
+      ballot: proposed,
+      value: createValue(command),
+    }));
+  });
+  const actual = exercise.chosenValues(acceptors, structuredClone(history));
+  assertEqual(
+    Array.isArray(actual) ? sortValues(actual) : actual,
+    sortValues([...new Set(commands)].map(createValue)),
+    anomalies.wrongChosenList,
+    `with 3 acceptors, ${describeAcceptances(history)}. Chosen values`,
+  );
 }
 
 describe("Step 2: Chosen values", () => {
@@ -113,8 +146,6 @@ describe("Step 2: Chosen values", () => {
           (proposal) =>
             2 * acceptors.filter((id) => hasAccepted(id, proposal.ballot)).length > acceptors.length,
         );
-        const sortValues = (values: readonly Json[]) =>
-          values.toSorted((a, b) => (canonical(a) < canonical(b) ? -1 : 1));
         const actual = exercise.chosenValues(acceptors, structuredClone(history));
         const isUnchosen = (value: Json) =>
           !chosen.some((other) => canonical(other.value) === canonical(value));
@@ -130,17 +161,9 @@ describe("Step 2: Chosen values", () => {
       { runs: 600 },
     );
     // A later ballot chooses the same value again, which arrives in each message as a separate object.
-    const acceptors = ["a1", "a2", "a3"];
-    const createValue = () => ({ command: [vary("x")] });
-    const history = [ballot(1, "p1"), ballot(2, "p2")].flatMap((proposed) =>
-      acceptors.map((acceptor) => ({ acceptor, slot: 1, ballot: proposed, value: createValue() })),
-    );
-    assertEqual(
-      exercise.chosenValues(acceptors, structuredClone(history)),
-      [createValue()],
-      anomalies.wrongChosenList,
-      `with 3 acceptors, ${describeAcceptances(history)}. Chosen values`,
-    );
+    assertChosenCommands([vary("x"), vary("x")]);
+    // These two values differ, but `String` converts both to "[object Object]".
+    assertChosenCommands([vary("x"), vary("y")]);
   });
 });
 

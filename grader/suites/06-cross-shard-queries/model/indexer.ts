@@ -164,6 +164,33 @@ export class IndexerModel implements NodeModel<IndexMessage> {
     this.#node.deliver(shard, reply);
   }
 
+  /** Loses the Reads of a Find that has several rows to check, and their first retransmissions. */
+  runLostReads(): void {
+    const node = this.#node;
+    const { retryMs } = this.#settings;
+    const email = vary("shared@x");
+    for (const user of ["ann", "bob", "cat"]) this.#store.saveConcurrently(vary(user), email, true);
+    this.#find(email);
+    node.runHealthy(retryMs, () => node.network.inFlight.some(({ message }) => message.type === "Read"));
+    node.network.inFlight.length = 0;
+    node.runOutage(3 * retryMs);
+    this.finish();
+  }
+
+  /** Rejects a Save's first Write, and has a duplicate of that reply overtake the reply to the Write that succeeds. */
+  runRepeatedRejection(): void {
+    const user = vary("ann");
+    const email = vary("new@x");
+    this.#conflictCount = 1;
+    this.#save(user, email);
+    this.#node.runHealthy(10 * this.#settings.retryMs, () => this.#store.getRow(user).email === email);
+    const rejection = this.#pending[0]?.replies.find(
+      ({ message }) => message.type === "Written" && !message.applied,
+    );
+    if (rejection) this.#node.deliver(rejection.shard, rejection.message);
+    this.finish();
+  }
+
   onPeerReceive(shard: NodeId, message: IndexMessage): void {
     const reply = this.#handle(shard, message);
     if (reply) this.#node.enqueue(shard, reply);

@@ -239,6 +239,18 @@ export class RouterModel implements NodeModel<RouterMessage> {
       );
   }
 
+  /** Counts rows with every shard pruned. Without GROUP BY, the result still has one row. */
+  runPrunedCount(): void {
+    const { name, shardKey } = this.#data.table;
+    const query: Query = {
+      from: name,
+      columns: [],
+      aggregates: [{ take: "count", of: null, as: "result1" }],
+      where: [{ column: shardKey, is: "in", to: [] }],
+    };
+    this.#node.deliver(app, { type: "QueryRequest", seq: this.#queries.size, query, shards: [] });
+  }
+
   /** Runs a query to its deadline. One shard is silent, and the clock jumps by `jumpMs` meanwhile. */
   #runWithSilentShard(jumpMs: number): void {
     const node = this.#node;

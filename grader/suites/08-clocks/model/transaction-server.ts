@@ -136,6 +136,12 @@ export class TransactionServerModel
     }
   }
 
+  /** Submits a transaction on a free key while others are queued for a locked one. */
+  runPastQueue(): void {
+    for (const key of ["x", "x", "x", "y"]) this.#submit([vary(key)]);
+    this.#awaitReplies();
+  }
+
   /** Restarts the server so often that a few ms of padding per restart add up to more than a commit wait. */
   runManyRestarts(): void {
     this.#crashLoop(100, 100);

@@ -255,6 +255,23 @@ export function listInquiryRuns(crashes: boolean): ParticipantRun[] {
   }));
 }
 
+/** The crash leaves no trace of the Prepare, so p1 must answer as a participant that has never voted. */
+export const lostPrepareRun: ParticipantRun = {
+  description: "p1 crashes as a Prepare arrives, and another participant then asks about that transaction",
+  run(p1, node) {
+    const txn = p1.create([deposit(p1.accounts[0] as string, vary("r"))], others);
+    node.crashHooks = {
+      decide({ effects }) {
+        node.crashHooks = undefined;
+        return { skippedCount: effects.length, survivingWrites: 0 };
+      },
+    };
+    p1.prepare(txn);
+    node.settle();
+    p1.inquire(txn);
+  },
+};
+
 /** Crashes p1 around its answer of Abort. An earlier no isn't binding, because its reason may be gone by the next Prepare. */
 export function checkRefusalCrashes(work: Exercise, options: ParticipantOptions): void {
   const refusals = ["no Prepare", "a no for a lock", "a no for an overdraft"].map(

@@ -3,6 +3,7 @@ import {
   assertThat,
   type CrashWorkload,
   checkCrashSweep,
+  checkNodeRuns,
   createMany,
   LargeRun,
   largeCount,
@@ -40,6 +41,21 @@ const transactionKinds: { readonly [name: string]: TransactionKind } = {
   "a compensate": { isOrigin: true, amount: 10, answer: "compensate" },
   "a complete": { isOrigin: true, amount: 10, answer: "complete" },
 };
+
+/** Checks that an acknowledgment covers only its sender's events, even if one peer's ID is a prefix of another's. */
+export function checkSimilarPeers(work: Exercise): void {
+  const peers = ["p1", "p11"];
+  checkNodeRuns<ServiceMessage, ServiceModel>(
+    (random, node) => new ServiceModel(work, random, node, "none", ["p2", ...peers]),
+    peers.map((peer) => ({
+      description: `p2 has an event for each of ${peers.join(" and ")}, and at first only ${peer} acknowledges`,
+      run(model) {
+        model.reachOnly(peer);
+        model.finish();
+      },
+    })),
+  );
+}
 
 export const retryMs = 100;
 
