@@ -1,11 +1,13 @@
 import { describe, test } from "vitest";
 import {
   assertThat,
+  checkDirectedRuns,
   checkModel,
   checkProperty,
   fuzz,
   largeCount,
   runScenario,
+  varyNumber,
 } from "#engine/testkit/index.ts";
 import * as work from "#work/02-why-distribute";
 import { BudgetedClientModel, type ClientFeatures } from "./model/budgeted-client.ts";
@@ -15,6 +17,24 @@ import { scenarios } from "./scenarios/index.ts";
 
 function checkClient(features: ClientFeatures, runs: number): void {
   checkModel((random, trace) => new BudgetedClientModel(work, random, trace, features), { runs, steps: 60 });
+}
+
+/** Rejects a first attempt while the second and last is in flight, so that a client that confuses them gives up. */
+function checkStaleRejections(): void {
+  const config = { timeoutMs: 200, backoffMs: 20, maxAttempts: 2 };
+  checkDirectedRuns(
+    [true, false].map((isDuplicate) => (run) => {
+      const client = new BudgetedClientModel(work, run.random, run.trace, { config });
+      const id = client.call(varyNumber(1, 1, 1_000));
+      if (isDuplicate) client.reply(id, "Rejected");
+      else client.advance(config.timeoutMs);
+      client.advance(config.backoffMs);
+      run.step(`a ${isDuplicate ? "duplicate" : "late"} Rejected for attempt 1 arrived during attempt 2`);
+      client.reply(id, "Rejected", 1);
+      client.reply(id, "Served");
+      client.finish();
+    }),
+  );
 }
 
 function checkServer(features: ServerFeatures, runs: number): void {
@@ -28,8 +48,10 @@ describe("Step 1: Retry a failed attempt", () => {
 describe("Step 2: Retry budgets", () => {
   test("retries spend tokens, and successes earn them", () => checkClient({ tightBudget: true }, 70));
 
-  test("late and duplicate replies change neither a call nor the budget", () =>
-    checkClient({ tightBudget: true, staleReplies: true }, 100));
+  test("late and duplicate replies change neither a call nor the budget", () => {
+    checkClient({ tightBudget: true, staleReplies: true }, 100);
+    checkStaleRejections();
+  });
 
   test("any number of calls may fail together, and their retries are spread out", () =>
     checkProperty(

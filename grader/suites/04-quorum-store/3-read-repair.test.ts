@@ -12,7 +12,7 @@ import type { Exercise } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
 import { checkLateRepairs, checkNoRepairs, checkQuorumRepairs } from "./directed/coordinator.ts";
 import { operationMs, ReplicaHarness } from "./directed/replica-harness.ts";
-import { checkRepairCrashes } from "./directed/runs.ts";
+import { checkRepairCrashes, checkReplicaRun } from "./directed/runs.ts";
 import { drawResponses, findNewest, formatResponses } from "./model/inputs.ts";
 import { checkReplica } from "./model/replica.ts";
 import { anomalies } from "./rules.ts";
@@ -135,6 +135,9 @@ describe("Costs and conventions", () => {
         gradesMinorRules: true,
       },
       15,
+    );
+    checkReplicaRun(exercise, { readRepair: 1, gradesMinorRules: true }, (scripts) =>
+      scripts.respondAfterFailure(),
     );
   });
 });

@@ -3,7 +3,7 @@ import { assertThat, checkProperty, fuzz, maxBatchMs, runScenario, vary } from "
 import type { Exercise } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
 import { operationMs, ReplicaHarness } from "./directed/replica-harness.ts";
-import { checkLateRepair, checkPurgeCrashes } from "./directed/runs.ts";
+import { checkLateRepair, checkPurgeCrashes, checkReplicaRun } from "./directed/runs.ts";
 import { drawResponses, findNewest, formatResponses } from "./model/inputs.ts";
 import { checkReplica } from "./model/replica.ts";
 import { slackMs } from "./model/setup.ts";
@@ -70,8 +70,10 @@ describe("Step 1: A delete is a write", () => {
 });
 
 describe("Step 2: Reach every replica", () => {
-  test("a delete writes a tombstone, and retries until every replica has it", () =>
-    checkReplica(exercise, { role: "coordinator", faults: "network", deletes: 1 }, 20));
+  test("a delete writes a tombstone, and retries until every replica has it", () => {
+    checkReplica(exercise, { role: "coordinator", faults: "network", deletes: 1 }, 20);
+    checkReplicaRun(exercise, { deletes: 1 }, (scripts) => scripts.overlapDeletes());
+  });
 
   test("a purge waits for a replica that is slow to acknowledge the delete", () => {
     const x = vary("x");
@@ -141,14 +143,19 @@ describe("Step 4: Remember the counter", () => {
 });
 
 describe("The whole part", () => {
-  test("a delete orders a purge once every replica has acknowledged it, and no sooner", () =>
+  test("a delete orders a purge once every replica has acknowledged it, and no sooner", () => {
     checkReplica(exercise, {
       role: "coordinator",
       faults: "network",
       deletes: 1,
       purging: 1,
       gradesPurges: true,
-    }));
+    });
+    // With W = N, the same ack completes the quorum and allows the purge.
+    checkReplicaRun(exercise, { w: 3, deletes: 1, purging: 1, gradesPurges: true }, (scripts) =>
+      scripts.deleteWithoutFaults(),
+    );
+  });
 
   test("deletes and purges cope with read repair and with crashes at any point", () => {
     checkLateRepair(exercise);
@@ -175,5 +182,6 @@ describe("Costs and conventions", () => {
     const features = { faults: "network", deletes: 1, gradesPurges: true, gradesMinorRules: true } as const;
     checkReplica(exercise, { ...features, role: "coordinator", purging: 0.7 }, 15);
     checkReplica(exercise, { ...features, role: "replica", purging: 1 }, 10);
+    checkReplicaRun(exercise, { deletes: 1, gradesMinorRules: true }, (scripts) => scripts.overlapDeletes());
   });
 });

@@ -13,7 +13,7 @@ import { formatValue } from "#lib/trace";
 import type { Exercise, Message } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
 import { ReplicaHarness } from "./directed/replica-harness.ts";
-import { checkHintCrashes, checkSloppyQuorums } from "./directed/runs.ts";
+import { checkHintCrashes, checkReplicaRun, checkSloppyQuorums } from "./directed/runs.ts";
 import { checkReplica } from "./model/replica.ts";
 import { slackMs } from "./model/setup.ts";
 import { anomalies } from "./rules.ts";
@@ -176,6 +176,9 @@ describe("Step 3: A hint can outlive a tombstone", () => {
   test("a fallback node keeps each hint until its replica acknowledges it, even across crashes", () => {
     checkHintCrashes(exercise);
     checkReplica(exercise, { role: "fallback", faults: "all", hints: 1, sloppy: 0.7, deletes: 0.7 }, 40);
+    checkReplicaRun(exercise, { role: "fallback", hints: 1, sloppy: 1 }, (scripts) =>
+      scripts.readRowAndHint(),
+    );
   });
 
   test("hints don't resurrect a deleted value", () => {

@@ -1,6 +1,7 @@
 import { describe, test } from "vitest";
 import {
   assertThat,
+  checkDirectedRuns,
   checkModel,
   checkProperty,
   fail,
@@ -189,8 +190,16 @@ describe("Step 2: Reconcile two replicas", () => {
     );
   });
 
-  test("two replicas converge, durably, once each has started a round", () =>
-    checkModel((random) => createPairModel(exercise, random), { runs: 40, steps: 8 }));
+  test("two replicas converge, durably, once each has started a round", () => {
+    checkModel((random) => createPairModel(exercise, random), { runs: 40, steps: 8 });
+    checkDirectedRuns([
+      (run) => {
+        const rows = makeVariedRows(300);
+        run.step(`n1 began with ${rows.length} rows, and n2 with none`);
+        createPairModel(exercise, run.random, rows).finish?.();
+      },
+    ]);
+  });
 });
 
 describe("The whole part", () => {

@@ -2,7 +2,7 @@ import { describe, test } from "vitest";
 import { assertThat, type Choices, checkProperty, fuzz, runScenario } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { checkReplicaCrashes, checkWriteBackRaces } from "./directed/runs.ts";
+import { checkReplicaCrashes, checkReplicaRun, checkWriteBackRaces } from "./directed/runs.ts";
 import { drawResponses, findNewest, formatResponses } from "./model/inputs.ts";
 import { checkReplica } from "./model/replica.ts";
 import { anomalies } from "./rules.ts";
@@ -40,6 +40,7 @@ describe("Step 2: Write-back", () => {
   test("a write-back retries, counts only its own acks, and respects the read's timeout", () => {
     checkWriteBackRaces(exercise);
     checkReplica(exercise, { role: "coordinator", faults: "network", writeBack: 1 }, 60);
+    checkReplicaRun(exercise, { writeBack: 1, isReplica: false }, (scripts) => scripts.stallWriteBack());
   });
 
   test("each read of a key completes its own write-back, whatever earlier reads found", () =>

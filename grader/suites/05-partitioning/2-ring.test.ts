@@ -4,6 +4,7 @@ import {
   assertThat,
   callEach,
   chargeProbeHits,
+  checkDirectedRuns,
   checkModel,
   measureCost,
   reportProgress,
@@ -58,6 +59,17 @@ function checkEachChange(
 
 function checkRing(features: RingFeatures, runs: number): void {
   checkModel((random, trace) => new RingModel(work, random, trace, features), { runs, steps: 24 });
+}
+
+/** On average, a quarter of the keys lie past the last of three tokens. The hash is unknown, so this tries several rings. */
+function checkWraparound(): void {
+  checkDirectedRuns(
+    [..."abcdefgh"].map((prefix) => ({ random, trace }) => {
+      const nodes = makeNodeIds(3, vary(prefix));
+      const keys = Array.from({ length: 20 }, (_, i) => vary(`${prefix}:${i}`));
+      new RingModel(work, random, trace, { hasOneToken: true, nodes }).removeEachNode(keys);
+    }),
+  );
 }
 
 describe("Step 1: The ring", () => {
@@ -128,6 +140,7 @@ describe("Step 3: Preference lists", () => {
     checkRing({ hasPreferenceLists: true, hasTwin: true }, 80);
     for (const count of [1, 2, 3, 4, 5])
       checkEachChange(8, "preference list", (ring, key) => ring.preferenceList(key, count));
+    checkWraparound();
   });
 
   test("a preference list can name every node of a large ring", () => {

@@ -135,6 +135,33 @@ export class Scripts {
     this.#workload.getWithLateResponse(this.#key, "afterTimeout");
   }
 
+  /** Lets a Get fail, and then delivers responses that disagree. */
+  respondAfterFailure(): void {
+    const [loser, winner] = this.#createRivals();
+    this.#cluster.write(this.#a, loser);
+    this.#cluster.write(this.#b, winner);
+    this.#workload.request("Get", this.#key);
+    this.#node.advance(this.#setup.config.timeoutMs + slackMs);
+    this.#node.runHealthy(slackMs);
+  }
+
+  /** Deletes a second key while the first Delete is still waiting for B, which stays unreachable past both timeouts. */
+  overlapDeletes(): void {
+    const { retryMs, timeoutMs } = this.#setup.config;
+    this.#cluster.disconnect([this.#b]);
+    for (const key of [this.#key, `${this.#key}2`]) {
+      this.#workload.request("Delete", key);
+      this.#node.runHealthy(2 * retryMs);
+    }
+    this.#node.runHealthy(timeoutMs);
+  }
+
+  /** Runs a Delete that every replica acknowledges at once. It works with any W. */
+  deleteWithoutFaults(): void {
+    this.#workload.request("Delete", this.#key);
+    this.#node.runHealthy(this.#setup.config.timeoutMs + slackMs);
+  }
+
   /** Purges another coordinator's tombstone, and then writes its key, whose version only the node's counter remembers. */
   writeAfterPurge(source: "ReplicaWrite" | "MerkleRows"): void {
     const { config } = this.#setup;
@@ -181,6 +208,17 @@ export class Scripts {
     for (const row of [oldest, loser]) this.#workload.acknowledge(row, this.#a);
   }
 
+  /** Has a fallback node that is also a replica serve a row that is newer than its hint, and then the reverse. */
+  readRowAndHint(): void {
+    const [loser, winner, oldest] = this.#createRivals();
+    this.#workload.write(loser);
+    for (const row of [oldest, winner]) {
+      this.#node.deliver(row.version.node, { type: "Hint", ...row, intendedReplica: this.#a });
+      this.#node.advance(slackMs);
+      this.awaitHandoff();
+    }
+  }
+
   /** Reads the key before and after a round of handoffs, which shows whether a hint is lost or only hidden. */
   awaitHandoff(): void {
     this.#node.settle();
@@ -211,6 +249,16 @@ export class Scripts {
     this.#roundTrip(this.#b, "ReplicaRead");
     this.#roundTrip(this.#a, "ReplicaWrite");
     this.#workload.heal();
+  }
+
+  /** Has a Get use much of its time before it starts a write-back, which nobody acknowledges. */
+  stallWriteBack(): void {
+    const { retryMs, timeoutMs } = this.#setup.config;
+    this.#cluster.write(this.#a, this.#createRow(9, this.#a));
+    this.#workload.request("Get", this.#key);
+    this.#node.advance(retryMs + slackMs);
+    for (const peer of [this.#a, this.#b]) this.#roundTrip(peer, "ReplicaRead");
+    this.#node.advance(timeoutMs);
   }
 
   /** Has a Get find two rows that differ only in the node of their versions, so that neither is on W replicas. */

@@ -30,7 +30,8 @@ export function checkReplicaRun(
 ): void {
   checkNodeRun<Message, ReplicaModel>(
     (_, node) => new ReplicaModel(work, { ...runDefaults, ...features }, new Choices([]), node),
-    ({ scripts }) => {
+    ({ scripts }, node) => {
+      node.gradesMinorRules = features.gradesMinorRules ?? false;
       run(scripts);
       scripts.read();
     },

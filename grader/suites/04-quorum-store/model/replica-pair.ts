@@ -14,13 +14,21 @@ import { createVersionSource, findNewest } from "./inputs.ts";
 import { drawString } from "./peers.ts";
 import { getOrCreate } from "./setup.ts";
 
-/** Two replicas that receive different writes. After one clean round from each, both must have the newest rows. */
-export function createPairModel({ Replica }: Exercise, random: Choices): ObjectModel {
-  const pair = new ReplicaPair(Replica, [], []);
+/**
+ * Two replicas that receive different writes. After one clean round from each, both must have the newest rows.
+ *
+ * @param initialRows Rows with distinct keys, which only n1 has at first.
+ */
+export function createPairModel(
+  { Replica }: Exercise,
+  random: Choices,
+  initialRows: readonly Row[] = [],
+): ObjectModel {
+  const pair = new ReplicaPair(Replica, initialRows, []);
   const drawVersion = createVersionSource(random);
   const keyCount = random.chance(0.15) ? random.between(200, 400) : random.size(1, 40);
   /** Every row that either replica has been sent, by key. */
-  const written = new Map<string, Row[]>();
+  const written = new Map<string, Row[]>(initialRows.map((row) => [row.key, [row]]));
 
   const drawRow = (): Row => {
     const index = random.int(keyCount);

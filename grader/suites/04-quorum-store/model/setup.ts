@@ -16,6 +16,8 @@ export interface Features {
   readonly role: "replica" | "coordinator" | "fallback";
   /** Whether the node is a replica, which is otherwise random. */
   readonly isReplica?: boolean;
+  /** The size of a write quorum, which is otherwise random. */
+  readonly w?: number;
   /** Limits the workload to one of its events, so that a few short runs explore it thoroughly. */
   readonly focus?: "sequence" | "remoteDelete" | "crashInWrite";
   /** Replaces the workload with one Get, to which a replica responds shortly before or after the timeout. */
@@ -79,7 +81,7 @@ export function drawSetup(random: Choices, node: NodeDriver<Message>, features: 
   const timeoutMs = retryMs * random.between(5, 8) + random.pick([0, 17]);
   const config: ReplicaConfig = {
     replicas,
-    w: hasHints && random.chance(0.3) ? n : drawQuorumSize(),
+    w: features.w ?? (hasHints && random.chance(0.3) ? n : drawQuorumSize()),
     r: drawQuorumSize(),
     retryMs,
     timeoutMs,

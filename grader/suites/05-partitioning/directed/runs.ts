@@ -112,11 +112,17 @@ export function sweepRowOrders(work: Exercise): void {
       [1, 2, 1],
     ].flatMap((order) => [false, true].map((restarts) => ({ values, order, restarts }))),
   );
+  // As strings, these versions sort the other way.
+  for (const order of [
+    [9, 10],
+    [10, 9],
+  ])
+    cases.push({ values: pairs[0], order, restarts: false });
   checkDirectedRuns(
     cases.map(({ values: [older, newer], order, restarts }) => (run) => {
       const n1 = startServer(work, []);
       for (const version of order) {
-        const value = version === 1 ? older : newer;
+        const value = version === Math.min(...order) ? older : newer;
         run.step(`n1 received version ${version} of k1, ${value ?? "a tombstone"}`);
         const sent = n1.receiveAndSettle("n2", {
           type: "Rows",

@@ -14,6 +14,8 @@ export interface RingFeatures {
   readonly hasPreferenceLists?: boolean;
   /** Whether to compare the ring with one that got the same members in another order. */
   readonly hasTwin?: boolean;
+  /** The nodes that may join, which are otherwise random. */
+  readonly nodes?: readonly NodeId[];
 }
 
 /**
@@ -51,7 +53,7 @@ export class RingModel implements ObjectModel {
     this.#tokensPerNode = features.hasOneToken ? 1 : random.size(1, 32);
     this.#ring = work.createRing(this.#tokensPerNode);
     const prefix = random.pick(["n", "cache-eu-west-", "10.0.0.", "db:"]);
-    this.#nodes = [
+    this.#nodes = features.nodes ?? [
       ...new Set([`${prefix}1`, `${prefix}11`, ...drawNodeIds(random, random.size(1, 24), prefix)]),
     ];
     this.#bulkNodes = this.#keepAll(this.#nodes);
@@ -173,6 +175,20 @@ export class RingModel implements ObjectModel {
               `It began with ${formatValue(previous.ranking)}, and now begins with ${formatValue(ranking)}`,
           ];
     this.#fail(anomaly.of(key), `${when}, ${text}`, key, [previous, current]);
+  }
+
+  /** Has each node leave a full ring and return, and compares the keys' whole preference lists before and after it leaves. */
+  removeEachNode(keys: readonly string[]): void {
+    const checkLists = () => {
+      for (const key of keys) this.#checkRanking(key, this.#getPreferenceList(key, this.#members.size));
+    };
+    for (const node of this.#nodes) this.#add(node);
+    for (const node of this.#nodes) {
+      checkLists();
+      this.#remove(node);
+      checkLists();
+      this.#add(node);
+    }
   }
 
   finish(): void {
