@@ -207,8 +207,10 @@ describe("The whole part", () => {
   test("a server plays every role correctly in random runs with many rivals (§5.2)", () =>
     checkServer(work, { through: "election", role: "follower" }, 20));
 
-  test("a server plays every role correctly in random runs with many timeouts (§5.2)", () =>
-    checkServer(work, { through: "election", role: "candidate" }, 40));
+  test("a server plays every role correctly in random runs with many timeouts (§5.2)", () => {
+    checkServer(work, { through: "election", role: "candidate" }, 40);
+    checkElectionRun(work, elections.leadThroughClockJumps, { runs: 1 });
+  });
 
   test("a server plays every role correctly in random runs with many victories (§5.2)", () =>
     checkServer(work, { through: "election", role: "leader" }, 20));

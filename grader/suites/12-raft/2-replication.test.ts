@@ -233,6 +233,7 @@ describe("Costs and conventions", () => {
     checkServer(work, { ...options, role: "follower" }, 15);
     checkServerRun(work, options, 15, (model) => overwriteEntries(model, "entries"));
     checkServerRun(work, { ...options, config: { members: threeServers } }, 1, repeatObsoleteReplies);
+    checkBasicRuns(work, "replication", [basics.proposeAfterReelection], { gradesFlowControl: true });
   });
 
   test("replicating a command stays within the message and byte budgets", () => {

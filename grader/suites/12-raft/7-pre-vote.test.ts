@@ -1,7 +1,7 @@
 import { describe, test } from "vitest";
 import { fuzz, largeCount, runScenario } from "#engine/testkit/index.ts";
 import * as work from "#work/12-raft";
-import { leaveWithoutQuorum } from "./directed/basics.ts";
+import * as basics from "./directed/basics.ts";
 import { checkClusterSizes, leaderSweep } from "./directed/leader.ts";
 import {
   changeRoles,
@@ -73,7 +73,11 @@ describe("Step 2: CheckQuorum", () => {
     checkServerRun(work, preVoteWithThree, 30, hearFromSome);
     checkServerRun(work, { through: "preVote", config: { members: fiveMembers } }, 25, hearFromSome);
     checkServerRun(work, preVoteWithThree, 1, hearOnlyStaleReplies);
-    checkBasicRuns(work, "preVote", [leaveWithoutQuorum]);
+    checkBasicRuns(work, "preVote", [
+      basics.leaveWithoutQuorum,
+      basics.keepBareQuorum,
+      basics.keepQuorumByRejections,
+    ]);
   });
 });
 
@@ -81,6 +85,7 @@ describe("The whole part", () => {
   test("every election is preceded by its own round of PreVote, which a majority must grant (thesis §9.6)", () => {
     checkServer(work, { through: "preVote", role: "candidate", withoutCrashes: true }, 30);
     checkServerRun(work, { through: "preVote", config: { members: fiveMembers } }, 25, collectVotes);
+    checkBasicRuns(work, "preVote", [basics.hearOnlyDeposedLeader]);
   });
 
   test("in every role, a server handles PreVote, its replies and higher terms (thesis §9.6)", () =>

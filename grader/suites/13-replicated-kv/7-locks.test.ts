@@ -16,6 +16,7 @@ import {
   checkGrants,
   checkOldReplies,
   checkServiceCrashes,
+  checkStaleRenewal,
   checkStoreCrashes,
   checkTokenOrders,
   checkWorkerCrashes,
@@ -63,6 +64,7 @@ describe("Step 3: The lock service", () => {
   test("a lock has one holder until it is released or its lease ends", () => {
     checkGrants(work);
     checkNode(service(false), { runs: 80 });
+    checkStaleRenewal(work);
   });
 
   test("tokens and leases survive a crash of the service", () => {

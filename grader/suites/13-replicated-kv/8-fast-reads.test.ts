@@ -14,7 +14,12 @@ import { readTradeoff } from "./scenarios/read-tradeoff.ts";
 import { soleAckCaseCount } from "./scenarios/region-durability.ts";
 import { partialRecoveryCaseCount } from "./scenarios/region-recoveries.ts";
 import { measuredMs } from "./scenarios/region-scenarios.ts";
-import { lostCatchUpCaseCount, slowClocksCaseCount } from "./scenarios/region-stale-reads.ts";
+import {
+  lostCatchUpCaseCount,
+  rivalWritesCaseCount,
+  slowClocksCaseCount,
+  slowRestartCaseCount,
+} from "./scenarios/region-stale-reads.ts";
 import { createRegions, type RegionHistory, regions } from "./scenarios/regions.ts";
 
 describe("Linearizability", () => {
@@ -30,6 +35,8 @@ describe("Linearizability", () => {
       for (const unsyncedCrash of unsyncedCrashes.slice(0, 4))
         runScenario(scenarios.soleAck, work, { seed, injectedFaults: [unsyncedCrash] });
     }
+    for (const seed of selectCaseRuns(scenarios.rivalWrites, rivalWritesCaseCount))
+      runScenario(scenarios.rivalWrites, work, { seed });
   });
 
   test("a server that is out of touch serves no stale reads, despite restarts and bad clocks", async () => {
@@ -38,6 +45,8 @@ describe("Linearizability", () => {
       runScenario(scenarios.slowClocks, work, { seed });
     for (const seed of selectCaseRuns(scenarios.lostCatchUp, lostCatchUpCaseCount))
       runScenario(scenarios.lostCatchUp, work, { seed });
+    for (const seed of selectCaseRuns(scenarios.slowRestart, slowRestartCaseCount))
+      runScenario(scenarios.slowRestart, work, { seed });
   });
 
   test("a write that completes during a partial recovery is visible in every region", () => {

@@ -1,11 +1,20 @@
 import { describe, test } from "vitest";
-import { type Choices, checkProperty, createMany, fail } from "#engine/testkit/index.ts";
+import {
+  type Choices,
+  checkDirectedRuns,
+  checkProperty,
+  createMany,
+  fail,
+  vary,
+  varyNumber,
+} from "#engine/testkit/index.ts";
 import { type Query, toSql } from "#lib/query";
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, RowGroup, Statistics } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
 import {
+  type Domains,
   drawCondition,
   drawDomains,
   drawQuery,
@@ -51,8 +60,25 @@ function checkPlan(
   const columnCount = names.length + random.pick([0, 0, 6]);
   const indexed = names.filter(() => features.indexes && random.chance(0.7));
   const indexes = Object.fromEntries(indexed.map((name) => [name, random.size(1, Math.max(1, rowCount))]));
-  const statistics = { rowCount, columnCount, indexes, rowGroups, deltaRowCount };
+  assertPlan(query, { rowCount, columnCount, indexes, rowGroups, deltaRowCount }, domains);
+}
 
+/** Checks a query that prunes nothing, and whose IN list repeats a value. */
+function checkInList(rowCount: number, { isIndexed = false } = {}): void {
+  const column = vary("day");
+  const query: Query = {
+    from: vary("orders"),
+    columns: ["id"],
+    where: [{ column, is: "in", to: [1, 2, 1] }],
+  };
+  const rowGroups = [{ rowCount, zoneMaps: { id: { min: "a", max: "z" }, [column]: { min: 0, max: 99 } } }];
+  const indexes = isIndexed ? { [column]: varyNumber(10, 2, 50) } : {};
+  const domains = { id: ["a", "z"], [column]: [0, 1, 2, 99] };
+  assertPlan(query, { rowCount, columnCount: 8, indexes, rowGroups, deltaRowCount: 0 }, domains);
+}
+
+function assertPlan(query: Query, statistics: Statistics, domains: Domains): void {
+  const { rowCount, columnCount, indexes, rowGroups, deltaRowCount } = statistics;
   const used = findUsedColumns(query, domains);
   if (deltaRowCount > 0 && !used.includes("id")) used.push("id");
   const scanned = rowGroups
@@ -79,10 +105,13 @@ describe("Costs", () => {
   test("the column store's cost reflects projection and pruning", () => {
     checkProperty((random) => checkPlan(random, {}), { runs: 80 });
     checkProperty((random) => checkPlan(random, { isLarge: true }), { runs: 3 });
+    checkDirectedRuns([() => checkInList(5_000_000_000)]);
   });
 
-  test("the row store's cost reflects its most selective index", () =>
-    checkProperty((random) => checkPlan(random, { indexes: true })));
+  test("the row store's cost reflects its most selective index", () => {
+    checkProperty((random) => checkPlan(random, { indexes: true }));
+    checkDirectedRuns([() => checkInList(1_000, { isIndexed: true })]);
+  });
 
   test("rows in the delta store add to the column store's cost", () =>
     checkProperty((random) => checkPlan(random, { delta: true }), { runs: 80 }));

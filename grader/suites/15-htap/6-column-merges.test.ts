@@ -9,7 +9,7 @@ import { checkLargeStore } from "./directed/large-store.ts";
 import { checkOneUpdate, checkStore, nameLength, setup } from "./directed/store.ts";
 import { allAccounts } from "./directed/store-harness.ts";
 import { expandColumn, findSmallerEncoding, formatJson, listEncodings } from "./model/cells.ts";
-import { checkLocality } from "./model/locality.ts";
+import { checkLocality, checkMixedMerge } from "./model/locality.ts";
 import { drawCell, drawDomains } from "./model/queries.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios/index.ts";
@@ -66,6 +66,7 @@ describe("Step 2: Merging by column", () => {
     checkProperty((random) => checkLocality(exercise, random, "writes", true), { runs: 20 });
     assertDeltaTruncated(exercise, { byColumn: true });
     checkOneUpdate(exercise);
+    checkProperty((random) => checkMixedMerge(exercise, random), { runs: 1 });
   });
 });
 

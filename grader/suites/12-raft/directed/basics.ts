@@ -1,7 +1,8 @@
 /* Short runs for single steps of 12.2 to 12.7. None needs the code of a later step, such as that which commits entries. */
 
 import { assertThat } from "#engine/testkit/index.ts";
-import { app } from "#lib/sim";
+import { app, type NodeId } from "#lib/sim";
+import type { RaftMessage } from "#protocol/12-raft";
 import { getEndIndex, getLastEntry } from "../model/logs.ts";
 import { self } from "../model/setup.ts";
 import { anomalies } from "../rules.ts";
@@ -189,6 +190,19 @@ export function proposeWhenIdle(scene: RaftScene): void {
   if (!reachesEntry) scene.model.actions.catchUp();
 }
 
+/** A leader that batches its requests is deposed while a batch is still open. */
+export function proposeAfterReelection(scene: RaftScene): void {
+  inherit(scene);
+  scene.run.step("it got Propose, and in the same millisecond a rejection from a later term");
+  scene.propose();
+  scene.node.deliver("n2", rejection(scene.state.sentTerm + 1, 0));
+  scene.awaitReports();
+  scene.run.step("it won again, brought n10 up to date, and got Propose");
+  scene.win();
+  scene.replicateTo("n10");
+  scene.propose();
+}
+
 export function repairFollowers(scene: RaftScene): void {
   inherit(scene);
   scene.model.actions.catchUp();
@@ -351,18 +365,46 @@ export function leaveAfterCompaction(scene: RaftScene): void {
   for (let i = 0; i < 2; i++) scene.awaitHeartbeat();
 }
 
+/** Sends the leader the same reply from each of `senders`, and nothing else, for several election timeouts. */
+function hearOnly({ node, state }: RaftScene, senders: readonly NodeId[], reply: RaftMessage): void {
+  for (let round = 0; round < 5; round++) {
+    for (const from of senders) node.deliver(from, reply);
+    node.runOutage(Math.floor(0.7 * state.config.electionMaxMs));
+  }
+}
+
 /** Two replies make a majority only for a leader that still counts itself. */
 export function leaveWithoutQuorum(scene: RaftScene): void {
-  const { node, state } = scene;
+  const { state } = scene;
   inherit(scene);
   scene.run.step("it got RemoveServer n1, and then heard from only 2 of the 4 remaining members");
   scene.commitCommand();
   const reply = ack(state.sentTerm, state.cluster.getPeer("n2").log.length);
   scene.changeMembers("RemoveServer", self);
-  for (let round = 0; round < 5; round++) {
-    for (const from of ["n2", "n10"]) node.deliver(from, reply);
-    node.runOutage(Math.floor(0.7 * state.config.electionMaxMs));
-  }
+  hearOnly(scene, ["n2", "n10"], reply);
+}
+
+/** The second member's ID is a prefix of the first's. */
+export function keepBareQuorum(scene: RaftScene): void {
+  const { state } = scene;
+  inherit(scene);
+  scene.run.step("it committed a command, and then heard only from n20 and n2");
+  scene.commitCommand();
+  hearOnly(scene, ["n20", "n2"], ack(state.sentTerm, state.cluster.getPeer("n2").log.length));
+}
+
+export function keepQuorumByRejections(scene: RaftScene): void {
+  inherit(scene);
+  scene.run.step(`it got nothing but rejections in its own term, from n10 and ${straggler}`);
+  hearOnly(scene, ["n10", straggler], rejection(scene.state.sentTerm, 0));
+}
+
+export function hearOnlyDeposedLeader(scene: RaftScene): void {
+  inherit(scene);
+  scene.run.step("it got no replies, only heartbeats from the previous leader");
+  const { rival } = scene;
+  for (let i = 0; i < 3; i++)
+    repeatPastTimeout(scene.model, () => scene.sendEntries(rival, rival.log.length));
 }
 
 /** Nobody acknowledges anything, so it doesn't matter yet what sends the next batch. */

@@ -186,6 +186,15 @@ export function leadFor({ actions, state }: RaftServerModel, ms: number): void {
   state.node.runHealthy(ms);
 }
 
+/** Sets a leader's clock forward and then back, neither of which may interrupt its heartbeats. */
+export function leadThroughClockJumps({ actions, state: { node, config } }: RaftServerModel): void {
+  actions.becomeLeader();
+  for (const jumpMs of [60_000, -60_000]) {
+    node.jumpClock(jumpMs);
+    node.runHealthy(3 * config.heartbeatMs);
+  }
+}
+
 /** Deposes a leader with a candidate's request, or with a reply, which gives it no other reason to start its timer. */
 export function deposeLeader(model: RaftServerModel, through: "request" | "reply"): void {
   const [peer] = drawPeers(model);

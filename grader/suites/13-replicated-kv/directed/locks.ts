@@ -189,6 +189,18 @@ export function checkServiceCrashes(work: Exercise): void {
   checkCrashSweep((_random, _node, run) => startService(work, run), ...grants);
 }
 
+/** Renews an earlier token so late in the current lease that an extension would outlast the allowance for lateness. */
+export function checkStaleRenewal(work: Exercise): void {
+  const renewal: ServiceStep = {
+    text: "a quarter of a lease later, a Renew arrived with an earlier token",
+    run({ model, node, key }) {
+      node.advance(Math.floor(model.config.leaseMs / 4));
+      model.sendAsHolder("Renew", key, 1);
+    },
+  };
+  checkDirectedRuns([runServiceSteps(work, [renewal])]);
+}
+
 const replyTypes = ["Granted", "ReadOk", "WriteOk"] as const;
 
 function startWorker(work: Exercise, run: RunContext) {

@@ -4,7 +4,15 @@ import type { Exercise } from "#protocol/13-replicated-kv";
 import { buildSoleAck, soleAckMs } from "./region-durability.ts";
 import { Episodes, isolate, stop } from "./region-faults.ts";
 import { buildPartialRecovery, partialRecoveryMs } from "./region-recoveries.ts";
-import { buildLostCatchUp, buildSlowClocks, lostCatchUpMs, slowClocksMs } from "./region-stale-reads.ts";
+import {
+  buildLostCatchUp,
+  buildRivalWrites,
+  buildSlowClocks,
+  buildSlowRestart,
+  lostCatchUpMs,
+  rivalWritesMs,
+  slowClocksMs,
+} from "./region-stale-reads.ts";
 import { createRegions, type RegionClient, type RegionPlan, regions } from "./regions.ts";
 
 function defineScenario(definition: Omit<Scenario<Exercise>, "healMs">): Scenario<Exercise> {
@@ -216,6 +224,16 @@ export const regionScenarios = {
   }),
   soleAck: defineScenario({ name: "13/sole-ack", faultsMs: soleAckMs.heal, build: buildSoleAck }),
   slowClocks: defineScenario({ name: "13/slow-clocks", faultsMs: slowClocksMs.heal, build: buildSlowClocks }),
+  slowRestart: defineScenario({
+    name: "13/slow-restart",
+    faultsMs: slowClocksMs.heal,
+    build: buildSlowRestart,
+  }),
+  rivalWrites: defineScenario({
+    name: "13/rival-writes",
+    faultsMs: rivalWritesMs.reread,
+    build: buildRivalWrites,
+  }),
   lostCatchUp: defineScenario({
     name: "13/lost-catch-up",
     faultsMs: lostCatchUpMs.end,

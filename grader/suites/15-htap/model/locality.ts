@@ -18,12 +18,22 @@ function listIndexes(values: readonly unknown[], pattern: RegExp): number[] {
 
 const listNotedRows = (values: readonly unknown[]) => listIndexes(values, /note(\d+)/g);
 
+/** What has happened to a table since it was loaded. */
+interface RecentChanges {
+  /** The indexes of the changed rows. */
+  readonly changed: readonly number[];
+  /** The indexes at which a row was inserted or deleted. */
+  readonly moved: readonly number[];
+  readonly isMergeDue: boolean;
+}
+
 /** A table whose rows are in order of both `id` and `day`. */
 class NotedTable {
   readonly col: StoreHarness;
   readonly rows: readonly Row[];
   readonly groupSize: number;
   readonly threshold: number;
+  readonly byColumn: boolean;
   readonly setup: string;
 
   constructor(work: Exercise, random: Choices, byColumn: boolean) {
@@ -32,6 +42,7 @@ class NotedTable {
     const threshold = random.between(1, 4);
     this.groupSize = groupSize;
     this.threshold = threshold;
+    this.byColumn = byColumn;
     const length = groupSize * groupCount;
     this.rows = Array.from({ length }, (_, i) => {
       // The last row group may be small, and any merge may rewrite a small one.
@@ -59,6 +70,20 @@ class NotedTable {
     const where = [{ column: "day", is: "<", to: 0 }] as const;
     this.col.measureReads(history, { from: "orders", columns: ["day"], where });
     return listNotedRows([...this.col.read.values()]);
+  }
+
+  /** Checks the writes that the latest entry caused. */
+  checkWrites(history: string, { changed, moved, isMergeDue }: RecentChanges): void {
+    const exempt = [...changed, ...this.listManifestRows(history)];
+    for (const index of listNotedRows(this.col.writtenValues).filter((i) => !exempt.includes(i))) {
+      const rewrite = `${history} col rewrote the note of ${formatId(index)}`;
+      if (!isMergeDue)
+        fail(anomalies.needlessWrite.of(formatId(index)), `${rewrite}, although no merge was due`);
+      if (!this.isNear(index, changed))
+        fail(anomalies.needlessWrite.of(formatId(index)), `${rewrite}, whose row group wasn't affected`);
+      if (this.byColumn && !this.isNear(index, moved))
+        fail(anomalies.rewrittenColumn.of(formatId(index)), `${rewrite}, although no note changed`);
+    }
   }
 
   /** Checks the reads of a random query. `delta` has the indexes of the rows in the delta store. */
@@ -117,18 +142,24 @@ export function checkLocality(
     if (random.chance(0.3)) col.crashAndRestart("all");
     col.writtenValues.length = 0;
     col.send(col.commit(...random.list(1, 3, drawChange)).position);
-    if (check === "reads") continue;
-    const exempt = [...changed, ...table.listManifestRows(history)];
-    for (const index of listNotedRows(col.writtenValues).filter((i) => !exempt.includes(i))) {
-      const rewrite = `${history} col rewrote the note of ${formatId(index)}`;
-      if (count < threshold)
-        fail(anomalies.needlessWrite.of(formatId(index)), `${rewrite}, although no merge was due`);
-      if (!table.isNear(index, changed))
-        fail(anomalies.needlessWrite.of(formatId(index)), `${rewrite}, whose row group wasn't affected`);
-      if (byColumn && !table.isNear(index, moved))
-        fail(anomalies.rewrittenColumn.of(formatId(index)), `${rewrite}, although no note changed`);
-    }
+    if (check === "writes") table.checkWrites(history, { changed, moved, isMergeDue: count === threshold });
   }
   col.checkQuery(history, breakTies({ from: "orders", columns: ["id", "amount"] }));
   if (check === "reads") table.checkReads(random, `${history} That made a merge due.`, [], "amount");
+}
+
+/** Merges a deletion and an update in distant row groups, of which only the first may be rewritten in full. */
+export function checkMixedMerge(work: Exercise, random: Choices): void {
+  const table = new NotedTable(work, random, true);
+  const { col, rows, threshold, groupSize } = table;
+  const updated = 3 * groupSize + 1;
+  const id = formatId(updated);
+  for (let count = 1; count <= threshold; count++) {
+    const changes: Change[] = [{ id, row: { ...rows[updated], amount: 10 + count } }];
+    if (count === threshold) changes.push({ id: formatId(0), row: null });
+    col.writtenValues.length = 0;
+    col.send(col.commit(...changes).position);
+  }
+  const history = `${table.setup} The entries of the next merge update the amount of ${id}, and delete ${formatId(0)}.`;
+  table.checkWrites(history, { changed: [0, updated], moved: [0], isMergeDue: true });
 }
