@@ -59,6 +59,11 @@ describe("Step 1: Hash mod N", () => {
     checkProperty((random) => {
       const key = drawKey(random);
       const hash = hashKey(key);
+      assertThat(
+        typeof hash === "number",
+        anomalies.invalidHash,
+        `hashKey(${formatKey(key)}): expected a number, got ${typeof hash}`,
+      );
       hashKey(drawKey(random));
       const again = hashKey(key);
       assertThat(

@@ -1,4 +1,4 @@
-import { Choices, checkCrashSweep, checkNodeRun } from "#engine/testkit/index.ts";
+import { Choices, checkCrashSweep, checkNodeRun, varyNumber } from "#engine/testkit/index.ts";
 import type { Exercise, FailoverMessage, LogSummary, StreamMessage } from "#protocol/03-leader-follower";
 import { FailoverModel } from "../model/failover.ts";
 import { FollowerModel } from "../model/follower.ts";
@@ -34,8 +34,10 @@ function forEachQuorum(
   gradesMinorRules: boolean,
   script: (model: FailoverModel) => void,
 ): void {
+  const offset = varyNumber(0, 0, 500);
+  const variedLogs = rankedLogs.map((log) => log.map(({ epoch, end }) => ({ epoch, end: end + offset })));
   for (const order of ["012", "021", "102", "120", "201", "210"]) {
-    const logs = [...order].map((rank) => rankedLogs[Number(rank)] as LogSummary);
+    const logs = [...order].map((rank) => variedLogs[Number(rank)] as LogSummary);
     const options = { faultWeights: noCrashes, allowLoss: false, hasRival: false, logs };
     checkNodeRun<FailoverMessage, FailoverModel>(
       (_, node) => new FailoverModel(work, new Choices([]), node, options),
