@@ -90,6 +90,7 @@ describe("Step 2: Lost writes", () => {
     );
     const reason = "a write is lost unless it or a later write explains the recovered value";
     checkProperty((random) => assertImpact(drawIncident(random), "lostWrites", reason), { runs: 150 });
+    assertLost([write("", 10, 20)], "", "the empty string survived, and it is a value like any other");
   });
 
   test("the data loss reaches back to the earliest lost write", () => {
