@@ -78,7 +78,7 @@ function checkInList(rowCount: number, { isIndexed = false } = {}): void {
 }
 
 function assertPlan(query: Query, statistics: Statistics, domains: Domains): void {
-  const { rowCount, columnCount, indexes, rowGroups, deltaRowCount } = statistics;
+  const { rowCount, deltaRowCount, columnCount, indexes, rowGroups } = statistics;
   const used = findUsedColumns(query, domains);
   if (deltaRowCount > 0 && !used.includes("id")) used.push("id");
   const scanned = rowGroups

@@ -183,11 +183,11 @@ export class RingModel implements ObjectModel {
       for (const key of keys) this.#checkRanking(key, this.#getPreferenceList(key, this.#members.size));
     };
     for (const node of this.#nodes) this.#add(node);
-    for (const node of this.#nodes) {
+    for (const departing of this.#nodes) {
       checkLists();
-      this.#remove(node);
+      this.#remove(departing);
       checkLists();
-      this.#add(node);
+      this.#add(departing);
     }
   }
 
