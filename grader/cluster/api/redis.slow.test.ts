@@ -4,7 +4,6 @@ import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { connect, type NetConnectOpts } from "node:net";
 import { join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
@@ -85,7 +84,10 @@ describe.each([raftStore, sessionStore])("the store of $slug", (store) => {
         stdio: "ignore",
       });
       try {
-        while (!existsSync(path) && server.exitCode === null) await pause(20);
+        // The socket file appears before Redis listens on it, so wait for a reply.
+        await expect
+          .poll(() => sendCommands({ path }, [["PING"]]))
+          .toEqual([expect.stringContaining("PONG")]);
         const expected = await sendCommands(
           { path },
           accepted.map((i) => commands[i]!),
