@@ -87,7 +87,7 @@ export class PostgresServer {
       }
       // Retry if another process took the port, or a backend of the killed server still holds the shared memory.
       await pause(50);
-      if (!/could not bind|still in use|already exists/.test(this.#lastLogError())) break;
+      if (!/could not (bind|create any TCP)|still in use|already exists/.test(this.#lastLogError())) break;
     }
     throw this.#startupError(`${this.name} failed to start`);
   }
