@@ -6,7 +6,7 @@ import { isAlive } from "#support/is-alive.ts";
 import { detectEtcdVersion } from "./compare/etcd.ts";
 import { fullMigration } from "./operator.ts";
 import { connect, runSql } from "./test-cluster.ts";
-import { ClusterProcess, clientsAreServed, listChildren } from "./test-process.ts";
+import { ClusterProcess, clientsAreServed, killProcesses, listChildren } from "./test-process.ts";
 
 test("stays available and linearizable when the leader is killed", async () => {
   const terminal = new ClusterProcess("12");
@@ -30,7 +30,7 @@ test("a paused leader is replaced, and steps down when it resumes, and a kill fr
   const [, paused] = /after the loss of (n\d)/.exec(terminal.output) ?? [];
   terminal.type(`resume ${paused}`);
   await terminal.waitForStatus(new RegExp(`${paused} +port \\d+ +follows`));
-  for (const pid of listChildren(terminal.child)) process.kill(pid, "SIGKILL");
+  killProcesses(listChildren(terminal.child));
   await terminal.waitForOutput(/n1 was killed from outside/);
   terminal.type("quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
@@ -84,6 +84,7 @@ test.each(inject("tier") === "full" ? ["14", "19"] : ["14"])(
     await expect(client.query("COMMIT")).rejects.toThrow();
     terminal.type("locks");
     await terminal.waitForOutput(/accounts\/B on s1: locked .* to write \(B,600\), primary accounts\/A/);
+    await terminal.waitForOutput(/another node: .* -p \d+/);
     client = await connect(Number(/another node: .* -p (\d+)/.exec(terminal.output)?.[1]));
     const { rows } = await client.query("SELECT * FROM accounts");
     expect(rows).toEqual([

@@ -52,19 +52,24 @@ export class ClusterProcess {
   async killEverything(): Promise<void> {
     const children = listChildren(this.child);
     this.child.kill("SIGKILL");
-    for (const pid of children) {
-      try {
-        process.kill(pid, "SIGKILL");
-      } catch {
-        // It has already followed its parent.
-      }
-    }
+    killProcesses(children);
     await this.exitCode();
   }
 
   async exitCode(): Promise<number | null> {
     if (this.child.exitCode === null && this.child.signalCode === null) await once(this.child, "close");
     return this.child.exitCode;
+  }
+}
+
+/** Sends SIGKILL to each process that still exists. */
+export function killProcesses(pids: readonly number[]): void {
+  for (const pid of pids) {
+    try {
+      process.kill(pid, "SIGKILL");
+    } catch {
+      // The process has already exited, along with one that was killed before it.
+    }
   }
 }
 

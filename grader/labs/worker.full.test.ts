@@ -45,6 +45,7 @@ async function runLabCommand(folder: string, interruptAfterMs?: number) {
     });
   }
   const exited = once(child, "exit");
+  const closed = once(child, "close");
   const folderPrefix = `workbook-real-${child.pid}-`;
   if (interruptAfterMs !== undefined) {
     await expect
@@ -59,6 +60,8 @@ async function runLabCommand(folder: string, interruptAfterMs?: number) {
     ...processes.filter((line) => line.includes(folderPrefix) || line.trim().startsWith(`${child.pid} `)),
     ...readdirSync(tmpdir()).filter((name) => name.startsWith(folderPrefix)),
   ];
+  // Output can arrive after the exit, but a leftover process would keep the pipes open.
+  if (leftovers.length === 0) await closed;
   return { status, output: output.replace(/\s+/g, " "), leftovers };
 }
 

@@ -6,6 +6,10 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Page } from "playwright-core";
 import { projectRoot, statePath } from "#engine/course/paths.ts";
+import { findFreePort } from "#support/free-port.ts";
+
+/** Matches the temporary files of `replaceFile`, which another test may rename while a folder is being copied. */
+const tempFilePattern = /\.\d+\.new$/;
 
 /** Copies the project, without its caches, to a folder in which files may be changed. */
 export function copyProject(folder: string): void {
@@ -13,7 +17,7 @@ export function copyProject(folder: string): void {
     if (!/^(node_modules|\.git|\.workbook)$/.test(name))
       cpSync(join(projectRoot, name), join(folder, name), {
         recursive: true,
-        filter: (path) => !path.endsWith("node_modules"),
+        filter: (path) => !path.endsWith("node_modules") && !tempFilePattern.test(path),
       });
   symlinkSync(realpathSync(join(projectRoot, "node_modules")), join(folder, "node_modules"), "junction");
 }
@@ -24,7 +28,7 @@ export function copyBookCache(folder: string): void {
   if (existsSync(cache))
     cpSync(cache, statePath(folder, "book-cache"), {
       recursive: true,
-      filter: (path) => !/\.\d+$/.test(path),
+      filter: (path) => !tempFilePattern.test(path),
     });
 }
 
@@ -34,6 +38,8 @@ export async function startBook(
 ): Promise<{ base: string; pid: number; stop(): Promise<unknown> }> {
   const server = spawn(process.execPath, ["grader/cli.mjs", "start"], {
     cwd,
+    // The server releases its port while it restarts, and another test's server would take a default port.
+    env: { ...process.env, PORT: String(await findFreePort()) },
     stdio: ["ignore", "pipe", "inherit"],
   });
   const exited = once(server, "exit");

@@ -1,6 +1,6 @@
 /* Kills `class grade` while it works, and checks that it loses nothing and does nothing twice. */
 
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { statSync } from "node:fs";
 import { join } from "node:path";
@@ -154,6 +154,9 @@ export async function runQueueDrill(count: number): Promise<QueueDrillResult> {
   const port = await findFreePort();
   const options = ["--port", String(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"];
   const redis = spawn("redis-server", options, { stdio: "ignore" });
+  // A worker exits if its first connection is refused.
+  while (redis.exitCode === null && spawnSync("redis-cli", ["-p", String(port), "ping"]).status === 1)
+    await setTimeout(20);
   const queue = `--queue=redis://127.0.0.1:${port} --jobs=1`;
   const worker = drill.start(`class grade ${queue}`);
   try {
