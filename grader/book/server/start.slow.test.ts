@@ -41,11 +41,14 @@ describeInBrowser("under npm start", () => {
     writeFileSync(join(copy, path), text.replace(from, to));
   }
 
-  // Chapter 19 makes the most requests.
-  const names = ["index", ...(isFull ? coreChapters : ["19-your-database"])];
+  // Chapter 03 makes the most requests.
+  const names = ["index", ...(isFull ? coreChapters : ["03-leader-follower", "19-your-database"])];
   test.each(names)("%s takes at most 50 requests with an empty browser cache", async (name) => {
     const requests: string[] = [];
-    page.on("request", (request) => requests.push(request.url()));
+    page.on("request", (request) => {
+      // An isolated worker imports each fetched script from a blob in memory, which would count the script twice.
+      if (!request.url().startsWith("blob:")) requests.push(request.url());
+    });
     await openUntilLive(page, `${base}${name}.html`);
     expect(requests.length, requests.join("\n")).toBeLessThanOrEqual(50);
   });

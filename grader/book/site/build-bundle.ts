@@ -21,11 +21,20 @@ const simulatorChunk = {
   name: "simulator",
   test: /[\\/]lib[\\/](check|exercise|history|nemesis|random|sim|trace)[\\/]index\.ts$/,
 };
-const playerChunk = { name: "player", test: /[\\/]drawing[\\/](player[\\/]player|event-list)\.tsx?$/ };
+/** Holds the static imports of the pages' script. It comes first, because a group claims its modules' dependencies too. */
+const commonChunk = {
+  name: "common",
+  tags: ["$initial" as const],
+  test: (id: string) => !/client[\\/]main\.ts$/.test(id),
+};
+const playerChunk = {
+  name: "player",
+  test: /[\\/]drawing[\\/](player[\\/]player|event-list|find-scene)\.tsx?$/,
+};
 /** Each of these has a kilobyte or two, and the figures of most chapters use several. */
 const figurePartsChunk = {
   name: "figure-parts",
-  test: /[\\/](figures[\\/](message-on-link|score)|drawing[\\/]scenes[\\/](tracking|values))\.tsx?$/,
+  test: /[\\/](figures[\\/](computed-figure|fit-figure|message-on-link|score)|drawing[\\/]scenes[\\/](tracking|values))\.tsx?$/,
 };
 /** The same goes for the helpers of scenes, in a worker. */
 const sceneHelpersChunk = {
@@ -123,7 +132,9 @@ async function bundle(root: string, { source, entries }: Job): Promise<BookFiles
         input: needsImporter(source) ? "importer" : `/${source}`,
         output: {
           entryFileNames: needsImporter(source) ? "importer.js" : path,
-          codeSplitting: { groups: [playerChunk, figurePartsChunk] },
+          codeSplitting: {
+            groups: needsImporter(source) ? [] : [commonChunk, playerChunk, figurePartsChunk],
+          },
         },
         checks: { bundlerTimings: false },
       },
@@ -140,7 +151,7 @@ function collectOutput(output: Rolldown.RolldownOutput["output"], source: string
     const isStyleSheet = source.endsWith(".css") && file.fileName.endsWith(".css");
     if (file.type === "asset") files.set(isStyleSheet ? path : file.fileName, file.source);
     else if (needsImporter(source)) continue;
-    else if (file.isEntry && file.viteMetadata?.importedCss.size)
+    else if ((file.isEntry || file.name === commonChunk.name) && file.viteMetadata?.importedCss.size)
       throw new Error(
         "Pages link to only one style sheet. Import CSS in client/style.css, or in a lazy module.",
       );
