@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { listCoreChapters } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { hashStub, releasedStubs, stubsByRelease } from "./released-stubs.ts";
 import { readChapterCatalog } from "./select-files.ts";
@@ -13,8 +14,13 @@ test("every release in the changelog has its stubs listed", () => {
 });
 
 // Between releases, the stubs are free to change.
-test.skipIf(/^## Unreleased/m.test(changelog))("a release lists all of its own stubs", () => {
-  const missing = Object.entries(readChapterCatalog(projectRoot, []).stubs)
+test.skipIf(/^## Unreleased/m.test(changelog))("a release lists all of its own stubs", async () => {
+  // An instructor's own chapters belong to no release.
+  const chapters = await listCoreChapters(projectRoot);
+  const { stubs } = readChapterCatalog(projectRoot, []);
+  expect(Object.keys(stubs)).toEqual(expect.arrayContaining(chapters));
+  const missing = Object.entries(stubs)
+    .filter(([chapter]) => chapters.includes(chapter))
     .flatMap(([chapter, files]) => Object.entries(files).map(([name, text]) => hashStub(chapter, name, text)))
     .filter((fingerprint) => !releasedStubs.includes(fingerprint));
   const advice =
