@@ -16,10 +16,13 @@ const filename = resolve("typescript-js");
 const cachePath = statePath(projectRoot, "built", `typescript-${cachedDataVersionTag()}.bytecode`);
 const checksumLength = 32;
 
-/** V8 checks only the length of the source, and may crash on damaged bytecode. */
+/**
+ * V8 checks only the length of the source, and may crash on damaged bytecode. Its version tag also misses differences
+ * between builds of Node: 20.19.6 accepts the bytecode of 20.20.2, and then crashes.
+ */
 function computeChecksum(bytecode: Buffer): Buffer {
   return createHash("sha256")
-    .update(String(statSync(filename).mtimeMs))
+    .update(JSON.stringify([process.versions, process.config, statSync(filename).mtimeMs]))
     .update(bytecode)
     .digest();
 }
