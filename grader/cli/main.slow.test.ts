@@ -30,6 +30,7 @@ function copyFixture(name: string): string {
 class CliProcess {
   readonly child: ChildProcess;
   output = "";
+  readonly #closed: Promise<unknown>;
   readonly #waiting: { text: string; done: () => void }[] = [];
 
   constructor(root: string, ...args: string[]) {
@@ -37,6 +38,7 @@ class CliProcess {
     // Each test has a course of its own, and so starts without any saved results.
     const env = { ...others, WORKBOOK_ROOT: root, NO_COLOR: "1", WORKBOOK_STATELESS: "" };
     this.child = spawn(process.execPath, [join(graderFolder, "cli.mjs"), ...args], { cwd: root, env });
+    this.#closed = once(this.child, "close");
     for (const stream of [this.child.stdout, this.child.stderr]) {
       stream?.on("data", (chunk) => {
         this.output += chunk;
@@ -48,7 +50,8 @@ class CliProcess {
   /** Waits until the text is printed, then returns and clears the output so far. */
   async until(text: string): Promise<string> {
     if (!this.output.includes(text)) {
-      await new Promise<void>((done) => this.#waiting.push({ text, done }));
+      await Promise.race([new Promise<void>((done) => this.#waiting.push({ text, done })), this.#closed]);
+      expect(this.output, `exited with ${this.child.signalCode ?? this.child.exitCode}`).toContain(text);
     }
     const seen = this.output;
     this.output = "";
@@ -56,7 +59,7 @@ class CliProcess {
   }
 
   async end(): Promise<{ status: number | null; output: string }> {
-    if (this.child.exitCode === null && this.child.signalCode === null) await once(this.child, "close");
+    await this.#closed;
     return { status: this.child.exitCode, output: this.output };
   }
 }
