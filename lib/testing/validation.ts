@@ -40,10 +40,12 @@ export function checkInteger(value: unknown, where: string, min = 1): void {
 /** Requires a synchronous function that can be called without `new`. */
 export function checkFunction(value: unknown, where: string, example: string): void {
   if (typeof value !== "function") rejectValue(value, where, `a function, such as ${example}`);
+  if (value === String || value === Number || value === Boolean) return;
   const tag = Object.prototype.toString.call(value);
   const isAsync = tag === "[object AsyncFunction]" || tag === "[object AsyncGeneratorFunction]";
-  // Only the source text identifies a class. A method named "classify" starts the same way, but has no prototype.
-  const isClass = "prototype" in value && Function.prototype.toString.call(value).startsWith("class");
+  // A class's prototype can't be replaced, whereas a plain function's can, unless the function is frozen.
+  const isClass =
+    Object.getOwnPropertyDescriptor(value, "prototype")?.writable === false && !Object.isFrozen(value);
   if (!isAsync && !isClass) return;
   const found = isClass ? "a class" : "an async function";
   throw new MisuseError(`Expected ${where} to be a plain function, such as ${example}, got ${found}.`);
