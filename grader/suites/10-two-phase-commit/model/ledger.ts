@@ -140,20 +140,15 @@ export class Ledger {
     );
   }
 
-  checkNo(txn: ParticipantTransaction, askedMs: number): void {
+  checkNo(txn: ParticipantTransaction): void {
     if (txn.doubt === "yes")
       fail(
         anomalies.retractedVote.of(txn.id),
         `p1 voted yes on ${txn.describe()}, and hasn't learned the outcome. For a duplicate Prepare, expected a yes vote, got a no`,
       );
-    const mayHaveAborted = txn.hasVotedNo || txn.hasReceivedAbort || txn.answerCounts.size > 0;
-    txn.hasVotedNo = true;
-    const hasUnknownAccount = txn.work.some(({ account }) => !this.accounts.has(account));
-    if (mayHaveAborted || hasUnknownAccount || this.#findOverdrawn(txn) !== undefined) return;
-    const sharers = [...this.transactions.values()].filter(
-      (other) => other !== txn && other.prepareTimes.length > 0 && txn.findSharedAccount(other) !== undefined,
-    );
-    if (sharers.some((other) => other.doubt !== "no" || other.busyUntilMs > askedMs)) return;
+    txn.mayHaveVotedNo ||= this.#hasReasonToVoteNo(txn);
+    if (txn.mayHaveVotedNo) return;
+    const sharers = this.#listSharers(txn);
     const balances = txn.work.slice(0, 4).map(({ account }) => this.#describeBalance(account));
     const histories = sharers.slice(-3).map((other) => {
       const ending = other.hasReceivedCommit ? "committed" : other.firstYes ? "aborted" : "got no yes vote";
@@ -164,6 +159,27 @@ export class Ledger {
       anomalies.needlessNoVote.of(txn.id),
       `p1 voted no on ${txn.describe()}, although it can do that work: ${balances.join(", ") || "the work is empty"}, ` +
         `and no undecided transaction uses the same accounts${history}. Expected a yes vote`,
+    );
+  }
+
+  /** A crash can come between recording a no vote and sending it. p1 may then repeat it after its reason is gone. */
+  recordCrash(): void {
+    for (const txn of this.transactions.values())
+      if (txn.unansweredPrepares > 0) txn.mayHaveVotedNo ||= this.#hasReasonToVoteNo(txn);
+    for (const txn of this.transactions.values()) txn.recordCrash();
+  }
+
+  #hasReasonToVoteNo(txn: ParticipantTransaction): boolean {
+    const mayHaveAborted = txn.hasReceivedAbort || txn.answerCounts.size > 0;
+    const hasUnknownAccount = txn.work.some(({ account }) => !this.accounts.has(account));
+    if (mayHaveAborted || hasUnknownAccount || this.#findOverdrawn(txn) !== undefined) return true;
+    const askedMs = txn.findPrepareMs(this.#node.nowMs);
+    return this.#listSharers(txn).some((other) => other.doubt !== "no" || other.busyUntilMs > askedMs);
+  }
+
+  #listSharers(txn: ParticipantTransaction): ParticipantTransaction[] {
+    return [...this.transactions.values()].filter(
+      (other) => other !== txn && other.prepareTimes.length > 0 && txn.findSharedAccount(other) !== undefined,
     );
   }
 

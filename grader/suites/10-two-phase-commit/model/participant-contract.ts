@@ -133,9 +133,7 @@ export class ParticipantContract {
     txn.unansweredPrepares = Math.max(0, txn.unansweredPrepares - 1);
     // The coordinator has decided, so it ignores the vote.
     if (txn.hasReceivedCommit) return;
-    const askedMs =
-      txn.prepareTimes.find((ms) => ms >= nowMs - maxBatchMs) ?? (txn.prepareTimes.at(-1) as number);
-    if (!yes) return this.ledger.checkNo(txn, askedMs);
+    if (!yes) return this.ledger.checkNo(txn);
     if (txn.isRefused)
       fail(
         anomalies.reversedAbort.of(txn.id),
@@ -146,7 +144,8 @@ export class ParticipantContract {
     txn.mayHavePrepareRecord = true;
     txn.abortReportsLeft++;
     txn.timerStartMs = nowMs;
-    const mayPrecedeAbort = txn.lastAbortMs !== undefined && txn.lastAbortMs + maxBatchMs > askedMs;
+    const mayPrecedeAbort =
+      txn.lastAbortMs !== undefined && txn.lastAbortMs + maxBatchMs > txn.findPrepareMs(nowMs);
     txn.doubt = mayPrecedeAbort ? "maybe" : "yes";
   }
 

@@ -1,3 +1,4 @@
+import { maxBatchMs } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Outcome, TransactionId, Work, WorkResult } from "#protocol/10-two-phase-commit";
@@ -20,7 +21,8 @@ export class ParticipantTransaction {
   voteCount = 0;
   /** The result in the first yes vote, and the incarnation that sent it. */
   firstYes: { readonly result: WorkResult | null; readonly incarnation: number } | undefined;
-  hasVotedNo = false;
+  /** Whether p1 has sent a justified no vote, or may have recorded one before a crash. */
+  mayHaveVotedNo = false;
   mayHavePrepareRecord = false;
   hasReceivedCommit = false;
   lastAbortMs: number | undefined;
@@ -47,6 +49,11 @@ export class ParticipantTransaction {
 
   get hasReceivedAbort(): boolean {
     return this.lastAbortMs !== undefined;
+  }
+
+  /** Returns the arrival time of the earliest Prepare that a vote at `nowMs` may answer. There must have been one. */
+  findPrepareMs(nowMs: number): number {
+    return this.prepareTimes.find((ms) => ms >= nowMs - maxBatchMs) ?? (this.prepareTimes.at(-1) as number);
   }
 
   /** Accounts for everything that a crash may have undone or left half done. */

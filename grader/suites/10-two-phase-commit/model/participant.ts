@@ -188,7 +188,7 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
   }
 
   onCrash(): void {
-    for (const txn of this.#transactions) txn.recordCrash();
+    this.#contract.ledger.recordCrash();
   }
 
   onDeliver(from: NodeId, message: ParticipantMessage): void {
