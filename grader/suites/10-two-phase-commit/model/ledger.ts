@@ -166,6 +166,7 @@ export class Ledger {
   recordCrash(): void {
     for (const txn of this.transactions.values())
       if (txn.unansweredPrepares > 0) txn.mayHaveVotedNo ||= this.#hasReasonToVoteNo(txn);
+    // This comes second, because the reasons depend on what p1 was in doubt about before the crash.
     for (const txn of this.transactions.values()) txn.recordCrash();
   }
 
