@@ -56,12 +56,11 @@ export async function runJob(
   let diskError: Error | undefined;
   let activity = "compiling it";
   let errors = "";
-  let hasHung = false;
   let silentPeriods = 0;
   const timer = setInterval(
     () => {
       // The watchdog allows more time on a slow machine.
-      if (++silentPeriods >= measureSlowdown(() => performance.now())) hasHung = child.kill("SIGKILL");
+      if (++silentPeriods >= measureSlowdown(() => performance.now())) child.kill("SIGKILL");
     },
     Math.min(silenceMs, 2 ** 31 - 1),
   );
@@ -84,7 +83,7 @@ export async function runJob(
   removeFolder(cwd);
   if (diskError) throw diskError;
   if (outcome) return outcome;
-  if (hasHung) return { problem: `The grader stopped responding while ${activity}, and was killed.` };
+  if (child.killed) return { problem: `The grader stopped responding while ${activity}, and was killed.` };
   if (/out of memory/i.test(errors)) return { problem: `The grader ran out of memory while ${activity}.` };
   const [, error = cause] = /^(\w*Error\b.{0,200})/m.exec(errors) ?? [];
   return { problem: `The grader crashed while ${activity} (${error}).` };
