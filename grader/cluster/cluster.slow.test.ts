@@ -164,7 +164,7 @@ test("a migration survives a gateway crash, after which the old store can be shu
   const terminal = new ClusterProcess("18");
   await terminal.waitForOutput(/Type help/);
   const url = `http://127.0.0.1:${/-p (\d+)/.exec(terminal.output)?.[1]}/x`;
-  await fetch(url, { method: "PUT", body: "7" });
+  await expect.poll(async () => (await fetch(url, { method: "PUT", body: "7" })).ok).toBe(true);
   terminal.type("load 2", "kill n3", ...fullMigration, "start n3");
   await terminal.waitForOutput(/"cutover newOnly" is complete/);
   terminal.type("kill n1");

@@ -163,9 +163,12 @@ export class Supervisor {
       stderrTail = `${stderrTail}${text}`.slice(-20_000);
     });
     const onEngineCall = createEngineServer(this.engine, (reply) => child.connected && child.send(reply));
-    child.on("message", (message: NodeProcessMessage) =>
-      message.type === "engineCall" ? onEngineCall(message) : this.#onMessage(id, message),
-    );
+    child.on("message", (message: NodeProcessMessage) => {
+      // A process's last reports can arrive after it was killed, and would make a dead node the leader.
+      if (this.#processes.get(id) !== child && ["ready", "status", "metrics"].includes(message.type)) return;
+      if (message.type === "engineCall") onEngineCall(message);
+      else this.#onMessage(id, message);
+    });
     // Writing to a process that has just died fails, and the "close" event reports its death.
     for (const emitter of [child, child.stdin]) emitter?.on("error", () => {});
     child.on("close", (code, signal) => {

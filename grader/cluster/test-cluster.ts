@@ -19,13 +19,17 @@ export async function waitUntilReady({ nodes }: Supervisor): Promise<void> {
 }
 
 /** Starts a store as three real processes. `against` is "solutions" or a folder of chapters. */
-export async function startCluster(store: StoreDefinition, against = "solutions"): Promise<Supervisor> {
+export async function startCluster(
+  store: StoreDefinition,
+  against = "solutions",
+  electionMs = 500,
+): Promise<Supervisor> {
   const { fallbackNotices: _, ...chapters } = await loadStoreChapters(projectRoot, store, against);
   const supervisor = new Supervisor({
     ...chapters,
     slug: store.slug,
     count: 3,
-    electionMs: 500,
+    electionMs,
     onEvent: () => {},
   });
   await supervisor.open();

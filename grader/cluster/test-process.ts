@@ -13,12 +13,19 @@ export const clientsAreServed = /clients, [1-9][\d,]* responses? in/;
 export class ClusterProcess {
   readonly child: ChildProcessWithoutNullStreams;
   output = "";
+  /** Whether all of the output has been read, which happens some time after the process exits. */
+  #isClosed = false;
 
   constructor(chapter: string, ...options: string[]) {
     const args = ["grader/cli.mjs", "cluster", chapter, "--nodes", "3", "--against", "solutions", ...options];
     if (!options.some((option) => option.startsWith("--data="))) args.push("--temporary");
     this.child = spawn(process.execPath, args, { cwd: projectRoot, env: { ...process.env, NO_COLOR: "1" } });
     onTestFinished(() => void this.child.kill("SIGKILL"));
+    this.child.once("close", () => {
+      this.#isClosed = true;
+    });
+    // Typing into a console that has just died fails, and its output says more than that error.
+    this.child.stdin.on("error", () => {});
     for (const stream of [this.child.stdout, this.child.stderr]) {
       stream.on("data", (text) => {
         this.output += text;
@@ -32,7 +39,7 @@ export class ClusterProcess {
 
   async waitForOutput(pattern: RegExp): Promise<void> {
     while (!pattern.test(this.output)) {
-      if (this.child.exitCode !== null)
+      if (this.#isClosed)
         throw new Error(`The cluster command exited early with this output: ${this.output}`);
       await pause(50);
     }
@@ -57,7 +64,7 @@ export class ClusterProcess {
   }
 
   async exitCode(): Promise<number | null> {
-    if (this.child.exitCode === null && this.child.signalCode === null) await once(this.child, "close");
+    if (!this.#isClosed) await once(this.child, "close");
     return this.child.exitCode;
   }
 }

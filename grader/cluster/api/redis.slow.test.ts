@@ -57,7 +57,8 @@ function generateCommands(count: number): string[][] {
 describe.each([raftStore, sessionStore])("the store of $slug", (store) => {
   let cluster: Supervisor;
   beforeAll(async () => {
-    cluster = await startCluster(store);
+    // These tests need a stable leader, even if a busy machine stalls it.
+    cluster = await startCluster(store, "solutions", 3_000);
   });
   afterAll(() => cluster.close());
   const getFollowerPort = () => cluster.clientPorts[cluster.ids.find((id) => id !== cluster.leader)!]!;

@@ -5,6 +5,7 @@ import { type KvInput, kv } from "#lib/check";
 import type { Json } from "#lib/sim";
 import { listen } from "../api/listener.ts";
 import { clusterCodec, HttpConnection } from "../workload/http-client.ts";
+import { checkLinearizable } from "./failover-trial.ts";
 import { createTrial, lostWrite } from "./sample-trial.ts";
 import { formatComparison } from "./table.ts";
 
@@ -41,4 +42,13 @@ test("the HTTP client follows a redirect to the leader and sends later requests 
   const free = (closed.address() as AddressInfo).port;
   await new Promise((resolve) => closed.close(resolve));
   expect(await new HttpConnection(clusterCodec, [free]).request({ type: "get", key: "c" })).toBe("refused");
+});
+
+test("a write that the store refused must have no effect", () => {
+  const isAllowed = (answer: Json) =>
+    checkLinearizable([
+      { client: "c1", input: { type: "put", key: "x", value: "7" }, from: 0, to: 1, failed: true },
+      { client: "c2", input: { type: "get", key: "x" }, from: 2, to: 3, answer },
+    ]).ok;
+  expect([null, "7"].map(isAllowed)).toEqual([true, false]);
 });

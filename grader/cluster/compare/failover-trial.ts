@@ -65,6 +65,8 @@ export async function runFailoverTrial(store: StoreUnderTest): Promise<FailoverT
     const killedMs = performance.now();
     await store.kill(killed);
     const firstWrite = waitForWrite(load, killedMs, title);
+    // If no leader is elected, this times out before it is awaited, which would crash the process.
+    firstWrite.catch(() => {});
     await waitUntil(`${title} to elect a new leader`, async () => {
       const leader = await store.leader();
       return leader === killed ? undefined : leader;
@@ -115,13 +117,16 @@ export class TrialTimeoutError extends Error {
   override readonly name = "TrialTimeoutError";
 }
 
-/** Checks the history up to `endMs`. Operations still in flight at that time may or may not have taken effect. */
-function checkLinearizable(
+/**
+ * Checks the history up to `endMs`. Operations still in flight at that time may or may not have taken effect, and those
+ * that the store refused had none.
+ */
+export function checkLinearizable(
   operations: readonly OperationRecord[],
   endMs = Number.POSITIVE_INFINITY,
 ): Verdict {
   const log = operations
-    .filter(({ from }) => from < endMs)
+    .filter(({ from, failed }) => from < endMs && !failed)
     .map(({ client, input, from, to = null, answer }): LogRow<KvInput, never> => {
       const isPending = to === null || to > endMs;
       return [

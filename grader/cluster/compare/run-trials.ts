@@ -1,7 +1,9 @@
+import { join } from "node:path";
 import { chaptersRoot, statePath } from "#engine/course/paths.ts";
+import { withTempFolder } from "#engine/course/temp-folder.ts";
 import { checkHistoryFile } from "#history/check-file.ts";
 import type { IsolationLevel } from "#lib/check";
-import { displayPath, writeFileAtomic } from "#support/files.ts";
+import { writeFileAtomic } from "#support/files.ts";
 import { onTerminationSignal } from "#support/on-signal.ts";
 import type { ClusterPlan } from "../supervisor.ts";
 import { formatJsonLines, type OperationRecord } from "../workload/generator.ts";
@@ -43,7 +45,12 @@ export function saveAndCheckHistory(
   operations: readonly OperationRecord[],
   level?: IsolationLevel,
 ): Promise<number> {
-  const path = statePath(chaptersRoot, "cluster-history.jsonl");
-  writeFileAtomic(path, formatJsonLines(operations));
-  return checkHistoryFile(displayPath(path), { level });
+  const name = "cluster-history.jsonl";
+  const text = formatJsonLines(operations);
+  writeFileAtomic(statePath(chaptersRoot, name), text);
+  // Another cluster may replace the saved file before the checker opens it, so the checker gets a copy.
+  return withTempFolder((folder) => {
+    writeFileAtomic(join(folder, name), text);
+    return checkHistoryFile(join(folder, name), { level });
+  });
 }
