@@ -4,7 +4,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync } from "node:fs";
 import { SourceMap } from "node:module";
 import { basename, dirname, isAbsolute, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -256,7 +256,10 @@ async function getCachedBundle(name, text, options, postprocess = (code) => code
   const cached = existsSync(sourceList)
     ? getBundlePath(readFileSync(sourceList, "utf8").split("\n"))
     : undefined;
-  if (cached !== undefined && existsSync(cached)) return cached;
+  if (cached !== undefined && existsSync(cached)) {
+    for (const path of [cached, sourceList]) markAsUsed(path);
+    return cached;
+  }
   const { code, sources, hashes } = await bundle(text, options);
   // A file may have been saved again since the bundler read it.
   const path = getBundlePath(sources, (file) => hashes.get(file) ?? hashSource(file));
@@ -304,9 +307,19 @@ export function hashFile(path) {
 
 const hourMs = 60 * 60 * 1000;
 
+/** Postpones the eviction of a cache entry, whose path the caller may keep while it builds other bundles. */
+function markAsUsed(path) {
+  try {
+    const now = new Date();
+    utimesSync(path, now, now);
+  } catch {
+    // A read-only cache is still usable.
+  }
+}
+
 /**
- * Deletes superseded versions of this bundle after one hour, by which time no running grader should need them, and all
- * other cache entries after a week.
+ * Deletes superseded versions of this bundle an hour after their last use, by which time no running grader should need
+ * them, and all other cache entries a week after theirs.
  */
 function evictOldBundles(key, current) {
   for (const name of readdirSync(cacheFolder)) {
