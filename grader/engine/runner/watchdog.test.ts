@@ -15,7 +15,10 @@ const suite = "90.1";
 const pid = 99_999_999;
 
 /** Starts a watchdog over a fake busy worker, and returns a function that appends to the worker's journal. */
-function startWatchdog(slowdown = 1): { readonly watchdog: Watchdog; writeEntry(entry: JournalEntry): void } {
+function startWatchdog(slowdown: number | "measured" = 1): {
+  readonly watchdog: Watchdog;
+  writeEntry(entry: JournalEntry): void;
+} {
   const folder = createTestFolder();
   const limits = { ...getDefaultLimits(200), testMs: [4000, 2000], partMs: 30_000 };
   const { chapterMs } = limits;
@@ -26,7 +29,7 @@ function startWatchdog(slowdown = 1): { readonly watchdog: Watchdog; writeEntry(
     testMs,
     chapterMs,
     usedMs: new Map(),
-    slowdown,
+    ...(slowdown !== "measured" && { slowdown }),
     onDeadline() {},
   });
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
@@ -109,4 +112,19 @@ test("after a runaway loop, the next test gets the shorter limit", () => {
   writeEntry({ event: "start", test: "zero changes nothing" });
   vi.advanceTimersByTime(3000);
   expect(watchdog.kills.get(suite)).toMatchObject({ reason: "unresponsive", testMs: 2000 });
+});
+
+test("a test that starts while the machine is measured isn't killed for the time of the one before it", () => {
+  const { watchdog, writeEntry } = startWatchdog("measured");
+  let readings = 0;
+  const clock = vi.spyOn(process, "cpuUsage").mockImplementation(() => {
+    if (readings === 0) writeEntry({ event: "start", test: "zero changes nothing" });
+    return { user: 390 * readings++, system: 0 };
+  });
+  onTestFinished(() => clock.mockRestore());
+  vi.advanceTimersByTime(6000);
+  expect(readings).toBeGreaterThan(0);
+  expect(watchdog.kills.size).toBe(0);
+  vi.advanceTimersByTime(4000);
+  expect(watchdog.kills.get(suite)?.reason).toBe("unresponsive");
 });

@@ -114,7 +114,10 @@ export class Watchdog {
       hasActiveWorker = true;
       const { worker, chargedMs } = this.#charge(journal, elapsedMs);
       maxChargedMs = Math.max(maxChargedMs, chargedMs);
+      const slowdown = this.#slowdown;
       const reason = this.#checkLimits(journal, worker);
+      // A worker may have started another test while the machine was measured, so the next poll decides.
+      if (this.#slowdown !== slowdown) break;
       if (reason) this.#kill(journal, reason);
     }
     this.#spentMs += hasActiveWorker ? maxChargedMs : elapsedMs * startupWeight;
