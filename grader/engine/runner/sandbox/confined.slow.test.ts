@@ -40,7 +40,7 @@ describe.skipIf(unsupportedReason !== undefined)("a confined program", () => {
 
   test.each([
     ["time", "for (;;);", { cpuSeconds: 1 }],
-    ["time", "setInterval(() => {}, 1000);", { wallSeconds: 0.1 }],
+    ["time", "setInterval(() => {}, 1000);", { wallSeconds: 2 }],
     ["memory", "Buffer.alloc(1.5e9);", {}],
     ["output", "console.log('x'.repeat(2000));", { outputBytes: 1000 }],
     ["crash", "process.exit(3);", {}],

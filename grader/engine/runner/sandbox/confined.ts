@@ -75,6 +75,8 @@ async function runOnce(run: ConfinedRun): Promise<ConfinedResult | undefined> {
   const stop = (limit: typeof exceeded) => {
     exceeded ??= limit;
     child.kill("SIGKILL");
+    // If bubblewrap is killed while it starts, its child can survive and keep the pipes open, so "close" would never come.
+    for (const stream of child.stdio) stream?.destroy();
   };
   const chunks: Buffer[] = [];
   let outputBytes = 0;
