@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { listFiles } from "#engine/course/list-files.ts";
 import { browser, describeInBrowser } from "#support/test-browser.ts";
 import { compilerPath } from "./editor/language/compiler-module.ts";
 import { buildProgressScript } from "./sample-progress.ts";
@@ -36,12 +37,9 @@ afterAll(() => server?.close());
 test("the built book contains no identifier that appears only in the solutions", () => {
   const findLongWords = (text: string) => text.match(/[A-Za-z]\w{9,}/g) ?? [];
   const readSources = (folder: string) =>
-    readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
-      .filter(
-        (name) =>
-          /\.(ts|json|md)$/.test(name) && !/(^|\/)(wrong|right|problems|node_modules)(\/|$)/.test(name),
-      )
-      .map((name) => readFileSync(join(root, folder, name), "utf8"));
+    listFiles(root, folder)
+      .filter((name) => /\.(ts|json|md)$/.test(name) && !/(^|\/)(wrong|right|problems)(\/|$)/.test(name))
+      .map((name) => readFileSync(join(root, name), "utf8"));
   const known = new Set(
     ["exercises", "lib", "grader", "chapters"].flatMap(readSources).flatMap(findLongWords),
   );
@@ -361,7 +359,8 @@ describeInBrowser("the book in a browser", () => {
     await page.keyboard.press("Enter");
     await page.waitForURL(/01-/);
     await page.locator(".cm-content:focus").waitFor();
-    // Tab indents inside the editor, unless it follows Escape.
+    // Tab indents inside the editor, unless it follows Escape within two seconds, which a busy machine can miss.
+    await page.evaluate("{ const now = Date.now(); Date.now = () => now; }");
     await page.keyboard.press("Escape");
     await page.keyboard.press("Tab");
     await page.locator(".cm-content:not(:focus)").waitFor();

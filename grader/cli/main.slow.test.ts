@@ -12,6 +12,7 @@ import { ProgressStore } from "#engine/report/progress-store.ts";
 import { readJournals } from "#engine/runner/worker/journal.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { isAlive } from "#support/is-alive.ts";
+import { copySharedFolder } from "#support/test-copy.ts";
 import { createContextLookup } from "./grade/run.ts";
 
 const graderFolder = join(import.meta.dirname, "..");
@@ -22,7 +23,7 @@ const fixture = join(graderFolder, "engine/runner/fixture");
  */
 function copyFixture(name: string): string {
   const root = join(graderFolder, "../.workbook/tests", `${process.pid}-${name}`);
-  cpSync(fixture, root, { recursive: true, filter: (path) => !path.includes(".workbook") });
+  copySharedFolder(fixture, root);
   afterAll(() => rmSync(root, { recursive: true, force: true }));
   return root;
 }
@@ -370,7 +371,7 @@ test.each(["SIGINT", "SIGTERM", "SIGKILL"] as const)(
         : [];
     // Each run has a folder, and within it one for each attempt.
     const journals = () => listFolders(runs).flatMap(listFolders).flatMap(readJournals);
-    await expect.poll(() => journals()[0]?.running, { timeout: 20_000 }).toBe("two and two are four");
+    await expect.poll(() => journals()[0]?.running).toBe("two and two are four");
     const pid = journals()[0]?.pid as number;
     expect(isRunning(pid)).toBe(true);
     cli.child.kill(signal);

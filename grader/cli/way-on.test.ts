@@ -1,4 +1,4 @@
-import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { addWorkProgress, readWorkProgress } from "#book/server/saved-progress.ts";
@@ -7,6 +7,7 @@ import { findPart, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
 import { readSkips } from "#engine/way-on/skip-store.ts";
+import { copySharedFolder } from "#support/test-copy.ts";
 import { revealNextHint } from "./commands/hint.ts";
 import { skipStep, undoSkip } from "./way-on.ts";
 
@@ -14,7 +15,7 @@ const path = "exercises/90-counter/add.ts";
 const own = "// Mine, from Windows.\r\nexport function add(";
 
 async function setUp(root: string) {
-  cpSync(join(projectRoot, "grader/engine/runner/fixture"), root, { recursive: true });
+  copySharedFolder(join(projectRoot, "grader/engine/runner/fixture"), root);
   writeFileSync(join(root, path), own);
   const part = findPart(await loadRubric(root, "90-counter"), "90.1");
   const readHints = async () => {

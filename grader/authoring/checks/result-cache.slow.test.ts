@@ -1,7 +1,7 @@
 /* Checks that a saved result is never reused once anything that it depends on has changed. */
 
 import { execFile } from "node:child_process";
-import { appendFileSync, cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { loadRubric } from "#engine/course/chapters.ts";
@@ -11,16 +11,16 @@ import { type GradeOptions, Grader } from "#engine/runner/grader.ts";
 import { getDefaultLimits } from "#engine/runner/limits.ts";
 import { ResultCache } from "#engine/runner/result-cache.ts";
 import type { SeedKey } from "#engine/runner/seed-key.ts";
+import { copySharedFolder } from "#support/test-copy.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 
 const copy = createTestFolder();
 let grader: Grader;
 
 beforeAll(async () => {
-  const filter = (path: string) =>
-    !/node_modules|\.workbook|suites.(?!08)\d\d/.test(path.slice(projectRoot.length));
+  const filter = (path: string) => !/suites.(?!08)\d\d/.test(path.slice(projectRoot.length));
   for (const name of ["grader", "lib", "exercises", "solutions", "package.json", "tsconfig.json"])
-    cpSync(join(projectRoot, name), join(copy, name), { recursive: true, filter });
+    copySharedFolder(join(projectRoot, name), join(copy, name), filter);
   symlinkSync(join(projectRoot, "node_modules"), join(copy, "node_modules"), "junction");
   writeFileSync(solutionPath(copy, "08-clocks", "helper.ts"), "export const one = 1;");
   appendFileSync(solutionPath(copy, "08-clocks", "lamport.ts"), 'export { one } from "./helper.ts";');

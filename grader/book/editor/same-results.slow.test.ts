@@ -69,7 +69,8 @@ async function checkScriptedFailure(page: Page): Promise<void> {
   await poll(() => readLines(page, "cause")).toEqual([
     expect.stringMatching(/ctx\.send\(from.*Ok is sent before the sync$/),
   ]);
-  expect(await readLines(page, "skipped")).toEqual([
+  // The cause is marked even before a run is open, so the other marks may come later.
+  await poll(() => readLines(page, "skipped")).toEqual([
     expect.stringMatching(/ctx\.disk\.set\(.*never ran/),
     expect.stringMatching(/ctx\.disk\.sync\(\);.*never ran/),
   ]);
@@ -91,7 +92,9 @@ async function checkModelFailure(page: Page): Promise<void> {
     expect.stringMatching(/^ *this\.#sendCommits\(ctx, id\);Commit is sent before the sync$/),
   ];
   await poll(() => readLines(page, "cause")).toEqual(announcement);
-  expect((await readLines(page, "skipped")).join()).toMatch(/ctx\.disk\.set\(commitKey.*ctx\.disk\.sync/s);
+  await poll(async () => (await readLines(page, "skipped")).join()).toMatch(
+    /ctx\.disk\.set\(commitKey.*ctx\.disk\.sync/s,
+  );
   // The marks follow their lines through an edit, and disappear if the marked line itself changes.
   await page.locator(".cause-line").click({ position: { x: 100, y: 10 } });
   await page.keyboard.press("Home");

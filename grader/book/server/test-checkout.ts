@@ -1,35 +1,25 @@
 /* Helpers for the tests and benchmarks of `npm start`. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync, readdirSync, realpathSync, symlinkSync } from "node:fs";
+import { existsSync, readdirSync, realpathSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Page } from "playwright-core";
 import { projectRoot, statePath } from "#engine/course/paths.ts";
 import { findFreePort } from "#support/free-port.ts";
-
-/** Matches the temporary files of `replaceFile`, which another test may rename while a folder is being copied. */
-const tempFilePattern = /\.\d+\.new$/;
+import { copySharedFolder } from "#support/test-copy.ts";
 
 /** Copies the project, without its caches, to a folder in which files may be changed. */
 export function copyProject(folder: string): void {
   for (const name of readdirSync(projectRoot))
-    if (!/^(node_modules|\.git|\.workbook)$/.test(name))
-      cpSync(join(projectRoot, name), join(folder, name), {
-        recursive: true,
-        filter: (path) => !path.endsWith("node_modules") && !tempFilePattern.test(path),
-      });
+    if (name !== ".git") copySharedFolder(join(projectRoot, name), join(folder, name));
   symlinkSync(realpathSync(join(projectRoot, "node_modules")), join(folder, "node_modules"), "junction");
 }
 
 /** Gives a copy of the project what other tests have built, except for the temporary files that they are writing. */
 export function copyBookCache(folder: string): void {
   const cache = statePath(projectRoot, "book-cache");
-  if (existsSync(cache))
-    cpSync(cache, statePath(folder, "book-cache"), {
-      recursive: true,
-      filter: (path) => !tempFilePattern.test(path),
-    });
+  if (existsSync(cache)) copySharedFolder(cache, statePath(folder, "book-cache"));
 }
 
 /** Runs `npm start` in a folder. `base` is the book's address, with a final slash, and `pid` is the server's process ID. */

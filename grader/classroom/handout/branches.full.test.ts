@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { listChapters } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
+import { copySharedFolder } from "#support/test-copy.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import * as branches from "./branches.ts";
 
@@ -57,7 +58,7 @@ beforeAll(() => {
     ".vscode",
     "vitest.config.ts",
   ])
-    cpSync(join(projectRoot, name), join(course, name), { recursive: true });
+    copySharedFolder(join(projectRoot, name), join(course, name));
   git(course, "init", "--quiet", "--initial-branch=main");
   commit(course, "The course");
 });

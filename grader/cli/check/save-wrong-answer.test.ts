@@ -1,10 +1,11 @@
 import { spawnSync } from "node:child_process";
-import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { checkVariant } from "#authoring/check-variant.ts";
 import { Grader } from "#engine/runner/grader.ts";
 import { listVariants } from "#engine/variants/variants.ts";
+import { copySharedFolder } from "#support/test-copy.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { saveWrongAnswer } from "./save-wrong-answer.ts";
 
@@ -17,7 +18,7 @@ const git = (...args: string[]) => expect(spawnSync("git", args, { cwd: root }).
 let grader: Grader;
 
 beforeAll(async () => {
-  cpSync(join(import.meta.dirname, "../../engine/runner/fixture"), root, { recursive: true });
+  copySharedFolder(join(import.meta.dirname, "../../engine/runner/fixture"), root);
   git("init", "--quiet");
   // Staging is enough, just as for a new chapter that has no commits yet.
   git("add", ".");

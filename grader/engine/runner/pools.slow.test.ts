@@ -1,6 +1,7 @@
-import { cpSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { copySharedFolder } from "#support/test-copy.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { suitePath } from "../course/paths.ts";
 import { withTempFolder } from "../course/temp-folder.ts";
@@ -87,7 +88,7 @@ test.for(["worker", "sandbox"])("expect works in a %s pool", async (kind, { skip
   skip(kind === "sandbox" && checkSandboxSupport() !== undefined);
   await withTempFolder(async (copy) => {
     const rubric = JSON.stringify(suitePath(root, chapter, "rubric.ts"));
-    cpSync(root, copy, { recursive: true, filter: (path) => !/\.workbook$/.test(path) });
+    copySharedFolder(root, copy);
     writeFileSync(suitePath(copy, chapter, "rubric.ts"), `export { default } from ${rubric};`);
     for (const file of ["1-add", "3-instances"])
       writeFileSync(suitePath(copy, chapter, `${file}.test.ts`), suite);
