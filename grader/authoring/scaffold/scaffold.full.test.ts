@@ -9,6 +9,7 @@ import { gradeCode } from "#book/server/test-checkout.ts";
 import { runGit } from "#classroom/handout/git.ts";
 import { exercisePath, projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
+import { copySharedFolder } from "#support/test-copy.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 
 const slug = "77-id-manager";
@@ -30,7 +31,7 @@ const lacksBrowser = missingBrowserReason !== undefined && !process.env.CI;
 
 beforeAll(() => {
   const filter = (path: string) => !/(node_modules|\.git|\.workbook)$/.test(path);
-  cpSync(projectRoot, course, { recursive: true, filter });
+  copySharedFolder(projectRoot, course, filter);
   for (const line of ["init", "add .", "-c user.name=a -c user.email=a@example.org commit -m Course"])
     runGit(course, line.split(" "));
   linkPackages(course);

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { chaptersRoot, statePath } from "#engine/course/paths.ts";
-import { withTempFolder } from "#engine/course/temp-folder.ts";
 import { checkHistoryFile } from "#history/check-file.ts";
 import type { IsolationLevel } from "#lib/check";
+import { createTempFolder, removeFolder } from "#real-time/temp-folders.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { onTerminationSignal } from "#support/on-signal.ts";
 import type { ClusterPlan } from "../supervisor.ts";
@@ -41,7 +41,7 @@ export async function runTrials(
 }
 
 /** Saves a history and checks it as `npm run check:history` would, so that the learner can repeat the check. */
-export function saveAndCheckHistory(
+export async function saveAndCheckHistory(
   operations: readonly OperationRecord[],
   level?: IsolationLevel,
 ): Promise<number> {
@@ -49,8 +49,11 @@ export function saveAndCheckHistory(
   const text = formatJsonLines(operations);
   writeFileAtomic(statePath(chaptersRoot, name), text);
   // Another cluster may replace the saved file before the checker opens it, so the checker gets a copy.
-  return withTempFolder((folder) => {
+  const folder = createTempFolder();
+  try {
     writeFileAtomic(join(folder, name), text);
-    return checkHistoryFile(join(folder, name), { level });
-  });
+    return await checkHistoryFile(join(folder, name), { level });
+  } finally {
+    await removeFolder(folder);
+  }
 }

@@ -318,8 +318,8 @@ function markAsUsed(path) {
 }
 
 /**
- * Deletes superseded versions of this bundle an hour after their last use, by which time no running grader should need
- * them, and all other cache entries a week after theirs.
+ * Deletes superseded versions of this bundle after one hour, by which time no running grader should need them, and all
+ * other cache entries after a week. A bundle's age counts from the last request for it.
  */
 function evictOldBundles(key, current) {
   for (const name of readdirSync(cacheFolder)) {
