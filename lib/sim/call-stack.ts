@@ -45,7 +45,25 @@ export function getEffectSource(): EffectSource {
   return source;
 }
 
-function parseFrame(frame: string): SourceLine {
+/**
+ * Calls the listener with the frame of each statement that is about to run, until the returned function is called. Only
+ * the run that is being recorded pays for this, and not the many that shrinking tries.
+ */
+export function watchStatements(listener: (frame: string) => void): () => void {
+  const { frames } = callStack;
+  callStack.frames = new Proxy(frames, {
+    set(target, depth, frame: string) {
+      listener(frame);
+      return Reflect.set(target, depth, frame);
+    },
+  });
+  return () => {
+    callStack.frames = frames;
+  };
+}
+
+/** Returns the line that a frame of the call stack stands for. */
+export function parseFrame(frame: string): SourceLine {
   const start = Number(frame.startsWith(suppliedFrameMark));
   const colon = frame.lastIndexOf(":");
   return { file: frame.slice(start, colon), line: Number(frame.slice(colon + 1)) };

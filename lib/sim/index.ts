@@ -39,7 +39,14 @@
  * @module
  */
 export { type Actor, createActor } from "./actor.ts";
-export { callStack, type EffectSource, type SourceLine, suppliedFrameMark } from "./call-stack.ts";
+export {
+  callStack,
+  type EffectSource,
+  parseFrame,
+  type SourceLine,
+  suppliedFrameMark,
+  watchStatements,
+} from "./call-stack.ts";
 export { type Clock, drawMonotonicOrigin } from "./clock.ts";
 export {
   type ComponentEvent,

@@ -47,6 +47,7 @@
 export { pluralize } from "#lib/text";
 export { formatComponentEvent, isRelayed } from "./component-text.ts";
 export type { InterruptedHandler } from "./effect-sources.ts";
+export type { ExecutedCode } from "./executed-code.ts";
 export type { FailureTrace } from "./failure-trace.ts";
 export { buildFailureTrace, type FailureTraceOptions } from "./failure-trace.ts";
 export {
@@ -66,7 +67,14 @@ export { nameWrite, violationMark } from "./layout.ts";
 export { formatEffect, formatSource, listLineRows } from "./lines.ts";
 export { formatFieldChanges, formatFieldDiscrepancies } from "./memory-changes.ts";
 export { formatAccount, toFailureTrace } from "./narrator.ts";
+export { type FieldDifference, listDifferences } from "./recording/differences.ts";
 export { applyChanges, type JsonChange } from "./recording/json-changes.ts";
+export {
+  type FieldValues,
+  getNodeHistory,
+  type NodeHistory,
+  type NodeTransition,
+} from "./recording/node-history.ts";
 export {
   buildRecording,
   type RecordingOptions,
@@ -81,9 +89,10 @@ export type {
   RecordedOperation,
   Recording,
 } from "./recording/recording.ts";
+export { ReplayedDisk } from "./recording/replayed-disk.ts";
 export { filterRecording, isEffect, trimRecording } from "./recording/trim-recording.ts";
 export { type InspectedFields, inspectFields } from "./state-fields.ts";
 export type { StateChange } from "./states.ts";
 export type { RunAccount, RunNarrator } from "./trace.ts";
-export { Trace, type TraceRow, traceAs } from "./trace.ts";
+export { hasHandler, Trace, type TraceRow, traceAs } from "./trace.ts";
 export { containsWord } from "./truncate.ts";

@@ -10,6 +10,7 @@ import type {
   RowKind,
 } from "#lib/sim";
 import { EffectSources, type InterruptedHandler } from "./effect-sources.ts";
+import { type ExecutedCode, StatementLog } from "./executed-code.ts";
 import type { Recording } from "./recording/recording.ts";
 import { type StateChange, StateTracker } from "./states.ts";
 
@@ -46,8 +47,15 @@ export interface TraceRow {
   readonly components?: readonly ComponentEvent[] | undefined;
   /** The lines that the handler of this event printed to the console, if they were recorded. */
   readonly printed?: readonly string[] | undefined;
+  /** The code that the handler of this event ran, if its statements were recorded. */
+  readonly executed?: ExecutedCode | undefined;
   /** The node's clock at this event, unless it was exact. `errorMs` is positive if it was ahead. */
   readonly clock?: { readonly errorMs: number; readonly uncertaintyMs: number } | undefined;
+}
+
+/** Returns whether an event of this kind calls a handler of its actor. */
+export function hasHandler(kind: string): boolean {
+  return kind === "message" || kind === "timer" || kind === "start" || kind === "restart";
 }
 
 const wrappedNodes = new WeakMap<object, object>();
@@ -119,6 +127,7 @@ export class Trace implements Recorder {
   readonly #names: string[] = [""];
   readonly #nameIds = new Map<string, number>([["", 0]]);
   readonly #effects = new EffectSources();
+  readonly #statements = new StatementLog();
   readonly #states: StateTracker | undefined;
 
   /**
@@ -130,6 +139,11 @@ export class Trace implements Recorder {
    */
   constructor(options: { readonly states?: boolean | "latest" } = {}) {
     this.#states = options.states ? new StateTracker(options.states === "latest") : undefined;
+  }
+
+  /** Whether the trace was created with `states`. */
+  get hasStates(): boolean {
+    return this.#states !== undefined;
   }
 
   /** The changes to node state, in row order. Empty unless the trace was created with `states`. */
@@ -159,17 +173,20 @@ export class Trace implements Recorder {
     if (note) this.#notes.set(row, note);
     if (detail) this.#details.set(row, detail);
     this.#effects.addRow(row, kind, cause);
+    this.#statements.begin(hasHandler(kind) ? row : undefined);
     return row;
   }
 
   /** Receives the effects of the event in `row`, which supply the `source` of the rows that follow. */
   effects(row: number, effects: readonly Effect[], appliedCount: number): void {
+    this.#statements.end();
     if (effects.length === 0) this.rowsWithoutEffects.add(row);
     this.#effects.beginHandler(row, effects, appliedCount);
   }
 
   /** Records a node's state after the event in `row`, if `states` is on. `node` is undefined while the node is down. */
   state(row: number, actor: string, node: object | undefined, disk: DiskImage): void {
+    this.#statements.end();
     this.nodes.add(actor);
     const instance = node && (wrappedNodes.get(node) ?? node);
     if (instance) this.instances.set(actor, instance);
@@ -184,8 +201,13 @@ export class Trace implements Recorder {
   /** Records lines that were printed to the console. They are dropped unless the last row is an event with a handler. */
   print(lines: readonly string[]): void {
     const row = this.length - 1;
-    if (row >= 0 && ["start", "restart", "message", "timer"].includes(this.row(row).kind))
+    if (row >= 0 && hasHandler(this.row(row).kind))
       this.#printed.set(row, [...(this.#printed.get(row) ?? []), ...lines]);
+  }
+
+  /** Records that a statement runs, given its frame from `watchStatements`. It is dropped unless a handler is running. */
+  execute(frame: string): void {
+    this.#statements.add(frame);
   }
 
   /** Records the unsynced writes that the crash in `row` lost. */
@@ -225,6 +247,7 @@ export class Trace implements Recorder {
       lostWrites: this.#lostWrites.get(number),
       components: this.#components.get(number),
       printed: this.#printed.get(number),
+      executed: this.#statements.get(number),
       clock: this.#clocks.get(number),
     };
   }

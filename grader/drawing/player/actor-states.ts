@@ -1,6 +1,5 @@
 /* Replays a recording's events to find what every actor holds before and after each of them. */
 
-import type { DiskWrite } from "#lib/sim";
 import {
   applyChanges,
   type DiskContents,
@@ -8,6 +7,7 @@ import {
   type RecordedEvent,
   type RecordedOperation,
   type Recording,
+  ReplayedDisk,
 } from "#lib/trace";
 import type { ActorState, SceneData, SceneEvent } from "../scene.ts";
 
@@ -60,40 +60,6 @@ export function findLatest<Item>(
   return items[low - 1];
 }
 
-const emptyDisk: DiskContents = { records: {}, log: [], logStart: 0 };
-const maxRecentKeys = 8;
-
-/** A disk's records after a write. They are assembled on demand, since a copy for each write would take quadratic time. */
-interface RecordsVersion {
-  readonly previous?: RecordsVersion;
-  readonly set?: DiskContents["records"] | undefined;
-  readonly deleted?: readonly string[];
-  contents?: DiskContents["records"];
-}
-
-function assembleRecords(version: RecordsVersion): DiskContents["records"] {
-  const writes: RecordsVersion[] = [];
-  let base = version;
-  for (; !base.contents && base.previous; base = base.previous) writes.push(base);
-  const records = new Map(Object.entries(base.contents ?? {}));
-  for (const { set = {}, deleted = [] } of writes.reverse()) {
-    for (const [key, value] of Object.entries(set)) records.set(key, value);
-    for (const key of deleted) records.delete(key);
-  }
-  return Object.fromEntries(records);
-}
-
-function createDisk(version: RecordsVersion, log: DiskContents["log"], logStart: number): DiskContents {
-  return {
-    get records() {
-      version.contents ??= assembleRecords(version);
-      return version.contents;
-    },
-    log,
-    logStart,
-  };
-}
-
 /** Follows one actor through a run. */
 class ActorReplay {
   readonly #actor: RecordedActor;
@@ -105,12 +71,7 @@ class ActorReplay {
   #isUp = true;
   #isPaused = false;
   #memory: SceneData = {};
-  #durable = emptyDisk;
-  /** The disk as the node sees it, with its unsynced writes. */
-  #written = emptyDisk;
-  #records: RecordsVersion = { contents: emptyDisk.records };
-  #unsynced: SceneData = {};
-  #recentKeys: readonly string[] = [];
+  readonly #disk = new ReplayedDisk();
   /** The state after the latest event. */
   state: ReplayedState;
 
@@ -120,11 +81,11 @@ class ActorReplay {
     this.state = this.#takeSnapshot(-1);
   }
 
-  apply({ kind, ms, memory, disk }: RecordedEvent, payload: SceneData): void {
+  apply(event: RecordedEvent, payload: SceneData): void {
+    const { kind, ms, memory } = event;
     if (memory) this.#memory = applyChanges(this.#memory, memory);
     if (kind === "send") this.#sent.push(payload);
     if (kind === "message") this.#received.push(payload);
-    if (kind === "write") this.#write(payload as DiskWrite);
     if (kind === "pause" || kind === "resume" || kind === "crash") this.#isPaused = kind === "pause";
     if (kind === "crash" || kind === "restart" || kind === "start") this.#isUp = kind !== "crash";
     if (kind === "crash") {
@@ -132,46 +93,18 @@ class ActorReplay {
       this.#sentBeforeCrash = this.#sent.length;
       this.#receivedBeforeCrash = this.#received.length;
     }
-    if (kind === "sync" || kind === "crash") {
-      this.#durable = kind === "sync" ? this.#written : (disk ?? this.#durable);
-      this.#written = this.#durable;
-      if (kind === "crash") this.#records = { contents: this.#durable.records };
-      this.#unsynced = {};
-    }
+    this.#disk.apply(event);
     this.state = this.#takeSnapshot(ms);
-  }
-
-  #write(change: DiskWrite): void {
-    const { log, logStart } = this.#written;
-    if (change.write === "set" || change.write === "delete") {
-      const [set, deleted] = change.write === "set" ? [change.records, []] : [change.set, change.records];
-      this.#records = { previous: this.#records, set, deleted };
-      this.#written = createDisk(this.#records, log, logStart);
-      this.#unsynced = {
-        ...this.#unsynced,
-        ...Object.fromEntries(deleted.map((key) => [key, null])),
-        ...set,
-      };
-      this.#recentKeys = [...new Set([...Object.keys(set), ...this.#recentKeys])].slice(0, maxRecentKeys);
-    } else if (change.write === "append") {
-      this.#written = createDisk(this.#records, [...log, change.entry], logStart);
-    } else {
-      const position = Math.max(0, change.index - logStart);
-      this.#written =
-        change.write === "truncate"
-          ? createDisk(this.#records, log.slice(0, position), logStart)
-          : createDisk(this.#records, log.slice(position), logStart + position);
-    }
   }
 
   #takeSnapshot(ms: number): ReplayedState {
     const { id, kind, host } = this.#actor;
     const sent = this.#sent;
     const received = this.#received;
-    const durable = this.#durable;
+    const { durable, written, unsynced, recentKeys } = this.#disk;
     const sentCount = sent.length;
     const receivedCount = received.length;
-    const { log, logStart } = this.#written;
+    const { log, logStart } = written;
     return {
       id,
       kind,
@@ -179,9 +112,9 @@ class ActorReplay {
       isPaused: this.#isPaused,
       memory: this.#memory,
       durable,
-      written: this.#written,
-      unsynced: this.#unsynced,
-      recentKeys: this.#recentKeys,
+      written,
+      unsynced,
+      recentKeys,
       log: log as readonly SceneData[],
       logStart,
       sentBeforeCrash: this.#sentBeforeCrash,

@@ -59,6 +59,7 @@ export const removedSimExports = [
   "isTracingComponents",
   "traceComponent",
   "callStack",
+  "watchStatements",
   "setHandlerObserver",
 ] as const;
 

@@ -1,4 +1,5 @@
 import { formatWithOptions } from "node:util";
+import { watchStatements } from "#lib/sim";
 import type { Trace } from "#lib/trace";
 import { redirectConsole } from "../runner/worker/console.ts";
 
@@ -19,8 +20,20 @@ const inspectOptions = {
   compact: true,
 } as const;
 
-/** Files what the submission prints under the current event of a trace, while there is one. Returns a function that stops. */
+/**
+ * Files what the submission prints, and the statements that it runs, under the current event of a trace, while there is one.
+ * Returns a function that stops.
+ */
 export function startRecordingOutput(getTrace: () => Trace | undefined): () => void {
+  const stopWatching = watchStatements((frame) => getTrace()?.execute(frame));
+  const stopRedirecting = recordConsole(getTrace);
+  return () => {
+    stopRedirecting();
+    stopWatching();
+  };
+}
+
+function recordConsole(getTrace: () => Trace | undefined): () => void {
   let characterCount = 0;
   return redirectConsole((method, values) => {
     const trace = getTrace();
@@ -37,7 +50,7 @@ export function startRecordingOutput(getTrace: () => Trace | undefined): () => v
   });
 }
 
-/** Runs `action`, which records into `trace`, and adds what the submission prints. */
+/** Runs `action`, which records into `trace`, and adds what the submission prints and executes. */
 export function recordOutput<T>(trace: Trace, action: () => T): T {
   const stop = startRecordingOutput(() => trace);
   try {

@@ -71,6 +71,7 @@ export function buildRecording(trace: Trace, options: RecordingOptions = {}): Re
     ...(trace.takeover !== undefined && { takeover: trace.takeover }),
     actors,
     events,
+    ...(!trace.hasStates && { lacksMemory: true }),
     operations: (options.history?.operations ?? []).map((operation) =>
       witnesses.has(operation.id) ? { ...operation, isWitness: true } : operation,
     ),

@@ -55,6 +55,8 @@ class EventList {
       source,
       interrupted,
       printed: rest.printed,
+      // A test may call the submission's functions while a peer that it plays receives a message.
+      executed: this.#nodes.has(actor) || kind === "start" ? rest.executed : undefined,
       components: rest.components?.map((event) =>
         this.#nodes.has(event.peer ?? "")
           ? { ...event, payload: { type: Object(event.payload).type ?? null } }

@@ -2,6 +2,7 @@ import type { Operation } from "#lib/history";
 import type { InjectedFault } from "#lib/nemesis";
 import type { ComponentEvent, EffectSource, Failure, RowDetail, RowKind, Rule } from "#lib/sim";
 import type { InterruptedHandler } from "../effect-sources.ts";
+import type { ExecutedCode } from "../executed-code.ts";
 import type { JsonChange } from "./json-changes.ts";
 
 /** A run as plain JSON, with everything that is needed to draw it at any point in time. */
@@ -14,6 +15,8 @@ export interface Recording {
   readonly actors: readonly RecordedActor[];
   /** The events and their effects, in the order in which they happened. */
   readonly events: readonly RecordedEvent[];
+  /** Set if the events don't say what they changed in memory, because the run was too long to record that. */
+  readonly lacksMemory?: true;
   /** The clients' operations, if the scenario keeps a history. */
   readonly operations: readonly RecordedOperation[];
   /** The faults that were injected. */
@@ -82,6 +85,8 @@ export interface RecordedEvent {
   readonly components?: readonly ComponentEvent[];
   /** The lines that the handler printed to the console. */
   readonly printed?: readonly string[];
+  /** The code that the handler ran, if it was compiled for a replay and didn't run in a sandbox. */
+  readonly executed?: ExecutedCode;
   /** The disk after a crash in which unsynced writes survived. Otherwise the disk follows from the writes and syncs. */
   readonly disk?: DiskContents;
   /** The statement of the learner's code that requested this effect, if the code was compiled for a replay. */

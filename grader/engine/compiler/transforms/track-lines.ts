@@ -9,7 +9,8 @@ import { type AstNode, getChild, getChildren, getLineNumber, parse, walk } from 
 import { removeLayout } from "../list-functions.ts";
 import { findEndOfDirectives, functionTypes } from "./instrument.ts";
 
-const statements = /^(Expression|Return|Throw|If|Switch|For|ForIn|ForOf|While|DoWhile|Labeled)Statement$/;
+const statements =
+  /^(Expression|Return|Throw|Break|Continue|If|Switch|For|ForIn|ForOf|While|DoWhile|Labeled)Statement$/;
 const enter = "const __depth=__stack.depth++;";
 const leave = "finally{__stack.depth=__depth}";
 

@@ -1,0 +1,211 @@
+/* A node's own fields and disk, before and after one event. Opening a field lists the events that changed it. */
+
+import { useMemo, useState } from "preact/hooks";
+import { pluralize } from "#lib/text";
+import {
+  type FieldValues,
+  formatValue,
+  getNodeHistory,
+  listDifferences,
+  type NodeHistory,
+  type NodeTransition,
+  type Recording,
+} from "#lib/trace";
+import type { SceneData } from "./scene.ts";
+import { summarizeMessage } from "./summarize.ts";
+import { ValueTree } from "./value-tree.tsx";
+import { toVisibleText } from "./visible-text.ts";
+
+/** The number of characters that fit into two lines of a column, and into one line of both columns. */
+const maxValueLength = 46;
+/** A value that has no other version to compare it with may take a few lines. */
+const maxWholeLength = 140;
+const maxDifferences = 4;
+/** More unchanged fields than this are folded with the constants. */
+const maxUnchangedFields = 12;
+const maxFoldedFields = 200;
+/** The number of changes that are listed on each side of the current event. */
+const maxNearbyChanges = 12;
+
+interface NodeFieldsProps {
+  readonly recording: Recording;
+  /** The ID of a server. */
+  readonly node: string;
+  /** The index of an event in the recording. If it is the node's handler or crash, its changes are shown, and otherwise the state. */
+  readonly index: number;
+  /** Called with the number of an event that the reader picks from a field's changes. Without it, they aren't links. */
+  readonly onSelect?: ((event: number) => void) | undefined;
+}
+
+/** Shows a node's real fields and disk in a table, with the changes first. */
+export function NodeFields({ recording, node, index, onSelect }: NodeFieldsProps) {
+  const history = getNodeHistory(recording, node);
+  const transition = history.findTransition(index);
+  const isOwnEvent = transition?.index === index && !transition.event.executed?.hasThrown;
+  const fields = useMemo(
+    () =>
+      transition
+        ? history.listFields(isOwnEvent ? transition : { ...transition, before: transition.after })
+        : [],
+    [transition, isOwnEvent],
+  );
+  // A field stays open while the reader follows its changes.
+  const [openField, setOpenField] = useState<string>();
+  const [showsAll, setShowsAll] = useState(false);
+  const isDown = transition?.event.kind === "crash";
+  const present = fields.filter(({ where, before }) => where !== "memory" || !isDown || before !== undefined);
+  const changedCount = present.filter(({ isChanged, isConstant }) => isChanged && !isConstant).length;
+  const isInView = ({ isConstant, name }: FieldValues, i: number) =>
+    name === openField || (!isConstant && i < Math.min(changedCount + maxUnchangedFields, maxFoldedFields));
+  const folded = present.filter((field, i) => !isInView(field, i));
+  const renderField = (field: FieldValues) => (
+    <div key={field.name} class={field.isChanged ? "node-field changed" : "node-field"}>
+      <button
+        type="button"
+        class="field-name"
+        aria-expanded={field.name === openField}
+        onClick={() => setOpenField(field.name === openField ? undefined : field.name)}
+      >
+        {toVisibleText(field.name)}
+        {field.isUnsynced && <small> not synced</small>}
+      </button>
+      <FieldColumns field={field} isCrash={isDown} />
+      {field.name === openField && <FieldChanges {...{ recording, history, field, index, onSelect }} />}
+    </div>
+  );
+  return (
+    <div class="node-fields" role="group" aria-label={`The fields and the disk of ${node}`}>
+      <div class="node-field heading">
+        <span>{toVisibleText(`${node}’s fields`)}</span>
+        <span>{transition?.index === index ? "Before" : isDown ? "While it is down" : "Now"}</span>
+        {isOwnEvent && <span>After</span>}
+      </div>
+      {recording.lacksMemory && (
+        <p>This run is too long to record the nodes’ memory, so only the disk is shown.</p>
+      )}
+      {isOwnEvent && changedCount === 0 && !recording.lacksMemory && <p>Nothing changed.</p>}
+      {present.filter(isInView).map(renderField)}
+      {folded.length > 0 && (
+        <button
+          type="button"
+          class="field-name"
+          aria-expanded={showsAll}
+          onClick={() => setShowsAll(!showsAll)}
+        >
+          {pluralize(folded.length, "other field")}
+        </button>
+      )}
+      {showsAll && folded.slice(0, maxFoldedFields).map(renderField)}
+      {showsAll && folded.length > maxFoldedFields && (
+        <ValueTree
+          value={{
+            more: Object.fromEntries(folded.slice(maxFoldedFields).map(({ name, after }) => [name, after])),
+          }}
+        />
+      )}
+    </div>
+  );
+}
+
+const toText = (value: unknown, maxLength = maxWholeLength) => toVisibleText(formatValue(value, maxLength));
+
+/** Renders a field's values. If they are long, it renders only the places in which they differ. */
+function FieldColumns({
+  field: { before, after, isChanged },
+  isCrash,
+}: {
+  field: FieldValues;
+  isCrash: boolean;
+}) {
+  if (!isChanged) return <span class="unchanged">{toText(after)}</span>;
+  const differences = listDifferences(before, after, maxValueLength);
+  const renderValue = (value: unknown, absence: string) =>
+    value === undefined ? <span class="absent">{absence}</span> : <span>{toText(value)}</span>;
+  return (
+    <>
+      {differences.slice(0, maxDifferences).map(({ path, before, after }) => (
+        <>
+          {path !== "" && <span class="field-path">{toVisibleText(path)}</span>}
+          {renderValue(before, "none")}
+          {renderValue(after, isCrash ? "lost" : "none")}
+        </>
+      ))}
+      {differences.length > maxDifferences && (
+        <span class="unchanged absent">
+          and {pluralize(differences.length - maxDifferences, "other change")}
+        </span>
+      )}
+    </>
+  );
+}
+
+interface FieldChangesProps extends Omit<NodeFieldsProps, "node"> {
+  readonly history: NodeHistory;
+  readonly field: FieldValues;
+}
+
+/** Lists the events that changed a field, and shows its whole value if that was too long for the table. */
+function FieldChanges({ recording, history, field, index, onSelect }: FieldChangesProps) {
+  const changes = useMemo(() => history.listChanges(field), [history, field.name]);
+  const pastCount = changes.filter(({ transition }) => transition.index <= index).length;
+  const first = Math.max(0, pastCount - maxNearbyChanges);
+  const nearby = changes.slice(first, pastCount + maxNearbyChanges);
+  const laterCount = changes.length - first - nearby.length;
+  const isLong = formatValue(field.after).length > (field.isChanged ? maxValueLength : maxWholeLength);
+  return (
+    <div class="field-changes">
+      <ol>
+        {first > 0 && <li>{pluralize(first, "earlier change")}</li>}
+        {nearby.map(({ transition, before, after }) => {
+          const { number } = transition.event;
+          const label = number === undefined ? "At the start" : `Event ${number}`;
+          return (
+            <li
+              key={transition.index}
+              class={transition.index > index ? "later" : ""}
+              aria-current={transition.index === index}
+            >
+              {onSelect && number !== undefined ? (
+                <button type="button" onClick={() => onSelect(number)}>
+                  {label}
+                </button>
+              ) : (
+                label
+              )}
+              {toVisibleText(describeTrigger(recording, transition))}:{" "}
+              <code>{describeChange(before, after)}</code>
+            </li>
+          );
+        })}
+        {laterCount > 0 && <li>{pluralize(laterCount, "later change")}</li>}
+        {changes.length === 0 && <li>It never has a value in this run.</li>}
+      </ol>
+      {isLong && <ValueTree value={field.after} />}
+    </div>
+  );
+}
+
+function describeTrigger(
+  { events }: Recording,
+  { event: { kind, peer, payload, cause = -1 } }: NodeTransition,
+): string {
+  const getType = (value: unknown) =>
+    typeof value === "object" && value !== null
+      ? summarizeMessage({ type: (value as SceneData).type }, 30)
+      : String(value);
+  if (kind === "message") return `, ${getType(events[cause]?.payload)} from ${peer}`;
+  if (kind === "timer") return `, timer ${getType(payload)}`;
+  return kind === "start" ? "" : `, ${kind}`;
+}
+
+function describeChange(before: unknown, after: unknown): string {
+  const differences = listDifferences(before, after, maxValueLength);
+  const texts = differences
+    .slice(0, maxDifferences)
+    .map(({ path, after }) => [
+      path,
+      after === undefined ? "removed" : `${path && "= "}${formatValue(after, maxWholeLength)}`,
+    ]);
+  const text = texts.map((parts) => parts.join(" ").trim()).join(", ");
+  return toVisibleText(differences.length > maxDifferences ? `${text}, …` : text);
+}

@@ -1,0 +1,183 @@
+/* Follows a node's own fields and disk through a recording. It assumes nothing about how the node is designed. */
+import { hasHandler } from "../trace.ts";
+import { isContainer } from "../truncate.ts";
+import { areEqual, formatPathStep, readOwn } from "./differences.ts";
+import { applyChanges } from "./json-changes.ts";
+import type { DiskContents, RecordedEvent, Recording } from "./recording.ts";
+import { ReplayedDisk } from "./replayed-disk.ts";
+
+/** Everything that a node holds between two events. */
+interface NodeContents {
+  readonly memory: object;
+  readonly written: DiskContents;
+  readonly durable: DiskContents;
+}
+
+/** One handler or crash of a node. */
+export interface NodeTransition {
+  /** The index of the event in the recording. */
+  readonly index: number;
+  readonly event: RecordedEvent;
+  readonly before: NodeContents;
+  /** What the node holds after the effects that were applied. */
+  readonly after: NodeContents;
+}
+
+/** A field in memory, a record on the disk, or the disk's log. */
+interface FieldPlace {
+  readonly where: "memory" | "record" | "log";
+  /** The fields that lead to it from the node, or the key of the record. */
+  readonly path: readonly string[];
+}
+
+/** The values of a field around one transition. Undefined stands for a value that doesn't exist. */
+export interface FieldValues extends FieldPlace {
+  /** The name, which is unique within the node: "raft.votes", 'disk["term"]' or "disk.log". */
+  readonly name: string;
+  readonly before: unknown;
+  readonly after: unknown;
+  readonly isChanged: boolean;
+  /** Whether a crash could lose the value on the disk, because it hasn't been synced. */
+  readonly isUnsynced: boolean;
+  /** Whether it is in memory, and no handler of the run changes it after the node has started. */
+  readonly isConstant: boolean;
+}
+
+/** Objects inside the node are split into their fields down to this depth. */
+const maxDepth = 4;
+
+/** What one node holds at each point of a run. Get one from {@link getNodeHistory}. */
+export class NodeHistory {
+  /** The node's handlers and crashes, in order. */
+  readonly transitions: readonly NodeTransition[];
+  readonly #fields: readonly (readonly string[])[];
+  /** The paths in memory that handlers change after a start, as JSON, with all of their prefixes. */
+  readonly #changingPaths = new Set<string>();
+
+  constructor({ events }: Recording, node: string) {
+    this.transitions = listTransitions(events, node);
+    for (const { event } of this.transitions) {
+      for (const [path] of isStart(event) ? [] : (event.memory ?? []))
+        for (let length = 1; length <= Math.min(path.length, maxDepth); length++)
+          this.#changingPaths.add(JSON.stringify(path.slice(0, length)));
+    }
+    this.#fields = this.#splitObject([]);
+  }
+
+  /** Returns the node's latest transition as of the event with this index in the recording. */
+  findTransition(index: number): NodeTransition | undefined {
+    return this.transitions.findLast((transition) => transition.index <= index);
+  }
+
+  /** Lists the node's fields around a transition: those that it changed, then the others that ever change, and then the constants. */
+  listFields({ before, after }: Pick<NodeTransition, "before" | "after">): FieldValues[] {
+    const keys = new Set([before, after].flatMap(({ written }) => Object.keys(written.records)));
+    const hasLog = [before, after].some(({ written }) => written.log.length > 0);
+    const places: FieldPlace[] = [
+      ...this.#fields.map((path) => ({ where: "memory", path }) as const),
+      ...(hasLog ? [{ where: "log", path: [] } as const] : []),
+      ...[...keys].map((key) => ({ where: "record", path: [key] }) as const),
+    ];
+    const fields = places.map((place) => this.#readField(place, before, after));
+    const rank = ({ isChanged, isConstant }: FieldValues) => (isConstant ? 2 : isChanged ? 0 : 1);
+    return fields.sort((a, b) => rank(a) - rank(b));
+  }
+
+  /** Lists the transitions that changed a field, in order, each with the field's values around it. */
+  listChanges(place: FieldPlace): (FieldValues & { readonly transition: NodeTransition })[] {
+    const part = place.where === "memory" ? "memory" : "written";
+    return this.transitions.flatMap((transition) => {
+      const { before, after } = transition;
+      const field = before[part] === after[part] ? undefined : this.#readField(place, before, after);
+      return field?.isChanged ? [{ ...field, transition }] : [];
+    });
+  }
+
+  #readField({ where, path }: FieldPlace, first: NodeContents, last: NodeContents): FieldValues {
+    const read = (memory: object, disk: DiskContents) => {
+      if (where === "log") return indexLog(disk);
+      return path.reduce<unknown>(readOwn, where === "memory" ? memory : disk.records);
+    };
+    const before = read(first.memory, first.written);
+    const after = read(last.memory, last.written);
+    return {
+      ...{ where, path, name: nameField({ where, path }), before, after },
+      isChanged: !areEqual(before, after),
+      isUnsynced: !areEqual(after, read(last.memory, last.durable)),
+      isConstant: where === "memory" && !this.#changingPaths.has(JSON.stringify(path)),
+    };
+  }
+
+  /** Lists the paths of the fields in an object. Many designs keep all their state in one object, which is split in turn. */
+  #splitObject(path: readonly string[]): (readonly string[])[] {
+    const versions = new Set(
+      this.transitions.map(({ after }) => path.reduce<unknown>(readOwn, after.memory)),
+    );
+    const names = new Set([...versions].flatMap((value) => (isContainer(value) ? Object.keys(value) : [])));
+    return [...names].flatMap((name) => {
+      const field = [...path, name];
+      return field.length < maxDepth && this.#isStructure(field) ? this.#splitObject(field) : [field];
+    });
+  }
+
+  /** A table's keys come and go, whereas a structure is there from the start with the same named fields. */
+  #isStructure(path: readonly string[]): boolean {
+    if (!this.#changingPaths.has(JSON.stringify(path))) return false;
+    const running = this.transitions.filter(
+      ({ event }) => event.kind !== "crash" && !event.executed?.hasThrown,
+    );
+    const [first, ...others] = new Set(
+      running.map(({ after }) => path.reduce<unknown>(readOwn, after.memory)),
+    );
+    if (![first, ...others].every((value) => isContainer(value) && !Array.isArray(value))) return false;
+    const names = Object.keys(first as object);
+    const isName = (name: string) => /^[a-z_$][a-z_$]\w*$/i.test(name);
+    const lasting = names.filter((name) => others.every((value) => readOwn(value, name) !== undefined));
+    return lasting.length >= 2 && names.every(isName);
+  }
+}
+
+const isStart = ({ kind }: RecordedEvent) => kind === "start" || kind === "restart";
+
+function listTransitions(events: Recording["events"], node: string): NodeTransition[] {
+  const transitions: { -readonly [Field in keyof NodeTransition]: NodeTransition[Field] }[] = [];
+  const disk = new ReplayedDisk();
+  let contents: NodeContents = { memory: {}, written: disk.written, durable: disk.durable };
+  for (const [index, event] of events.entries()) {
+    if (event.actor !== node || event.kind === "lost") continue;
+    if (hasHandler(event.kind) || event.kind === "crash")
+      transitions.push({ index, event, before: contents, after: contents });
+    disk.apply(event);
+    const memory = event.kind === "crash" ? {} : applyChanges(contents.memory, event.memory ?? []);
+    contents = { memory, written: disk.written, durable: disk.durable };
+    const latest = transitions.at(-1);
+    if (latest) latest.after = contents;
+  }
+  return transitions;
+}
+
+/** Returns a log's entries by their indexes, which don't start at 0 once its head has been dropped. */
+function indexLog({ log, logStart }: DiskContents): object {
+  return logStart === 0 ? log : Object.fromEntries(log.map((entry, i) => [logStart + i, entry]));
+}
+
+function nameField({ where, path }: FieldPlace): string {
+  if (where === "memory") return path.map(formatPathStep).join("").replace(/^\./, "");
+  return where === "log" ? "disk.log" : `disk[${JSON.stringify(path[0])}]`;
+}
+
+const histories = new WeakMap<Recording, Map<string, NodeHistory>>();
+
+/**
+ * Returns the history of one of a recording's servers. It is computed once.
+ *
+ * @example
+ * const history = getNodeHistory(recording, "n1");
+ * const changed = history.listFields(history.transitions.at(-1)!).filter(({ isChanged }) => isChanged);
+ */
+export function getNodeHistory(recording: Recording, node: string): NodeHistory {
+  const nodes = histories.get(recording) ?? new Map<string, NodeHistory>();
+  histories.set(recording, nodes);
+  if (!nodes.has(node)) nodes.set(node, new NodeHistory(recording, node));
+  return nodes.get(node) as NodeHistory;
+}
