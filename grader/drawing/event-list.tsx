@@ -204,6 +204,7 @@ function EventWindow(props: EventListProps & { onKeyDown(event: KeyboardEvent): 
           height: `${lines.length * rowHeight}px`,
           paddingTop: `${first * rowHeight}px`,
           "--who": whoWidth,
+          "--time": Math.max(4, String(lines.at(-1)?.ms ?? 0).length),
         }}
       >
         {rendered.map((line, i) => (

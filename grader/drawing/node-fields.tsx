@@ -9,6 +9,7 @@ import {
   listDifferences,
   type NodeHistory,
   type NodeTransition,
+  quoteExecutedCode,
   type Recording,
 } from "#lib/trace";
 import type { SceneData } from "./scene.ts";
@@ -21,7 +22,7 @@ const maxValueLength = 46;
 /** A value that has no other version to compare it with may take a few lines. */
 const maxWholeLength = 140;
 const maxDifferences = 4;
-/** More unchanged fields than this are folded with the constants. */
+/** More unchanged fields than this are folded with the settings. */
 const maxUnchangedFields = 12;
 const maxFoldedFields = 200;
 /** The number of changes that are listed on each side of the current event. */
@@ -33,30 +34,30 @@ interface NodeFieldsProps {
   readonly node: string;
   /** The index of an event in the recording. If it is the node's handler or crash, its changes are shown, and otherwise the state. */
   readonly index: number;
+  /** The text of the submission's files. The fields that the handler's code names are then listed early. */
+  readonly sources?: { readonly [file: string]: string } | undefined;
   /** Called with the number of an event that the reader picks from a field's changes. Without it, they aren't links. */
   readonly onSelect?: ((event: number) => void) | undefined;
 }
 
 /** Shows a node's real fields and disk in a table, with the changes first. */
-export function NodeFields({ recording, node, index, onSelect }: NodeFieldsProps) {
+export function NodeFields({ recording, node, index, sources, onSelect }: NodeFieldsProps) {
   const history = getNodeHistory(recording, node);
   const transition = history.findTransition(index);
   const isOwnEvent = transition?.index === index && !transition.event.executed?.hasThrown;
-  const fields = useMemo(
-    () =>
-      transition
-        ? history.listFields(isOwnEvent ? transition : { ...transition, before: transition.after })
-        : [],
-    [transition, isOwnEvent],
-  );
+  const fields = useMemo(() => {
+    if (!transition) return [];
+    const code = quoteExecutedCode(recording.events[index]?.executed, sources);
+    return history.listFields(isOwnEvent ? transition : { ...transition, before: transition.after }, code);
+  }, [transition, isOwnEvent]);
   // A field stays open while the reader follows its changes.
   const [openField, setOpenField] = useState<string>();
   const [showsAll, setShowsAll] = useState(false);
   const isDown = transition?.event.kind === "crash";
   const present = fields.filter(({ where, before }) => where !== "memory" || !isDown || before !== undefined);
-  const changedCount = present.filter(({ isChanged, isConstant }) => isChanged && !isConstant).length;
-  const isInView = ({ isConstant, name }: FieldValues, i: number) =>
-    name === openField || (!isConstant && i < Math.min(changedCount + maxUnchangedFields, maxFoldedFields));
+  const changedCount = present.filter(({ isChanged, isSetting }) => isChanged && !isSetting).length;
+  const isInView = ({ isSetting, name }: FieldValues, i: number) =>
+    name === openField || (!isSetting && i < Math.min(changedCount + maxUnchangedFields, maxFoldedFields));
   const folded = present.filter((field, i) => !isInView(field, i));
   const renderField = (field: FieldValues) => (
     <div key={field.name} class={field.isChanged ? "node-field changed" : "node-field"}>
@@ -66,8 +67,9 @@ export function NodeFields({ recording, node, index, onSelect }: NodeFieldsProps
         aria-expanded={field.name === openField}
         onClick={() => setOpenField(field.name === openField ? undefined : field.name)}
       >
-        {toVisibleText(field.name)}
-        {field.isUnsynced && <small> not synced</small>}
+        {toVisibleText(field.where === "memory" ? field.name : (field.path[0] ?? "log"))}
+        {field.where !== "memory" && " "}
+        {field.where !== "memory" && <small>{field.isUnsynced ? "on disk, not synced" : "on disk"}</small>}
       </button>
       <FieldColumns field={field} isCrash={isDown} />
       {field.name === openField && <FieldChanges {...{ recording, history, field, index, onSelect }} />}
@@ -139,7 +141,7 @@ function FieldColumns({
   );
 }
 
-interface FieldChangesProps extends Omit<NodeFieldsProps, "node"> {
+interface FieldChangesProps extends Omit<NodeFieldsProps, "node" | "sources"> {
   readonly history: NodeHistory;
   readonly field: FieldValues;
 }

@@ -17,30 +17,20 @@ export function ValueTree({ value }: { value: unknown }) {
   );
 }
 
-interface ValueFieldProps {
-  readonly name: string;
-  readonly value: unknown;
-  /** A remark that follows the value and highlights the field, such as "was 3". */
-  readonly change?: string | undefined;
-}
-
-/** Renders one named value. */
-export function ValueField({ name, value, change }: ValueFieldProps) {
+function ValueField({ name, value }: { name: string; value: unknown }) {
   const [isOpen, setOpen] = useState(false);
   const preview = typeof value === "string" ? JSON.stringify(value) : formatValue(value, maxInlineLength + 1);
   const isFolded = preview.length > maxInlineLength || (typeof value === "object" && preview.includes("…"));
   const line = (
     <>
       <i>{toVisibleText(name)}:</i>{" "}
-      {toVisibleText(isFolded ? `${preview.slice(0, maxInlineLength - 16)}…` : preview)}{" "}
-      {change && <small>{toVisibleText(change)}</small>}
+      {toVisibleText(isFolded ? `${preview.slice(0, maxInlineLength - 16)}…` : preview)}
     </>
   );
-  const classes = change ? "value-field changed" : "value-field";
-  if (!isFolded) return <div class={classes}>{line}</div>;
+  if (!isFolded) return <div class="value-field">{line}</div>;
   return (
     <details onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary class={classes}>{line}</summary>
+      <summary class="value-field">{line}</summary>
       {isOpen && <ValueTree value={value} />}
     </details>
   );

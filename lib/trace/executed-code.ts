@@ -10,6 +10,31 @@ export interface ExecutedCode {
   readonly hasThrown?: true;
 }
 
+/** A statement is rarely longer than this many lines. */
+const maxStatementLines = 8;
+
+/** Returns roughly the text of the statements that ran, given that of each file by name. */
+export function quoteExecutedCode(
+  executed: ExecutedCode | undefined,
+  sources: { readonly [file: string]: string } = {},
+): string {
+  const statements = Object.entries(executed?.lines ?? {}).flatMap(([file, numbers]) => {
+    const lines = Object.hasOwn(sources, file) ? (sources[file] as string).split("\n") : [];
+    return numbers.flatMap((number) => {
+      const following = lines.slice(number - 1, number - 1 + maxStatementLines);
+      return following.slice(
+        0,
+        1 +
+          Math.max(
+            0,
+            following.findIndex((line) => /[;{]\s*$/.test(line)),
+          ),
+      );
+    });
+  });
+  return statements.join("\n");
+}
+
 interface HandlerFrames {
   readonly frames: Set<string>;
   last: string;

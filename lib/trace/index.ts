@@ -47,7 +47,7 @@
 export { pluralize } from "#lib/text";
 export { formatComponentEvent, isRelayed } from "./component-text.ts";
 export type { InterruptedHandler } from "./effect-sources.ts";
-export type { ExecutedCode } from "./executed-code.ts";
+export { type ExecutedCode, quoteExecutedCode } from "./executed-code.ts";
 export type { FailureTrace } from "./failure-trace.ts";
 export { buildFailureTrace, type FailureTraceOptions } from "./failure-trace.ts";
 export {
@@ -67,7 +67,9 @@ export { nameWrite, violationMark } from "./layout.ts";
 export { formatEffect, formatSource, listLineRows } from "./lines.ts";
 export { formatFieldChanges, formatFieldDiscrepancies } from "./memory-changes.ts";
 export { formatAccount, toFailureTrace } from "./narrator.ts";
+export { describeHandler, type HandlerAction } from "./recording/describe-handler.ts";
 export { type FieldDifference, listDifferences } from "./recording/differences.ts";
+export { findHandler, findOpeningEvent, isHandled } from "./recording/find-handler.ts";
 export { applyChanges, type JsonChange } from "./recording/json-changes.ts";
 export {
   type FieldValues,

@@ -128,7 +128,7 @@ export class Trace implements Recorder {
   readonly #nameIds = new Map<string, number>([["", 0]]);
   readonly #effects = new EffectSources();
   readonly #statements = new StatementLog();
-  readonly #states: StateTracker | undefined;
+  #states: StateTracker | undefined;
 
   /**
    * Creates an empty trace.
@@ -141,7 +141,12 @@ export class Trace implements Recorder {
     this.#states = options.states ? new StateTracker(options.states === "latest") : undefined;
   }
 
-  /** Whether the trace was created with `states`. */
+  /** Stops recording state, and forgets what was recorded, for a run that has turned out to be too long. */
+  discardStates(): void {
+    this.#states = undefined;
+  }
+
+  /** Whether the trace has the nodes' state. */
   get hasStates(): boolean {
     return this.#states !== undefined;
   }

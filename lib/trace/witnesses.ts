@@ -43,7 +43,7 @@ export function listOperationTopics(operations: readonly AnyOperation[]): string
 }
 
 /** Returns the lines of an operation's request and reply. A client may send several at once, so topics break ties. */
-function findOperationLines(
+export function findOperationLines(
   { process, invokedMs, returnedMs }: AnyOperation,
   trace: Trace,
   lines: readonly EventLine[],
@@ -80,7 +80,7 @@ function matchesPattern(value: unknown, pattern: unknown): boolean {
 }
 
 /** Returns the line of a cited message, preferring one that arrived. */
-function findCitedLine(
+export function findCitedLine(
   { sender, receiver, isLast, mark: _, ...fields }: MessageCitation,
   lines: readonly EventLine[],
 ): EventLine | undefined {

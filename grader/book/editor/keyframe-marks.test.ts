@@ -18,7 +18,10 @@ const send = (to: string, source: EffectSource): Effect => ({
 const sync = (source: EffectSource): Effect => ({ effect: "sync", source });
 
 function describeMarks(events: readonly RecordedEvent[], index: number): string[] {
-  const marks = listKeyframeMarks({ events }, events[index] as RecordedEvent);
+  const marks = listKeyframeMarks(
+    { actors: [{ id: "c", kind: "server" }], events },
+    events[index] as RecordedEvent,
+  );
   return marks.map(({ line, kind, label }) => `${line} ${kind} ${label}`.trim());
 }
 
@@ -43,19 +46,38 @@ test("a crash before the first effect is marked above that effect's own line", (
   ]);
 });
 
-test("a delivery leads to its send, a timer to the line that set it, and a violation to the last effect", () => {
-  const common = { ms: 0, actor: "c" };
+const common = { ms: 0, actor: "c" };
+const executed = { lines: { "a.ts": [1, 3, 9] }, last: { file: "a.ts", line: 9 } };
+const ran = ["1 ran", "3 ran", "9 ran"];
+
+test("a handler, the delivery of its message and the violation all lead to the send, which is red only if it was rejected", () => {
+  const sent: RecordedEvent = {
+    ...common,
+    kind: "send",
+    cause: 0,
+    peer: "p1",
+    payload: { type: "Commit" },
+    source: at(3, 9),
+  };
   const events: RecordedEvent[] = [
-    { ...common, kind: "setTimer", payload: "retry", source: at(1) },
-    { ...common, kind: "setTimer", payload: "other", source: at(2) },
-    { ...common, kind: "send", peer: "p1", payload: { type: "Commit" }, source: at(3, 9) },
+    { ...common, kind: "timer", payload: "retry", executed },
+    { ...common, kind: "setTimer", cause: 0, payload: "retry", source: at(1) },
+    { ...sent, decisive: "related" },
     { ...common, kind: "message", actor: "p1", cause: 2 },
-    { ...common, kind: "timer", payload: "retry" },
     { ...common, kind: "violation" },
   ];
-  expect(describeMarks(events, 3)).toEqual(["3 current c sends Commit to p1", "9 caller"]);
-  expect(describeMarks(events, 4)).toEqual(["1 current c sets retry"]);
-  expect(describeMarks(events, 5)).toEqual(describeMarks(events, 3));
+  for (const index of [0, 3, 4])
+    expect(describeMarks(events, index)).toEqual(["3 current c sends Commit to p1", "9 caller", ...ran]);
+  expect(describeMarks(events.with(2, { ...sent, decisive: "rejected" }), 0)[0]).toBe(
+    "3 rejected the test rejected this Commit",
+  );
+});
+
+test("a handler that does nothing is marked where it stopped", () => {
+  expect(describeMarks([{ ...common, kind: "timer", executed }], 0)).toEqual([
+    "9 current the last statement that ran",
+    ...ran,
+  ]);
 });
 
 test.each([

@@ -1,76 +1,70 @@
 /* Decides which lines of the reader's code to mark for an event of a failing run. */
 import type { DiskWrite, Effect, EffectSource, SourceLine } from "#lib/sim";
-import type { RecordedEvent, Recording } from "#lib/trace";
+import { findHandler, isEffect, type RecordedEvent, type Recording } from "#lib/trace";
 
-/** A mark on a line of code. A "crash" is a rule across the code, which lies after or before its line. */
+/**
+ * A mark on a line of code. A "crash" is a rule across the code, which lies after or before its line. Only "cause" and
+ * "rejected" are red, and both state facts: a rerun has confirmed the one, and the test has rejected the other's message.
+ */
 export interface LineMark extends SourceLine {
-  readonly kind: "cause" | "current" | "caller" | "skipped" | "crash-after" | "crash-before";
+  readonly kind:
+    | "cause"
+    | "rejected"
+    | "current"
+    | "caller"
+    | "ran"
+    | "skipped"
+    | "crash-after"
+    | "crash-before";
   readonly label: string;
 }
 
-/** Returns the marks for a keyframe that is about `mainEvent`, most important first. Each line gets at most one. */
-export function listKeyframeMarks(
-  { events }: Pick<Recording, "events">,
-  mainEvent: RecordedEvent,
-  simultaneous: readonly RecordedEvent[] = [],
-): LineMark[] {
-  if (mainEvent.interrupted)
-    return markCrash(mainEvent.actor, mainEvent.interrupted.applied, mainEvent.interrupted.skipped);
-  const effect = findEffect(events, events.indexOf(mainEvent));
-  if (!effect?.source) return [];
-  const siblings = simultaneous.filter((other) => other.cause === effect.cause && isVisibleEffect(other));
-  const current = [effect, ...siblings].flatMap((each): LineMark[] => {
-    const { file, line } = each.source ?? {};
-    return file && line
-      ? [{ file, line, kind: "current", label: `${each.actor} ${describeEffect(each)}` }]
-      : [];
-  });
-  const marks = [
-    ...current,
-    ...effect.source.callers.map((at): LineMark => ({ ...at, kind: "caller", label: "" })),
-  ];
-  return marks.filter(
-    (mark) => mark === marks.find(({ file, line }) => file === mark.file && line === mark.line),
+type MarkedRun = Pick<Recording, "actors" | "events">;
+
+/** Returns the marks for an event, most important first, and then one for each line that its handler ran. */
+export function listKeyframeMarks(run: MarkedRun, event: RecordedEvent): LineMark[] {
+  if (event.interrupted) return markCrash(event.actor, event.interrupted.applied, event.interrupted.skipped);
+  const index = findHandler(run, run.events.indexOf(event));
+  const handler = run.events[index ?? -1];
+  if (!handler) return [];
+  const effects = run.events.filter((other) => other.cause === index && isEffect(other) && other.source);
+  const sent = event.kind === "message" || event.kind === "lost" ? run.events[event.cause ?? -1] : event;
+  // A write is often in a helper, whereas a send is next to the decision.
+  const effect =
+    effects.find((each) => each === sent) ??
+    effects.find(({ decisive }) => decisive) ??
+    effects.find(({ kind }) => kind === "send") ??
+    effects.find(isVisibleEffect);
+  const ran = Object.entries(handler.executed?.lines ?? {}).flatMap(([file, lines]) =>
+    lines.map((line): LineMark => ({ file, line, kind: "ran", label: "" })),
   );
+  return [...(effect?.source ? markEffect(effect, effect.source) : markEnd(handler)), ...ran];
 }
 
-/** Returns the effect that an event is, came from, or led to. For a crash or a violation, it is the latest one. */
-function findEffect(events: readonly RecordedEvent[], index: number): RecordedEvent | undefined {
-  const event = events[index];
-  if (!event || event.source) return event;
-  const earlier = events.slice(0, index).filter(({ source }) => source);
-  const handled = events.filter(({ cause, source }) => cause === index && source);
-  const firstEffect = handled.find(isVisibleEffect) ?? handled[0];
-  switch (event.kind) {
-    case "message":
-    case "lost": {
-      const send = events[event.cause ?? -1];
-      return send?.source ? send : firstEffect;
-    }
-    case "timer": {
-      const isSameTimer = ({ kind, actor, payload }: RecordedEvent) =>
-        kind === "setTimer" &&
-        actor === event.actor &&
-        JSON.stringify(payload) === JSON.stringify(event.payload);
-      return earlier.findLast(isSameTimer) ?? firstEffect;
-    }
-    case "crash":
-      return earlier.findLast((effect) => effect.actor === event.actor && isVisibleEffect(effect));
-    case "violation":
-      return findEffect(events, event.cause ?? -1) ?? earlier.findLast(isVisibleEffect) ?? earlier.at(-1);
-    default:
-      return firstEffect;
-  }
+function markEffect(effect: RecordedEvent, { file, line, callers }: EffectSource): LineMark[] {
+  const isRejected = effect.decisive === "rejected";
+  const label = isRejected
+    ? `the test rejected this ${getTypeName(effect.payload, "message")}`
+    : `${effect.actor} ${describeEffect(effect)}`;
+  const others = callers.filter((caller) => caller.file !== file || caller.line !== line);
+  return [
+    { file, line, kind: isRejected ? "rejected" : "current", label },
+    ...others.map((caller): LineMark => ({ ...caller, kind: "caller", label: "" })),
+  ];
+}
+
+/** A handler that sent and wrote nothing has often returned early, so the place at which it stopped says the most. */
+function markEnd({ executed }: RecordedEvent): LineMark[] {
+  if (!executed) return [];
+  const label = executed.hasThrown ? "the handler stopped here" : "the last statement that ran";
+  return [{ ...executed.last, kind: "current", label }];
 }
 
 const isVisibleEffect = ({ kind }: RecordedEvent) => kind === "send" || kind === "write" || kind === "sync";
 
 function describeEffect({ kind, peer, payload }: RecordedEvent): string {
   if (kind === "send") return `sends ${getTypeName(payload, "a message")} to ${formatPeer(peer)}`;
-  if (kind === "write") return describeWrite(payload as DiskWrite);
-  if (kind === "setTimer") return `sets ${getTypeName(payload, "a timer")}`;
-  if (kind === "cancelTimer") return `cancels ${getTypeName(payload, "a timer")}`;
-  return kind === "sync" ? "syncs" : "logs";
+  return kind === "write" ? describeWrite(payload as DiskWrite) : "syncs";
 }
 
 function describeWrite({ write }: DiskWrite): string {
@@ -141,6 +135,7 @@ function describeLastEffect(effect: Effect, isCutShort: boolean): string {
  * the edits and can't be told from an identical one.
  */
 export function followLine(before: string, after: string, line: number): number | undefined {
+  if (before === after) return line;
   const split = (text: string) => text.split("\n").map((each) => each.trim());
   const old = split(before);
   const current = split(after);

@@ -11,9 +11,8 @@ import type { WorkspaceFiles } from "./storage/workspace-files.ts";
 /** The keyframe of a failing run that is in the player. */
 export interface ShownKeyframe {
   readonly recording: Recording;
-  /** The event that the keyframe is about, if any, and all that happen with it. */
+  /** The event that the keyframe is about, if any. */
   readonly mainEvent: RecordedEvent | undefined;
-  readonly events: readonly RecordedEvent[];
   /** The code that produced the run. */
   readonly texts: FileContents;
   /** Whether the run has only just appeared, so that the reader didn't ask for this keyframe. */
@@ -21,21 +20,16 @@ export interface ShownKeyframe {
   readonly cause: FailureCause | undefined;
 }
 
-/** A mark that the reader didn't ask for reads as an accusation, so a run opens with none unless its cause is known. */
-function listMarks({
-  recording,
-  mainEvent,
-  events = [],
-  isInitial,
-  cause,
-}: Partial<ShownKeyframe>): LineMark[] {
-  const ofKeyframe = recording && mainEvent ? listKeyframeMarks(recording, mainEvent, events) : [];
-  if (!cause) return isInitial ? [] : ofKeyframe;
+/** Adds the failure's cause to the marks of a keyframe. The editor goes to the first mark, which is the cause when a run opens. */
+function listMarks({ recording, mainEvent, isInitial, cause }: Partial<ShownKeyframe>): LineMark[] {
+  const ofKeyframe = recording && mainEvent ? listKeyframeMarks(recording, mainEvent) : [];
+  if (!cause) return ofKeyframe;
   const { file, line, label } = cause;
   const ofCause: LineMark = { file, line, label, kind: "cause" };
-  const isRule = ({ kind }: LineMark) => kind.startsWith("crash");
-  const others = ofKeyframe.filter((mark) => isRule(mark) || mark.file !== file || mark.line !== line);
-  if (isInitial) return [ofCause, ...others.filter((mark) => isRule(mark) || mark.kind === "skipped")];
+  const isBackground = ({ kind }: LineMark) =>
+    kind.startsWith("crash") || kind === "ran" || kind === "skipped";
+  const others = ofKeyframe.filter((mark) => isBackground(mark) || mark.file !== file || mark.line !== line);
+  if (isInitial) return [ofCause, ...others.filter(isBackground)];
   return others[0] === ofKeyframe[0] ? [...others, ofCause] : [ofCause, ...others];
 }
 

@@ -92,7 +92,7 @@ describe("keyframes", () => {
       "n2 sends `Ping` to n1.",
       "n1 sends `Pong` to n2.",
       "n3 sends `Ping` to n1.",
-      "{fault:✕ The run fails here.} n1 sends `Pong` to n3.",
+      "n1 sends `Pong` to n3.",
       "{fault:The test fails.} Expected one Pong.",
     ]);
   });
@@ -202,11 +202,8 @@ test("findScene knows every chapter's scene", async () => {
   expect(await findScene("99-unknown")).toBeUndefined();
 });
 
-test("a detailed run marks what a scene inferred, but not what it quotes from the node", () => {
-  const scene: Scene = { show: () => ({ memory: [[{ text: "a guess" }]] }) };
-  const animation = new RunAnimation(recordSampleRun(), scene, { isDetailed: true });
-  expect(animation.getFace(animation.getState("n1", animation.duration))?.inferred).toEqual({
-    memory: true,
-    disk: false,
-  });
+test("a schematic run shows nothing that a scene derives about a node", () => {
+  const scene: Scene = { show: () => ({ role: "leader", crown: true, memory: [[{ text: "a guess" }]] }) };
+  const animation = new RunAnimation(recordSampleRun(), scene, { isSchematic: true });
+  expect(animation.getFace(animation.getState("n1", animation.duration))).toEqual({});
 });

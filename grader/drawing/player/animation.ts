@@ -29,7 +29,7 @@ import {
 import { groupMoments, type Moment } from "./moments.ts";
 import type { Flight } from "./narrated-run.ts";
 import { RunObserver } from "./observer.ts";
-import { attempt, cleanFace, markInferred, toPillChip } from "./safe-scene.ts";
+import { attempt, cleanFace, toPillChip } from "./safe-scene.ts";
 
 /** A period in which the same one-way links are blocked, in seconds of playback. */
 export interface Outage {
@@ -40,10 +40,15 @@ export interface Outage {
 
 /** Determines which events of a recording get a keyframe. By default, the scene decides. */
 export interface AnimationOptions {
-  /** Whether every effect gets a keyframe, even those that the scene would skip. Use it for debugging. */
+  /** Whether every effect gets a keyframe, even those that the scene would skip. */
   readonly isDetailed?: boolean | undefined;
   /** The numbers of the events to show, one per keyframe, as in a printed trace. Other events only change the nodes' state. */
   readonly shown?: readonly number[] | undefined;
+  /**
+   * Whether to draw the actors small, with only their names. A scene derives a node's state from its messages, and code with a
+   * bug may hold something else, so this suits a view that has the node's real fields next to the drawing.
+   */
+  readonly isSchematic?: boolean | undefined;
 }
 
 /** A recording, prepared for playback. It touches no DOM, and never changes once it is built. */
@@ -63,6 +68,7 @@ export class RunAnimation {
   readonly duration: number;
   /** Whether each keyframe is one numbered event, as `AnimationOptions.shown` requests. */
   readonly isByEvent: boolean;
+  readonly isSchematic: boolean;
   readonly #momentOf: readonly Moment[];
   readonly #numbered: ReadonlyMap<number, ReplayedEvent>;
   readonly #generic: GenericScene;
@@ -71,12 +77,12 @@ export class RunAnimation {
   readonly #initialStates = new Map<string, ReplayedState>();
   readonly #statuses = new Map<string, boolean>();
   readonly #faces = new WeakMap<ReplayedState, ActorFace | null>();
-  readonly #isDetailed: boolean;
 
-  constructor(recording: Recording, scene: Scene = {}, { isDetailed = false, shown }: AnimationOptions = {}) {
+  constructor(recording: Recording, scene: Scene = {}, options: AnimationOptions = {}) {
+    const { isDetailed = false, isSchematic = false, shown } = options;
     this.recording = recording;
     this.scene = scene;
-    this.#isDetailed = isDetailed;
+    this.isSchematic = isSchematic;
     this.events = replayEvents(recording);
     this.#numbered = findNumberedEvents(this.events);
     this.#generic = new GenericScene(recording, this.events);
@@ -97,7 +103,7 @@ export class RunAnimation {
     const ids = new Set(this.actors.map(({ id }) => id));
     this.flights = flights.filter(({ from, to }) => ids.has(from) && ids.has(to));
     const keyframes = this.isByEvent ? listEventKeyframes(this, mainEvents) : listKeyframes(this, isDetailed);
-    this.keyframes = markViolatingKeyframe(this, keyframes);
+    this.keyframes = isSchematic ? keyframes : markViolatingKeyframe(this, keyframes);
     if (!this.isByEvent) scheduleMoments(this.moments, this.keyframes, this.flights);
     this.duration = (this.moments.at(-1) as Moment).time;
     this.outages = this.#listOutages();
@@ -149,6 +155,7 @@ export class RunAnimation {
 
   /** Returns whether a person ever has a chip below it. */
   hasStatus(id: string): boolean {
+    if (this.isSchematic) return false;
     if (!this.#statuses.has(id))
       this.#statuses.set(
         id,
@@ -164,6 +171,7 @@ export class RunAnimation {
   }
 
   readGauge(time: number): GaugeReading | undefined {
+    if (this.isSchematic) return undefined;
     const gauge = attempt(() =>
       this.scene.gauge?.((id) => this.observeState(id, time), this.recording.actors),
     );
@@ -212,13 +220,12 @@ export class RunAnimation {
 
   #chooseFace(state: ReplayedState): ActorFace | null {
     const face = attempt(() => cleanFace(this.scene.show?.(this.#observer.observe(state))));
+    if (this.isSchematic) return face?.isPerson === undefined ? {} : { isPerson: face.isPerson };
     if (face === undefined) return this.#generic.show(state);
     if (face === null || state.kind !== "server") return face;
-    // Someone who is debugging must not take the scene's account for their node's own state.
-    const marked = this.#isDetailed ? markInferred(face) : face;
-    if (face.memory && face.disk) return marked;
+    if (face.memory && face.disk) return face;
     const quoted = this.#generic.show(state);
-    return { ...marked, memory: face.memory ?? quoted.memory, disk: face.disk ?? quoted.disk };
+    return { ...face, memory: face.memory ?? quoted.memory, disk: face.disk ?? quoted.disk };
   }
 
   #choosePill(send: ReplayedEvent): Partial<Chip> | null {

@@ -1,5 +1,6 @@
 /* Chooses the moments that get a caption, and decides how long every moment lasts. */
 
+import { isEffect } from "#lib/trace";
 import type { ReplayedEvent } from "./actor-states.ts";
 import { captionOrder, describeEvent, isTurningPoint } from "./captions.ts";
 import type { Moment } from "./moments.ts";
@@ -59,29 +60,17 @@ export function listKeyframes(animation: NarratedRun, isDetailed: boolean): Anim
  * timeout or by a check of the whole history, has no such keyframe.
  */
 export function markViolatingKeyframe(
-  { recording, events }: NarratedRun,
+  { events }: NarratedRun,
   keyframes: AnimationKeyframe[],
 ): AnimationKeyframe[] {
-  const { failure, operations } = recording;
   const index = keyframes.findLastIndex(({ mainEvent }) => mainEvent?.kind === "violation") - 1;
   const keyframe = keyframes[index];
-  if (
-    !failure ||
-    !keyframe?.mainEvent ||
-    isTurningPoint(keyframe.mainEvent) ||
-    keyframe.mainEvent.kind === "lost"
-  )
+  const event = keyframe?.mainEvent;
+  if (!keyframe || !event || isTurningPoint(event) || event.kind === "lost") return keyframes;
+  // The keyframe may be about the arrival of the rejected message, or about an effect of the violating handler.
+  const cause = event.kind === "message" || isEffect(event) ? events[event.cause ?? -1] : undefined;
+  if (![event, cause].some((each) => each?.decisive === "rejected" || each?.decisive === "violating"))
     return keyframes;
-  const { mainEvent } = keyframe;
-  const [isActor, isPeer] = [mainEvent.actor, mainEvent.peer].map((id = "") => failure.actors.includes(id));
-  const isByServer = mainEvent.now.kind === "server" || mainEvent.kind === "message";
-  const isLastHandler = !events
-    .slice(mainEvent.index + 1)
-    .some(({ kind, now }) => now.kind === "server" && (kind === "message" || kind === "timer"));
-  const witnesses = operations.filter(({ isWitness }) => isWitness);
-  const isCaught = witnesses.length === 0 || witnesses.some(({ returnedMs }) => returnedMs === failure.ms);
-  const isInvolved = mainEvent.ms === failure.ms ? isActor || isPeer : isActor && isPeer;
-  if (!isByServer || !isLastHandler || !isCaught || !isInvolved) return keyframes;
   return keyframes.with(index, { ...keyframe, caption: `{fault:✕ The run fails here.} ${keyframe.caption}` });
 }
 

@@ -122,17 +122,20 @@ test("a failing run rests on its violation, and marks the actors that it concern
 });
 
 test.each([
-  ["n1", 0, 1],
-  ["n1", 50, 0],
-  ["n2", 0, 0],
-])("a failure of %s, %i ms after n1's reply, marks %i keyframes", (culprit, delayMs, count) => {
+  ["rejected", 1],
+  ["related", 0],
+] as const)("a %s reply marks %i keyframes as the failure", (decisive, count) => {
   const run = recordSampleRun({ serverCount: 1 });
-  const events = run.events.slice(0, run.events.findLastIndex(({ kind }) => kind === "send") + 1);
-  const ms = events.at(-1)!.ms + delayMs;
+  const index = run.events.findLastIndex(({ kind }) => kind === "send");
+  const { ms } = run.events[index]!;
   const { keyframes } = new RunAnimation({
     ...run,
-    events: [...events, { kind: "violation", ms, actor: "" }],
-    failure: { message: "", ms, actors: [culprit] },
+    events: [
+      ...run.events.slice(0, index),
+      { ...run.events[index]!, decisive },
+      { kind: "violation", ms, actor: "" },
+    ],
+    failure: { message: "", ms, actors: ["n1"] },
   });
   expect(keyframes.filter(({ caption }) => caption.includes("fails here"))).toHaveLength(count);
 });

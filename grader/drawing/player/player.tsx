@@ -8,7 +8,6 @@ import { ChipView, Drawing } from "../cast.tsx";
 import { clamp } from "../geometry.ts";
 import { prefersReducedMotion, usePlayhead, useViewport } from "../hooks.ts";
 import type { Scene, SceneEvent, SceneLayout } from "../scene.ts";
-import type { ReplayedState } from "./actor-states.ts";
 import { type AnimationOptions, RunAnimation } from "./animation.ts";
 import { FaultControls, type FaultEditing } from "./fault-controls.tsx";
 import { chooseLayout, FloorPlan, placesEveryone } from "./floor-plan.ts";
@@ -20,13 +19,6 @@ const defaultTitle = "A recorded run";
 
 /** A keyframe: its index, which counts from the end if it is negative, or a test that the event of its caption is the first to pass. */
 export type KeyframeSelector = number | ((event: SceneEvent) => boolean);
-
-/** The moment that a player is drawing, for a panel that must show the same one. */
-export interface ShownFrame {
-  /** The number of the event that the player names, if the moment has one. */
-  readonly number: number | undefined;
-  getState(id: string): ReplayedState;
-}
 
 /** The props of `Player`. Keep `recording` and `scene` the same between renders, since the animation is built from them. */
 export interface PlayerProps extends AnimationOptions {
@@ -49,12 +41,12 @@ export interface PlayerProps extends AnimationOptions {
   readonly onKeyframe?:
     | ((events: readonly RecordedEvent[], mainEvent: RecordedEvent | undefined) => void)
     | undefined;
-  /** Called whenever the player comes to rest on another moment, and at each keyframe while it plays. */
-  readonly onFrame?: ((frame: ShownFrame) => void) | undefined;
   /** Called when the reader clicks an actor. */
   readonly onInspect?: ((actor: string) => void) | undefined;
   /** More content about the current keyframe. */
   readonly children?: ComponentChildren;
+  /** More controls, which go at the end of the footer. */
+  readonly controls?: ComponentChildren;
   readonly editing?: FaultEditing | undefined;
   readonly class?: string | undefined;
 }
@@ -78,13 +70,13 @@ export function Player(props: PlayerProps) {
 }
 
 function Playback(props: PlayerProps) {
-  const { recording, scene, title = defaultTitle, isDetailed, shown, details, editing } = props;
+  const { recording, scene, title = defaultTitle, isDetailed, isSchematic, shown, details, editing } = props;
   const { ref, width: cardWidth, isVisible } = useViewport();
   const isSplit = details !== undefined && cardWidth >= minSplitWidth;
   const width = isSplit ? Math.round(0.53 * cardWidth) - 20 : cardWidth;
   const animation = useMemo(
-    () => new RunAnimation(recording, scene, { isDetailed, shown }),
-    [recording, scene, isDetailed, shown],
+    () => new RunAnimation(recording, scene, { isDetailed, isSchematic, shown }),
+    [recording, scene, isDetailed, isSchematic, shown],
   );
   const plan = useFloorPlan(animation, width, editing !== undefined);
   const { playhead, requested } = useAnimationPlayhead(animation, isVisible, props);
@@ -97,7 +89,6 @@ function Playback(props: PlayerProps) {
   const keyframe = getKeyframe(time);
   // A list that follows the player event by event skips the keyframes that a glide passes through.
   useKeyframeReport(animation, animation.isByEvent ? getKeyframe(playhead.destination) : keyframe, props);
-  useFrameReport(animation, keyframe, playhead.isPlaying || playhead.isGliding ? keyframe.rest : time, props);
   const edits = useMemo(() => editing?.listEdits(animation, keyframeIndex) ?? [], [keyframe, editing]);
   // Keyframes count from where a glide is heading, so that quick presses add up.
   const goal = useRef(0);
@@ -123,6 +114,7 @@ function Playback(props: PlayerProps) {
           onOpen={() => playhead.seek(keyframe.rest)}
         />
       )}
+      {props.controls}
     </>
   );
   return (
@@ -159,19 +151,6 @@ function useKeyframeReport(
       animation.isByEvent && keyframe.mainEvent ? animation.getMoment(keyframe.mainEvent) : keyframe.moment;
     onKeyframe?.(events.map(toRecorded), keyframe.mainEvent && toRecorded(keyframe.mainEvent));
   }, [keyframe]);
-}
-
-function useFrameReport(
-  animation: RunAnimation,
-  keyframe: AnimationKeyframe,
-  time: number,
-  { onFrame }: PlayerProps,
-) {
-  const number = keyframe.mainEvent && animation.getNumber(keyframe.mainEvent);
-  useLayoutEffect(
-    () => onFrame?.({ number, getState: (id) => animation.getState(id, time) }),
-    [keyframe, time],
-  );
 }
 
 /** Shows the position and the virtual time. Where a trace is in sight, the position is the event's number there. */
@@ -214,7 +193,7 @@ function PlayerHeader({
   children: ComponentChildren;
 }) {
   const { scene, actors } = animation;
-  const legend = scene.hasLegend?.(actors) === false ? [] : (scene.legend ?? []);
+  const legend = animation.isSchematic || scene.hasLegend?.(actors) === false ? [] : (scene.legend ?? []);
   const gauge = animation.readGauge(time);
   return (
     <>

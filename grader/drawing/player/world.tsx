@@ -7,7 +7,7 @@ import type { ActorFace } from "../scene.ts";
 import { shorten } from "../summarize.ts";
 import type { ReplayedEvent } from "./actor-states.ts";
 import type { Outage } from "./animation.ts";
-import { listPermanentLinks, peerSize } from "./auto-layout.ts";
+import { getServerSize, listPermanentLinks } from "./auto-layout.ts";
 import { EventMessages } from "./event-messages.tsx";
 import { describeFaultEdit, type FaultEdit } from "./fault-edits.ts";
 import type { FloorPlan } from "./floor-plan.ts";
@@ -56,7 +56,9 @@ export function World(props: FrameProps) {
           <g key={id} data-actor={id} transform={translate(...at)}>
             <ActorView {...props} id={id} />
             {culprits.includes(id) && <Cross x={Math.max(6 - side, 15 - at[0])} y={8 - above} />}
-            {props.onInspect && <InspectTarget {...props} id={id} />}
+            {props.onInspect && animation.getState(id, -1).kind === "server" && (
+              <InspectTarget {...props} id={id} />
+            )}
           </g>
         ))}
       </g>
@@ -102,7 +104,8 @@ function ActorView({ animation, plan, time, id }: FrameProps & { id: string }) {
   const face = animation.getFace(state) ?? {};
   if (animation.isPerson(id)) {
     const name = shorten(face.role ?? id, 14);
-    const status = state.isUp ? face.status : ({ text: "crashed", tone: "fault" } as const);
+    const status =
+      state.isUp || animation.isSchematic ? face.status : ({ text: "crashed", tone: "fault" } as const);
     const { at } = plan.actors.get(id) as Footprint;
     return (
       <Person
@@ -111,7 +114,7 @@ function ActorView({ animation, plan, time, id }: FrameProps & { id: string }) {
       />
     );
   }
-  const size = state.kind === "peer" ? peerSize : plan.layout.size;
+  const size = getServerSize(animation, id, plan.layout.size);
   const latest = animation.findEvent(id, time);
   const findRecent = (isWanted: (event: ReplayedEvent) => boolean) =>
     animation.getHistory(id).findLast((event) => event.index <= (latest?.index ?? -1) && isWanted(event));
@@ -218,7 +221,7 @@ function Tears({ plan, time, outage, links }: FrameProps & { outage: Outage; lin
 
 function InspectTarget({ plan, id, onInspect }: FrameProps & { id: string }) {
   const { side, above, below } = plan.actors.get(id) as Footprint;
-  const action = { onClick: () => onInspect?.(id), children: <title>Show the state of {id}</title> };
+  const action = { onClick: () => onInspect?.(id), children: <title>Show the fields of {id}</title> };
   return (
     <rect class="target" x={-side} y={-above} width={2 * side} height={above + below} rx={16} {...action} />
   );

@@ -77,10 +77,23 @@ export function buildFailureReport(run: FailingRun, shown?: ShownCause): Failure
     description,
     faults,
     keyEvents: events,
+    sources: listExecutedSources(recorded),
     ...cause,
     ...locateEnd(run.simulatedRun),
   };
   return { ...report, trace: lines, viewerData };
+}
+
+/** Returns the text of each file in which a handler of a run executed anything, by name. */
+export function listExecutedSources({
+  events,
+}: RunViewerData["recording"]): NonNullable<RunViewerData["sources"]> {
+  const files = new Set(events.flatMap(({ executed }) => Object.keys(executed?.lines ?? {})));
+  return Object.fromEntries(
+    listProbedFiles().flatMap(({ file, probes }) =>
+      probes && files.has(file) ? [[file, probes.source]] : [],
+    ),
+  );
 }
 
 function locateEnd(run: FailingRun | undefined): Pick<RunViewerData, "simulatedRun"> {

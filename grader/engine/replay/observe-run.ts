@@ -5,30 +5,45 @@ import {
   type ObservedEvent,
   type ObservedHarness,
   setHandlerObserver,
+  watchStatements,
 } from "#lib/sim";
 import { pluralize } from "#lib/text";
 import {
+  buildRecording,
+  findHandler,
+  findOpeningEvent,
   formatEffect,
   formatMessage,
   formatSource,
   formatTraceLines,
+  isHandled,
   listLineRows,
+  type Recording,
+  type RecordingOptions,
   Trace,
   type TraceLine,
 } from "#lib/trace";
 import { CallLog } from "./call-log.ts";
+import { formatHandlerDetails } from "./handler-details.ts";
 import { PrintedOutput } from "./printed-output.ts";
+import { TestRecorder } from "./record-test.ts";
 import { type EventFilter, type ListedEvent, selectEvents } from "./select-events.ts";
 
 const maxValueLength = 600;
+/** Copying a node's memory after each of more handlers than this could take minutes. */
+const maxHandlersWithMemory = 5_000;
 
 /**
  * Runs `action`, which may record into the trace that it is given, or else run simulations, the last of which is listed.
  * Otherwise the lines list the calls that it made through `observeCalls`, and the events that it delivered to nodes.
+ * They end with the details of one handler: the one that the filter selects, or else that on which a failing run opens.
+ *
+ * @param describeRun Returns the failure and the history of the run, given the action's result.
  */
 export async function observeRun<T>(
   action: (trace: Trace) => T | Promise<T>,
   filter: EventFilter = {},
+  describeRun: (result: T) => RecordingOptions = () => ({}),
 ): Promise<{ result: T; lines: string[] }> {
   const log = new CallLog();
   const output = new PrintedOutput();
@@ -46,6 +61,7 @@ export async function observeRun<T>(
     ].join();
   };
   setHandlerObserver(handlers);
+  const stopWatching = watchStatements((frame) => handlers.recordedTrace.execute(frame));
   log.start();
   try {
     const result = await output.capture(getPosition, () => action(handlers.trace));
@@ -70,11 +86,37 @@ export async function observeRun<T>(
       }));
     const events = trace.length === 0 ? listCalls(calls, handlers, groups) : listEvents(trace, calls, groups);
     const header = runNumber > 1 ? [`     The events are those of run ${runNumber}, this test's last.`] : [];
-    return { result, lines: [...header, ...selectEvents([...earlier, ...events], filter)] };
+    const details = formatDetails(handlers, describeRun(result), filter);
+    return { result, lines: [...header, ...selectEvents([...earlier, ...events], filter), ...details] };
   } finally {
+    stopWatching();
     log.stop();
     setHandlerObserver(undefined);
   }
+}
+
+function formatDetails(handlers: HandlerLog, run: RecordingOptions, { range, about }: EventFilter): string[] {
+  const selected = range && range[0] === range[1] ? range[0] : undefined;
+  if (selected === undefined && (!run.failure || range || about)) return [];
+  const recording = handlers.buildRecording(run);
+  const number = selected ?? findOpeningEvent(recording);
+  // A send shares its number with its delivery, and the other effects share their handler's.
+  const index = recording.events.findLastIndex((event) => event.number === number);
+  const handler = number === undefined ? undefined : findHandler(recording, index);
+  if (handler === undefined) return [];
+  const own = recording.events[handler]?.number;
+  const event = own === undefined ? "its start" : `event ${own}`;
+  if (selected !== undefined)
+    return [
+      "",
+      ...formatHandlerDetails(
+        recording,
+        handler,
+        own === selected ? `Event ${own}` : `This follows from ${event}`,
+      ),
+    ];
+  const advice = `To see another event like this, add to the command: -- --events=${number}`;
+  return ["", ...formatHandlerDetails(recording, handler, `Start with ${event}`), advice];
 }
 
 /** The lines that were printed at one position in a run. */
@@ -157,12 +199,16 @@ class HandlerLog implements HandlerObserver {
   /** The lines at which a test starts over, as it does for each crash point, and the node that it replaces. */
   readonly runStarts = new Map<number, string>();
   isInHandler = false;
-  trace = new Trace();
+  trace = new Trace({ states: true });
   /** The number of the run that `trace` belongs to. A test may create several simulations. */
   runNumber = 1;
   #isSimulating = false;
   readonly #startedNodes = new Set<string>();
   readonly #log: CallLog;
+  /** Records the latest run of harnesses. `#lineNumbers` has the printed number of each of its handlers and crashes. */
+  #harnesses = new TestRecorder(0, new Trace({ states: true }));
+  #lineNumbers: number[] = [];
+  #handlerCount = 0;
   #current: { readonly node: string; readonly line: number } | undefined;
 
   constructor(log: CallLog) {
@@ -180,7 +226,32 @@ class HandlerLog implements HandlerObserver {
     if (!this.#isSimulating) return;
     this.#isSimulating = false;
     this.runNumber++;
-    this.trace = new Trace();
+    this.trace = new Trace({ states: true });
+    this.#handlerCount = 0;
+  }
+
+  /** The trace that has the nodes' state, which the call log lacks. */
+  get recordedTrace(): Trace {
+    return this.trace.length > 0 ? this.trace : this.#harnesses.trace;
+  }
+
+  /** Returns the recording of the latest run, in which each handler has the number that is printed for it. */
+  buildRecording(options: RecordingOptions): Recording {
+    const recording = buildRecording(this.recordedTrace, options);
+    if (this.trace.length > 0) return recording;
+    const numbers = [...this.#lineNumbers];
+    const events = recording.events.map(({ number: _, ...event }) => {
+      const number = isHandled(recording, event) || event.kind === "crash" ? numbers.shift() : undefined;
+      return number === undefined ? event : { ...event, number };
+    });
+    return { ...recording, events };
+  }
+
+  /** Lets the harnesses' recorder add an event, which has this line of the log. */
+  #record(line: number, addEvent: (recorder: TestRecorder) => void): void {
+    const { length } = this.#harnesses.trace;
+    addEvent(this.#harnesses);
+    if (this.#harnesses.trace.length > length) this.#lineNumbers.push(line + 1);
   }
 
   /** The index of the line of the handler that is running. */
@@ -191,14 +262,23 @@ class HandlerLog implements HandlerObserver {
   onEnter(event: ObservedEvent, ms: number, harness?: ObservedHarness): void {
     if (harness) this.#endSimulation();
     this.isInHandler = true;
+    if (++this.#handlerCount > maxHandlersWithMemory) this.recordedTrace.discardStates();
     if (this.trace.length > 0) return;
-    this.#current = { node: event.node, line: this.#log.add(`${ms} ms  ${describeEvent(event)}`) };
-    if (event.kind !== "start") return;
-    if (this.#startedNodes.has(event.node)) {
-      this.runStarts.set(this.#current.line, event.node);
+    const line = this.#log.add(`${ms} ms  ${describeEvent(event)}`);
+    this.#current = { node: event.node, line };
+    if (event.kind === "start" && this.#startedNodes.has(event.node)) {
+      this.runStarts.set(line, event.node);
       this.#startedNodes.clear();
+      this.#harnesses = new TestRecorder(0, new Trace({ states: true }));
+      this.#lineNumbers = [];
+      this.#handlerCount = 0;
     }
-    this.#startedNodes.add(event.node);
+    if (event.kind === "start") this.#startedNodes.add(event.node);
+    this.#record(line, (recorder) => recorder.onEnter(event, ms, harness));
+  }
+
+  onApply(harness: ObservedHarness, node: object): void {
+    if (this.trace.length === 0) this.#harnesses.onApply(harness, node);
   }
 
   onExit(effects: readonly Effect[]): void {
@@ -211,10 +291,12 @@ class HandlerLog implements HandlerObserver {
     this.#current = undefined;
   }
 
-  onCrash({ self: node, effects, skippedEffects }: ObservedHarness, lostWrites: number): void {
+  onCrash(harness: ObservedHarness, lostWrites: number): void {
+    const { self: node, effects, skippedEffects } = harness;
     const when = skippedEffects.length === 0 ? "" : ` after ${effects.length} of those effects`;
     const loss = lostWrites > 0 ? `, losing ${pluralize(lostWrites, "unsynced write")}` : "";
-    this.#log.add(`✗ ${node} crashes${when}${loss}`);
+    const line = this.#log.add(`✗ ${node} crashes${when}${loss}`);
+    if (this.trace.length === 0) this.#record(line, (recorder) => recorder.onCrash(harness, lostWrites));
   }
 }
 

@@ -92,7 +92,12 @@ async function replayTest(name: TestReplay, slug: string, filter: EventFilter): 
 
 /** Runs a test once, and returns its events or calls. */
 export async function observeTest(test: () => unknown, filter?: EventFilter): Promise<ReplayedRun> {
-  const { result, lines } = await observeRun(() => runTest(test), filter);
+  const { result, lines } = await observeRun(
+    () => runTest(test),
+    filter,
+    ({ status, message, anomaly }) =>
+      status === "passed" ? {} : { failure: { message, ...(anomaly && { anomaly }) } },
+  );
   return { lines, failure: result.status === "passed" ? undefined : result };
 }
 
@@ -105,7 +110,13 @@ async function replayGeneratedRun(
 ): Promise<ReplayedRun> {
   const checks = await loadChecks(test, slug);
   const check = checks[index] ?? checks[0];
-  const { result, lines } = await observeRun((trace) => execute(check, source, trace), filter);
+  const { result, lines } = await observeRun(
+    (trace) => execute(check, source, trace),
+    filter,
+    ({ failure, anomaly }) => ({
+      failure: failure && { message: failure.message, ...(anomaly && { anomaly }) },
+    }),
+  );
   return { lines, failure: result.failure };
 }
 
@@ -116,6 +127,7 @@ async function replayScenario(replayString: string, slug: string, filter: EventF
   const { result, lines } = await observeRun(
     (recorder) => run(scenario, submission, { ...options, recorder }),
     filter,
+    (result) => result,
   );
   const { failure, eventCount, virtualMs, hash, completed } = result;
   const counts = `${pluralize(eventCount, "event")}, ${pluralize(completed, "completed operation")}`;
@@ -158,7 +170,11 @@ async function planCounterexample(
   return async () => {
     if (!violation) return { lines: ["The model checker found no invariant violation."], failure };
     const options = (await findExploration(name, slug)).options(await importSubmission(slug));
-    const { lines } = await observeRun((trace) => violation.record(trace, options), filter);
+    const { lines } = await observeRun(
+      (trace) => violation.record(trace, options),
+      filter,
+      () => ({ failure: violation }),
+    );
     return { lines, failure };
   };
 }

@@ -4,12 +4,13 @@ import { render } from "preact";
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { EventExcerpt, EventList, findKeyTarget } from "#drawing/event-list.tsx";
 import { Inspector } from "#drawing/inspector.tsx";
-import { Player } from "#drawing/player/player.tsx";
+import { RunDebugger, useEventIndexes } from "#drawing/run-debugger.tsx";
 import type { Scene } from "#drawing/scene.ts";
-import type { ViewerData } from "#engine/replay/viewer-data.ts";
+import { chooseOpeningEvent, type ViewerData } from "#engine/replay/viewer-data.ts";
 import { pluralize } from "#lib/text";
 import { listRecordedLines, type TraceLine } from "#lib/trace";
 import { ClientHistory } from "./client-history.tsx";
+import { ExecutedLines } from "./executed-lines.tsx";
 import { FailureHeader } from "./failure-header.tsx";
 
 /** Renders the viewer into the page. */
@@ -25,9 +26,11 @@ function Viewer({ data, scene }: { data: ViewerData; scene: Scene | undefined })
     const lines = listRecordedLines(recording);
     return { lines, shown: lines.map(({ number }) => number), keyEvents: new Set(data.keyEvents) };
   }, []);
-  const [current, setCurrent] = useState(
-    shown.find((number) => number === data.cause?.event) ?? shown.at(-1) ?? 0,
-  );
+  const indexes = useEventIndexes(recording);
+  const [current, setCurrent] = useState(() => {
+    const opening = chooseOpeningEvent(data);
+    return shown.includes(opening) ? opening : (shown.at(-1) ?? 0);
+  });
   // A plain effect runs after the first paint, and would miss a key that is pressed right away.
   useLayoutEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => handleKey(event, lines, setCurrent);
@@ -41,11 +44,7 @@ function Viewer({ data, scene }: { data: ViewerData; scene: Scene | undefined })
     <main class="viewer">
       <FailureHeader data={data} />
       <div class="panes">
-        <Player
-          {...{ recording, scene, shown, title }}
-          event={current}
-          onKeyframe={(_, mainEvent) => setCurrent(mainEvent?.number ?? current)}
-        />
+        <RunDebugger {...{ recording, scene, title, current }} sources={data.sources} onSelect={setCurrent} />
         <section class="pane" aria-label="Event list">
           <EventList {...{ lines, current, keyEvents }} onSelect={setCurrent} />
           <p class="shortcuts">
@@ -54,6 +53,11 @@ function Viewer({ data, scene }: { data: ViewerData; scene: Scene | undefined })
           </p>
         </section>
         <section class="pane details" aria-label="Selected event" tabindex={0}>
+          <ExecutedLines
+            recording={recording}
+            sources={data.sources ?? {}}
+            index={indexes.get(current) ?? -1}
+          />
           <Inspector {...{ recording, current }} onSelect={setCurrent} />
         </section>
       </div>

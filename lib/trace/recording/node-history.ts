@@ -39,8 +39,11 @@ export interface FieldValues extends FieldPlace {
   readonly isChanged: boolean;
   /** Whether a crash could lose the value on the disk, because it hasn't been synced. */
   readonly isUnsynced: boolean;
-  /** Whether it is in memory, and no handler of the run changes it after the node has started. */
-  readonly isConstant: boolean;
+  /**
+   * Whether it is an object that the node starts with and never changes, such as its configuration. A number or an empty table that
+   * never changes is no setting, because the bug may be that it should have.
+   */
+  readonly isSetting: boolean;
 }
 
 /** Objects inside the node are split into their fields down to this depth. */
@@ -69,8 +72,13 @@ export class NodeHistory {
     return this.transitions.findLast((transition) => transition.index <= index);
   }
 
-  /** Lists the node's fields around a transition: those that it changed, then the others that ever change, and then the constants. */
-  listFields({ before, after }: Pick<NodeTransition, "before" | "after">): FieldValues[] {
+  /**
+   * Lists the node's fields around a transition. Those that it changed come first, then those that its code names, and then the
+   * others, with the settings last.
+   *
+   * @param code The text of the statements that the handler ran, if it is known.
+   */
+  listFields({ before, after }: Pick<NodeTransition, "before" | "after">, code = ""): FieldValues[] {
     const keys = new Set([before, after].flatMap(({ written }) => Object.keys(written.records)));
     const hasLog = [before, after].some(({ written }) => written.log.length > 0);
     const places: FieldPlace[] = [
@@ -79,7 +87,12 @@ export class NodeHistory {
       ...[...keys].map((key) => ({ where: "record", path: [key] }) as const),
     ];
     const fields = places.map((place) => this.#readField(place, before, after));
-    const rank = ({ isChanged, isConstant }: FieldValues) => (isConstant ? 2 : isChanged ? 0 : 1);
+    const names = new Set([...code.matchAll(/\.#?([\w$]+)/g)].map(([, name]) => name));
+    const rank = ({ isChanged, isSetting, where, path }: FieldValues) => {
+      if (isSetting) return 3;
+      if (isChanged) return 0;
+      return names.has(where === "memory" ? path.at(-1) : "disk") ? 1 : 2;
+    };
     return fields.sort((a, b) => rank(a) - rank(b));
   }
 
@@ -104,7 +117,8 @@ export class NodeHistory {
       ...{ where, path, name: nameField({ where, path }), before, after },
       isChanged: !areEqual(before, after),
       isUnsynced: !areEqual(after, read(last.memory, last.durable)),
-      isConstant: where === "memory" && !this.#changingPaths.has(JSON.stringify(path)),
+      isSetting:
+        where === "memory" && isFull(after ?? before) && !this.#changingPaths.has(JSON.stringify(path)),
     };
   }
 
@@ -137,6 +151,7 @@ export class NodeHistory {
   }
 }
 
+const isFull = (value: unknown) => isContainer(value) && Object.keys(value).length > 0;
 const isStart = ({ kind }: RecordedEvent) => kind === "start" || kind === "restart";
 
 function listTransitions(events: Recording["events"], node: string): NodeTransition[] {

@@ -1,5 +1,6 @@
 import { formatReplay, parseReplay, type RunResult, run, type Scenario } from "#lib/nemesis";
 import { type Failure, MisuseError } from "#lib/sim";
+import { findDecisiveRow } from "../decisive-row.ts";
 import { Trace } from "../trace.ts";
 import { listEvents } from "./recorded-events.ts";
 import type { RecordedActor, RecordedEvent, Recording } from "./recording.ts";
@@ -51,7 +52,14 @@ export function recordRun<Impl>(scenario: Scenario<Impl>, impl: Impl, options: R
  * const recording = buildRecording(trace, run(scenario, impl, { seed: 41, recorder: trace }));
  */
 export function buildRecording(trace: Trace, options: RecordingOptions = {}): Recording {
-  const events = listEvents(trace);
+  const witnesses = new Set(options.failure?.operations);
+  const proof = options.history?.operations.filter(({ id }) => witnesses.has(id)) ?? [];
+  const hasFailed =
+    options.failure !== undefined || (trace.length > 0 && trace.row(trace.length - 1).kind === "violation");
+  const events = listEvents(
+    trace,
+    hasFailed ? findDecisiveRow(trace, options.failure ?? {}, proof) : undefined,
+  );
   const actors = listActors(events, options.nodes ?? [...trace.nodes]);
   const endMs = Math.max(options.virtualMs ?? 0, trace.endMs, events.at(-1)?.ms ?? 0);
   const lastNumber = events.reduce((max, { number = 0 }) => Math.max(max, number), 0);
@@ -65,7 +73,6 @@ export function buildRecording(trace: Trace, options: RecordingOptions = {}): Re
       note: options.failure.message,
     });
   const failure = describeFailure(events, actors, options);
-  const witnesses = new Set(options.failure?.operations);
   return {
     ...(options.replay !== undefined && { replay: options.replay }),
     ...(trace.takeover !== undefined && { takeover: trace.takeover }),

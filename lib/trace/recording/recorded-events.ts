@@ -1,4 +1,5 @@
 import type { Annotation } from "#lib/sim";
+import type { DecisiveRow } from "../decisive-row.ts";
 import { listLineRows } from "../lines.ts";
 import type { Trace, TraceRow } from "../trace.ts";
 import { type JsonChange, listChanges } from "./json-changes.ts";
@@ -7,7 +8,7 @@ import type { DiskContents, RecordedEvent } from "./recording.ts";
 type DraftEvent = { -readonly [Field in keyof RecordedEvent]: RecordedEvent[Field] };
 
 /** Merges a trace's rows, annotations and state changes into one list of events. */
-export function listEvents(trace: Trace): RecordedEvent[] {
+export function listEvents(trace: Trace, decisive: DecisiveRow | undefined): RecordedEvent[] {
   const list = new EventList(trace);
   let next = 0;
   for (let row = 0; row <= trace.length; row++) {
@@ -16,6 +17,8 @@ export function listEvents(trace: Trace): RecordedEvent[] {
     if (row < trace.length) list.addRow(trace.row(row));
   }
   addStates(trace, (row) => list.findByRow(row));
+  const marked = decisive && list.findByRow(decisive.row);
+  if (marked) marked.decisive = decisive.reason;
   return list.events;
 }
 

@@ -1,6 +1,7 @@
 import type { Operation } from "#lib/history";
 import type { InjectedFault } from "#lib/nemesis";
 import type { ComponentEvent, EffectSource, Failure, RowDetail, RowKind, Rule } from "#lib/sim";
+import type { DecisiveReason } from "../decisive-row.ts";
 import type { InterruptedHandler } from "../effect-sources.ts";
 import type { ExecutedCode } from "../executed-code.ts";
 import type { JsonChange } from "./json-changes.ts";
@@ -87,6 +88,8 @@ export interface RecordedEvent {
   readonly printed?: readonly string[];
   /** The code that the handler ran, if it was compiled for a replay and didn't run in a sandbox. */
   readonly executed?: ExecutedCode;
+  /** Marks the one handler or send of a failing run from which to start looking for the bug. */
+  readonly decisive?: DecisiveReason;
   /** The disk after a crash in which unsynced writes survived. Otherwise the disk follows from the writes and syncs. */
   readonly disk?: DiskContents;
   /** The statement of the learner's code that requested this effect, if the code was compiled for a replay. */

@@ -31,6 +31,7 @@ export function filterRecording(
 /**
  * Trims a recording to what is needed to draw the events with the given numbers. It ends with the last of them, and
  * omits routine traffic between them, such as heartbeats. Every node's memory and disk at those events stay the same.
+ * The lines that the handlers executed are left out.
  */
 export function trimRecording(recording: Recording, numbers: ReadonlySet<number>): Recording {
   const { events: all, failure, ...rest } = recording;
@@ -39,13 +40,17 @@ export function trimRecording(recording: Recording, numbers: ReadonlySet<number>
     (event) => isShown(event) || (isEffect(event) && isShown(all[event.cause ?? -1])),
   );
   const routine = findRoutineEvents(all.slice(0, end + 1), isShown);
-  const events = deferMemoryChanges(all.slice(0, end + 1), routine);
+  const isFailing = all.slice(0, end + 1).some(({ kind }) => kind === "violation");
+  const drawn = all
+    .slice(0, end + 1)
+    .map(({ executed: _, decisive, ...event }) => (decisive && isFailing ? { ...event, decisive } : event));
+  const events = deferMemoryChanges(drawn, routine);
   const endMs = events.at(-1)?.ms ?? 0;
   const trimmed = filterRecording(
     { ...rest, events, endMs, faults: [], operations: trimOperations(recording.operations, endMs) },
     (event, i) => isShown(event) || !routine.has(isEffect(event) ? (event.cause ?? -1) : i),
   );
-  return failure && events.some(({ kind }) => kind === "violation") ? { ...trimmed, failure } : trimmed;
+  return failure && isFailing ? { ...trimmed, failure } : trimmed;
 }
 
 /** Returns whether a handler caused this event directly, as opposed to through the network or a timer. */

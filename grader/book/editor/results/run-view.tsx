@@ -1,16 +1,16 @@
 import type { ComponentChildren } from "preact";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { keepFitted } from "#book/figures/fit-figure.ts";
 import { EventList } from "#drawing/event-list.tsx";
 import { findScene } from "#drawing/find-scene.ts";
-import { EventOutput, Inspector } from "#drawing/inspector.tsx";
-import { Player, type ShownFrame } from "#drawing/player/player.tsx";
+import { Inspector } from "#drawing/inspector.tsx";
+import { RunDebugger, useEventIndexes } from "#drawing/run-debugger.tsx";
 import type { Scene } from "#drawing/scene.ts";
 import { canTakeOver } from "#engine/replay/takeover/original-moves.ts";
-import type { RunViewerData } from "#engine/replay/viewer-data.ts";
+import { chooseOpeningEvent, type RunViewerData } from "#engine/replay/viewer-data.ts";
 import type { FailureCause } from "#engine/runner/worker/journal.ts";
 import { pluralize } from "#lib/text";
-import { isEffect, listRecordedLines, type RecordedEvent } from "#lib/trace";
+import { listRecordedLines, type RecordedEvent } from "#lib/trace";
 import type { LineMark } from "../keyframe-marks.ts";
 import type { FileContents } from "../storage/file-storage.ts";
 import type { WorkspaceFiles } from "../storage/workspace-files.ts";
@@ -37,7 +37,7 @@ interface RunViewProps {
   readonly cause?: FailureCause | undefined;
   /** @default "Failing run" */
   readonly title?: string;
-  /** The number of the event to open on. @default the cause, or else the player's choice */
+  /** The number of the event to open on. @default that of the cause, or else of the decisive handler */
   readonly event?: number | undefined;
   readonly replacedLayers?: readonly string[] | undefined;
 }
@@ -54,7 +54,7 @@ export function useScene(slug: string): { readonly scene: Scene | undefined } | 
   return loaded;
 }
 
-/** Plays a failing run on the chapter's scene, and reports each keyframe to the editor. It never starts automatically. */
+/** Steps through a failing run, and reports each event to the editor. */
 export function RunView({
   run,
   texts,
@@ -66,53 +66,43 @@ export function RunView({
 }: RunViewProps) {
   const { recording } = run;
   const loaded = useScene(link.workspace.slug);
-  const [requested, request] = useState(event ?? run.cause?.event);
-  const [frame, onFrame] = useState<ShownFrame>();
-  const current = frame?.number ?? 0;
-  const [handlers, setHandlers] = useState<readonly RecordedEvent[]>([]);
-  const [inspected, setInspected] = useState<{ readonly id: string }>();
-  const onInspect = (id: string) => setInspected({ id });
+  const indexes = useEventIndexes(recording);
+  const opening = useMemo(() => event ?? chooseOpeningEvent(run), [run]);
+  const [selected, onSelect] = useState(opening);
+  const current = indexes.has(selected) ? selected : opening;
+  const mainEvent = recording.events[indexes.get(current) ?? -1];
   const isInitial = useRef(true);
+  // The diagnosis may find the cause while the reader is already looking at the run.
+  useLayoutEffect(() => onSelect(opening), [opening]);
+  useLayoutEffect(() => {
+    link.onKeyframe({
+      recording,
+      mainEvent,
+      texts,
+      cause,
+      isInitial: isInitial.current && current === opening,
+    });
+    isInitial.current &&= current === opening;
+  }, [mainEvent, cause]);
   useEffect(() => () => link.onKeyframe(undefined), []);
-  const onKeyframe = (events: readonly RecordedEvent[], mainEvent: RecordedEvent | undefined) => {
-    link.onKeyframe({ recording, mainEvent, events, texts, cause, isInitial: isInitial.current });
-    isInitial.current = false;
-    const toHandler = (event: RecordedEvent) =>
-      (isEffect(event) && recording.events[event.cause ?? -1]) || event;
-    setHandlers([...new Set([...events.map(toHandler), ...events])]);
-    request(undefined);
-  };
   if (!loaded) return null;
+  const takeover = (
+    <TakeoverButton
+      {...{ recording, link, replacedLayers }}
+      keyframe={mainEvent ? [mainEvent] : []}
+      instead={run.simulatedRun}
+    />
+  );
   return (
     <div class="run">
-      <div class="run-bar">
-        <CurrentCode link={link} />
-        <TakeoverButton
-          {...{ recording, link, replacedLayers }}
-          keyframe={handlers}
-          instead={run.simulatedRun}
-        />
-      </div>
-      <FittedToPane>
-        <Player
-          title={title}
-          {...{ recording, onKeyframe, onFrame, onInspect }}
-          scene={loaded.scene}
-          event={requested}
-          autoplay={false}
-          isDetailed
-        >
-          <EventOutput events={handlers} />
-        </Player>
-      </FittedToPane>
-      <RunDetails {...{ run, current, inspected }} onSelect={request}>
-        <Inspector
-          {...{ recording, current }}
-          pinned={inspected?.id}
-          getState={frame?.getState}
-          onSelect={request}
-        />
-      </RunDetails>
+      <CurrentCode link={link} />
+      <RunDebugger
+        {...{ recording, title, current, onSelect }}
+        scene={loaded.scene}
+        sources={texts}
+        controls={takeover}
+      />
+      <RunDetails {...{ run, current, onSelect }} />
     </div>
   );
 }
@@ -151,33 +141,20 @@ export function TakeoverButton({ recording, keyframe, instead, link, replacedLay
 interface RunDetailsProps {
   readonly run: RunViewerData;
   readonly current: number;
-  /** The actor that the reader clicked last. Each click creates a new object. */
-  readonly inspected: { readonly id: string } | undefined;
-  readonly children: ComponentChildren;
   onSelect(event: number): void;
 }
 
-function RunDetails({ run, current, inspected, children, onSelect }: RunDetailsProps) {
+function RunDetails({ run, current, onSelect }: RunDetailsProps) {
   const [isOpen, setOpen] = useState(false);
-  const details = useRef<HTMLDetailsElement>(null);
-  useEffect(() => setOpen(inspected !== undefined), [inspected]);
-  useEffect(() => {
-    if (inspected) details.current?.querySelector(".node-state")?.scrollIntoView({ block: "nearest" });
-  }, [inspected, isOpen]);
   const [lines, keyEvents] = useMemo(
     () => [isOpen ? listRecordedLines(run.recording) : [], new Set(run.keyEvents)] as const,
     [run, isOpen],
   );
   return (
-    <details
-      class="run-details"
-      ref={details}
-      open={isOpen}
-      onToggle={({ currentTarget }) => setOpen(currentTarget.open)}
-    >
-      <summary>Every event, and the state of each node</summary>
+    <details class="run-details" open={isOpen} onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+      <summary>Every event, and the details of this one</summary>
       {isOpen && <EventList {...{ lines, current, keyEvents, onSelect }} />}
-      {isOpen && children}
+      {isOpen && <Inspector recording={run.recording} {...{ current, onSelect }} />}
       {run.faults.length > 0 && (
         <>
           <h4>{pluralize(run.faults.length, "injected fault")}</h4>

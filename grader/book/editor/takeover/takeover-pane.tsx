@@ -100,7 +100,7 @@ function toShownKeyframe(position: TakeoverPosition, texts: FileContents): Shown
     events.find(({ interrupted }) => interrupted) ??
     handled.find(({ kind }) => kind === "send") ??
     handled[0];
-  return { recording, mainEvent, events, texts, isInitial: false, cause: undefined };
+  return { recording, mainEvent, texts, isInitial: false, cause: undefined };
 }
 
 interface OutcomeProps {

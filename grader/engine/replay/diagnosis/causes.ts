@@ -126,7 +126,6 @@ export function findForbiddenSend(code: CodeMap, trace: Trace): ShownCause | und
     reason,
     label: `sent the ${type} that the test rejected`,
     isConfirmed: false,
-    event,
   };
   return { cause, rows: [row.number] };
 }

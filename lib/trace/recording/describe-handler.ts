@@ -1,0 +1,99 @@
+/* Says in words what one handler received and did. The book, the viewer and the terminal all use these sentences. */
+import { joinWords, pluralize } from "#lib/text";
+import { formatMessage } from "../format-value.ts";
+import { formatEffect } from "../lines.ts";
+import type { RecordedEvent, Recording } from "./recording.ts";
+import { isEffect } from "./trim-recording.ts";
+
+/** One thing that a handler did, as in "sends", a message, and "to n2 and n3". */
+export interface HandlerAction {
+  readonly verb: string;
+  /** The message, the timer or the write, which is best shown as code. */
+  readonly value: string;
+  readonly rest: string;
+  /** Whether it is a message that the test rejected. */
+  readonly isRejected?: boolean;
+}
+
+/** A handler, or a crash, in words. */
+export interface HandlerAccount {
+  /** What started it, such as "n1 receives", a message, and "from n2". */
+  readonly trigger: HandlerAction;
+  /** Its effects in order. A message that goes to several nodes is listed once. */
+  readonly actions: readonly HandlerAction[];
+  /** What else the reader should know, such as why a run opens here. Each is a sentence. */
+  readonly remarks: readonly string[];
+}
+
+const maxValueLength = 90;
+/** The fields that are shown with a handler have what it wrote in full. */
+const maxWriteLength = 50;
+
+/** Describes the handler or the crash with this index in a recording. */
+export function describeHandler({ events }: Pick<Recording, "events">, index: number): HandlerAccount {
+  const event = events[index] as RecordedEvent;
+  const effects = events.filter((other) => other.cause === index && isEffect(other));
+  const crash = events.find(
+    ({ kind, cause, interrupted }) => kind === "crash" && cause === index && interrupted,
+  );
+  const skippedCount = crash?.interrupted?.skipped.length;
+  const hasThrown = event.executed?.hasThrown;
+  const decisive = event.decisive ?? effects.find((effect) => effect.decisive)?.decisive;
+  const remarks = [
+    hasThrown && "The handler didn't return, so none of its effects happened.",
+    !hasThrown &&
+      !crash &&
+      event.kind !== "crash" &&
+      effects.length === 0 &&
+      "It sends nothing, writes nothing, and sets no timer.",
+    skippedCount && `A crash then prevents its last ${pluralize(skippedCount, "effect")}.`,
+    !hasThrown && decisive === "violating" && "The test found the violation right after this.",
+    decisive === "related" && "The test notices the failure later. This is a good place to start looking.",
+  ];
+  return {
+    trigger: describeTrigger(events, event),
+    actions: groupEffects(effects).map(describeEffects),
+    remarks: remarks.filter((remark) => typeof remark === "string"),
+  };
+}
+
+function describeTrigger(events: Recording["events"], event: RecordedEvent): HandlerAction {
+  const { kind, actor, peer, payload, cause = -1, note } = event;
+  if (kind === "message")
+    return {
+      verb: `${actor} receives`,
+      value: formatMessage(events[cause]?.payload, maxValueLength),
+      rest: `from ${peer}`,
+    };
+  if (kind === "timer")
+    return { verb: `${actor}'s timer`, value: formatMessage(payload, maxValueLength), rest: "fires" };
+  return { verb: `${actor} ${kind === "crash" ? "crashes" : `${kind}s`}`, value: "", rest: note ?? "" };
+}
+
+/** Groups the consecutive sends of one message, and a write with the sync that follows it. */
+function groupEffects(effects: readonly RecordedEvent[]): [RecordedEvent, ...RecordedEvent[]][] {
+  const groups: [RecordedEvent, ...RecordedEvent[]][] = [];
+  const identify = ({ kind, payload, decisive }: RecordedEvent) => JSON.stringify([kind, payload, decisive]);
+  for (const effect of effects) {
+    const group = groups.at(-1);
+    const isRepeat = group && effect.kind === "send" && identify(group[0]) === identify(effect);
+    if (isRepeat || (effect.kind === "sync" && group?.at(-1)?.kind === "write")) group?.push(effect);
+    else if (effect.kind !== "log") groups.push([effect]);
+  }
+  return groups;
+}
+
+function describeEffects([effect, ...others]: readonly [RecordedEvent, ...RecordedEvent[]]): HandlerAction {
+  const { kind, payload, note, ms, dueMs = ms, decisive } = effect;
+  if (kind === "write" || kind === "sync") {
+    const [verb = "", ...words] = formatEffect({ kind, payload, note }).split(" ");
+    const text = words.join(" ");
+    const value = text.length > maxWriteLength ? `${text.slice(0, maxWriteLength - 1)}…` : text;
+    return { verb, value, rest: others.length > 0 ? "and syncs" : "" };
+  }
+  const value = formatMessage(payload, maxValueLength);
+  if (kind === "setTimer") return { verb: "sets the timer", value, rest: `for ${Math.round(dueMs - ms)} ms` };
+  if (kind === "cancelTimer") return { verb: "cancels the timer", value, rest: "" };
+  const receivers = joinWords([effect, ...others].map(({ peer = "" }) => peer));
+  return { verb: "sends", value, rest: `to ${receivers}`, isRejected: decisive === "rejected" };
+}
