@@ -5,7 +5,7 @@ import type { Browser, Page } from "playwright-core";
 import { expect, test } from "vitest";
 import type { ViewerData } from "#engine/replay/viewer-data.ts";
 import { pluralize } from "#lib/text";
-import { listRecordedLines } from "#lib/trace";
+import { findOpeningEvent, listRecordedLines } from "#lib/trace";
 import { listSeriousViolations } from "#support/test-accessibility.ts";
 import { browser, describeInBrowser } from "#support/test-browser.ts";
 import { createTestFolder } from "#support/test-folder.ts";
@@ -57,7 +57,7 @@ describeInBrowser("the trace viewer in a browser", () => {
 
   const getLastNumber = ({ recording }: ViewerData) => recording.events.at(-1)?.number ?? 0;
 
-  test("opens at the violation, with the faults, the replay command and the client history", async () => {
+  test("opens on the decisive handler, with the faults, the replay command and the client history", async () => {
     const data = await getSampleRun("done-twice");
     const { failure, replay, operations } = data.recording;
     const page = await open(data);
@@ -73,6 +73,8 @@ describeInBrowser("the trace viewer in a browser", () => {
       .poll(() => page.locator(".causes").innerText())
       .toContain(pluralize(data.faults.length, "injected fault"));
     await expect.poll(() => page.locator(".replay code").innerText()).toBe(`npm run replay ${replay}`);
+    await expectEvent(page, findOpeningEvent(data.recording) ?? 0);
+    await press(page, "End");
     await expectEvent(page, getLastNumber(data));
     await expect.poll(() => selectedRow(page).getAttribute("class")).toContain("violation");
     await expect.poll(() => page.locator(".history-bar").count()).toBe(operations.length);
@@ -96,7 +98,7 @@ describeInBrowser("the trace viewer in a browser", () => {
     const data = await getSampleRun("forgets-what-it-told");
     const page = await open(data);
     const last = getLastNumber(data);
-    await press(page, "ArrowLeft", "k", "k", "ArrowRight");
+    await press(page, "End", "ArrowLeft", "k", "k", "ArrowRight");
     await expectEvent(page, last - 2);
     await press(page, "Home", "ArrowLeft");
     await expectEvent(page, 1);
@@ -138,7 +140,7 @@ describeInBrowser("the trace viewer in a browser", () => {
     await expect
       .poll(() => inspector.innerText())
       .toMatch(/type: "Request".*writes .*server\.ts:12.*sends Done/s);
-    await expect.poll(() => inspector.locator(".node-state[open] .changed").count()).toBeGreaterThan(0);
+    await expect.poll(() => page.locator(".node-field.changed").count()).toBeGreaterThan(0);
     await page.getByRole("searchbox").fill("");
     const link = inspector.getByRole("button", { name: /^sent in/ });
     const sender = Number(/\d+/.exec(await link.innerText())?.[0]);

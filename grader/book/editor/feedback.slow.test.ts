@@ -246,7 +246,7 @@ describeBook("the editor's feedback", () => {
         .poll(() => page.locator("#results .printed pre").innerText())
         .toBe("handling a request\nhandling a request");
     }
-    await page.getByText("Every event, and the state of each node").click();
+    await page.getByText("Every event, and the details of this one").click();
     await selectEvent(/Add/);
     await page
       .locator(".inspector")
@@ -254,10 +254,14 @@ describeBook("the editor's feedback", () => {
       .first()
       .waitFor();
     await expect
-      .poll(() => page.locator(".inspector .event-output").innerText())
+      .poll(() => page.locator(".run .event-output").innerText())
       .toBe("s1 » handling a request");
-    await page.locator('.run [data-actor="s1"] .target').click();
-    await page.locator(".run .node-state", { hasText: "s1" }).first().waitFor();
+    // The editor shows the lines that ran, and a field leads to the events that changed it.
+    await page.locator(".ran-line", { hasText: "handling a request" }).waitFor();
+    await page.locator(".node-field.changed").getByRole("button", { name: "on disk, not synced" }).click();
+    await page.locator(".field-changes li", { hasText: "crash" }).getByRole("button").click();
+    await page.locator(".handler-summary", { hasText: "s1 crashes" }).waitFor();
+    await page.locator(".node-field.changed", { hasText: "lost" }).first().waitFor();
     await page.locator("#results").getByRole("link", { name: "invariant 2" }).first().click();
     await expect.poll(() => page.locator(":target").innerText()).toMatch(/^Durability/);
     await page.goBack();
@@ -295,11 +299,11 @@ describeBook("the editor's feedback", () => {
     await openChapter("01-first-node", { "server.ts": server });
     await grade("01.1");
     await selectFailure(page, /An acknowledged write survives/);
-    await page.getByText("Every event, and the state of each node").click();
+    await page.getByText("Every event, and the details of this one").click();
     await selectEvent(/Add/);
-    await page.locator(".inspector .event-output summary").click();
+    await page.locator(".run .event-output summary").click();
     await expect
-      .poll(() => page.locator(".inspector .event-output").innerText())
+      .poll(() => page.locator(".run .event-output").innerText())
       .toContain("Map { p4 => { yes: 7 } }");
     const [, number] = /Event (\d+)/.exec(await page.locator(".inspector h2").innerText()) ?? [];
     await page.locator(".run .player-transport").getByText(`event ${number}`, { exact: true }).waitFor();

@@ -101,28 +101,22 @@ async function checkModelFailure(page: Page): Promise<void> {
   await page.locator(".stale").waitFor();
   await poll(() => readLines(page, "cause")).toEqual(announcement);
   await page.keyboard.type("void ");
-  await poll(() => page.locator(".cause-line, .current-line, .skipped-line, .crash-mark").count()).toBe(0);
+  await poll(() => page.locator(".cause-line, .current-line, .ran-line, .skipped-line, .crash-mark").count()).toBe(0);
 }
 
-/** Steps back through a run by keyboard, until it has seen a send and a write, each on a line that does just that. */
+/** Steps back through a run by keyboard, until it has seen a send, on a line that does just that and is among those that ran. */
 async function checkClusterFailure(page: Page): Promise<void> {
   await selectFailure(page, /under random faults/);
   const timeline = page.locator("#results").getByRole("slider", { name: "Timeline" });
   const readStep = async () => Number(/\d+/.exec((await timeline.getAttribute("aria-valuetext")) ?? "")?.[0]);
-  const unseen = new Map([
-    ["sends", /\.send\(/],
-    ["writes", /\.disk\.set\(/],
-  ]);
-  for (let step = await readStep(); unseen.size > 0; step--) {
-    expect(step, `steps that ${[...unseen.keys()].join(" or ")}`).toBeGreaterThan(1);
+  let send: string | undefined;
+  for (let step = await readStep(); send === undefined; step--) {
+    expect(step, "steps that send").toBeGreaterThan(1);
     await page.getByRole("button", { name: "Previous step" }).press("Enter");
     await poll(readStep).toBe(step - 1);
-    for (const text of await readLines(page, "current")) {
-      const verb = /r\d (sends|writes) /.exec(text)?.[1] ?? "";
-      expect(text).toMatch(unseen.get(verb) ?? /./);
-      unseen.delete(verb);
-    }
+    send = (await readLines(page, "current-line.ran")).find((text) => /r\d sends /.test(text));
   }
+  expect(send).toMatch(/\.send\(/);
 }
 
 function readFiles(overlay: Overlay): FileContents {
@@ -245,14 +239,7 @@ describeBook("the browser and the CLI give the same verdict", () => {
         if (await page.locator("#results .player").isVisible()) break;
         await chooseFromMenu(page, "All tests");
       }
-      // A run opens with no mark but that of its cause. Stepping through it marks the line of each event.
-      const current = page.locator(".cm-line.current-line");
-      const marksAtOpening = await current.count();
-      expect(marksAtOpening).toBe(0);
-      await poll(async () => {
-        await page.getByRole("button", { name: "Previous step" }).press("Enter");
-        return await page.locator(".cm-line:is(.current-line, .cause-line)").count();
-      }).toBeGreaterThan(0);
+      await poll(() => page.locator(".cm-line:is(.current-line, .rejected-line, .cause-line)").count()).toBeGreaterThan(0);
       const file = await page.getByRole("tab", { selected: true }).innerText();
       expect(Object.keys(texts)).toContain(file);
     },

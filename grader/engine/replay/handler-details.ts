@@ -44,8 +44,10 @@ export function formatHandlerDetails(recording: Recording, index: number, openin
     ([file, lines]) => `${file}:${formatRanges(lines)}`,
   );
   return [
-    `${opening}: ${formatAction(trigger)}`,
-    ...[...actions.map(formatAction), ...remarks].map((text) => `  ${text}`),
+    `${opening}:`,
+    `  ${formatAction(trigger)}`,
+    ...actions.map((action) => `  ${action.isRejected ? "✗" : "→"} ${formatAction(action)}`),
+    ...remarks.map((text) => `  ${text}`),
     ...(recording.lacksMemory ? ["  This run is too long to record the nodes' memory."] : []),
     ...formatSection(`What changed on ${event.actor}:`, formatFields(changed, maxChangedFields)),
     ...formatSection(
