@@ -6,7 +6,7 @@ export function prefersReducedMotion(): boolean {
   return typeof matchMedia === "function" && matchMedia("(prefers-reduced-motion: reduce)").matches;
 }
 
-const minWidth = 160;
+const minDrawingWidth = 160;
 
 /** The width of a card until it has been measured, which in Node is never. */
 export const InitialWidth = createContext(1000);
@@ -15,7 +15,7 @@ export const InitialWidth = createContext(1000);
  * Tracks the width of the element that `ref` is attached to, and whether enough of it is on screen to animate it.
  * Drawings are laid out again for each width instead of being scaled, so that their text never shrinks.
  */
-export function useViewport(initialWidth?: number) {
+export function useViewport(initialWidth?: number, minWidth = minDrawingWidth) {
   const ref = useRef<HTMLDivElement>(null);
   const cardWidth = useContext(InitialWidth);
   const [width, setWidth] = useState(initialWidth ?? cardWidth);

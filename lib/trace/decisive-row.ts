@@ -52,6 +52,8 @@ class FailedRun {
   /** The cited messages, each as the row of its send. */
   readonly #cited: readonly { readonly send: TraceRow; readonly isMistake: boolean }[];
   readonly #isStall: boolean;
+  /** Whether the failure may be that something didn't happen. */
+  readonly #isAboutOmission: boolean;
 
   constructor(
     trace: Trace,
@@ -61,6 +63,7 @@ class FailedRun {
     this.#trace = trace;
     this.#operations = operations;
     this.#isStall = kind === "eventually";
+    this.#isAboutOmission = (anomaly?.rule.class ?? "progress") === "progress";
     this.#lines = buildLines(trace);
     this.#names = [...new Set([...(anomaly?.subjects ?? []), ...about, ...listOperationTopics(operations)])];
     this.#topics = new LineTopics(this.#lines, this.#names);
@@ -113,9 +116,13 @@ class FailedRun {
     for (const { kind, number, cause } of this.#handlers)
       if (kind === "timer" && related.has(cause)) related.add(number);
     const nodes = this.#names.filter((name) => this.#trace.nodes.has(name));
+    // A test can object only to what it sees, which is messages and the disk.
+    const effects = [...this.#trace.rows()].filter(({ kind }) => kind === "send" || kind === "write");
+    const acting = new Set(effects.map(({ cause }) => cause));
     const candidates = [
       ({ number }: TraceRow) => related.has(number),
       ({ actor }: TraceRow) => nodes.length === 0 || nodes.includes(actor),
+      ({ number }: TraceRow) => this.#isAboutOmission || acting.has(number),
     ].reduce((rows, isWanted) => (rows.some(isWanted) ? rows.filter(isWanted) : rows), this.#handlers);
     const handler = candidates.at(-1);
     if (!handler) return undefined;

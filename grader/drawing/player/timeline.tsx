@@ -18,12 +18,14 @@ interface TimelineProps {
 }
 
 const maxLanes = 9;
+/** Next to other controls, a timeline may get little room. */
+const minTimelineWidth = 60;
 
 /** Renders a lane for each actor on the network, with a slider on top that steps by keyboard and scrubs by pointer. */
 export function Timeline({ animation, time, keyframeIndex, onSeek, onMove }: TimelineProps) {
   // Until it is measured, the timeline assumes the room that player.css and the other controls usually leave it.
   const cardWidth = useContext(InitialWidth);
-  const { ref, width } = useViewport(cardWidth - (cardWidth < 860 ? 32 : 550));
+  const { ref, width } = useViewport(cardWidth - (cardWidth < 860 ? 32 : 550), minTimelineWidth);
   const lanes = useMemo(() => listLanes(animation), [animation]);
   const left = 12 + 7.2 * Math.min(8, Math.max(0, ...lanes.map((id) => id.length)));
   const length = Math.max(1, width - left - 8);
