@@ -44,7 +44,7 @@ interface NodeFieldsProps {
 export function NodeFields({ recording, node, index, sources, onSelect }: NodeFieldsProps) {
   const history = getNodeHistory(recording, node);
   const transition = history.findTransition(index);
-  const isOwnEvent = transition?.index === index && !transition.event.executed?.hasThrown;
+  const isOwnEvent = transition?.index === index && transition.event.decisive !== "threw";
   const fields = useMemo(() => {
     if (!transition) return [];
     const code = quoteExecutedCode(recording.events[index]?.executed, sources);
@@ -75,6 +75,12 @@ export function NodeFields({ recording, node, index, sources, onSelect }: NodeFi
       {field.name === openField && <FieldChanges {...{ recording, history, field, index, onSelect }} />}
     </div>
   );
+  if (recording.lacksMemory)
+    return (
+      <div class="node-fields">
+        <p>This run is too long to record the nodes’ fields.</p>
+      </div>
+    );
   return (
     <div class="node-fields" role="group" aria-label={`The fields and the disk of ${node}`}>
       <div class="node-field heading">
@@ -82,10 +88,7 @@ export function NodeFields({ recording, node, index, sources, onSelect }: NodeFi
         <span>{transition?.index === index ? "Before" : isDown ? "While it is down" : "Now"}</span>
         {isOwnEvent && <span>After</span>}
       </div>
-      {recording.lacksMemory && (
-        <p>This run is too long to record the nodes’ memory, so only the disk is shown.</p>
-      )}
-      {isOwnEvent && changedCount === 0 && !recording.lacksMemory && <p>Nothing changed.</p>}
+      {isOwnEvent && !fields.some(({ isChanged }) => isChanged) && <p>None of these changed.</p>}
       {present.filter(isInView).map(renderField)}
       {folded.length > 0 && (
         <button

@@ -1,5 +1,5 @@
 /* Finds the handler on which a failing run opens. A test often notices a failure several events after the one that caused it. */
-import { canonical, type Failure } from "#lib/sim";
+import { canonical, type Failure, simulatorAnomalies } from "#lib/sim";
 import { LineTopics } from "./line-topics.ts";
 import { buildLines, type EventLine } from "./lines.ts";
 import { hasHandler, type Trace, type TraceRow } from "./trace.ts";
@@ -15,10 +15,11 @@ import {
  * What is known about the event from which to start looking for a bug.
  *
  * - `"rejected"`: the test rejected this message.
- * - `"violating"`: a check failed on what this handler did, or the handler threw.
+ * - `"threw"`: this handler threw, or had to be stopped.
+ * - `"violating"`: a check failed right after this handler, or as this message arrived. It may have been about something else.
  * - `"related"`: of the handlers and messages that the failure is about, this is the last.
  */
-export type DecisiveReason = "rejected" | "violating" | "related";
+export type DecisiveReason = "rejected" | "threw" | "violating" | "related";
 
 /** A handler of a node under test, or a message that one sent. */
 export interface DecisiveRow {
@@ -52,6 +53,8 @@ class FailedRun {
   /** The cited messages, each as the row of its send. */
   readonly #cited: readonly { readonly send: TraceRow; readonly isMistake: boolean }[];
   readonly #isStall: boolean;
+  /** Whether the failure is an exception, as opposed to a check. */
+  readonly #isException: boolean;
   /** Whether the failure may be that something didn't happen. */
   readonly #isAboutOmission: boolean;
 
@@ -64,6 +67,8 @@ class FailedRun {
     this.#operations = operations;
     this.#isStall = kind === "eventually";
     this.#isAboutOmission = (anomaly?.rule.class ?? "progress") === "progress";
+    const { exception, misuse } = simulatorAnomalies;
+    this.#isException = [exception, misuse].some(({ rule }) => rule.id === anomaly?.rule.id);
     this.#lines = buildLines(trace);
     this.#names = [...new Set([...(anomaly?.subjects ?? []), ...about, ...listOperationTopics(operations)])];
     this.#topics = new LineTopics(this.#lines, this.#names);
@@ -75,8 +80,12 @@ class FailedRun {
   }
 
   findThrow(): DecisiveRow | undefined {
-    const last = this.#handlers.at(-1);
-    return last?.executed?.hasThrown ? { row: last.number, reason: "violating" } : undefined;
+    // A node that throws as it starts has no state yet, and so isn't known to be one.
+    const last = [...this.#trace.rows()].findLast(
+      ({ kind, actor }) => kind === "start" || (hasHandler(kind) && this.#trace.nodes.has(actor)),
+    );
+    const isUnfinished = last && last.effectCount === undefined && this.#isException;
+    return isUnfinished ? { row: last.number, reason: "threw" } : undefined;
   }
 
   /** Finds the message or the handler that a check objected to. */
@@ -87,7 +96,8 @@ class FailedRun {
     if (!violating) return undefined;
     if (this.#isHandler(violating)) return { row: violating.number, reason: "violating" };
     const send = this.#getSend(violating);
-    return this.#isOutput(send) ? { row: send.number, reason: "rejected" } : undefined;
+    const reason = violating.number === this.#trace.rejectedRow ? "rejected" : "violating";
+    return this.#isOutput(send) ? { row: send.number, reason } : undefined;
   }
 
   /** Finds the last reply among the operations that prove the failure or, if one got none, the last work on its request. */
@@ -147,9 +157,9 @@ class FailedRun {
     return row === undefined ? undefined : { row, reason: "related" };
   }
 
-  #isHandler({ kind, actor, executed }: TraceRow): boolean {
-    // A node that throws as it starts has no state yet, and so isn't known to be one.
-    return hasHandler(kind) && (this.#trace.nodes.has(actor) || (kind === "start" && executed !== undefined));
+  /** A test that connects several harnesses records a delivery for each send, whether or not it ever hands the message over. */
+  #isHandler({ actor, effectCount }: TraceRow): boolean {
+    return effectCount !== undefined && this.#trace.nodes.has(actor);
   }
 
   #isOutput({ kind, cause }: TraceRow): boolean {

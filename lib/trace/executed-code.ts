@@ -6,8 +6,6 @@ export interface ExecutedCode {
   readonly lines: { readonly [file: string]: readonly number[] };
   /** The last statement to start. One that came with the exercise counts only if none of the learner's own ran. */
   readonly last: SourceLine;
-  /** Set if the handler threw, or had to be stopped. Nothing is known about the state that it left. */
-  readonly hasThrown?: true;
 }
 
 /** A statement is rarely longer than this many lines. */
@@ -38,7 +36,6 @@ export function quoteExecutedCode(
 interface HandlerFrames {
   readonly frames: Set<string>;
   last: string;
-  hasReturned: boolean;
   summary?: ExecutedCode;
 }
 
@@ -58,17 +55,11 @@ export class StatementLog {
   add(frame: string): void {
     if (this.#row === undefined) return;
     if (!this.#current) {
-      this.#current = { frames: new Set(), last: frame, hasReturned: false };
+      this.#current = { frames: new Set(), last: frame };
       this.#handlers.set(this.#row, this.#current);
     }
     this.#current.frames.add(frame);
     if (!isSupplied(frame) || isSupplied(this.#current.last)) this.#current.last = frame;
-  }
-
-  /** Announces that the handler has returned. */
-  end(): void {
-    if (this.#current) this.#current.hasReturned = true;
-    this.begin(undefined);
   }
 
   get(row: number): ExecutedCode | undefined {
@@ -82,7 +73,7 @@ export class StatementLog {
 
 const isSupplied = (frame: string) => frame.startsWith(suppliedFrameMark);
 
-function summarize({ frames, last, hasReturned }: HandlerFrames): ExecutedCode {
+function summarize({ frames, last }: HandlerFrames): ExecutedCode {
   const files = new Map<string, Set<number>>();
   for (const { file, line } of [...frames].map(parseFrame))
     files.set(file, (files.get(file) ?? new Set<number>()).add(line));
@@ -90,6 +81,5 @@ function summarize({ frames, last, hasReturned }: HandlerFrames): ExecutedCode {
   return {
     lines: Object.fromEntries(lines),
     last: parseFrame(last),
-    ...(!hasReturned && { hasThrown: true }),
   };
 }

@@ -69,7 +69,7 @@ export { formatFieldChanges, formatFieldDiscrepancies } from "./memory-changes.t
 export { formatAccount, toFailureTrace } from "./narrator.ts";
 export { describeHandler, type HandlerAction } from "./recording/describe-handler.ts";
 export { type FieldDifference, listDifferences } from "./recording/differences.ts";
-export { findHandler, findOpeningEvent, isHandled } from "./recording/find-handler.ts";
+export { findHandler, findOpeningEvent } from "./recording/find-handler.ts";
 export { applyChanges, type JsonChange } from "./recording/json-changes.ts";
 export {
   type FieldValues,

@@ -47,6 +47,8 @@ export interface TraceRow {
   readonly components?: readonly ComponentEvent[] | undefined;
   /** The lines that the handler of this event printed to the console, if they were recorded. */
   readonly printed?: readonly string[] | undefined;
+  /** The number of effects that the handler of this event requested. It is absent unless a handler ran and returned. */
+  readonly effectCount?: number | undefined;
   /** The code that the handler of this event ran, if its statements were recorded. */
   readonly executed?: ExecutedCode | undefined;
   /** The node's clock at this event, unless it was exact. `errorMs` is positive if it was ahead. */
@@ -110,6 +112,8 @@ export class Trace implements Recorder {
   declare replay?: string;
   /** The replay string with which the run can be taken over, if it can be. */
   declare takeover?: string;
+  /** The row of a message that a test rejected as soon as it was sent, if one was. */
+  declare rejectedRow?: number;
   /** A scenario sets this if it can explain its own failures. */
   narrator: RunNarrator | undefined;
   #kind = new Uint8Array(1024);
@@ -127,6 +131,7 @@ export class Trace implements Recorder {
   readonly #names: string[] = [""];
   readonly #nameIds = new Map<string, number>([["", 0]]);
   readonly #effects = new EffectSources();
+  readonly #effectCounts = new Map<number, number>();
   readonly #statements = new StatementLog();
   #states: StateTracker | undefined;
 
@@ -184,14 +189,15 @@ export class Trace implements Recorder {
 
   /** Receives the effects of the event in `row`, which supply the `source` of the rows that follow. */
   effects(row: number, effects: readonly Effect[], appliedCount: number): void {
-    this.#statements.end();
+    this.#statements.begin(undefined);
+    this.#effectCounts.set(row, effects.length);
     if (effects.length === 0) this.rowsWithoutEffects.add(row);
     this.#effects.beginHandler(row, effects, appliedCount);
   }
 
   /** Records a node's state after the event in `row`, if `states` is on. `node` is undefined while the node is down. */
   state(row: number, actor: string, node: object | undefined, disk: DiskImage): void {
-    this.#statements.end();
+    this.#statements.begin(undefined);
     this.nodes.add(actor);
     const instance = node && (wrappedNodes.get(node) ?? node);
     if (instance) this.instances.set(actor, instance);
@@ -252,6 +258,7 @@ export class Trace implements Recorder {
       lostWrites: this.#lostWrites.get(number),
       components: this.#components.get(number),
       printed: this.#printed.get(number),
+      effectCount: this.#effectCounts.get(number),
       executed: this.#statements.get(number),
       clock: this.#clocks.get(number),
     };

@@ -18,10 +18,7 @@ const send = (to: string, source: EffectSource): Effect => ({
 const sync = (source: EffectSource): Effect => ({ effect: "sync", source });
 
 function describeMarks(events: readonly RecordedEvent[], index: number): string[] {
-  const marks = listKeyframeMarks(
-    { actors: [{ id: "c", kind: "server" }], events },
-    events[index] as RecordedEvent,
-  );
+  const marks = listKeyframeMarks({ events }, events[index] as RecordedEvent);
   return marks.map(({ line, kind, label }) => `${line} ${kind} ${label}`.trim());
 }
 
@@ -60,7 +57,7 @@ test("a handler, the delivery of its message and the violation all lead to the s
     source: at(3, 9),
   };
   const events: RecordedEvent[] = [
-    { ...common, kind: "timer", payload: "retry", executed },
+    { ...common, kind: "timer", payload: "retry", executed, effectCount: 2 },
     { ...common, kind: "setTimer", cause: 0, payload: "retry", source: at(1) },
     { ...sent, decisive: "related" },
     { ...common, kind: "message", actor: "p1", cause: 2 },
@@ -74,7 +71,7 @@ test("a handler, the delivery of its message and the violation all lead to the s
 });
 
 test("a handler that does nothing is marked where it stopped", () => {
-  expect(describeMarks([{ ...common, kind: "timer", executed }], 0)).toEqual([
+  expect(describeMarks([{ ...common, kind: "timer", executed, effectCount: 0 }], 0)).toEqual([
     "9 current the last statement that ran",
     ...ran,
   ]);

@@ -19,10 +19,8 @@ export interface LineMark extends SourceLine {
   readonly label: string;
 }
 
-type MarkedRun = Pick<Recording, "actors" | "events">;
-
 /** Returns the marks for an event, most important first, and then one for each line that its handler ran. */
-export function listKeyframeMarks(run: MarkedRun, event: RecordedEvent): LineMark[] {
+export function listKeyframeMarks(run: Pick<Recording, "events">, event: RecordedEvent): LineMark[] {
   if (event.interrupted) return markCrash(event.actor, event.interrupted.applied, event.interrupted.skipped);
   const index = findHandler(run, run.events.indexOf(event));
   const handler = run.events[index ?? -1];
@@ -54,9 +52,9 @@ function markEffect(effect: RecordedEvent, { file, line, callers }: EffectSource
 }
 
 /** A handler that sent and wrote nothing has often returned early, so the place at which it stopped says the most. */
-function markEnd({ executed }: RecordedEvent): LineMark[] {
+function markEnd({ executed, decisive }: RecordedEvent): LineMark[] {
   if (!executed) return [];
-  const label = executed.hasThrown ? "the handler stopped here" : "the last statement that ran";
+  const label = decisive === "threw" ? "the handler stopped here" : "the last statement that ran";
   return [{ ...executed.last, kind: "current", label }];
 }
 

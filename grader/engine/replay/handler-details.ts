@@ -31,7 +31,9 @@ export function formatHandlerDetails(recording: Recording, index: number, openin
   const code = quoteExecutedCode(event.executed, listExecutedSources(recording));
   const history = getNodeHistory(recording, event.actor);
   const transition = history.findTransition(index);
-  const fields = transition ? history.listFields(transition, code).filter(({ isSetting }) => !isSetting) : [];
+  const all = transition && !recording.lacksMemory ? history.listFields(transition, code) : [];
+  const fields = all.filter(({ isSetting }) => !isSetting);
+  const settings = all.flatMap(({ isSetting, name }) => (isSetting ? `${name}, which never changes` : []));
   const changed = fields.filter(({ isChanged }) => isChanged);
   const unchanged = fields.filter(({ isChanged }) => !isChanged);
   const formatFields = (some: readonly FieldValues[], maxCount: number) => [
@@ -48,12 +50,12 @@ export function formatHandlerDetails(recording: Recording, index: number, openin
     `  ${formatAction(trigger)}`,
     ...actions.map((action) => `  ${action.isRejected ? "✗" : "→"} ${formatAction(action)}`),
     ...remarks.map((text) => `  ${text}`),
-    ...(recording.lacksMemory ? ["  This run is too long to record the nodes' memory."] : []),
+    ...(recording.lacksMemory ? ["  This run is too long to record the nodes' fields."] : []),
     ...formatSection(`What changed on ${event.actor}:`, formatFields(changed, maxChangedFields)),
-    ...formatSection(
-      changed.length > 0 ? "What else it holds:" : `What ${event.actor} holds:`,
-      formatFields(unchanged, maxUnchangedFields),
-    ),
+    ...formatSection(changed.length > 0 ? "What else it holds:" : `What ${event.actor} holds:`, [
+      ...formatFields(unchanged, maxUnchangedFields),
+      ...settings,
+    ]),
     ...formatSection("The lines that ran:", ran),
   ];
 }

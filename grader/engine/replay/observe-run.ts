@@ -16,7 +16,7 @@ import {
   formatMessage,
   formatSource,
   formatTraceLines,
-  isHandled,
+  hasHandler,
   listLineRows,
   type Recording,
   type RecordingOptions,
@@ -205,9 +205,9 @@ class HandlerLog implements HandlerObserver {
   #isSimulating = false;
   readonly #startedNodes = new Set<string>();
   readonly #log: CallLog;
-  /** Records the latest run of harnesses. `#lineNumbers` has the printed number of each of its handlers and crashes. */
+  /** Records the latest run of harnesses. `#lineNumbers` has the printed number of each of its handlers and crashes, by row. */
   #harnesses = new TestRecorder(0, new Trace({ states: true }));
-  #lineNumbers: number[] = [];
+  #lineNumbers = new Map<number, number>();
   #handlerCount = 0;
   #current: { readonly node: string; readonly line: number } | undefined;
 
@@ -239,9 +239,11 @@ class HandlerLog implements HandlerObserver {
   buildRecording(options: RecordingOptions): Recording {
     const recording = buildRecording(this.recordedTrace, options);
     if (this.trace.length > 0) return recording;
-    const numbers = [...this.#lineNumbers];
+    // These kinds of rows and of events correspond one to one.
+    const isListed = ({ kind }: { kind: string }) => hasHandler(kind) || kind === "crash";
+    const rows = [...this.recordedTrace.rows()].filter(isListed).reverse();
     const events = recording.events.map(({ number: _, ...event }) => {
-      const number = isHandled(recording, event) || event.kind === "crash" ? numbers.shift() : undefined;
+      const number = isListed(event) ? this.#lineNumbers.get(rows.pop()?.number ?? -1) : undefined;
       return number === undefined ? event : { ...event, number };
     });
     return { ...recording, events };
@@ -251,7 +253,8 @@ class HandlerLog implements HandlerObserver {
   #record(line: number, addEvent: (recorder: TestRecorder) => void): void {
     const { length } = this.#harnesses.trace;
     addEvent(this.#harnesses);
-    if (this.#harnesses.trace.length > length) this.#lineNumbers.push(line + 1);
+    if (this.#harnesses.trace.length > length)
+      this.#lineNumbers.set(this.#harnesses.trace.length - 1, line + 1);
   }
 
   /** The index of the line of the handler that is running. */
@@ -270,7 +273,7 @@ class HandlerLog implements HandlerObserver {
       this.runStarts.set(line, event.node);
       this.#startedNodes.clear();
       this.#harnesses = new TestRecorder(0, new Trace({ states: true }));
-      this.#lineNumbers = [];
+      this.#lineNumbers = new Map();
       this.#handlerCount = 0;
     }
     if (event.kind === "start") this.#startedNodes.add(event.node);

@@ -49,6 +49,7 @@ export class NodeRecorder {
 
   /** Records that the contract forbids the message that was sent last. */
   addViolation(message: string): void {
+    this.#trace.rejectedRow = this.#trace.length - 1;
     this.#trace.add("violation", this.#getNowMs(), "", this.#trace.length - 1, undefined, undefined, message);
   }
 

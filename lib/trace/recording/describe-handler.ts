@@ -1,5 +1,6 @@
 /* Says in words what one handler received and did. The book, the viewer and the terminal all use these sentences. */
 import { joinWords, pluralize } from "#lib/text";
+import type { DecisiveReason } from "../decisive-row.ts";
 import { formatMessage } from "../format-value.ts";
 import { formatEffect } from "../lines.ts";
 import type { RecordedEvent, Recording } from "./recording.ts";
@@ -33,28 +34,44 @@ const maxWriteLength = 50;
 export function describeHandler({ events }: Pick<Recording, "events">, index: number): HandlerAccount {
   const event = events[index] as RecordedEvent;
   const effects = events.filter((other) => other.cause === index && isEffect(other));
-  const crash = events.find(
-    ({ kind, cause, interrupted }) => kind === "crash" && cause === index && interrupted,
-  );
-  const skippedCount = crash?.interrupted?.skipped.length;
-  const hasThrown = event.executed?.hasThrown;
-  const decisive = event.decisive ?? effects.find((effect) => effect.decisive)?.decisive;
-  const remarks = [
-    hasThrown && "The handler didn't return, so none of its effects happened.",
-    !hasThrown &&
-      !crash &&
-      event.kind !== "crash" &&
-      effects.length === 0 &&
-      "It sends nothing, writes nothing, and sets no timer.",
-    skippedCount && `A crash then prevents its last ${pluralize(skippedCount, "effect")}.`,
-    !hasThrown && decisive === "violating" && "The test found the violation right after this.",
-    decisive === "related" && "The test notices the failure later. This is a good place to start looking.",
-  ];
   return {
+    remarks: listRemarks(events, index, effects),
     trigger: describeTrigger(events, event),
     actions: groupEffects(effects).map(describeEffects),
-    remarks: remarks.filter((remark) => typeof remark === "string"),
   };
+}
+
+const openingRemarks: { readonly [Reason in DecisiveReason]?: string } = {
+  threw: "The handler didn't return, so none of its effects happened.",
+  violating: "The test notices the failure right after this.",
+  related: "The test notices the failure later. This is a good place to start looking.",
+};
+
+function listRemarks(
+  events: Recording["events"],
+  index: number,
+  effects: readonly RecordedEvent[],
+): string[] {
+  const {
+    actor,
+    effectCount,
+    decisive = effects.find((effect) => effect.decisive)?.decisive,
+  } = events[index] as RecordedEvent;
+  const next = events.find(
+    (other, i) =>
+      i > index && other.actor === actor && (other.kind === "crash" || other.effectCount !== undefined),
+  );
+  const skippedCount = effectCount === undefined ? 0 : (next?.interrupted?.skipped.length ?? 0);
+  // A test records nothing after the message that it rejects, and the model checker records no timers.
+  const unrecordedCount = (effectCount ?? 0) - effects.length - skippedCount;
+  const remarks = [
+    effectCount === 0 && "It sends nothing, writes nothing, and sets no timer.",
+    skippedCount > 0 && `A crash prevents ${skippedCount} of its ${pluralize(effectCount ?? 0, "effect")}.`,
+    unrecordedCount > 0 &&
+      `It also asks for ${pluralize(unrecordedCount, "effect")} that this run doesn't show.`,
+    decisive && openingRemarks[decisive],
+  ];
+  return remarks.filter((remark) => typeof remark === "string");
 }
 
 function describeTrigger(events: Recording["events"], event: RecordedEvent): HandlerAction {

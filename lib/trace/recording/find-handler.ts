@@ -1,18 +1,8 @@
 /* Relates the events of a recording to the handlers of its servers. */
-import { hasHandler } from "../trace.ts";
-import type { RecordedEvent, Recording } from "./recording.ts";
+import type { Recording } from "./recording.ts";
 import { isEffect } from "./trim-recording.ts";
 
-type Run = Pick<Recording, "actors" | "events">;
-
-/** Returns whether a server ran a handler in this event. */
-export function isHandled({ actors }: Run, event: RecordedEvent | undefined): boolean {
-  return (
-    event !== undefined &&
-    hasHandler(event.kind) &&
-    actors.some(({ id, kind }) => id === event.actor && kind === "server")
-  );
-}
+type Run = Pick<Recording, "events">;
 
 /**
  * Returns the index of the handler or the crash that an event belongs to. An effect belongs to its handler, and so does a message
@@ -21,7 +11,7 @@ export function isHandled({ actors }: Run, event: RecordedEvent | undefined): bo
 export function findHandler(run: Run, index: number): number | undefined {
   const event = run.events[index];
   if (!event) return undefined;
-  if (isHandled(run, event) || event.kind === "crash") return index;
+  if (event.effectCount !== undefined || event.decisive === "threw" || event.kind === "crash") return index;
   if (event.kind === "violation")
     return findHandler(
       run,

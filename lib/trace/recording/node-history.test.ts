@@ -9,9 +9,10 @@ import { buildRecording, type RecordingOptions } from "./record.ts";
 
 type Message = { type: "Put" | "Ok"; key: string };
 
-/** Keeps its state in one object, as many designs do, and never uses `seen`. */
+/** Keeps its state in one object, as many designs do, and never uses `seen` or `leader`. */
 class Store implements Node<Message> {
   readonly config = { retryMs: 50 };
+  leader: string | undefined = undefined;
   readonly state = { count: 0, pending: new Map<string, number>(), seen: new Set<string>() };
 
   onMessage(ctx: Context<Message>, from: NodeId, { key }: Message): void {
@@ -43,6 +44,7 @@ describe("a node's history", () => {
       ["state.pending", { a: 1 }, { a: 1, b: 2 }],
       ['disk["b"]', undefined, 2],
       ["state.seen", [], []],
+      ["leader", undefined, undefined],
       ['disk["a"]', 1, 1],
       ["config", { retryMs: 50 }, { retryMs: 50 }],
     ]);
@@ -54,7 +56,7 @@ describe("a node's history", () => {
     const listEvents = (index: number) =>
       history.listChanges(fields[index]!).map(({ transition }) => transition.event.number ?? "start");
     expect(listEvents(0)).toEqual(["start", 1, 2]);
-    expect(listEvents(4)).toEqual([1]);
+    expect(listEvents(5)).toEqual([1]);
   });
 });
 
@@ -100,4 +102,19 @@ describe("a failing run opens", () => {
   test("on the handler of a cited request that got no reply", () => {
     expect(open(["a", "silent", "c"], { citations: [{ type: "Put", key: "silent" }] }).number).toBe(2);
   });
+});
+
+test("a handler's remarks account for the effects that a crash prevented, or that weren't recorded", () => {
+  const listRemarks = (effectCount: number, appliedCount: number) => {
+    const trace = new Trace();
+    const row = trace.add("timer", 0, "n1", -1);
+    trace.nodes.add("n1");
+    trace.effects(row, Array(effectCount).fill({ effect: "sync" }), appliedCount);
+    // A harness doesn't give its crash a cause.
+    trace.add("crash", 0, "n1", -1);
+    return describeHandler(buildRecording(trace), 0).remarks;
+  };
+  expect(listRemarks(0, 0)).toEqual(["It sends nothing, writes nothing, and sets no timer."]);
+  expect(listRemarks(2, 0)).toEqual(["A crash prevents 2 of its 2 effects."]);
+  expect(listRemarks(1, 1)).toEqual(["It also asks for 1 effect that this run doesn't show."]);
 });

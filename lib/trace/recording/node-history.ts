@@ -1,4 +1,5 @@
 /* Follows a node's own fields and disk through a recording. It assumes nothing about how the node is designed. */
+import type { DiskWrite } from "#lib/sim";
 import { hasHandler } from "../trace.ts";
 import { isContainer } from "../truncate.ts";
 import { areEqual, formatPathStep, readOwn } from "./differences.ts";
@@ -21,6 +22,8 @@ export interface NodeTransition {
   readonly before: NodeContents;
   /** What the node holds after the effects that were applied. */
   readonly after: NodeContents;
+  /** The keys of the records that it set or deleted. */
+  readonly writtenKeys: Set<string>;
 }
 
 /** A field in memory, a record on the disk, or the disk's log. */
@@ -40,7 +43,7 @@ export interface FieldValues extends FieldPlace {
   /** Whether a crash could lose the value on the disk, because it hasn't been synced. */
   readonly isUnsynced: boolean;
   /**
-   * Whether it is an object that the node starts with and never changes, such as its configuration. A number or an empty table that
+   * Whether it is an object that is the same after every start and never changes, such as its configuration. A number or an empty table that
    * never changes is no setting, because the bug may be that it should have.
    */
   readonly isSetting: boolean;
@@ -53,12 +56,14 @@ const maxDepth = 4;
 export class NodeHistory {
   /** The node's handlers and crashes, in order. */
   readonly transitions: readonly NodeTransition[];
+  readonly #starts: readonly NodeTransition[];
   readonly #fields: readonly (readonly string[])[];
   /** The paths in memory that handlers change after a start, as JSON, with all of their prefixes. */
   readonly #changingPaths = new Set<string>();
 
   constructor({ events }: Recording, node: string) {
     this.transitions = listTransitions(events, node);
+    this.#starts = this.transitions.filter(({ event }) => isStart(event) && event.decisive !== "threw");
     for (const { event } of this.transitions) {
       for (const [path] of isStart(event) ? [] : (event.memory ?? []))
         for (let length = 1; length <= Math.min(path.length, maxDepth); length++)
@@ -100,7 +105,10 @@ export class NodeHistory {
   listChanges(place: FieldPlace): (FieldValues & { readonly transition: NodeTransition })[] {
     const part = place.where === "memory" ? "memory" : "written";
     return this.transitions.flatMap((transition) => {
-      const { before, after } = transition;
+      const { before, after, event, writtenKeys } = transition;
+      // Reading a record assembles that version of the whole disk.
+      if (place.where === "record" && event.kind !== "crash" && !writtenKeys.has(place.path[0] ?? ""))
+        return [];
       const field = before[part] === after[part] ? undefined : this.#readField(place, before, after);
       return field?.isChanged ? [{ ...field, transition }] : [];
     });
@@ -117,9 +125,16 @@ export class NodeHistory {
       ...{ where, path, name: nameField({ where, path }), before, after },
       isChanged: !areEqual(before, after),
       isUnsynced: !areEqual(after, read(last.memory, last.durable)),
-      isSetting:
-        where === "memory" && isFull(after ?? before) && !this.#changingPaths.has(JSON.stringify(path)),
+      isSetting: where === "memory" && this.#isSetting(path),
     };
+  }
+
+  #isSetting(path: readonly string[]): boolean {
+    if (this.#changingPaths.has(JSON.stringify(path))) return false;
+    const [first, ...later] = this.#starts.map(({ after }) => path.reduce<unknown>(readOwn, after.memory));
+    return (
+      isContainer(first) && Object.keys(first).length > 0 && later.every((value) => areEqual(value, first))
+    );
   }
 
   /** Lists the paths of the fields in an object. Many designs keep all their state in one object, which is split in turn. */
@@ -128,6 +143,8 @@ export class NodeHistory {
       this.transitions.map(({ after }) => path.reduce<unknown>(readOwn, after.memory)),
     );
     const names = new Set([...versions].flatMap((value) => (isContainer(value) ? Object.keys(value) : [])));
+    for (const { event } of path.length === 0 ? this.#starts : [])
+      for (const [[name]] of event.memory ?? []) names.add(String(name));
     return [...names].flatMap((name) => {
       const field = [...path, name];
       return field.length < maxDepth && this.#isStructure(field) ? this.#splitObject(field) : [field];
@@ -138,7 +155,7 @@ export class NodeHistory {
   #isStructure(path: readonly string[]): boolean {
     if (!this.#changingPaths.has(JSON.stringify(path))) return false;
     const running = this.transitions.filter(
-      ({ event }) => event.kind !== "crash" && !event.executed?.hasThrown,
+      ({ event }) => event.kind !== "crash" && event.decisive !== "threw",
     );
     const [first, ...others] = new Set(
       running.map(({ after }) => path.reduce<unknown>(readOwn, after.memory)),
@@ -151,7 +168,6 @@ export class NodeHistory {
   }
 }
 
-const isFull = (value: unknown) => isContainer(value) && Object.keys(value).length > 0;
 const isStart = ({ kind }: RecordedEvent) => kind === "start" || kind === "restart";
 
 function listTransitions(events: Recording["events"], node: string): NodeTransition[] {
@@ -161,14 +177,21 @@ function listTransitions(events: Recording["events"], node: string): NodeTransit
   for (const [index, event] of events.entries()) {
     if (event.actor !== node || event.kind === "lost") continue;
     if (hasHandler(event.kind) || event.kind === "crash")
-      transitions.push({ index, event, before: contents, after: contents });
+      transitions.push({ index, event, before: contents, after: contents, writtenKeys: new Set() });
     disk.apply(event);
     const memory = event.kind === "crash" ? {} : applyChanges(contents.memory, event.memory ?? []);
     contents = { memory, written: disk.written, durable: disk.durable };
     const latest = transitions.at(-1);
     if (latest) latest.after = contents;
+    if (event.kind === "write")
+      for (const key of listKeys(event.payload as DiskWrite)) latest?.writtenKeys.add(key);
   }
   return transitions;
+}
+
+function listKeys(change: DiskWrite): readonly string[] {
+  if (change.write === "set") return Object.keys(change.records);
+  return change.write === "delete" ? [...change.records, ...Object.keys(change.set ?? {})] : [];
 }
 
 /** Returns a log's entries by their indexes, which don't start at 0 once its head has been dropped. */

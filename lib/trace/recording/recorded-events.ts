@@ -58,6 +58,7 @@ class EventList {
       source,
       interrupted,
       printed: rest.printed,
+      effectCount: this.#nodes.has(actor) ? rest.effectCount : undefined,
       // A test may call the submission's functions while a peer that it plays receives a message.
       executed: this.#nodes.has(actor) || kind === "start" ? rest.executed : undefined,
       components: rest.components?.map((event) =>
@@ -115,7 +116,9 @@ function addStates(trace: Trace, findEvent: (row: number) => DraftEvent | undefi
     if (event?.kind === "crash") {
       if (where === "disk" && states[i + 1]?.row !== row) event.disk = toDiskContents(node.disk);
     } else if (event && where === "memory") {
-      const changes: JsonChange[] = listChanges(before, after, [field.replace(/^#/, "")]);
+      const path = [field.replace(/^#/, "")];
+      // A field that is never assigned may be the bug, so its name is kept.
+      const changes: JsonChange[] = value === "(undefined)" ? [[path]] : listChanges(before, after, path);
       if (changes.length > 0) event.memory = [...(event.memory ?? []), ...changes];
     }
   }

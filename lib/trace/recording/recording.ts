@@ -79,13 +79,15 @@ export interface RecordedEvent {
   readonly links?: readonly (readonly [from: string, to: string])[];
   /**
    * The changes that the whole handler made to the server's fields. Maps appear as objects, sets as arrays, and private
-   * fields without their `#`. A crash clears the memory without listing changes.
+   * fields without their `#`. One that starts out undefined is listed as removed. A crash clears the memory without listing changes.
    */
   readonly memory?: readonly JsonChange[];
   /** What the server's components received and emitted. A message to or from another server has only its `type`. */
   readonly components?: readonly ComponentEvent[];
   /** The lines that the handler printed to the console. */
   readonly printed?: readonly string[];
+  /** The number of effects that the handler requested. It is absent unless a handler ran and returned. */
+  readonly effectCount?: number;
   /** The code that the handler ran, if it was compiled for a replay and didn't run in a sandbox. */
   readonly executed?: ExecutedCode;
   /** Marks the one handler or send of a failing run from which to start looking for the bug. */

@@ -31,7 +31,7 @@ export function filterRecording(
 /**
  * Trims a recording to what is needed to draw the events with the given numbers. It ends with the last of them, and
  * omits routine traffic between them, such as heartbeats. Every node's memory and disk at those events stay the same.
- * The lines that the handlers executed are left out.
+ * What only a debugger needs, such as the lines that the handlers executed, is left out.
  */
 export function trimRecording(recording: Recording, numbers: ReadonlySet<number>): Recording {
   const { events: all, failure, ...rest } = recording;
@@ -43,7 +43,9 @@ export function trimRecording(recording: Recording, numbers: ReadonlySet<number>
   const isFailing = all.slice(0, end + 1).some(({ kind }) => kind === "violation");
   const drawn = all
     .slice(0, end + 1)
-    .map(({ executed: _, decisive, ...event }) => (decisive && isFailing ? { ...event, decisive } : event));
+    .map(({ executed: _executed, effectCount: _effectCount, decisive, ...event }) =>
+      decisive && isFailing ? { ...event, decisive } : event,
+    );
   const events = deferMemoryChanges(drawn, routine);
   const endMs = events.at(-1)?.ms ?? 0;
   const trimmed = filterRecording(
