@@ -6,6 +6,7 @@ import { posix } from "node:path";
 import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
 import { listLayerSlugs, toLayerFiles } from "#engine/course/layers.ts";
 import { folders } from "#engine/course/paths.ts";
+import { foldFileName } from "#support/fold-file-name.ts";
 import { decodeText } from "#support/text-file.ts";
 import { hashStub, releasedStubs } from "./released-stubs.ts";
 
@@ -66,16 +67,20 @@ export const ungradedFileName = /^protocol\.ts$|\.(d|test)\.ts$/i;
 export const packAdvice = "Create the archive with `npm run pack`.";
 
 const misnamedSource = /\.([cm]?js|[cm]ts|[jt]sx|ts\.(bak|orig))$/i;
-const toolFolders = new Set(["node_modules", ".git", "__MACOSX", folders.state]);
+const toolFolders = new Set(["node_modules", ".git", "__macosx", folders.state]);
 const courseFolders = new Set<string>([folders.grader, folders.lib, folders.chapters]);
 
 /** Returns true for a path that a tool created, and that never holds a student's code. */
 export const isToolPath = (path: string) =>
-  path.split("/").some((name) => toolFolders.has(name) || name.startsWith("._"));
+  foldFileName(path)
+    .split("/")
+    .some((name) => toolFolders.has(name) || name.startsWith("._"));
 
 /** Returns true if the path may be a source file. Notepad appends ".txt" unless it is told not to. */
-export const isSourcePath = (path: string) =>
-  /\.ts(\.txt)?$/i.test(path) && !isToolPath(path) && !ungradedFileName.test(posix.basename(path));
+export function isSourcePath(path: string): boolean {
+  const name = foldFileName(posix.basename(path));
+  return /\.ts(\.txt)?$/.test(name) && !ungradedFileName.test(name) && !isToolPath(path);
+}
 
 /** Reads the stubs of all chapters, because a loose file may belong to one that isn't being graded. */
 export function readChapterCatalog(root: string, chapters: readonly string[]): ChapterCatalog {
@@ -143,7 +148,7 @@ const looseRank = 3;
 
 /** Ranks the place of a file as the home of a chapter's work, from 0 for the best. Returns Infinity if it can't be. */
 export function rankLocation(path: string, chapter: string, { stubs }: ChapterCatalog): number {
-  const parents = path.toLowerCase().split("/").slice(0, -1);
+  const parents = foldFileName(path).split("/").slice(0, -1);
   const [folder = "", above] = parents.toReversed();
   if (folder === chapter && above === folders.exercises) return 0;
   if (parents.some((name) => courseFolders.has(name))) return Infinity;
@@ -153,11 +158,8 @@ export function rankLocation(path: string, chapter: string, { stubs }: ChapterCa
 
 /** Returns true if `file` is called `name`, apart from case, ".txt", and the "-1" or " (1)" of a repeated upload. */
 export function isNamedLike({ path }: Pick<UploadedFile, "path">, name: string): boolean {
-  const actual = posix
-    .basename(path)
-    .toLowerCase()
-    .replace(/\.txt$/, "");
-  return [actual, actual.replace(/(-\d+| ?\(\d+\))\.ts$/, ".ts")].includes(name.toLowerCase());
+  const actual = foldFileName(posix.basename(path)).replace(/\.txt$/, "");
+  return [actual, actual.replace(/(-\d+| ?\(\d+\))\.ts$/, ".ts")].includes(foldFileName(name));
 }
 
 const getFolder = ({ label }: UploadedFile) => posix.dirname(label);

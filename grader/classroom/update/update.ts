@@ -5,6 +5,7 @@ import { writeBackup } from "#engine/course/backups.ts";
 import { handoutManifestFile } from "#engine/course/chapters.ts";
 import { folders } from "#engine/course/paths.ts";
 import { writeFileAtomic } from "#support/files.ts";
+import { foldFileName } from "#support/fold-file-name.ts";
 import { GitRepository } from "../handout/git.ts";
 import type { FileTree } from "../handout/manifest.ts";
 import { type FileHashes, hashFiles } from "../handout/manifest.ts";
@@ -156,7 +157,7 @@ async function writeJournal(
  * leave after it. Only a file that is in the way of another, as A.ts is of a.ts on Windows, is removed first.
  */
 function orderChanges(changes: UpdatePlan["changes"]): [path: string, content: Buffer | undefined][] {
-  const toKey = (path: string) => `${path.toLowerCase()}/`;
+  const toKey = (path: string) => `${foldFileName(path)}/`;
   const written = [...changes.keys()].filter((path) => changes.get(path)).map(toKey);
   const rank = (path: string) => {
     if (changes.get(path)) return path === `${folders.grader}/cli.mjs` ? 2 : 1;

@@ -99,7 +99,12 @@ test.each([
   "exercises/../outside.ts",
   "exercises/90-counter/..\\..\\outside.ts",
   "exercises/90-counter/Protocol.ts.",
+  "exercises/90-counter/protocol.tſ",
   "exercises/90-counter/package.json",
+  "exercises/90-counter/package.jſon",
+  "exercises/90-counter/tsconﬁg.json",
+  "exercises/90-counter/com¹.ts",
+  "exercises/node_moduleſ/vitest/index.js",
   "exercises/90-counter/.git/config",
   "exercises/90-counter/add.ts:stream",
   "exercises/node_modules/vitest/index.js",
@@ -110,10 +115,10 @@ test.each([
   expect(existsSync(join(target, path))).toBe(false);
 });
 
-test("takes the exercise, of two files whose names differ only in case", () => {
-  expect(unpack(zip({ "exercises/90-counter/Add.ts": "// other", [add]: "// new" }))).toContain(
-    "Left out exercises/90-counter/Add.ts",
-  );
+test.each(["Add.ts", "add.tſ", "ad\u034fd.ts"])("never takes %s for add.ts, or beside it", (name) => {
+  const other = `exercises/90-counter/${name}`;
+  expect(() => unpack(zip({ [other]: "// other" }))).toThrow(`differs from ${add} only in case`);
+  expect(unpack(zip({ [other]: "// other", [add]: "// new" }))).toContain(`Left out ${other}`);
   expect(read(add)).toBe("// new");
 });
 

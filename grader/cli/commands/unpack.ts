@@ -4,8 +4,9 @@ import { addWorkProgress } from "#book/server/saved-progress.ts";
 import { parseArchivedProgress } from "#book/server/work-progress.ts";
 import { replaceFiles } from "#engine/course/backups.ts";
 import { listChapters } from "#engine/course/chapters.ts";
-import { chaptersRoot } from "#engine/course/paths.ts";
-import { unpackWork } from "#engine/course/work-archive.ts";
+import { listFiles } from "#engine/course/list-files.ts";
+import { chaptersRoot, folders } from "#engine/course/paths.ts";
+import { describeNameClash, unpackWork } from "#engine/course/work-archive.ts";
 import { pluralize } from "#lib/text";
 import { displayPath, isFolder } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
@@ -33,7 +34,12 @@ export function unpackArchive(root: string, archivePath: string): string[] {
       `There is no file ${name}. Give the path of the .zip archive, without extracting it.`,
     );
   const { files, progress, skipped } = unpackWork(name, readFileSync(archivePath), listChapters(root));
-  for (const path of files.keys()) assertWritable(root, path);
+  const existing = listFiles(root, folders.exercises);
+  for (const path of files.keys()) {
+    assertWritable(root, path);
+    const clash = describeNameClash(path, existing);
+    if (clash) throw new UsageError(`Nothing was unpacked, because ${clash}`);
+  }
   const read = (path: string) => (existsSync(join(root, path)) ? readTextFile(join(root, path)) : undefined);
   const changes = new Map(
     [...files].filter(([path, text]) => text !== read(path) && !isUntouchedStub(root, path, text)),

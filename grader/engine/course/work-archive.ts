@@ -4,6 +4,7 @@
  */
 
 import { gzipSync, strFromU8, strToU8, unzipSync, zipSync } from "fflate";
+import { foldFileName } from "#support/fold-file-name.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { partNumbering } from "./releases/renumbering.ts";
 
@@ -33,17 +34,31 @@ export function findPathProblem(path: string): string | undefined {
   const isPortable = (name: string) =>
     /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_ .,()+-]{0,120}(?<![ .])$/u.test(name) &&
     !(name in Object.prototype) &&
-    !/^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i.test(name);
+    !/^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/.test(foldFileName(name));
   if (names[0] !== "exercises" || names.length < 2) return "it isn't in exercises/";
   if (!names.every(isPortable)) return "its name is hidden, or doesn't work on every system";
   // This keeps a file from ever having the name of a folder.
   if (names.some((name, i) => name.includes(".") !== (i === names.length - 1)))
     return "a file's name must have an extension, and a folder's must not";
+  const folded = foldFileName(path);
   // The book's server and the build tools load these files themselves, outside any sandbox.
-  if (/^exercises\/\d\d-[^/]+\/protocol\.ts$/i.test(path)) return "the course supplies that file";
-  if (/\/(node_modules|package\.json|[jt]sconfig\.json)(\/|$)/i.test(path))
+  if (/^exercises\/\d\d-[^/]+\/protocol\.ts$/.test(folded)) return "the course supplies that file";
+  if (/\/(node_modules|package\.json|[jt]sconfig\.json)(\/|$)/.test(folded))
     return "it would configure the course's tools";
   return undefined;
+}
+
+/**
+ * Says that a file from an archive has another spelling of an existing file's path, or returns undefined if it doesn't.
+ * Such a file would replace the other on Windows and macOS, but not elsewhere.
+ */
+export function describeNameClash(path: string, existing: readonly string[]): string | undefined {
+  const key = foldFileName(path);
+  const similar = existing.filter((other) => foldFileName(other) === key);
+  // Some file systems list a name with its accents encoded differently than it was written.
+  if (similar.length === 0 || similar.some((other) => other.normalize() === path.normalize()))
+    return undefined;
+  return `${path} differs from ${similar[0]} only in case. Rename it.`;
 }
 
 /** Decodes UTF-8 or marked UTF-16, with LF line endings. Returns undefined if the bytes aren't such text. */
@@ -88,8 +103,12 @@ export function unpackWork(
   const { [progressPath]: progressBytes, ...entries } = unzip(name, bytes);
   const taken = new Set<string>();
   // Of two names that Windows and macOS can't tell apart, the one in lowercase comes first, since an exercise's is.
-  for (const [path, content] of Object.entries(entries).sort(([a], [b]) => a.localeCompare(b, "en"))) {
-    const key = path.normalize().toLowerCase();
+  const isFolded = (path: string) => Number(path === foldFileName(path));
+  const sorted = Object.entries(entries).sort(
+    ([a], [b]) => isFolded(b) - isFolded(a) || a.localeCompare(b, "en"),
+  );
+  for (const [path, content] of sorted) {
+    const key = foldFileName(path);
     const clash = taken.has(key) ? "another file's name differs only in case" : undefined;
     taken.add(key);
     const [, chapter] = /^exercises\/(\d\d-[^/]+)\//.exec(path) ?? [];

@@ -20,6 +20,7 @@ import {
 } from "#book/server/work-progress.ts";
 import {
   decodeWorkFile,
+  describeNameClash,
   findPathProblem,
   formatArchiveName,
   maxArchiveFiles,
@@ -89,17 +90,17 @@ export async function importWork({ slug }: WorkspaceFiles, uploads: readonly Fil
 async function planImport(slug: string, uploads: readonly File[]) {
   const { files, skipped, progress } = await readUploads(slug, uploads);
   // Whatever the browser holds must fit into the next export, along with the files that the reader has yet to edit.
-  if (new Set([...readBrowserFiles().keys(), ...files.keys()]).size > maxArchiveFiles / 2)
+  const saved = [...readBrowserFiles().keys()];
+  if (new Set([...saved, ...files.keys()]).size > maxArchiveFiles / 2)
     throw new Error(`The book can hold at most ${maxArchiveFiles / 2} files.`);
-  const changes = [];
+  const changes: { workspace: WorkspaceFiles; file: string; text: string; path: string }[] = [];
   let length = JSON.stringify(progress ?? {}).length;
   for (const [path, text] of files) {
     const [, folder = "", file = ""] = /^exercises\/(?:([^/]+)\/)?(.*)$/.exec(path) ?? [];
     const workspace = await WorkspaceFiles.open(folder);
-    const similar = workspace.files.find(
-      (name) => name !== file && name.toLowerCase() === file.toLowerCase(),
-    );
-    if (similar) throw new Error(`${path} differs from ${similar} only in case. Rename it.`);
+    const siblings = [...workspace.files, "index.ts"].map((name) => `exercises/${folder}/${name}`);
+    const clash = describeNameClash(path, [...saved, ...siblings, ...changes.map((change) => change.path)]);
+    if (clash) throw new Error(clash);
     // An untouched stub is nobody's work, and must not replace any.
     if (text === workspace.stub(file) || text === workspace.text(file)) continue;
     changes.push({ workspace, file, text, path });
