@@ -23,7 +23,7 @@ test("every solution implements its protocol's Exercise", () =>
         work satisfies Exercise;`;
       writeFileSync(join(folder, `${slug}.mts`), text);
     }
-    const config = { extends: join(projectRoot, "tsconfig.json"), include: ["*.mts"] };
+    const config = { extends: solutionPath(projectRoot, "tsconfig.json"), include: ["*.mts"] };
     writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
     expectNoTypeErrors(folder);
   }));

@@ -5,7 +5,7 @@ import type { Overlay } from "#engine/compiler/overlay.ts";
 import { getOnlyPart } from "#engine/compiler/targets.ts";
 import { typeCheck } from "#engine/compiler/type-check.ts";
 import { loadRubric } from "#engine/course/chapters.ts";
-import { folders, solutionPath, statePath } from "#engine/course/paths.ts";
+import { folders, projectRoot, solutionPath, statePath } from "#engine/course/paths.ts";
 import { listPartFiles, type PartRubric } from "#engine/course/rubric.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
 import type { Grader } from "#engine/runner/grader.ts";
@@ -62,7 +62,9 @@ async function testMutant(
   const overlay = writeMutant(grader.root, slug, mutant);
   const isOwn = (part: PartRubric) => listPartFiles(part).includes(mutant.file);
   if (await isKilled(grader, slug, parts.filter(isOwn), overlay)) return "suites";
-  if ((await withTempFolder((folder) => typeCheck(grader.root, overlay, folder))).length > 0) return "types";
+  const config = solutionPath(projectRoot, "tsconfig.json");
+  const errors = await withTempFolder((folder) => typeCheck(grader.root, overlay, folder, config));
+  if (errors.length > 0) return "types";
   const others = parts.filter((part) => !isOwn(part));
   return (await isKilled(grader, slug, others, overlay)) ? "suites" : "survived";
 }

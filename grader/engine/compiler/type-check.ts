@@ -18,10 +18,20 @@ export interface TypeDiagnostic {
   readonly message: string;
 }
 
-/** Runs tsc on a submission, and returns the errors in its files. A temporary tsconfig.json is written to `folder`. */
-export async function typeCheck(root: string, overlay: Overlay, folder: string): Promise<TypeDiagnostic[]> {
+/**
+ * Runs tsc on a submission, and returns the errors in its files. A temporary tsconfig.json is written to `folder`.
+ *
+ * @param base The path of the tsconfig.json whose options apply, if not the learner's.
+ */
+export async function typeCheck(
+  root: string,
+  overlay: Overlay,
+  folder: string,
+  base?: string,
+): Promise<TypeDiagnostic[]> {
   const files = listOverlayFiles(overlay).flatMap((file) => findFile(overlay, file) ?? []);
-  writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(buildTypeConfig(root, overlay, files)));
+  const config = { ...buildTypeConfig(root, overlay, files), ...(base && { extends: base }) };
+  writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
   return parseDiagnostics(await runTsc(folder), folder, files);
 }
 

@@ -20,7 +20,7 @@ import { hasLoadError } from "./failures.ts";
 import type { LearnerProgress } from "./learner-progress.ts";
 import { formatPartList } from "./path-text.ts";
 import { anyStepNotice, findLinkedStep } from "./step-progress.ts";
-import { listDueParts, listTypeErrors, type TerminalContext } from "./terminal.ts";
+import { listDueParts, type TerminalContext } from "./terminal.ts";
 
 type ContextLookup = (slug: string) => TerminalContext;
 
@@ -166,13 +166,11 @@ function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: Termi
     return `${mustFixTypes ? "fix the type errors, and then " : ""}${describeUnwritten(part)}`;
   }
   if (hasLoadError(part)) return "fix the error above. The tests that need this code can't run until then.";
-  if (listTypeErrors(verdict).length > 0)
-    return "fix the type errors first, because the mistakes behind them often fail tests.";
   const hasHint = context.isOwnSubmission && context.hintsLeft(part) > 0;
   const warning = verdict.warnings?.find((found) => listPartFiles(rubric).includes(basename(found.file)));
   const step = warning
     ? `start with the warning about ${warning.file}:${warning.line}`
-    : describeFix(part, file, context);
+    : describeFix(verdict, part, file, context);
   return `${step}${hasHint ? `, or get a hint: npm run hint ${rubric.part}` : "."}`;
 }
 
@@ -183,8 +181,16 @@ function describeUnwritten({ rubric, progress, tests }: PartVerdict): string {
   return `replace the call of todo("${todo}")${where ? `, at ${where}` : ""}.`;
 }
 
-/** Says where to look for the bug. It names a line to fix only if a change there was confirmed on the part's tests. */
-function describeFix(part: PartVerdict, ownFiles: string, context: TerminalContext): string {
+/**
+ * Says where to look for the bug. It names a line to fix only if a change there was confirmed on the part's tests.
+ * A type error may be harmless, so it leads only if it is on the line where the run failed, or nothing else is known.
+ */
+function describeFix(
+  verdict: ChapterVerdict,
+  part: PartVerdict,
+  ownFiles: string,
+  context: TerminalContext,
+): string {
   const { cause, thrownAt: [thrown] = [] } = findPrimaryFailure(part)?.outcome ?? {};
   const { part: name, spreads } = part.rubric;
   const step = getStepNumber(findCurrentStep(part)?.heading ?? "");
@@ -194,6 +200,10 @@ function describeFix(part: PartVerdict, ownFiles: string, context: TerminalConte
   const known = cause?.caller ?? cause ?? thrown;
   const location = known && `${displayPath(join(context.folder, known.file))}:${known.line}`;
   if (cause?.isConfirmed) return `fix ${name} at ${location}`;
+  const typeError = [...part.typeErrors, ...verdict.typeErrors]
+    .map((error) => /^.+?:\d+(?= )/.exec(error)?.[0])
+    .find((place) => location === undefined || place === location);
+  if (typeError) return `start with the type error at ${typeError}`;
   if (location) return `work back from ${location} to the bug in ${name}`;
   // The first suspect is often only a caller of the faulty code, so its file would mislead.
   return `fix ${name} in ${ownFiles}${spreads ? " or a related file" : ""}`;

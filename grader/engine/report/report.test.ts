@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
 import { type Rubric, splitPoints } from "../course/rubric.ts";
-import { scoreChapter, scorePart } from "../runner/score.ts";
+import { type ChapterVerdict, scoreChapter, scorePart } from "../runner/score.ts";
 import type { TestOutcome } from "../runner/worker/journal.ts";
 import { buildReport } from "./json.ts";
 import { formatNextStep } from "./next-step.ts";
@@ -124,6 +124,21 @@ test("a suspect is never shown unasked, and neither is its file", () => {
   const verdict = buildVerdict({ ...allTests(passed), one: { ...violated, suspects: [cause] } });
   expect(formatChapter(verdict, context).join("\n")).not.toContain("carry");
   expect(formatNextStep([verdict], () => context)).toBe("Next: fix 90.1 in exercises/90-counter/add.ts.");
+});
+
+test("a type error is the next step only if nothing better is known", () => {
+  const advise = (found: Partial<TestOutcome>, line: number, more: Partial<ChapterVerdict> = {}) => {
+    const verdict = buildVerdict({ ...allTests(passed), one: { ...violated, ...found } });
+    const typeErrors = [`exercises/90-counter/carry.ts:${line} Type 'string' is not assignable.`];
+    const withHint = { ...context, hintsLeft: () => 1 };
+    return formatNextStep([{ ...verdict, typeErrors, ...more }], () => withHint).replace(/\s+/g, " ");
+  };
+  const warnings = [{ file: "add.ts", line: 5, code: "sums.sort()", message: "10 comes before 9." }];
+  expect(advise({}, 9)).toMatch(/start with the type error at \S+carry\.ts:9, or get a hint/);
+  expect(advise({}, 9, { warnings })).toContain("start with the warning");
+  expect(advise({ cause }, 3)).toContain("fix 90.1 at");
+  expect(advise({ thrownAt: [cause] }, 9)).toContain("work back from");
+  expect(advise({ thrownAt: [cause] }, 3)).toContain("start with the type error");
 });
 
 test("a part that is blocked by another says which to write first", () => {

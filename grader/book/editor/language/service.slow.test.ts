@@ -28,7 +28,8 @@ test("no stub has a type error", () => {
 
 test("uses the project's compiler options and globals", () => {
   expect(listErrors("console.log([1].toSorted());")).toEqual([]);
-  expect(listErrors("\nexport const first: number = [1].slice()[0];")).toEqual([
+  expect(listErrors("export const first: number = [1].slice()[0];")).toEqual([]);
+  expect(listErrors("\nexport const first: number = [1].at(0);")).toEqual([
     expect.stringContaining("2: Type 'number | undefined' is not assignable to type 'number'."),
   ]);
   expect(listErrors("process.exit();")).toEqual(["1: Cannot find name 'process'."]);
@@ -37,6 +38,14 @@ test("uses the project's compiler options and globals", () => {
 test("finds language traps with the types of lib/", () => {
   service.update({ "a.ts": 'import type { Disk } from "#lib/sim";\n(disk: Disk) => {\n  disk.sync;\n};' });
   expect(service.listWarnings(["a.ts"])).toMatchObject([{ file: "a.ts", line: 3, code: "disk.sync;" }]);
+});
+
+test("the search for traps knows that an element can be missing, although the type check doesn't", () => {
+  service.update({
+    "a.ts":
+      "(lists: number[][]) => {\n  const list = lists[0];\n  if (!list) return;\n  if (!lists) return;\n};",
+  });
+  expect(service.listWarnings(["a.ts"])).toMatchObject([{ line: 4 }]);
 });
 
 test.each([

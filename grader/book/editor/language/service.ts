@@ -1,6 +1,6 @@
 import MarkdownIt from "markdown-it";
 import ts from "typescript-js";
-import { findTraps } from "#engine/compiler/traps/find-traps.ts";
+import { findTraps, trapOptions } from "#engine/compiler/traps/find-traps.ts";
 import type { TrapWarning } from "#engine/compiler/traps/warning.ts";
 import { removeInstallAdvice } from "#engine/compiler/type-error-text.ts";
 import type { FileContents } from "../storage/file-storage.ts";
@@ -65,6 +65,7 @@ export class ChapterLanguageService {
   readonly #folder: string;
   readonly #files = new Map<string, { readonly text: string; readonly version: number }>();
   readonly #service: ts.LanguageService;
+  readonly #trapService: ts.LanguageService;
   #chapterPaths: string[] = [];
 
   constructor(projectFiles: FileContents, slug: string) {
@@ -74,7 +75,7 @@ export class ChapterLanguageService {
     const { compilerOptions } = JSON.parse(readFile("/tsconfig.json") ?? "");
     const { options, errors } = ts.convertCompilerOptionsFromJson(compilerOptions, "/");
     if (errors[0]) throw new Error(`tsconfig.json: ${formatMessage(errors[0])}`);
-    this.#service = ts.createLanguageService({
+    const host: ts.LanguageServiceHost = {
       getCompilationSettings: () => options,
       getCurrentDirectory: () => "/",
       getDefaultLibFileName: () => "/typescript/lib.d.ts",
@@ -87,7 +88,12 @@ export class ChapterLanguageService {
       useCaseSensitiveFileNames: () => true,
       fileExists: (path) => this.#files.has(path),
       readFile,
-    });
+    };
+    // With one registry, the two services parse each file only once.
+    const registry = ts.createDocumentRegistry(true, "/");
+    this.#service = ts.createLanguageService(host, registry);
+    const getCompilationSettings = () => ({ ...options, ...trapOptions });
+    this.#trapService = ts.createLanguageService({ ...host, getCompilationSettings }, registry);
   }
 
   /** Sets the chapter's files. Only those that have changed are parsed again. */
@@ -119,7 +125,7 @@ export class ChapterLanguageService {
 
   /** Returns the language traps in the given files of the chapter, and in those that they import. */
   listWarnings(files: readonly string[]): TrapWarning[] {
-    const program = this.#service.getProgram();
+    const program = this.#trapService.getProgram();
     const warnings = program
       ? findTraps(
           program,

@@ -9,6 +9,9 @@ import type { TrapWarning } from "./warning.ts";
 const rules = [...collectionRules, ...loopRules, ...objectRules, ...numberRules];
 const maxCodeLength = 160;
 
+/** The options that a program needs besides the learner's. The rules must know that `table[key]` can be undefined. */
+export const trapOptions: ts.CompilerOptions = { noUncheckedIndexedAccess: true };
+
 /**
  * Returns the traps in the given files of a program, and then in the chapter's files that they import, with at most one
  * for each line. Files that are missing or don't parse are skipped. It does no I/O, so the workbench uses it too.

@@ -1,5 +1,5 @@
 import ts from "typescript-js";
-import { findTraps } from "./find-traps.ts";
+import { findTraps, trapOptions } from "./find-traps.ts";
 import type { TrapWarning } from "./warning.ts";
 
 /** The contents of a tsconfig.json, with absolute paths. */
@@ -24,5 +24,5 @@ export function inspectFiles(config: TrapRequest): TrapWarning[] {
     if (parsedFiles.get(path)?.text !== text) parsedFiles.set(path, ts.createSourceFile(path, text, version));
     return parsedFiles.get(path);
   };
-  return findTraps(ts.createProgram(fileNames, options, host), fileNames);
+  return findTraps(ts.createProgram(fileNames, { ...options, ...trapOptions }, host), fileNames);
 }
