@@ -2,10 +2,12 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { findTarget } from "#engine/compiler/targets.ts";
+import { readBackups } from "#engine/course/backups.ts";
 import { handoutManifestFile } from "#engine/course/chapters.ts";
 import { statePath } from "#engine/course/paths.ts";
 import { findFirstFailure } from "#engine/replay/failure-store.ts";
 import { readReport } from "#engine/report/json.ts";
+import type { PartSummary } from "#engine/report/part-summary.ts";
 import { ProgressStore } from "#engine/report/progress-store.ts";
 import { readJournals } from "#engine/runner/worker/journal-file.ts";
 import { writeFileAtomic } from "#support/files.ts";
@@ -83,14 +85,15 @@ test("under npm, paths are relative to the user's folder, type errors come first
   };
   const output = await runInFolder("grade", "add.ts", "--", "--json", "mine.json");
   expect(output).toMatch(
-    /2 type errors\n\n +add\.ts:2\n.*'lenght'.*✗ 90\.1 Add.*where +add\.ts:2.*Next: fix the type/s,
+    /2 type errors\n\n +add\.ts:2\n.*'lenght'.*✗ 90\.1 Add.*where +add\.ts:2.*Next: start with the type error/s,
   );
   expect(output).not.toMatch(/90\.2|base seed/);
   expect(existsSync(join(folder, "mine.json"))).toBe(true);
   expect(await runInFolder("hint", ".")).toMatch(
-    /^90\.1 Add\n\n +About this failure\n +Which lookup.*4 left/s,
+    /^90\.1 Add\n\n +About this failure\n +Which lookup.*3 left/s,
   );
-  expect(await runInFolder("hint", ".")).toMatch(/Where to look\n.*add\.ts:2.*3 left/s);
+  // The verdict has already named the line that threw.
+  expect(await runInFolder("hint")).toMatch(/^90\.1 Add\n\n +A question.*2 left/s);
 });
 
 test("a lesson ends at its failing step unless points are wanted, and its suspects wait for a hint", async () => {
@@ -120,8 +123,13 @@ test("a lesson ends at its failing step unless points are wanted, and its suspec
   expect(await hint()).toContain("About this failure");
   writeFileSync(file, `\n${readFileSync(file, "utf8")}`);
   expect(await hint()).toContain("Your code has changed since it was graded");
-  await run(root, "grade", "90.1");
-  expect(await hint()).toMatch(/Where to look\n.*add\.ts:3/s);
+  await grade("(() => { if (a > 0) a++; return a + b; })()");
+  expect(await hint()).toMatch(/Where to look\n.*add\.ts:2\. The failing run passes if/s);
+  await grade("a + b");
+  await grade("a - b");
+  expect(readBackups(root, "exercises/90-counter/add.ts")).toMatchObject([
+    { text: solution, reason: "passed 90.1" },
+  ]);
 });
 
 test("progress, the next step and the comparison follow the chosen path and the current code", async () => {
@@ -229,10 +237,17 @@ test.each([
 
 test("hint and replay find the latest failure if they aren't given its name", async () => {
   const root = copyFixture("latest-failure");
-  expect(await run(root, "hint")).toMatchObject({
-    status: 2,
-    output: "Specify a part: npm run hint 01.1.\n",
-  });
+  const hint = async () => (await run(root, "hint")).output;
+  const record = (part: string, status: PartSummary["status"]) =>
+    new ProgressStore(root).record([{ part, status, lead: {}, layers: undefined }]);
+  expect(await hint()).toMatch(/^90\.1 /);
+  record("90.1", "failed");
+  record("90.2", "in-progress");
+  expect(await hint()).toMatch(/^90\.2 /);
+  record("90.1", "failed");
+  expect(await hint()).toMatch(/^90\.1 /);
+  record("90.1", "passed");
+  expect(await hint()).toMatch(/^90\.2 /);
   const failure = { seed: 0, runs: 1 };
   const byName = {
     "90.1/test1": { ...failure, isResolved: true },
@@ -240,8 +255,6 @@ test("hint and replay find the latest failure if they aren't given its name", as
     "90.2/test2": failure,
   };
   const failures = { first: "90.2/test2", byName };
-  writeFileAtomic(statePath(root, "failures.json"), JSON.stringify(failures));
-  expect((await run(root, "hint")).output).toMatch(/^90\.2 /);
   expect(findFirstFailure(failures, findTarget(root, "90"))).toBe("90.2/test2");
   expect(findFirstFailure(failures, findTarget(root, "90.1"))).toBeUndefined();
 });

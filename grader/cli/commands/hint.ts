@@ -3,7 +3,7 @@ import { findPart, loadRubric } from "#engine/course/chapters.ts";
 import { type OfferedHint, withheldEdit } from "#engine/course/hints.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
-import { readFailures } from "#engine/replay/failure-store.ts";
+import { loadLearnerProgress } from "#engine/report/learner-progress.ts";
 import { ProgressStore } from "#engine/report/progress-store.ts";
 import { readSkips } from "#engine/way-on/skip-store.ts";
 import { bold, styleCode } from "#support/style.ts";
@@ -14,7 +14,7 @@ import { rankSuspects } from "../grade/postponed-suspects.ts";
 import { describeMissingDeclarations } from "../missing-declarations.ts";
 import { showEdit, skipStep, undoSkip } from "../way-on.ts";
 
-/** Reveals the next hint for a part, which defaults to the first that failed in the last verdict. */
+/** Reveals the next hint for a part, which defaults to the one that failed last, or else the next on the path. */
 export async function command(args: string[]): Promise<number> {
   const options = {
     seen: { description: "repeat the revealed hints that still apply, and reveal none" },
@@ -24,8 +24,13 @@ export async function command(args: string[]): Promise<number> {
   const { positionals, values } = parseArguments("hint", args, options, 1);
   if (Object.keys(values).length > 1) throw new UsageError("Choose one of --seen, --skip and --undo.");
   const skipped = values.undo ? readSkips(chaptersRoot).map(({ part }) => part) : [];
-  const argument = positionals[0] ?? skipped.at(-1) ?? readFailures(chaptersRoot)?.first?.split("/")[0];
-  if (argument === undefined) throw new UsageError("Specify a part: npm run hint 01.1.");
+  const argument =
+    positionals[0] ??
+    skipped.at(-1) ??
+    new ProgressStore(chaptersRoot).findLastFailure() ??
+    (await loadLearnerProgress(chaptersRoot)).next?.part;
+  if (argument === undefined)
+    throw new UsageError("No part is failing, so name one, as in: npm run hint 01.1");
   const target = findTarget(chaptersRoot, argument);
   const part = await choosePart(chaptersRoot, target);
   const isInTarget = (id: string) => target.parts?.includes(id) ?? target.slug.startsWith(id.slice(0, 2));

@@ -1,20 +1,24 @@
 /*
  * The backups of a learner's files, in .workbook/backups/. Each has a folder named after its time, with the files under their
- * own paths. Nothing ever deletes one. Paths in this module are relative to the workbook, with forward slashes.
+ * own paths. Nothing ever deletes one. The code that passed is there too, in the folders that passed-code.ts names.
+ * Paths in this module are relative to the workbook, with forward slashes.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { isFolder, writeFileAtomic } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
+import { type CodePass, describeCodePass, formatPassName, parsePassName, supersedes } from "./passed-code.ts";
 import { folders } from "./paths.ts";
 
-/** A version of a file that was replaced by something other than typing, and that the learner can restore. */
+/** A version of a file that the learner can restore, because it passed, or was replaced by something other than typing. */
 export interface FileBackup {
   readonly text: string;
   /** The time of the backup, in milliseconds since the epoch. */
   readonly time: number;
   /** A phrase such as "before the reset". */
   readonly reason: string;
+  /** Marks code that passed, which no number of other backups displaces. */
+  readonly isPass?: true;
 }
 
 /** The folder of all backups. */
@@ -38,6 +42,19 @@ export function writeBackup(
   }
 }
 
+/** Saves a file as it was when it passed. */
+export function writePassedFile(root: string, path: string, text: string, pass: CodePass): void {
+  const parent = join(root, backupsFolder);
+  const target = join(parent, formatPassName(pass), path);
+  const old = existsSync(target) ? readTextFile(target) : undefined;
+  if (old !== undefined && old !== text)
+    writeBackup(root, [[path, old]], describeCodePass(pass), statSync(target).mtime);
+  // The file's time says when this code first passed.
+  if (old !== text) writeFileAtomic(target, text);
+  for (const name of readdirSync(parent).filter((name) => supersedes(pass, name)))
+    rmSync(join(parent, name), { recursive: true, force: true });
+}
+
 /** Backs up the files that exist, and then writes their new texts. Returns the backup's folder, unless none existed. */
 export function replaceFiles(
   root: string,
@@ -55,11 +72,19 @@ export function replaceFiles(
 /** Returns a file's backups, in no particular order. */
 export function readBackups(root: string, path: string): FileBackup[] {
   const parent = join(root, backupsFolder);
-  return (isFolder(parent) ? readdirSync(parent) : []).flatMap((name) => {
+  return (isFolder(parent) ? readdirSync(parent) : []).flatMap((name): FileBackup | [] => {
     const time = Date.parse(name.replace(/T(\d\d)-(\d\d)-(\d\d)-/, "T$1:$2:$3."));
     const read = (file: string) =>
       existsSync(join(parent, name, file)) ? readTextFile(join(parent, name, file)) : undefined;
     const text = read(path);
+    const pass = parsePassName(name);
+    if (pass && text !== undefined)
+      return {
+        text,
+        time: statSync(join(parent, name, path)).mtimeMs,
+        reason: describeCodePass(pass),
+        isPass: true,
+      };
     return text === undefined || Number.isNaN(time)
       ? []
       : { text, time, reason: read(reasonFile)?.trim() ?? "" };

@@ -101,6 +101,15 @@ interface SuspectedLine {
   readonly line: number;
   readonly function: string;
   readonly reason: string;
+  readonly isTested?: true;
+}
+
+/**
+ * Returns the suspects that are news to a learner who knows which step fails. The step has told them which functions to
+ * look at, so only an experiment on a line adds anything, and not if a likelier function would be left out.
+ */
+function listTestedSuspects(suspects: readonly SuspectedLine[]): SuspectedLine[] {
+  return suspects[0]?.isTested ? suspects.filter(({ isTested }) => isTested) : [];
 }
 
 /** Formats suspects as a hint in Markdown. */
@@ -149,12 +158,13 @@ export function listHints(
     suspects,
   };
   const editLabel = edit.shown === "whole" ? "Our code" : `Our edit${suffix}`;
+  const named = number === undefined ? suspects : listTestedSuspects(suspects);
   return [
     ...(current ? [offer("About this failure", current.text + addition, current.text)] : []),
-    ...((suspects.length > 0 || isUnranked) && !cause?.isConfirmed
+    ...((named.length > 0 || isUnranked) && !cause?.isConfirmed
       ? [
           {
-            ...offer("Where to look", formatSuspects(suspects), `suspects of ${anomaly?.name}`),
+            ...offer("Where to look", formatSuspects(named), `suspects of ${anomaly?.name}`),
             ...(isUnranked && { isUnranked }),
           },
         ]

@@ -16,6 +16,8 @@ interface SavedPart extends Partial<PartSummary> {
   readonly hasOldSteps?: boolean;
   /** The step to which a skip, an undo or a reset has taken the learner since their steps were last counted. */
   readonly movedTo?: StepChoice | undefined;
+  /** Orders the verdicts: a later grading has a higher number. */
+  readonly grading?: number;
   /** The offer to continue from our code that they saw last. */
   readonly offer?: string | undefined;
 }
@@ -36,6 +38,19 @@ export class ProgressStore {
   /** Returns the status that a part had when it was last graded. */
   getStatus(part: string): PartVerdict["status"] | undefined {
     return this.#parts[part]?.status;
+  }
+
+  /**
+   * Returns the part that was graded last, among those that are started and don't pass. Within one grading, that is the
+   * first to fail a test, or else the first in progress.
+   */
+  findLastFailure(): string | undefined {
+    const open = (["failed", "in-progress"] as const).flatMap((status) =>
+      Object.keys(this.#parts)
+        .filter((part) => this.getStatus(part) === status)
+        .sort(),
+    );
+    return open.sort((a, b) => (this.#parts[b]?.grading ?? 0) - (this.#parts[a]?.grading ?? 0))[0];
   }
 
   /** Returns the number of a part's steps that passed when it was last graded, unless it passed before they were counted. */
@@ -107,11 +122,17 @@ export class ProgressStore {
 
   /** Remembers the parts' scores, and their failures, so that a later `npm run hint` can address them. */
   record(summaries: readonly PartSummary[]): void {
+    const grading = Math.max(0, ...Object.values(this.#parts).map((saved) => saved?.grading ?? 0)) + 1;
     for (const { isInconclusive: _inconclusive, isRecheck: _recheck, ...summary } of summaries) {
       // A verdict must never inherit the code or the points of an earlier one.
       const { code: _code, points: _points, ...earlier } = this.#parts[summary.part] ?? {};
       if (summary.passedSteps !== undefined || summary.status === "passed") earlier.movedTo = undefined;
-      this.#parts[summary.part] = { ...earlier, ...summary, hasOldSteps: summary.passedSteps === undefined };
+      this.#parts[summary.part] = {
+        ...earlier,
+        ...summary,
+        grading,
+        hasOldSteps: summary.passedSteps === undefined,
+      };
     }
     this.#save();
   }

@@ -151,7 +151,8 @@ function markLines(sign: EditLine["sign"], texts: readonly string[] = []): EditL
   return texts.map((text) => ({ sign, text }));
 }
 
-function diffFile(file: string, before: string, after: string): EditExcerpt[] {
+/** Returns the lines that differ between two versions of a file, with some context. */
+export function diffFile(file: string, before: string, after: string): EditExcerpt[] {
   if (before === after) return [];
   const lines = diffComm(before.split("\n"), after.split("\n")).flatMap(({ common, buffer1, buffer2 }) => [
     ...markLines(" ", common),

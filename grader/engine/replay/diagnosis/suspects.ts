@@ -16,6 +16,8 @@ export interface RankedFunction {
   }[];
 }
 
+type LineEvidence = [line: number, sentence: string, isTested?: true];
+
 /**
  * Ranks the functions that ran in a failing run. A probe's odds are the exponential of its weighted clues, and a
  * function has those of all its probes.
@@ -65,23 +67,24 @@ export class SuspectRanking {
     if (owner.onlyForwards && this.functions.length > 1) return undefined;
     const unused = owner.unusedVariables.find((name) => !optionalParameters.includes(name));
     const remark = unused === undefined ? "" : ` The function never uses \`${unused}\`.`;
-    const [line = owner.line, evidence = ""] =
+    const [line = owner.line, evidence = "", isTested] =
       this.#describeEvidence(ranked) ?? this.#describeRole(ranked) ?? [];
     const reason = (evidence + remark).trim();
-    return reason ? { file: owner.file, line, function: owner.name, reason } : undefined;
+    if (!reason) return undefined;
+    return { file: owner.file, line, function: owner.name, reason, ...(isTested && { isTested }) };
   }
 
-  #describeEvidence(ranked: RankedFunction): [number, string] | undefined {
+  #describeEvidence(ranked: RankedFunction): LineEvidence | undefined {
     return (
       this.#describeExperiment(ranked, true) ??
-      this.#describeCoverage(ranked, 0.4) ??
       this.#describeExperiment(ranked, false) ??
+      this.#describeCoverage(ranked, 0.4) ??
       this.#describeCoverage(ranked, 0.15)
     );
   }
 
   /** Describes an alteration that fixes the failing run. With `isRepair`, it must also leave the passing runs intact. */
-  #describeExperiment({ probes }: RankedFunction, isRepair: boolean): [number, string] | undefined {
+  #describeExperiment({ probes }: RankedFunction, isRepair: boolean): LineEvidence | undefined {
     const { experiments } = this.#observations;
     const score = ({ probe }: { probe: MappedProbe }) =>
       isRepair ? scoreRepair(experiments.get(probe)) : Number(experiments.get(probe)?.fixesOnce ?? false);
@@ -89,14 +92,14 @@ export class SuspectRanking {
     if (!best || score(best) === 0) return undefined;
     const { line, kind } = best.probe;
     if (!isRepair)
-      return [line, `The failing run passes if ${alterations[kind]} the last time that it runs.`];
+      return [line, `The failing run passes if ${alterations[kind]} the last time that it runs.`, true];
     const { fixed = 0 } = experiments.get(best.probe)?.others ?? {};
     const others = fixed > 0 ? `, and so ${fixed === 1 ? "does" : "do"} ${pluralize(fixed, "other")}` : "";
-    return [line, `The failing run passes if ${alterations[kind]}${others}.`];
+    return [line, `The failing run passes if ${alterations[kind]}${others}.`, true];
   }
 
   /** Describes a probe whose share of the failing runs exceeds that of the passing ones by at least `minGap`. */
-  #describeCoverage({ probes }: RankedFunction, minGap: number): [number, string] | undefined {
+  #describeCoverage({ probes }: RankedFunction, minGap: number): LineEvidence | undefined {
     const { runs } = this.#finder;
     const found = probes.find(
       ({ clues }) => runs.passing > 0 && clues.inFailingRuns - clues.inPassingRuns >= minGap,
@@ -110,7 +113,7 @@ export class SuspectRanking {
     ];
   }
 
-  #describeRole({ owner }: RankedFunction): [number, string] | undefined {
+  #describeRole({ owner }: RankedFunction): LineEvidence | undefined {
     const { code, thrownAt } = this.#observations;
     if (thrownAt && code.findFunction(thrownAt) === owner)
       return [thrownAt.line, "This line threw the exception."];

@@ -1,0 +1,25 @@
+import type { ChapterCode } from "#engine/compiler/part-code.ts";
+import { writePassedFile } from "#engine/course/backups.ts";
+import { readPristineStubs } from "#engine/course/chapters.ts";
+import { toExercisePath } from "#engine/course/layers.ts";
+import { findCodePass, selectPassedFiles } from "#engine/course/passed-code.ts";
+import { summarizePart } from "#engine/report/part-summary.ts";
+import { ProgressStore } from "#engine/report/progress-store.ts";
+import type { ChapterVerdict } from "#engine/runner/score.ts";
+
+/** Backs up the graded code of each part that passes, or has passed a further step. Call it before recording the verdict. */
+export function savePassedCode(
+  root: string,
+  { rubric, parts }: ChapterVerdict,
+  { files }: ChapterCode,
+): void {
+  const store = new ProgressStore(root);
+  const stubs = readPristineStubs(root, rubric.chapter);
+  const changed = Object.keys(files).filter((file) => files[file] !== stubs[file]);
+  for (const part of parts) {
+    const pass = findCodePass(summarizePart(part), store.getPassedSteps(part.rubric.part));
+    if (!pass) continue;
+    for (const file of selectPassedFiles(rubric, part.rubric, changed))
+      writePassedFile(root, toExercisePath(rubric.chapter, file), files[file] as string, pass);
+  }
+}
