@@ -361,11 +361,38 @@ describeInBrowser("the book in a browser", () => {
     await page.keyboard.press("Enter");
     await page.waitForURL(/01-/);
     await page.locator(".cm-content:focus").waitFor();
-    // Tab indents inside the editor, unless it follows Escape within two seconds, which a busy machine can miss.
-    await page.evaluate("{ const now = Date.now(); Date.now = () => now; }");
-    await page.keyboard.press("Escape");
-    await page.keyboard.press("Tab");
+    const press = async (...keys: string[]) => {
+      for (const key of keys) await page.keyboard.press(key);
+    };
+    const readSaved = () => page.evaluate('localStorage["work/01-first-node/server.ts"]');
+    await press("Tab");
     await page.locator(".cm-content:not(:focus)").waitFor();
+    await press("Shift+Tab", "ControlOrMeta+Home", "Space", "Tab");
+    await page.locator(".cm-editor[data-advice] .cm-content:focus").waitFor();
+    await press("Shift+Tab", "Backspace", "Escape", "Tab");
+    await page.locator(".cm-content:not(:focus)").waitFor();
+    await expect.poll(readSaved).toBeUndefined();
+
+    await press("ControlOrMeta+f");
+    await page.locator(".cm-search :focus").waitFor();
+    await press("Escape", "ControlOrMeta+k");
+    await page.locator("#search-dialog :focus").waitFor();
+    await page.evaluate('document.querySelector("#search-dialog").close()');
+
+    const readWidth = async () => (await page.locator("#code").boundingBox())?.width ?? 0;
+    const width = await readWidth();
+    await page.getByRole("separator", { name: "Width of the lesson" }).press("ArrowLeft");
+    await expect.poll(readWidth).toBeGreaterThan(width);
+    await press("Enter");
+    await expect.poll(readWidth).toBe(width);
+    await page.locator("#divider").hover();
+    await page.mouse.down();
+    await page.mouse.move(700, 300);
+    await page.mouse.up();
+    await page.reload();
+    await expect.poll(async () => (await page.locator("#code").boundingBox())?.x).toBeCloseTo(700, 0);
+    await press("ControlOrMeta+s");
+    await page.getByText("Not started").waitFor();
     await closePage(page);
   });
 });

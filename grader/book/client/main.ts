@@ -10,6 +10,7 @@ import { puzzleKeyPrefix, showPuzzleProgress } from "./puzzle-progress.ts";
 import { showQuizProgress, startQuiz } from "./quiz.ts";
 import { loadReadingProgress, trackReading } from "./reading-progress.ts";
 import { renumberStorage } from "./renumber-storage.ts";
+import { readShortcutKey } from "./shortcut-key.ts";
 import { syncSkips } from "./skips.ts";
 import { enableSteps } from "./steps.ts";
 import { writeStored } from "./storage.ts";
@@ -33,6 +34,12 @@ contents.addEventListener(
   ({ target }) => (target as Element).closest("a") && contents.hidePopover(),
 );
 
+find("#export-work").addEventListener("click", () =>
+  import("../editor/storage/transfer.ts")
+    .then(({ exportWork }) => exportWork())
+    .catch(({ message }: Error) => alert(`Your work couldn't be exported. ${message}`)),
+);
+
 const openSearch = async () => {
   // Open the dialog first, so that keys typed while the search module loads end up in the input.
   const dialog = find<HTMLDialogElement>("#search-dialog");
@@ -42,6 +49,10 @@ const openSearch = async () => {
 find("#search").addEventListener("click", openSearch);
 document.addEventListener("keydown", (event) => {
   const { target } = event;
+  if (readShortcutKey(event) === "k" && !event.shiftKey) {
+    event.preventDefault();
+    openSearch();
+  }
   const isTyping =
     target instanceof HTMLElement && (target.isContentEditable || target.matches("input, textarea"));
   if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;

@@ -1,5 +1,5 @@
 import { acceptCompletion, closeBrackets } from "@codemirror/autocomplete";
-import { defaultKeymap, history, historyKeymap, indentWithTab, isolateHistory } from "@codemirror/commands";
+import { defaultKeymap, history, historyKeymap, isolateHistory } from "@codemirror/commands";
 import { javascript } from "@codemirror/lang-javascript";
 import { bracketMatching, indentOnInput, indentUnit, syntaxHighlighting } from "@codemirror/language";
 import {
@@ -12,6 +12,7 @@ import {
 import { highlightSelectionMatches, openSearchPanel, search, searchKeymap } from "@codemirror/search";
 import { EditorState, type Extension, Prec } from "@codemirror/state";
 import { drawSelection, EditorView, highlightActiveLine, keymap, lineNumbers } from "@codemirror/view";
+import { isApple } from "../client/shortcut-key.ts";
 import { syntaxHighlighter } from "../syntax-highlighter.ts";
 import { hangingIndent } from "./hanging-indent.ts";
 import type { LineMark } from "./keyframe-marks.ts";
@@ -19,9 +20,10 @@ import type { LanguageClient } from "./language/client.ts";
 import { createLanguageExtensions, type LanguageContext } from "./language/extensions.ts";
 import type { EditorTypeError } from "./language/service.ts";
 import { lineMarks, setLineMarks } from "./line-marks.ts";
+import { tabKey } from "./tab-key.ts";
 
 /** The label of the keyboard shortcut for grading on this platform. */
-export const gradeShortcut = `${/Mac|iPhone|iPad/.test(navigator.platform) ? "⌘" : "Ctrl+"}Enter`;
+export const gradeShortcut = `${isApple ? "⌘" : "Ctrl+"}Enter`;
 
 /** An error message attached to a line of a file. Lines are numbered from 1. */
 export interface LineDiagnostic {
@@ -38,7 +40,6 @@ export type CursorTarget =
 export interface CodeEditorOptions extends Pick<LanguageContext, "onDefinition"> {
   readonly language: LanguageClient;
   onChange(file: string, text: string): void;
-  onGrade(wholeChapter: boolean): void;
   /** Called when the reader wants to undo a jump to a definition. */
   onBack(): void;
   /** Called with the errors in the open file after each type check, or with undefined if they aren't known. */
@@ -67,24 +68,16 @@ export const sharedExtensions: Extension = [
   EditorView.clickAddsSelectionRange.of((event) => event.altKey),
   javascript({ typescript: true }),
   syntaxHighlighting(syntaxHighlighter),
-  // Tab indents. Keyboard users can leave the editor by pressing Escape and then Tab.
-  keymap.of([
-    {
-      // By default, an Escape that clears a selection doesn't count, and a part starts with its `todo` selected.
-      key: "Escape",
-      run: (view) => {
-        view.setTabFocusMode(2000);
-        return false;
-      },
-    },
-    { key: "Tab", run: acceptCompletion },
-    indentWithTab,
-    ...searchKeymap,
-    ...defaultKeymap,
-    ...historyKeymap,
-    { key: "F8", run: nextDiagnostic },
-  ]),
+  keymap.of([{ key: "Tab", run: acceptCompletion }]),
+  tabKey,
+  keymap.of([...searchKeymap, ...defaultKeymap, ...historyKeymap, { key: "F8", run: nextDiagnostic }]),
 ];
+
+function findFirstDifference(a: string, b: string): number {
+  let offset = 0;
+  while (offset < a.length && a[offset] === b[offset]) offset++;
+  return offset;
+}
 
 /** A CodeMirror editor that shows one file at a time and keeps a separate undo history for each. */
 export class CodeEditor {
@@ -105,7 +98,15 @@ export class CodeEditor {
     return this.#file;
   }
 
-  /** Switches to a file. If its text has been replaced since it was last shown, Undo brings the old text back. */
+  /** Whether the code is on the screen, as opposed to covered by a panel. */
+  get isVisible(): boolean {
+    return getComputedStyle(this.#view.dom).visibility === "visible";
+  }
+
+  /**
+   * Switches to a file. If its text has been replaced since it was last shown, the cursor goes to the first difference,
+   * and Undo brings the old text back.
+   */
   show(file: string, text: string, isReadOnly: boolean): void {
     if (this.#file !== "") this.#states.set(this.#file, this.#view.state);
     this.#file = file;
@@ -115,7 +116,7 @@ export class CodeEditor {
       const changes = { from: 0, to: state.doc.length, insert: text };
       state = state.update({
         changes,
-        selection: { anchor: 0 },
+        selection: { anchor: findFirstDifference(state.doc.toString(), state.toText(text).toString()) },
         annotations: isolateHistory.of("full"),
       }).state;
       state = state.update(setDiagnostics(state, []), { effects: setLineMarks.of([]) }).state;
@@ -233,22 +234,15 @@ export class CodeEditor {
   }
 
   #createState(file: string, text: string, isReadOnly: boolean): EditorState {
-    const { language, onChange, onGrade, onBack, onDefinition } = this.#options;
-    const toCommand = (action: () => void) => () => {
-      action();
+    const { language, onChange, onBack, onDefinition } = this.#options;
+    const goBack = () => {
+      onBack();
       return true;
     };
     return EditorState.create({
       doc: text,
       extensions: [
-        Prec.highest(
-          keymap.of([
-            { key: "Mod-Enter", run: toCommand(() => onGrade(false)) },
-            { key: "Mod-Shift-Enter", run: toCommand(() => onGrade(true)) },
-            { key: "Mod-s", run: toCommand(() => onGrade(false)), preventDefault: true },
-            { key: "Alt-ArrowLeft", mac: "Ctrl--", run: toCommand(onBack) },
-          ]),
-        ),
+        Prec.highest(keymap.of([{ key: "Alt-ArrowLeft", mac: "Ctrl--", run: goBack }])),
         sharedExtensions,
         lintGutter(),
         createLanguageExtensions({ client: language, file, onDefinition }),

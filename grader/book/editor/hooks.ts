@@ -1,8 +1,9 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { getFileLayer, toExercisePath } from "#engine/course/layers.ts";
+import { findCodePass, selectPassedFiles } from "#engine/course/passed-code.ts";
 import { listStepHeadings, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
 import type { PassingRun } from "#engine/replay/passing-run.ts";
-import { summarizePart } from "#engine/report/part-summary.ts";
+import { type PartSummary, summarizePart } from "#engine/report/part-summary.ts";
 import type { PartVerdict } from "#engine/runner/score.ts";
 import type { PartProgress } from "#engine/session/grading-session.ts";
 import { getLastingText, type RecheckResult } from "#engine/session/recheck-step.ts";
@@ -25,6 +26,8 @@ import {
 import { LanguageClient, type LanguageStatus } from "./language/client.ts";
 import type { EditorTypeError } from "./language/service.ts";
 import type { EditorNavigation } from "./navigation.ts";
+import { listenForShortcuts } from "./shortcuts.ts";
+import type { FileContents } from "./storage/file-storage.ts";
 import type { WorkspaceFiles } from "./storage/workspace-files.ts";
 
 /** The file that defines a chapter's types. The editor shows it read-only. */
@@ -55,10 +58,11 @@ export function useGrading(
     setState({ kind: "running", texts, parts: [] });
     setFailure(undefined);
     setRecheck(undefined);
-    const record = createRecorder(fingerprintParts(workspace, parts));
     const blockingTest = readBlockingTest([current, ...parts]);
     const savedSteps = countSavedSteps(rubric);
     setStepsBefore(savedSteps);
+    const savePass = createPassSaver(workspace, rubric, texts, savedSteps);
+    const record = createRecorder(fingerprintParts(workspace, parts), savePass);
     let progress = parts.map((part): PartProgress => ({ rubric: part, outcomes: new Map() }));
     onStart(parts);
     const result = await grade({
@@ -69,7 +73,7 @@ export function useGrading(
       parts: parts.toSorted((a, b) => Number(b === current) - Number(a === current)),
       blockingTest,
       getLastPassedSteps: (part) => savedSteps[part],
-      onRecheck: (result) => setRecheck(recordRecheck(result)),
+      onRecheck: (result) => setRecheck(recordRecheck(result, savePass)),
       onProgress: (latest) => {
         progress = progress.map((old) => (old.rubric.part === latest.rubric.part ? latest : old));
         record(progress.flatMap(({ verdict }) => verdict ?? []));
@@ -114,9 +118,30 @@ function countSavedSteps({ chapter, parts }: Rubric): { readonly [part: string]:
   );
 }
 
+type PassSaver = (summary: Pick<PartSummary, "part" | "status" | "passedSteps">) => void;
+
+/** Returns a function that backs up the graded texts if a result is a pass. */
+function createPassSaver(
+  workspace: WorkspaceFiles,
+  rubric: Rubric,
+  texts: FileContents,
+  stepsBefore: { readonly [part: string]: number },
+): PassSaver {
+  // The results of one grading supersede each other, so they must be saved in order.
+  let saving = Promise.resolve();
+  return (summary) => {
+    const pass = findCodePass(summary, stepsBefore[summary.part]);
+    const part = rubric.parts.find((each) => each.part === summary.part);
+    if (!pass || !part) return;
+    const entries = selectPassedFiles(rubric, part, Object.keys(texts)).map((file) => [file, texts[file]]);
+    saving = saving.then(() => workspace.savePass(Object.fromEntries(entries), pass));
+  };
+}
+
 /** Moves on from a step that has just passed, without waiting for the others. Returns any sentence about the last failure. */
-function recordRecheck(result: RecheckResult): string | undefined {
+function recordRecheck(result: RecheckResult, savePass: PassSaver): string | undefined {
   const { part, passedStep = 0 } = result;
+  savePass({ part, status: "in-progress", passedSteps: passedStep });
   // A grading in the terminal may have gone further since.
   if (passedStep > (readPassedSteps(part) ?? 0)) savePassedSteps([{ part, passedSteps: passedStep }]);
   return getLastingText(result);
@@ -125,6 +150,7 @@ function recordRecheck(result: RecheckResult): string | undefined {
 /** Returns a function that saves whatever is new in some verdicts. It doesn't wait for the run to end, since it may be stopped. */
 function createRecorder(
   fingerprints: ReturnType<typeof fingerprintParts>,
+  savePass: PassSaver,
 ): (verdicts: readonly PartVerdict[]) => Promise<void> {
   const recorded = new Set<string>();
   return async (verdicts) => {
@@ -134,6 +160,7 @@ function createRecorder(
       .map((verdict) => ({ ...summarizePart(verdict), ...graded[verdict.rubric.part] }))
       .filter((summary) => !recorded.has(JSON.stringify(summary)));
     for (const summary of summaries) recorded.add(JSON.stringify(summary));
+    summaries.forEach(savePass);
     if (summaries.length > 0) recordProgress(summaries);
   };
 }
@@ -191,7 +218,6 @@ export function useCodeEditor(
       language,
       onChange,
       onTypeErrors,
-      onGrade: submit,
       onBack: () => latest.current.navigation.back(),
       onDefinition: (definition, origin) => latest.current.navigation.jump(definition, origin),
     });
@@ -203,7 +229,7 @@ export function useCodeEditor(
       editor.current?.checkTypes();
     };
     container.current?.addEventListener("focusin", startWorkers, { once: true });
-    listenForShortcut(submit);
+    listenForShortcuts(workspace, editor.current, submit);
   }, []);
   useEffect(() => {
     const { file, cursor, followedLine, isBackground } = navigation.place;
@@ -216,12 +242,4 @@ export function useCodeEditor(
     if (!isBackground) editor.current?.focus();
   }, [navigation.place]);
   return { container, editor, fileErrors };
-}
-
-/** Makes the grading shortcut work while the focus is outside the editor, as long as the workbench is open. */
-function listenForShortcut(submit: (wholeChapter: boolean) => void): void {
-  addEventListener("keydown", (event) => {
-    if (event.defaultPrevented || event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
-    if (document.body.matches(".writing")) submit(event.shiftKey);
-  });
 }

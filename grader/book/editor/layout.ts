@@ -6,7 +6,7 @@ import { readStored, removeStored, writeStored } from "../client/storage.ts";
 let anchor: { readonly block: Element; readonly top: number } | undefined;
 
 /** Returns whether the workbench is open. */
-const isWorkbenchOpen = (): boolean => document.body.matches(".writing");
+export const isWorkbenchOpen = (): boolean => document.body.matches(".writing");
 
 /** Returns whether the text and the workbench fit next to each other, as workspace.css defines it. */
 export const hasRoomForBoth = (): boolean => !matchMedia("(max-width: 60rem)").matches;

@@ -16,6 +16,11 @@ function renderCommand(label: string, detail: string, run: () => void) {
   );
 }
 
+function describeBackup({ time, reason, isPass }: FileBackup): [label: string, detail: string] {
+  const date = timeFormat.format(time);
+  return isPass ? [`Restore the version that ${reason}`, date] : [`Restore the version of ${date}`, reason];
+}
+
 /** Renders the menu that holds whatever a step doesn't usually need. `otherFiles` are those without a tab. */
 export function WorkbenchMenu(model: WorkbenchModel & { readonly otherFiles: readonly string[] }) {
   const [isOpen, setOpen] = useState(false);
@@ -74,9 +79,7 @@ function FileCommands({ workspace, file, isOpen }: WorkbenchModel & { readonly i
           workspace.reset(file),
         )}
       {(backups?.file === file ? backups.list : []).map((backup) =>
-        renderCommand(`Restore the version of ${timeFormat.format(backup.time)}`, backup.reason, () =>
-          restore(backup),
-        ),
+        renderCommand(...describeBackup(backup), () => restore(backup)),
       )}
       <input ref={input} type="file" multiple accept=".ts,.zip" hidden onChange={upload} />
     </>

@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import { Checklist, CurrentHints } from "./results/checklist.tsx";
 import { Comparison } from "./results/comparison.tsx";
 import { ResultsPane } from "./results/results-pane.tsx";
-import { SkipNotice } from "./results/way-on.tsx";
+import { SkipChanges, SkipNotice } from "./results/way-on.tsx";
 import { useTakeoverSlot } from "./takeover/use-takeover-slot.tsx";
 import type { PanelName, WorkbenchModel } from "./use-workbench.ts";
 
@@ -12,6 +12,7 @@ const titles: { readonly [name in PanelName]: string } = {
   hints: "Hints",
   tests: "All tests",
   comparison: "Your code and ours",
+  skip: "What changed",
 };
 
 /** Renders the open panel, if any. It takes the focus, and on closing returns it to the control that opens it. */
@@ -30,6 +31,10 @@ export function Panel(model: WorkbenchModel) {
     previous.current = panel;
   }, [panel]);
   if (!panel) return null;
+  const onUndone = () => {
+    if (panel === "skip") showPanel(undefined);
+    model.submit(false);
+  };
   const link = {
     workspace,
     takeOver: takeover.takeOver,
@@ -60,9 +65,10 @@ export function Panel(model: WorkbenchModel) {
           )}
         {panel === "hints" && <CurrentHints {...model} />}
         {panel === "tests" && <Checklist {...model} />}
-        {(panel === "hints" || panel === "tests") && (
-          <SkipNotice {...{ workspace, part }} onReplaced={() => model.submit(false)} />
+        {(panel === "hints" || panel === "tests" || panel === "skip") && (
+          <SkipNotice {...{ workspace, part }} onReplaced={onUndone} />
         )}
+        {panel === "skip" && <SkipChanges {...{ workspace, part }} />}
         {panel === "comparison" && <Comparison chapter={workspace.slug} part={part.part} />}
       </section>
     </div>

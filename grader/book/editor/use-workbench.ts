@@ -18,7 +18,7 @@ import { useTypeErrors } from "./type-errors.tsx";
 import { useKeyframeMarks } from "./use-keyframe-marks.ts";
 
 /** The panels that can take the lesson's place. */
-export type PanelName = "run" | "hints" | "tests" | "comparison";
+export type PanelName = "run" | "hints" | "tests" | "comparison" | "skip";
 
 /** The chapter that the workbench is for. */
 export interface WorkbenchProps {
@@ -67,7 +67,12 @@ export function useWorkbench(props: WorkbenchProps) {
   }, [target]);
   // Hints and a failing run have served their purpose once the step passes.
   useLayoutEffect(() => {
-    if (pass && grading.kind === "running" && panel !== "tests") showPanel(undefined);
+    if (
+      pass &&
+      grading.kind === "running" &&
+      (panel === "hints" || panel === "run" || panel === "comparison")
+    )
+      showPanel(undefined);
   }, [pass]);
   useEffect(() => {
     codeEditor.editor.current?.setDiagnostics(pass ? [] : listTestDiagnostics(grading, workspace, file));

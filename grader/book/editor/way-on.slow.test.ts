@@ -4,7 +4,7 @@ import { loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { readChapterSteps } from "#engine/way-on/read-steps.ts";
 import { browser } from "#support/test-browser.ts";
-import { book, chooseFromMenu, describeBook, languageWorkerUrl } from "../test-server.ts";
+import { book, describeBook, languageWorkerUrl, waitForVerdict } from "../test-server.ts";
 
 const slug = "10-two-phase-commit";
 const firstStep = '.lesson-step[data-step-of="10.3"]';
@@ -72,8 +72,9 @@ describeBook("a reader who is stuck", () => {
     expect(attempt).toContain("My attempt");
     await getButton("Continue from our code").click();
     await page.locator(`${firstStep} .step-tick.skipped`).waitFor({ state: "attached" });
+    await waitForVerdict(page);
+    await page.locator(".skip-changes del", { hasText: "// My attempt." }).waitFor();
     await typeAtTop("// Later work.\n");
-    await chooseFromMenu(page, "All tests");
     await getButton(/^Undo$/).click();
     await page.locator(".skip-notice").waitFor({ state: "detached" });
     await expect.poll(() => readStorage(`work/${slug}/coordinator.ts`)).toBe(attempt);

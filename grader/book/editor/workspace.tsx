@@ -4,6 +4,7 @@ import type { EditorTarget } from "../client/editor-target.ts";
 import { showsExercise } from "../client/paging.ts";
 import { RetryNotice } from "../client/retry-notice.tsx";
 import { CodeBar } from "./code-bar.tsx";
+import { Divider } from "./divider.tsx";
 import { fetchRubric } from "./grading/chapters.ts";
 import { discardVerdict } from "./grading/saved-verdict.ts";
 import { followText, openWorkbench, revealLinkedBlock } from "./layout.ts";
@@ -64,6 +65,7 @@ function Workspace(props: WorkbenchProps) {
   return (
     <>
       <Panel {...model} />
+      <Divider />
       <section id="code" aria-label="Code">
         <CodeBar {...model} />
         <StorageNotices workspace={props.workspace} />

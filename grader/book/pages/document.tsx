@@ -117,7 +117,13 @@ function TopBar({ name, course }: DocumentOptions) {
         </a>
       </nav>
       <div>
-        <button type="button" id="search" aria-label="Search" title="Search (/)" aria-keyshortcuts="/">
+        <button
+          type="button"
+          id="search"
+          aria-label="Search"
+          title="Search (/, Ctrl+K or ⌘K)"
+          aria-keyshortcuts="/ Control+K Meta+K"
+        >
           <Icon>
             <circle cx="8.5" cy="8.5" r="6" />
             <path d="M13 13l5 5" />
@@ -190,6 +196,12 @@ function Contents({ name, course, pageList }: DocumentOptions) {
           <div class="path-stops" />
           <PathChoice path={path} name="path" />
         </div>
+        <p id="saved-work">
+          <button type="button" id="export-work">
+            Export your work
+          </button>
+          It is saved only in this browser, and is lost if you clear its data.
+        </p>
         <div class="book-map">{sections}</div>
         <p id="offline" />
       </div>

@@ -4,9 +4,10 @@ import { text } from "node:stream/consumers";
 import type { Connect, Plugin, ViteDevServer } from "vite";
 import { compileWhole } from "#engine/compiler/compile-folder.ts";
 import type { Overlay } from "#engine/compiler/overlay.ts";
-import { readBackups, writeBackup } from "#engine/course/backups.ts";
+import { readBackups, writeBackup, writePassedFile } from "#engine/course/backups.ts";
 import { toExercisePath } from "#engine/course/layers.ts";
 import { type PathChoice, pathChoices } from "#engine/course/learning-path.ts";
+import { parsePassName } from "#engine/course/passed-code.ts";
 import { exercisePath, folders } from "#engine/course/paths.ts";
 import {
   getPathSettingsFile,
@@ -175,7 +176,10 @@ function serveFiles(root: string): Connect.NextHandleFunction {
   };
 }
 
-/** Creates the middleware for `GET /backups/SLUG/FILE.ts`, which lists each `FileBackup`, and `POST`, which adds `{ text, reason }`. */
+/**
+ * Creates the middleware for `GET /backups/SLUG/FILE.ts`, which lists each `FileBackup`, and `POST`, which adds
+ * `{ text, reason }`. For code that passed, the reason is the result of `formatPassName`.
+ */
 function serveBackups(root: string): Connect.NextHandleFunction {
   return async (request, response, next) => {
     const [, slug, file] = /^\/backups\/(\d\d-[\w-]+)\/([\w-]+\.ts)$/.exec(request.url ?? "") ?? [];
@@ -188,7 +192,9 @@ function serveBackups(root: string): Connect.NextHandleFunction {
         const backup = JSON.parse(await text(request));
         if (typeof backup?.text !== "string" || typeof backup.reason !== "string")
           throw new Error(`A request to back up ${path} must have the strings "text" and "reason".`);
-        writeBackup(root, [[path, backup.text]], backup.reason);
+        const pass = parsePassName(backup.reason);
+        if (pass) writePassedFile(root, path, backup.text, pass);
+        else writeBackup(root, [[path, backup.text]], backup.reason);
       }
       response.setHeader("content-type", "application/json");
       response.end(JSON.stringify(readBackups(root, path)));

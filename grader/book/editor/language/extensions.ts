@@ -127,7 +127,7 @@ function createHover(context: LanguageContext): Extension {
     });
     return true;
   };
-  return [hover, keymap.of([{ key: "Mod-k Mod-i", run: showAtCursor }])];
+  return [hover, Prec.high(keymap.of([{ key: "Mod-i", run: showAtCursor, preventDefault: true }]))];
 }
 
 const setSignature = StateEffect.define<Tooltip | null>();

@@ -18,6 +18,7 @@ import {
   type TestVerdict,
 } from "#engine/runner/score.ts";
 import { findPartHeading } from "../layout.ts";
+import { findLessonPlace } from "../lesson.ts";
 import { listVerdicts, type VerdictSelection } from "../selection.ts";
 import type { WorkbenchModel } from "../use-workbench.ts";
 import { Hints } from "./hints.tsx";
@@ -179,7 +180,11 @@ function ChecklistItem(props: WorkbenchModel & { title: string }) {
 /** Renders the hints for the reader's step, and for the selected failure if there is one. */
 export function CurrentHints(props: WorkbenchModel) {
   const { selection, workspace, isOutdated } = props;
-  const onReplaced = () => props.submit(false);
+  const onReplaced = () => {
+    props.showPanel("skip");
+    props.navigation.startAt({ ...findLessonPlace(workspace, selection), isBackground: true });
+    props.submit(false);
+  };
   const { part, verdict, test } = selection;
   const isCurrent = verdict !== undefined && !isOutdated(verdict);
   const failure = {

@@ -1,6 +1,6 @@
 /* What goes below the code: a result in a sentence or two, and the buttons that act on it. */
 import { useState } from "preact/hooks";
-import { isFullClone } from "#book/client/local-api.ts";
+import { isFullClone, isLocalServer } from "#book/client/local-api.ts";
 import { getOpenPassage } from "#book/client/paging.ts";
 import { findClosingAnchor } from "#book/client/passages.ts";
 import { RetryNotice } from "#book/client/retry-notice.tsx";
@@ -29,6 +29,7 @@ import { formatRule } from "#lib/trace";
 import { gradeShortcut } from "../code-mirror.ts";
 import { takeCrashedTests } from "../grading/crash-marker.ts";
 import type { GradingState } from "../grading/request.ts";
+import { exportWork } from "../storage/transfer.ts";
 import { TypeErrorList, WarningList } from "../type-errors.tsx";
 import type { PanelName, WorkbenchModel } from "../use-workbench.ts";
 import { formatPartPoints } from "./checklist.tsx";
@@ -51,12 +52,13 @@ export function Outcome(model: WorkbenchModel) {
   const result = describeResult(model);
   const stage = grading.kind === "done" && !grading.isFinal ? "explaining" : grading.kind;
   const isStale = selection.verdict !== undefined && model.isOutdated(selection.verdict);
+  const isPartDone = result?.kind === "passed" && model.pass === "part";
   return (
     <section id="outcome" aria-label="Result" tabindex={-1} data-stage={stage}>
       <Notices {...model} />
       <div role="status">
         {result && (
-          <div class={`brief ${result.kind} ${isStale ? "stale" : ""}`}>
+          <div class={`brief ${result.kind} ${isPartDone ? "whole" : ""} ${isStale ? "stale" : ""}`}>
             <p>
               <b>
                 <LinkedText text={result.title + (result.kind === "failed" ? ":" : ".")} onGoTo={goTo} />
@@ -71,8 +73,22 @@ export function Outcome(model: WorkbenchModel) {
           </div>
         )}
       </div>
+      {isPartDone && !model.panel && <ExportOffer />}
       <Actions {...model} hasFailure={result?.kind === "failed"} />
     </section>
+  );
+}
+
+/** Tells the reader of a hosted book where their work is. It appears before they start, and whenever they finish a part. */
+function ExportOffer() {
+  if (isLocalServer) return null;
+  return (
+    <span class="export-offer">
+      Your work is saved only in this browser.{" "}
+      <button type="button" class="plain" onClick={exportWork}>
+        Export it
+      </button>
+    </span>
   );
 }
 
@@ -164,8 +180,8 @@ function Notices(model: WorkbenchModel) {
             {text} <a href={`./${chapter}.html`}>Open chapter {chapter.slice(0, 2)}</a>
           </p>
         ))}
-      {verdict && <TypeErrorList errors={model.typeErrors} onGoTo={onGoTo} />}
       <WarningList {...{ rubric, verdict, language, onGoTo }} />
+      {verdict && <TypeErrorList errors={model.typeErrors} onGoTo={onGoTo} />}
       {verdict &&
         model.panel !== "run" &&
         (printed.length > 0 ? (
@@ -204,6 +220,7 @@ function Actions(model: WorkbenchModel & { readonly hasFailure: boolean }) {
       <p class="remark">
         {grading.kind === "running" && <span class="grading-progress">{formatProgress(grading)} </span>}
         <span role="status">{isStale ? "Edited since grading" : !pass && <Remark {...model} />}</span>
+        {!verdict && !pass && grading.kind !== "running" && model.panel !== "run" && <ExportOffer />}
       </p>
       {grading.kind === "running" && !grading.isStopped && (
         <button type="button" class="plain" onClick={model.stop}>

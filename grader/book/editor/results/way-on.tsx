@@ -1,12 +1,18 @@
-/* The last hint in the workbench: our edit, the offer to continue from our code, and its undo. */
+/* The last hint in the workbench: our edit, the offer to continue from our code, what that changed, and its undo. */
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { listSkips, saveSkips, syncSkips } from "#book/client/skips.ts";
 import type { HintedEdit } from "#engine/course/hints.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
 import type { ChapterSteps } from "#engine/way-on/chapter-steps.ts";
 import { planSkip } from "#engine/way-on/plan-skip.ts";
-import { createSkip, findLaterSkip, formatMissingBackup, formatStep } from "#engine/way-on/skipped-steps.ts";
-import { describeEdit, type StepEdit } from "#engine/way-on/step-edit.ts";
+import {
+  createSkip,
+  findLaterSkip,
+  formatMissingBackup,
+  formatStep,
+  type SkippedStep,
+} from "#engine/way-on/skipped-steps.ts";
+import { describeEdit, diffFile, type StepEdit } from "#engine/way-on/step-edit.ts";
 import { hashString } from "#lib/random";
 import { joinWords } from "#lib/text";
 import type { WorkspaceFiles } from "../storage/workspace-files.ts";
@@ -100,6 +106,38 @@ function SkipOffer({
   );
 }
 
+/** Returns the files that a skip replaced, as they were. Throws a message for the reader if a backup is missing. */
+async function readReplacedTexts(workspace: WorkspaceFiles, skip: SkippedStep): Promise<Map<string, string>> {
+  const texts = new Map<string, string>();
+  for (const [file, hash] of Object.entries(skip.replaced)) {
+    const text =
+      hash === null
+        ? workspace.stub(file)
+        : await workspace.findBackup(file, (old) => hashString(old) === hash);
+    if (text === undefined) throw new Error(formatMissingBackup(skip, file));
+    texts.set(file, text);
+  }
+  return texts;
+}
+
+/** Renders what the skip that has just happened did to the reader's files. */
+export function SkipChanges({ workspace, part: { part } }: Omit<WayOnProps, "onReplaced">) {
+  const [changes, setChanges] = useState<StepEdit>();
+  useEffect(() => {
+    const skip = listSkips().findLast((each) => each.part === part);
+    if (!skip) return;
+    readReplacedTexts(workspace, skip).then(
+      (texts) =>
+        setChanges({
+          note: "Lines with a minus were yours, and those with a plus are ours.",
+          excerpts: [...texts].flatMap(([file, text]) => diffFile(file, text, workspace.text(file))),
+        }),
+      () => setChanges({ note: "Your code has no backup to compare with.", excerpts: [] }),
+    );
+  }, []);
+  return <div class="skip-changes">{changes && <EditView {...changes} />}</div>;
+}
+
 /** Mentions a part's latest skip, if it has one, with a button that undoes it. */
 export function SkipNotice({ workspace, part: { part }, onReplaced }: WayOnProps) {
   const latest = listSkips().findLast((each) => each.part === part);
@@ -111,15 +149,7 @@ export function SkipNotice({ workspace, part: { part }, onReplaced }: WayOnProps
     const later = findLaterSkip(skips, skip);
     if (later)
       throw new Error(`You have since skipped ${formatStep(later)}, in the same code. Undo that first.`);
-    const texts = new Map<string, string>();
-    for (const [file, hash] of Object.entries(skip.replaced)) {
-      const text =
-        hash === null
-          ? workspace.stub(file)
-          : await workspace.findBackup(file, (old) => hashString(old) === hash);
-      if (text === undefined) throw new Error(formatMissingBackup(skip, file));
-      texts.set(file, text);
-    }
+    const texts = await readReplacedTexts(workspace, skip);
     const question = `Go back to your ${joinWords([...texts.keys()])} from before the skip? The ⋯ menu will keep what you have now.`;
     if (!confirm(question) || !(await workspace.replaceAll(texts, "before the undo"))) return;
     await saveSkips(skips.filter((each) => each !== skip));

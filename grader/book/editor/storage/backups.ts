@@ -1,12 +1,25 @@
 /* The backups that the browser keeps: all of a hosted book's, and those that `npm start` couldn't take. */
 
 import { listSkips } from "#book/client/skips.ts";
-import { listStoredKeys, readStoredJson, removeStored, writeStored } from "#book/client/storage.ts";
+import {
+  listStoredKeys,
+  readStored,
+  readStoredJson,
+  removeStored,
+  writeStored,
+} from "#book/client/storage.ts";
 import type { FileBackup } from "#engine/course/backups.ts";
+import { type CodePass, describeCodePass, formatPassName, supersedes } from "#engine/course/passed-code.ts";
 import { hashString } from "#lib/random";
 
-/** The number of backups of one file that the browser keeps, and that the menu lists. */
+/** The number of backups of one file that the browser keeps, and that the menu lists, apart from those that passed. */
 export const maxBackupsPerFile = 20;
+
+/**
+ * The number of stored characters beyond which a pass replaces the previous one outright. Browsers allow about five
+ * million, and the rest is for the reader's code and the latest passes.
+ */
+const maxUsedLength = 2_000_000;
 
 const listKeys = (slug: string, file: string) => {
   const prefix = `backup/${slug}/${file}/`;
@@ -14,11 +27,25 @@ const listKeys = (slug: string, file: string) => {
   return listStoredKeys(prefix).filter((key) => !key.includes("/", prefix.length));
 };
 
+const getPassPrefix = (slug: string, file: string) => `passed/${slug}/${file}/`;
+
 /** Returns a file's backups, newest first. */
 export function listBackups(slug: string, file: string): FileBackup[] {
-  return listKeys(slug, file)
+  return [...listKeys(slug, file), ...listStoredKeys(getPassPrefix(slug, file))]
     .flatMap((key) => readStoredJson<FileBackup>(key) ?? [])
-    .reverse();
+    .sort((a, b) => b.time - a.time);
+}
+
+/** Saves a file as it was when it passed. Returns whether the backup will outlive the page. */
+export function addPassedFile(slug: string, file: string, text: string, pass: CodePass): boolean {
+  const prefix = getPassPrefix(slug, file);
+  const old = readStoredJson<FileBackup>(prefix + formatPassName(pass));
+  const usedLength = listStoredKeys("").reduce((sum, key) => sum + (readStored(key)?.length ?? 0), 0);
+  if (old && old.text !== text && usedLength < maxUsedLength) addBackup(slug, file, old.text, old.reason);
+  const backup: FileBackup = { text, time: Date.now(), reason: describeCodePass(pass), isPass: true };
+  if (!writeStored(prefix + formatPassName(pass), backup)) return false;
+  for (const key of listStoredKeys(prefix)) if (supersedes(pass, key.slice(prefix.length))) removeStored(key);
+  return true;
 }
 
 /** Adds a backup, and deletes the oldest ones beyond the limit. Returns whether the backup will outlive the page. */

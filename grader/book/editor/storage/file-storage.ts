@@ -1,7 +1,8 @@
 import { onFileSaved } from "#book/client/local-api.ts";
 import { listStoredKeys, readStoredJson, removeStored } from "#book/client/storage.ts";
 import type { FileBackup } from "#engine/course/backups.ts";
-import { addBackup, listBackups } from "./backups.ts";
+import { type CodePass, formatPassName } from "#engine/course/passed-code.ts";
+import { addBackup, addPassedFile, listBackups } from "./backups.ts";
 
 /** The text of each file, keyed by file name. */
 export type FileContents = { readonly [file: string]: string };
@@ -18,6 +19,8 @@ export interface FileStorage {
   write(file: string, text: string, expected: string): Promise<string>;
   /** Keeps a version of a file, and returns whether it will outlive the page. */
   addBackup(file: string, text: string, reason: string): Promise<boolean>;
+  /** Like `addBackup`, for a version that has passed. */
+  addPassedFile(file: string, text: string, pass: CodePass): Promise<boolean>;
   /** Returns a file's backups, in no particular order. */
   listBackups(file: string): Promise<FileBackup[]>;
   /** Calls the listener when another tab or program may have changed a file. */
@@ -57,6 +60,7 @@ export function createBrowserStorage(slug: string, stubs: FileContents): FileSto
       return text;
     },
     addBackup: async (file, text, reason) => addBackup(slug, file, text, reason),
+    addPassedFile: async (file, text, pass) => addPassedFile(slug, file, text, pass),
     listBackups: async (file) => listBackups(slug, file),
     onChange: (listener) => addEventListener("storage", ({ key }) => key?.startsWith(prefix) && listener()),
     getOriginalStub: (file) => readFile(file)?.stub,
@@ -101,6 +105,10 @@ export function createFolderStorage(slug: string): FileStorage {
     if (response.status === 507) throw new Error("Your disk is full, so free some space.");
     throw new Error(`The book's server can't access exercises/${slug}. See the terminal for the reason.`);
   };
+  const postBackup = (file: string, text: string, reason: string) =>
+    request(`backups/${slug}/${file}`, { method: "POST", body: JSON.stringify({ text, reason }) }).then(
+      () => true,
+    );
   return {
     // Every save reruns the page's figures, so saving on each keystroke would be wasteful.
     saveDelayMs: 400,
@@ -115,10 +123,9 @@ export function createFolderStorage(slug: string): FileStorage {
       });
     },
     addBackup: (file, text, reason) =>
-      request(`backups/${slug}/${file}`, { method: "POST", body: JSON.stringify({ text, reason }) }).then(
-        () => true,
-        () => addBackup(slug, file, text, reason),
-      ),
+      postBackup(file, text, reason).catch(() => addBackup(slug, file, text, reason)),
+    addPassedFile: (file, text, pass) =>
+      postBackup(file, text, formatPassName(pass)).catch(() => addPassedFile(slug, file, text, pass)),
     listBackups: async (file) => [
       ...(await request<FileBackup[]>(`backups/${slug}/${file}`).catch(() => [])),
       ...listBackups(slug, file),

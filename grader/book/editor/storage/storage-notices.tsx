@@ -20,11 +20,17 @@ export function StorageNotices({ workspace }: { readonly workspace: WorkspaceFil
   const ungraded = listUngradedParts(workspace.slug);
   return (
     <div class="notices">
-      {workspace.saveFailure && (
+      {(workspace.saveFailure || workspace.isPassUnsaved) && (
         <div role="alert" class="failed">
-          <p>
-            <b>Not saved.</b> {workspace.saveFailure} Keep this tab open, or download your work.
-          </p>
+          {workspace.saveFailure ? (
+            <p>
+              <b>Not saved.</b> {workspace.saveFailure} Keep this tab open, or download your work.
+            </p>
+          ) : (
+            <p>
+              Your browser has no room for a backup of the code that has just passed, so download your work.
+            </p>
+          )}
           <button type="button" onClick={exportWork}>
             Download
           </button>

@@ -139,9 +139,22 @@ describeBook("the editor never loses work", () => {
     const tick = '#contents [href^="#011"][data-state="full"]';
     await first.locator(tick).waitFor({ state: "attached" });
     const download = first.waitForEvent("download");
-    await chooseFromMenu(first, /^Export/);
+    await first.getByRole("button", { name: "Contents" }).click();
+    await first.locator("#contents").getByRole("button", { name: "Export your work" }).click();
+    await first.keyboard.press("Escape");
     const archive = readFileSync(await (await download).path());
     expect(unpackWork("work.zip", archive, [slug, "12-raft"]).files).toEqual(files);
+
+    // More resets than the browser keeps backups of.
+    await first.evaluate(`for (let time = Date.now(), i = 0; i < 25; i++)
+      localStorage["backup/${slug}/server.ts/" + (time + i)] = JSON.stringify({ text: "// " + i, time: time + i, reason: "" })`);
+    await replaceCode(first, "// a slip");
+    await chooseFromMenu(first, /^Reset server.ts/);
+    await first.reload();
+    await chooseFromMenu(first, /^Restore the version that passed 01.1/);
+    await expect
+      .poll(() => first.evaluate(`JSON.parse(localStorage["work/${slug}/server.ts"] ?? "{}").text`))
+      .toBe(files.get(`exercises/${slug}/server.ts`));
 
     await first.goto(`${book.base}offline.js`);
     await first.evaluate("localStorage.clear()");
@@ -156,7 +169,7 @@ describeBook("the editor never loses work", () => {
     expect(manyReply).toContain("at most 1000 files");
     const miscased = packWork({ files: new Map([[`exercises/${slug}/Client.ts`, "x"]]) });
     const miscasedReply = await upload(second, Buffer.from(miscased));
-    expect(miscasedReply).toContain("differs from client.ts only in case");
+    expect(miscasedReply).toContain(`differs from exercises/${slug}/client.ts only in case`);
     const reply = await upload(second, archive);
     expect(reply).toContain("Imported 4 changed files and the progress");
     await second.locator(tick).waitFor({ state: "attached" });

@@ -4,6 +4,7 @@ import type { SourceFile, SubmissionSource } from "#engine/compiler/submission.t
 import { relabelTodos } from "#engine/compiler/transforms/relabel-todos.ts";
 import type { FileBackup } from "#engine/course/backups.ts";
 import { getFileLayer, listLayerSlugs, selectLayerFiles, toExercisePath } from "#engine/course/layers.ts";
+import type { CodePass } from "#engine/course/passed-code.ts";
 import { joinStubLines, type StubLines } from "#engine/course/stub-file.ts";
 import type { LayerSources } from "../grading/request.ts";
 import { maxBackupsPerFile } from "./backups.ts";
@@ -52,6 +53,8 @@ export class WorkspaceFiles {
   readonly slug: string;
   /** The text that an external change displaced, by file, until the reader has decided which version to keep. */
   readonly conflicts = new Map<string, string>();
+  /** Whether there was no room to back up the code of the latest pass. */
+  isPassUnsaved = false;
   readonly #stubs: FileContents;
   readonly #storage: FileStorage;
   readonly #saver: FileSaver;
@@ -207,13 +210,25 @@ export class WorkspaceFiles {
     return (await this.#storage.listBackups(file)).map(({ text }) => text).find(isMatch);
   }
 
-  /** Returns the most recent versions of a file that differ from its stub and from each other, newest first. */
+  /** Backs up the texts that have passed, apart from any stubs. */
+  async savePass(texts: FileContents, pass: CodePass): Promise<void> {
+    const changed = Object.entries(texts).filter(([file, text]) => text !== this.stub(file));
+    const results = await Promise.all(
+      changed.map(([file, text]) => this.#storage.addPassedFile(file, text, pass)),
+    );
+    this.isPassUnsaved = results.includes(false);
+    this.#notify();
+  }
+
+  /** Returns a file's distinct versions other than its stub: all that passed, and then the latest others, each newest first. */
   async listBackups(file: string): Promise<FileBackup[]> {
     const backups = (await this.#storage.listBackups(file)).sort((a, b) => b.time - a.time);
-    const texts = backups.map(({ text }) => text);
-    return backups
-      .filter(({ text }, i) => text !== this.stub(file) && texts.indexOf(text) === i)
-      .slice(0, maxBackupsPerFile);
+    const passesFirst = backups.toSorted((a, b) => Number(b.isPass ?? false) - Number(a.isPass ?? false));
+    const texts = passesFirst.map(({ text }) => text);
+    const distinct = passesFirst.filter(
+      ({ text }, i) => text !== this.stub(file) && texts.indexOf(text) === i,
+    );
+    return distinct.slice(0, distinct.filter(({ isPass }) => isPass).length + maxBackupsPerFile);
   }
 
   reset(file: string): void {
