@@ -123,7 +123,7 @@ test("a lesson ends at its failing step unless points are wanted, and its suspec
   expect(await hint()).toContain("About this failure");
   writeFileSync(file, `\n${readFileSync(file, "utf8")}`);
   expect(await hint()).toContain("Your code has changed since it was graded");
-  await grade("(() => { if (a > 0) a++; return a + b; })()");
+  await grade("(a > 0 ? undefined : a + b)!.valueOf()");
   expect(await hint()).toMatch(/Where to look\n.*add\.ts:2\. The failing run passes if/s);
   await grade("a + b");
   await grade("a - b");

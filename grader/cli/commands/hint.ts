@@ -1,6 +1,6 @@
 import { type ChapterTarget, findTarget } from "#engine/compiler/targets.ts";
 import { findPart, loadRubric } from "#engine/course/chapters.ts";
-import { type OfferedHint, withheldEdit } from "#engine/course/hints.ts";
+import { countHintsLeft, type OfferedHint, withheldEdit } from "#engine/course/hints.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
 import { loadLearnerProgress } from "#engine/report/learner-progress.ts";
@@ -65,7 +65,7 @@ export async function revealNextHint(
   const earlier = store.list(rubric).filter(({ isRevealed }) => isRevealed);
   const next = onlyRepeats ? undefined : store.revealNext(rubric);
   const hints = next ? [next] : earlier;
-  const remaining = store.list(rubric).filter(({ isRevealed }) => !isRevealed).length;
+  const remaining = countHintsLeft(store.list(rubric));
   const footer =
     remaining === 0 ? "That was the last hint." : `${remaining} left: npm run hint ${rubric.part}`;
   const blocking = store.findBlockingPart(rubric.part);

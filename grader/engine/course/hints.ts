@@ -84,6 +84,11 @@ export interface OfferedHint {
   readonly edit?: HintedEdit;
 }
 
+/** Counts the hints that are yet to be revealed. Suspects that haven't been ranked don't count, since there are often none. */
+export function countHintsLeft(hints: readonly OfferedHint[]): number {
+  return hints.filter(({ isRevealed, isUnranked, edit }) => !isRevealed && (edit || !isUnranked)).length;
+}
+
 /** The facts that hints depend on: some fields of a test's outcome, and the learner's step. */
 export interface HintedFailure {
   readonly anomaly?: { readonly name: string } | undefined;

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { writeFileAtomic } from "#support/files.ts";
 import type { GradedCode } from "../compiler/part-code.ts";
-import { type HintedFailure, listHints, type OfferedHint, type StepChoice } from "../course/hints.ts";
+import { countHintsLeft, type HintedFailure, listHints, type OfferedHint, type StepChoice } from "../course/hints.ts";
 import { statePath } from "../course/paths.ts";
 import type { PartRubric } from "../course/rubric.ts";
 import { findNextSection } from "../course/step-hints.ts";
@@ -99,8 +99,7 @@ export class ProgressStore {
   /** Returns the number of hints that the learner hasn't seen for a verdict, which need not have been recorded yet. */
   countUnseen(verdict: PartVerdict): number {
     const { rubric } = verdict;
-    const hints = listHints(rubric, toHintedFailure(verdict), this.#getRevealed(rubric.part));
-    return hints.filter(({ isRevealed }) => !isRevealed).length;
+    return countHintsLeft(listHints(rubric, toHintedFailure(verdict), this.#getRevealed(rubric.part)));
   }
 
   /** Returns the status, the points and the passed steps of every part that has been graded. */
