@@ -2,7 +2,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { findTarget } from "#engine/compiler/targets.ts";
-import { readBackups } from "#engine/course/backups.ts";
+import { readBackups } from "#engine/course/backups/backup-store.ts";
 import { handoutManifestFile } from "#engine/course/chapters.ts";
 import { statePath } from "#engine/course/paths.ts";
 import { findFirstFailure } from "#engine/replay/failure-store.ts";

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { relabelTodos } from "#engine/compiler/transforms/relabel-todos.ts";
-import { replaceFiles } from "#engine/course/backups.ts";
+import { replaceFiles } from "#engine/course/backups/backup-store.ts";
 import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
 import { toExercisePath } from "#engine/course/layers.ts";
 import { getChapterNumber } from "#engine/course/learning-path.ts";

@@ -2,7 +2,7 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { addWorkProgress, readWorkProgress } from "#book/server/saved-progress.ts";
-import { readBackups } from "#engine/course/backups.ts";
+import { readBackups } from "#engine/course/backups/backup-store.ts";
 import { findPart, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";

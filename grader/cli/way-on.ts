@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { readFiles } from "#engine/compiler/compile-folder.ts";
 import { findTarget } from "#engine/compiler/targets.ts";
-import { findBackup, replaceFiles } from "#engine/course/backups.ts";
+import { findBackup, replaceFiles } from "#engine/course/backups/backup-store.ts";
 import { loadRubric, readPristineStubs } from "#engine/course/chapters.ts";
 import { type HintedEdit, type StepChoice, withheldEdit } from "#engine/course/hints.ts";
 import { toExercisePath } from "#engine/course/layers.ts";

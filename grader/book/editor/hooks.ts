@@ -1,6 +1,6 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { findCodePass, selectPassedFiles } from "#engine/course/backups/passed-code.ts";
 import { getFileLayer, toExercisePath } from "#engine/course/layers.ts";
-import { findCodePass, selectPassedFiles } from "#engine/course/passed-code.ts";
 import { listStepHeadings, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
 import type { PassingRun } from "#engine/replay/passing-run.ts";
 import { type PartSummary, summarizePart } from "#engine/report/part-summary.ts";

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { FileBackup } from "#engine/course/backups.ts";
+import type { FileBackup } from "#engine/course/backups/backup-store.ts";
 import { isLocalServer } from "../client/local-api.ts";
 import { closeWorkbench } from "./layout.ts";
 import { exportWork, importWork } from "./storage/transfer.ts";

@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { backupsFolder, writeBackup } from "#engine/course/backups.ts";
+import { backupsFolder, writeBackup } from "#engine/course/backups/backup-store.ts";
 import { toExercisePath } from "#engine/course/layers.ts";
 import { exercisePath } from "#engine/course/paths.ts";
 import { writeFileAtomic } from "#support/files.ts";

@@ -4,10 +4,10 @@ import { text } from "node:stream/consumers";
 import type { Connect, Plugin, ViteDevServer } from "vite";
 import { compileWhole } from "#engine/compiler/compile-folder.ts";
 import type { Overlay } from "#engine/compiler/overlay.ts";
-import { readBackups, writeBackup, writePassedFile } from "#engine/course/backups.ts";
+import { readBackups, writeBackup, writePassedFile } from "#engine/course/backups/backup-store.ts";
+import { parsePassName } from "#engine/course/backups/passed-code.ts";
 import { toExercisePath } from "#engine/course/layers.ts";
 import { type PathChoice, pathChoices } from "#engine/course/learning-path.ts";
-import { parsePassName } from "#engine/course/passed-code.ts";
 import { exercisePath, folders } from "#engine/course/paths.ts";
 import {
   getPathSettingsFile,

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { bundleProgram } from "#engine/build/bundle-cache.mjs";
-import { writeBackup } from "#engine/course/backups.ts";
+import { writeBackup } from "#engine/course/backups/backup-store.ts";
 import { handoutManifestFile } from "#engine/course/chapters.ts";
 import { folders } from "#engine/course/paths.ts";
 import { writeFileAtomic } from "#support/files.ts";

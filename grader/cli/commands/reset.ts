@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { listTodoParts } from "#engine/compiler/find-todos.ts";
 import { restorePart } from "#engine/compiler/restore-part.ts";
 import { type ChapterTarget, findTarget } from "#engine/compiler/targets.ts";
-import { replaceFiles } from "#engine/course/backups.ts";
+import { replaceFiles } from "#engine/course/backups/backup-store.ts";
 import { getSuiteMode, loadRubric, readPristineStubs } from "#engine/course/chapters.ts";
 import { toExercisePath } from "#engine/course/layers.ts";
 import { chaptersRoot, exercisePath } from "#engine/course/paths.ts";

@@ -5,7 +5,7 @@ import { beforeEach, expect, test } from "vitest";
 import { readWorkProgress, writeReadingProgress } from "#book/server/saved-progress.ts";
 import { writeFiles } from "#classroom/intake/test-exports.ts";
 import { fingerprintPart } from "#engine/compiler/part-code.ts";
-import { readBackups } from "#engine/course/backups.ts";
+import { readBackups } from "#engine/course/backups/backup-store.ts";
 import { formatArchiveName } from "#engine/course/work-archive.ts";
 import { listCheckedScores, readLearnerCode, recordSummaries } from "#engine/report/learner-progress.ts";
 import { getPartState } from "#engine/report/part-state.ts";

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, posix, resolve } from "node:path";
 import { addWorkProgress } from "#book/server/saved-progress.ts";
 import { parseArchivedProgress } from "#book/server/work-progress.ts";
-import { replaceFiles } from "#engine/course/backups.ts";
+import { replaceFiles } from "#engine/course/backups/backup-store.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { listFiles } from "#engine/course/list-files.ts";
 import { chaptersRoot, folders } from "#engine/course/paths.ts";

@@ -1,8 +1,8 @@
 import type { ChapterCode } from "#engine/compiler/part-code.ts";
-import { writePassedFile } from "#engine/course/backups.ts";
+import { writePassedFile } from "#engine/course/backups/backup-store.ts";
+import { findCodePass, selectPassedFiles } from "#engine/course/backups/passed-code.ts";
 import { readPristineStubs } from "#engine/course/chapters.ts";
 import { toExercisePath } from "#engine/course/layers.ts";
-import { findCodePass, selectPassedFiles } from "#engine/course/passed-code.ts";
 import { summarizePart } from "#engine/report/part-summary.ts";
 import { ProgressStore } from "#engine/report/progress-store.ts";
 import type { ChapterVerdict } from "#engine/runner/score.ts";

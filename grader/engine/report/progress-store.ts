@@ -1,7 +1,13 @@
 import { readFileSync } from "node:fs";
 import { writeFileAtomic } from "#support/files.ts";
 import type { GradedCode } from "../compiler/part-code.ts";
-import { countHintsLeft, type HintedFailure, listHints, type OfferedHint, type StepChoice } from "../course/hints.ts";
+import {
+  countHintsLeft,
+  type HintedFailure,
+  listHints,
+  type OfferedHint,
+  type StepChoice,
+} from "../course/hints.ts";
 import { statePath } from "../course/paths.ts";
 import type { PartRubric } from "../course/rubric.ts";
 import { findNextSection } from "../course/step-hints.ts";

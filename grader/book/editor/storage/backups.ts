@@ -8,8 +8,13 @@ import {
   removeStored,
   writeStored,
 } from "#book/client/storage.ts";
-import type { FileBackup } from "#engine/course/backups.ts";
-import { type CodePass, describeCodePass, formatPassName, supersedes } from "#engine/course/passed-code.ts";
+import type { FileBackup } from "#engine/course/backups/backup-store.ts";
+import {
+  type CodePass,
+  describeCodePass,
+  formatPassName,
+  supersedes,
+} from "#engine/course/backups/passed-code.ts";
 import { hashString } from "#lib/random";
 
 /** The number of backups of one file that the browser keeps, and that the menu lists, apart from those that passed. */

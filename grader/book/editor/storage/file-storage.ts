@@ -1,7 +1,7 @@
 import { onFileSaved } from "#book/client/local-api.ts";
 import { listStoredKeys, readStoredJson, removeStored } from "#book/client/storage.ts";
-import type { FileBackup } from "#engine/course/backups.ts";
-import { type CodePass, formatPassName } from "#engine/course/passed-code.ts";
+import type { FileBackup } from "#engine/course/backups/backup-store.ts";
+import { type CodePass, formatPassName } from "#engine/course/backups/passed-code.ts";
 import { addBackup, addPassedFile, listBackups } from "./backups.ts";
 
 /** The text of each file, keyed by file name. */

@@ -3,7 +3,7 @@
  * one such backup, which becomes an ordinary one when other code passes it. A part's backup replaces those of its steps,
  * because a browser's storage is too small for all of them.
  */
-import { listPartFiles, type PartRubric, type Rubric } from "./rubric.ts";
+import { listPartFiles, type PartRubric, type Rubric } from "../rubric.ts";
 
 /** A part that has passed or, with `step`, one that has passed up to that step. */
 export interface CodePass {

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { createTestFolder } from "#support/test-folder.ts";
-import { readBackups, writePassedFile } from "./backups.ts";
+import type { PartRubric, Rubric } from "../rubric.ts";
+import { readBackups, writePassedFile } from "./backup-store.ts";
 import { findCodePass, selectPassedFiles } from "./passed-code.ts";
-import type { PartRubric, Rubric } from "./rubric.ts";
 
 const root = createTestFolder();
 

@@ -7,8 +7,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } fr
 import { join } from "node:path";
 import { isFolder, writeFileAtomic } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
+import { folders } from "../paths.ts";
 import { type CodePass, describeCodePass, formatPassName, parsePassName, supersedes } from "./passed-code.ts";
-import { folders } from "./paths.ts";
 
 /** A version of a file that the learner can restore, because it passed, or was replaced by something other than typing. */
 export interface FileBackup {
