@@ -8,8 +8,8 @@ import {
   getNodeHistory,
   listDifferences,
   type NodeHistory,
-  type NodeTransition,
   quoteExecutedCode,
+  type RecordedTransition,
   type Recording,
 } from "#lib/trace";
 import type { SceneData } from "./scene.ts";
@@ -192,7 +192,7 @@ function FieldChanges({ recording, history, field, index, onSelect }: FieldChang
 
 function describeTrigger(
   { events }: Recording,
-  { event: { kind, peer, payload, cause = -1 } }: NodeTransition,
+  { event: { kind, peer, payload, cause = -1 } }: RecordedTransition,
 ): string {
   const getType = (value: unknown) =>
     typeof value === "object" && value !== null

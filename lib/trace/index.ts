@@ -9,7 +9,8 @@
  * what each event changed in memory.
  *
  * {@link recordRun} and {@link buildRecording} return a run as a {@link Recording}, the plain JSON that drawings are
- * made from.
+ * made from. For a debugger, {@link getNodeHistory} follows one node's fields through it, and {@link findOpeningEvent}
+ * says where to start looking for the cause of its failure.
  *
  * This module doesn't check invariants (`lib/check`), shrink runs (`lib/nemesis`) or draw them (`grader/drawing`).
  *
@@ -46,8 +47,6 @@
 // Learners' solutions may import it from here.
 export { pluralize } from "#lib/text";
 export { formatComponentEvent, isRelayed } from "./component-text.ts";
-export type { InterruptedHandler } from "./effect-sources.ts";
-export { type ExecutedCode, quoteExecutedCode } from "./executed-code.ts";
 export type { FailureTrace } from "./failure-trace.ts";
 export { buildFailureTrace, type FailureTraceOptions } from "./failure-trace.ts";
 export {
@@ -69,13 +68,15 @@ export { formatFieldChanges, formatFieldDiscrepancies } from "./memory-changes.t
 export { formatAccount, toFailureTrace } from "./narrator.ts";
 export { describeHandler, type HandlerAction } from "./recording/describe-handler.ts";
 export { type FieldDifference, listDifferences } from "./recording/differences.ts";
+export type { InterruptedHandler } from "./recording/effect-sources.ts";
+export { type ExecutedCode, quoteExecutedCode } from "./recording/executed-code.ts";
 export { findHandler, findOpeningEvent } from "./recording/find-handler.ts";
 export { applyChanges, type JsonChange } from "./recording/json-changes.ts";
 export {
   type FieldValues,
   getNodeHistory,
   type NodeHistory,
-  type NodeTransition,
+  type RecordedTransition,
 } from "./recording/node-history.ts";
 export {
   buildRecording,

@@ -9,8 +9,8 @@ import type {
   RowDetail,
   RowKind,
 } from "#lib/sim";
-import { EffectSources, type InterruptedHandler } from "./effect-sources.ts";
-import { type ExecutedCode, StatementLog } from "./executed-code.ts";
+import { EffectSources, type InterruptedHandler } from "./recording/effect-sources.ts";
+import { type ExecutedCode, StatementLog } from "./recording/executed-code.ts";
 import type { Recording } from "./recording/recording.ts";
 import { type StateChange, StateTracker } from "./states.ts";
 

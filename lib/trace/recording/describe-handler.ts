@@ -1,8 +1,8 @@
 /* Says in words what one handler received and did. The book, the viewer and the terminal all use these sentences. */
 import { joinWords, pluralize } from "#lib/text";
-import type { DecisiveReason } from "../decisive-row.ts";
 import { formatMessage } from "../format-value.ts";
 import { formatEffect } from "../lines.ts";
+import type { DecisiveReason } from "./decisive-row.ts";
 import type { RecordedEvent, Recording } from "./recording.ts";
 import { isEffect } from "./trim-recording.ts";
 

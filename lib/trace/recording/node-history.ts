@@ -15,7 +15,7 @@ interface NodeContents {
 }
 
 /** One handler or crash of a node. */
-export interface NodeTransition {
+export interface RecordedTransition {
   /** The index of the event in the recording. */
   readonly index: number;
   readonly event: RecordedEvent;
@@ -43,8 +43,8 @@ export interface FieldValues extends FieldPlace {
   /** Whether a crash could lose the value on the disk, because it hasn't been synced. */
   readonly isUnsynced: boolean;
   /**
-   * Whether it is an object that is the same after every start and never changes, such as its configuration. A number or an empty table that
-   * never changes is no setting, because the bug may be that it should have.
+   * Whether it is an object that is the same after every start and never changes, such as the configuration. A number or an
+   * empty table that never changes is no setting, because the bug may be that it should have.
    */
   readonly isSetting: boolean;
 }
@@ -55,8 +55,8 @@ const maxDepth = 4;
 /** What one node holds at each point of a run. Get one from {@link getNodeHistory}. */
 export class NodeHistory {
   /** The node's handlers and crashes, in order. */
-  readonly transitions: readonly NodeTransition[];
-  readonly #starts: readonly NodeTransition[];
+  readonly transitions: readonly RecordedTransition[];
+  readonly #starts: readonly RecordedTransition[];
   readonly #fields: readonly (readonly string[])[];
   /** The paths in memory that handlers change after a start, as JSON, with all of their prefixes. */
   readonly #changingPaths = new Set<string>();
@@ -73,7 +73,7 @@ export class NodeHistory {
   }
 
   /** Returns the node's latest transition as of the event with this index in the recording. */
-  findTransition(index: number): NodeTransition | undefined {
+  findTransition(index: number): RecordedTransition | undefined {
     return this.transitions.findLast((transition) => transition.index <= index);
   }
 
@@ -83,7 +83,7 @@ export class NodeHistory {
    *
    * @param code The text of the statements that the handler ran, if it is known.
    */
-  listFields({ before, after }: Pick<NodeTransition, "before" | "after">, code = ""): FieldValues[] {
+  listFields({ before, after }: Pick<RecordedTransition, "before" | "after">, code = ""): FieldValues[] {
     const keys = new Set([before, after].flatMap(({ written }) => Object.keys(written.records)));
     const hasLog = [before, after].some(({ written }) => written.log.length > 0);
     const places: FieldPlace[] = [
@@ -102,7 +102,7 @@ export class NodeHistory {
   }
 
   /** Lists the transitions that changed a field, in order, each with the field's values around it. */
-  listChanges(place: FieldPlace): (FieldValues & { readonly transition: NodeTransition })[] {
+  listChanges(place: FieldPlace): (FieldValues & { readonly transition: RecordedTransition })[] {
     const part = place.where === "memory" ? "memory" : "written";
     return this.transitions.flatMap((transition) => {
       const { before, after, event, writtenKeys } = transition;
@@ -170,8 +170,8 @@ export class NodeHistory {
 
 const isStart = ({ kind }: RecordedEvent) => kind === "start" || kind === "restart";
 
-function listTransitions(events: Recording["events"], node: string): NodeTransition[] {
-  const transitions: { -readonly [Field in keyof NodeTransition]: NodeTransition[Field] }[] = [];
+function listTransitions(events: Recording["events"], node: string): RecordedTransition[] {
+  const transitions: { -readonly [Field in keyof RecordedTransition]: RecordedTransition[Field] }[] = [];
   const disk = new ReplayedDisk();
   let contents: NodeContents = { memory: {}, written: disk.written, durable: disk.durable };
   for (const [index, event] of events.entries()) {

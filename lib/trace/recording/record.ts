@@ -1,7 +1,7 @@
 import { formatReplay, parseReplay, type RunResult, run, type Scenario } from "#lib/nemesis";
 import { type Failure, MisuseError } from "#lib/sim";
-import { findDecisiveRow } from "../decisive-row.ts";
 import { Trace } from "../trace.ts";
+import { findDecisiveRow } from "./decisive-row.ts";
 import { listEvents } from "./recorded-events.ts";
 import type { RecordedActor, RecordedEvent, Recording } from "./recording.ts";
 

@@ -1,7 +1,7 @@
 import type { Annotation } from "#lib/sim";
-import type { DecisiveRow } from "../decisive-row.ts";
 import { listLineRows } from "../lines.ts";
 import type { Trace, TraceRow } from "../trace.ts";
+import type { DecisiveRow } from "./decisive-row.ts";
 import { type JsonChange, listChanges } from "./json-changes.ts";
 import type { DiskContents, RecordedEvent } from "./recording.ts";
 

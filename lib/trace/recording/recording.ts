@@ -1,9 +1,9 @@
 import type { Operation } from "#lib/history";
 import type { InjectedFault } from "#lib/nemesis";
 import type { ComponentEvent, EffectSource, Failure, RowDetail, RowKind, Rule } from "#lib/sim";
-import type { DecisiveReason } from "../decisive-row.ts";
-import type { InterruptedHandler } from "../effect-sources.ts";
-import type { ExecutedCode } from "../executed-code.ts";
+import type { DecisiveReason } from "./decisive-row.ts";
+import type { InterruptedHandler } from "./effect-sources.ts";
+import type { ExecutedCode } from "./executed-code.ts";
 import type { JsonChange } from "./json-changes.ts";
 
 /** A run as plain JSON, with everything that is needed to draw it at any point in time. */

@@ -10,14 +10,11 @@ const maxFrames = 100;
 export function withEffectSource(source: unknown, replay: () => void): void {
   const frames = source === undefined ? [] : listFrames(source);
   if (frames.length === 0) return replay();
-  // Writing to the usual frames would make these few statements look like the only ones that ran.
-  const usual = callStack.frames;
-  callStack.frames = frames;
+  for (const [i, frame] of frames.entries()) callStack.frames[i] = frame;
   callStack.depth = frames.length;
   try {
     replay();
   } finally {
-    callStack.frames = usual;
     callStack.depth = 0;
   }
 }

@@ -1,15 +1,15 @@
 /* Finds the handler on which a failing run opens. A test often notices a failure several events after the one that caused it. */
 import { canonical, type Failure, simulatorAnomalies } from "#lib/sim";
-import { LineTopics } from "./line-topics.ts";
-import { buildLines, type EventLine } from "./lines.ts";
-import { hasHandler, type Trace, type TraceRow } from "./trace.ts";
+import { LineTopics } from "../line-topics.ts";
+import { buildLines, type EventLine } from "../lines.ts";
+import { hasHandler, type Trace, type TraceRow } from "../trace.ts";
 import {
   type AnyOperation,
   findCitedLine,
   findOperationLines,
   getViolatingRow,
   listOperationTopics,
-} from "./witnesses.ts";
+} from "../witnesses.ts";
 
 /**
  * What is known about the event from which to start looking for a bug.
