@@ -20,7 +20,17 @@ export const suppliedFrameMark = "~";
  * first `depth` frames are valid. Code that was compiled for a replay keeps this up to date, so it works on every
  * JavaScript engine. While grading, the depth is always 0.
  */
-export const callStack = { depth: 0, frames: [] as string[] };
+export const callStack = {
+  depth: 0,
+  frames: [] as string[],
+  /** Notes that the function at this depth has reached a statement. */
+  reach(depth: number, frame: string): void {
+    callStack.frames[depth] = frame;
+    statementListener?.(frame);
+  },
+};
+
+let statementListener: ((frame: string) => void) | undefined;
 
 /** The number of frames that a source keeps at each end of a deep stack. */
 const maxEndFrames = 12;
@@ -50,15 +60,10 @@ export function getEffectSource(): EffectSource {
  * the run that is being recorded pays for this, and not the many that shrinking tries.
  */
 export function watchStatements(listener: (frame: string) => void): () => void {
-  const { frames } = callStack;
-  callStack.frames = new Proxy(frames, {
-    set(target, depth, frame: string) {
-      listener(frame);
-      return Reflect.set(target, depth, frame);
-    },
-  });
+  const previous = statementListener;
+  statementListener = listener;
   return () => {
-    callStack.frames = frames;
+    statementListener = previous;
   };
 }
 

@@ -71,7 +71,7 @@ export class StatementLog {
   }
 }
 
-const isSupplied = (frame: string) => frame.startsWith(suppliedFrameMark);
+const isSupplied = (frame: string) => frame[0] === suppliedFrameMark;
 
 function summarize({ frames, last }: HandlerFrames): ExecutedCode {
   const files = new Map<string, Set<number>>();

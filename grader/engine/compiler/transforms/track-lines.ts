@@ -25,7 +25,7 @@ export function trackLines(javaScript: string, file: string, stub: string): stri
   /** The prefix of the frames in each node. It is undefined where there is no frame to update. */
   const prefixes = new Map<AstNode | undefined, string | undefined>();
   const mark = (prefix: string, { start }: AstNode) =>
-    `__stack.frames[__depth]=${JSON.stringify(`${prefix}${file}:${getLineNumber(javaScript, start)}`)}`;
+    `__stack.reach(__depth,${JSON.stringify(`${prefix}${file}:${getLineNumber(javaScript, start)}`)})`;
   // As in instrument.ts, opening text uses appendRight and closing text uses prependLeft, so that they nest.
   const surround = (node: AstNode, before: string, after: string) =>
     code.appendRight(node.start, before).prependLeft(node.end, after);
