@@ -62,6 +62,17 @@ async function winOnPhone(page: Page, url: string): Promise<void> {
     await expect.poll(() => page.locator(selector).evaluate(isUncovered)).toBe(true);
 }
 
+/** Opens puzzles as "Next puzzle" does, and checks that nothing has to be scrolled to. */
+async function openPuzzles(page: Page, urls: readonly string[]): Promise<void> {
+  for (const url of urls) {
+    await page.goto(url);
+    const card = page.locator(".page:not([hidden]) .is-live .puzzle");
+    await card.getByText("You are the network").waitFor();
+    const findBottom = (element: Element) => element.getBoundingClientRect().bottom + scrollY;
+    await expect.poll(() => card.evaluate(findBottom), { message: url }).toBeLessThanOrEqual(720);
+  }
+}
+
 /** Gives the cover what `--with-solution` would, and asks for help with the defense. */
 async function askForOurRepair(page: Page, base: string): Promise<void> {
   const html = await (await page.request.get(base)).text();
@@ -130,6 +141,9 @@ test.skipIf(missingBrowserReason !== undefined)(
     const rows = page.locator("[data-puzzle]");
     await expect.poll(() => rows.first().getAttribute("data-points")).toBe("3 moves, repaired");
     await expect.poll(() => rows.nth(1).getAttribute("href")).toBe(next);
+
+    const urls = await rows.evaluateAll((links) => links.map((link) => (link as HTMLAnchorElement).href));
+    await openPuzzles(page, inject("tier") === "full" ? urls : urls.slice(1, 2));
 
     await page.goto(book.base + chapter);
     await page
