@@ -64,4 +64,3 @@ export {
   type MoveSelector,
   parseMoves,
 } from "./moves.ts";
-export type { RunDriver } from "./run-driver.ts";

@@ -1,6 +1,5 @@
 import type { Effect } from "./events.ts";
 import type { NodeId } from "./node-id.ts";
-import type { AnyNode } from "./options.ts";
 
 /** A message sent by the node under test. */
 export interface SentMessage<Message> {
@@ -48,8 +47,6 @@ export interface NodeHarnessOptions {
    * @default false
    */
   readonly startsDown?: boolean;
-  /** Creates a new incarnation of the node, so that a learner who takes over the test can restart it. */
-  createNode?(): AnyNode;
   /** Returns how many of a handler's effects to apply, or undefined for all. The caller must then call `crash`. */
   decideCrash?(effects: readonly Effect[]): number | undefined;
 }

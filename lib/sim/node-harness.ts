@@ -59,10 +59,6 @@ export class NodeHarness<Message, Timer = never> {
   effects: readonly Effect[] = [];
   /** The further effects that it requested, but that a crash kept from being applied. */
   skippedEffects = noEffects;
-  /** The option of the same name, which may be replaced between handlers. */
-  decideCrash: NodeHarnessOptions["decideCrash"];
-  /** The option of the same name. */
-  readonly createNode: NodeHarnessOptions["createNode"];
   readonly #options: NodeHarnessOptions;
   readonly #disk = new DurableDisk();
   readonly #timers = new Map<string, ScheduledTimer<Timer>>();
@@ -79,8 +75,6 @@ export class NodeHarness<Message, Timer = never> {
   constructor(node: Node<Message, Timer>, options: NodeHarnessOptions) {
     installTraps();
     this.#options = options;
-    this.decideCrash = options.decideCrash;
-    this.createNode = options.createNode;
     this.self = options.self;
     this.nowMs = options.nowMs ?? 0;
     if (!options.startsDown) this.restart(node);
@@ -299,7 +293,7 @@ export class NodeHarness<Message, Timer = never> {
         `A handler of ${this.self} returned a promise: handlers can't be async. Continue in the handler for the response`,
       );
     }
-    const appliedCount = effectCount ?? this.decideCrash?.(this.effects) ?? this.effects.length;
+    const appliedCount = effectCount ?? this.#options.decideCrash?.(this.effects) ?? this.effects.length;
     this.skippedEffects = appliedCount < this.effects.length ? this.effects.slice(appliedCount) : noEffects;
     if (this.skippedEffects.length > 0) this.effects = this.effects.slice(0, appliedCount);
     const previousCount = this.sent.length;

@@ -34,9 +34,9 @@ const maxWatchedEvents = 200;
 
 /** Computes state changes by comparing a node's memory and disk after each event with their previous contents. */
 export class StateTracker {
-  readonly #changes: StateChange[] = [];
+  #changes: StateChange[] = [];
   readonly #nodes = new Map<string, TrackedNode>();
-  readonly #isSparse: boolean;
+  #isSparse: boolean;
 
   /** @param isSparse Whether to skip the values that an object in memory has between its first change and its last. */
   constructor(isSparse: boolean) {
@@ -50,6 +50,15 @@ export class StateTracker {
       ...compareFields({ row, actor, where: "memory" }, memory, copyMemory(node, memory)),
     ]);
     return [...this.#changes, ...skipped].sort((a, b) => a.row - b.row);
+  }
+
+  /** Catches up with the changes that were skipped, and records all later ones. */
+  stopSkipping(): void {
+    if (!this.#isSparse) return;
+    this.#changes = [...this.listChanges()];
+    for (const [actor, tracked] of this.#nodes)
+      this.#nodes.set(actor, { ...tracked, memory: copyMemory(tracked.node, tracked.memory) });
+    this.#isSparse = false;
   }
 
   record(row: number, actor: string, node: object | undefined, image: DiskImage): void {

@@ -114,6 +114,8 @@ export class Trace implements Recorder {
   declare takeover?: string;
   /** The row of a message that a test rejected as soon as it was sent, if one was. */
   declare rejectedRow?: number;
+  /** The row from which a trace whose `states` are `"latest"` records every change. Set it before that row is added. */
+  exactFromRow: number | undefined;
   /** A scenario sets this if it can explain its own failures. */
   narrator: RunNarrator | undefined;
   #kind = new Uint8Array(1024);
@@ -173,6 +175,7 @@ export class Trace implements Recorder {
     detail?: RowDetail,
   ): number {
     const row = this.length++;
+    if (row === this.exactFromRow) this.#states?.stopSkipping();
     if (row === this.#kind.length) this.#grow();
     this.#kind[row] = kindNumber.get(kind) as number;
     this.#ms[row] = ms;

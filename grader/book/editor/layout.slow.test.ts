@@ -19,10 +19,10 @@ let page: Page;
 
 const getButton = (name: string) => page.getByRole("button", { name, exact: true });
 
-/** Lists the controls in the window, including the editor itself, apart from links in prose and a takeover's moves. */
+/** Lists the controls in the window, including the editor itself, apart from links in prose, a node's fields and a takeover's moves. */
 const listControls = `[...document.querySelectorAll("a[href], button, summary, input, select, textarea, [role=button], [role=textbox]")]
   .filter((element) => element.checkVisibility({ visibilityProperty: true }))
-  .filter((element) => !element.matches(".skip, .takeover-tile"))
+  .filter((element) => !element.matches(".skip, .stage-item, .field-name"))
   .filter((element) => !(element.matches(":is(.page, .brief, .verdict) a") && getComputedStyle(element).display === "inline"))
   .filter((element) => element.getBoundingClientRect().bottom > 0 && element.getBoundingClientRect().top < innerHeight)
   .map((element) => element.ariaLabel ?? element.textContent)`;
@@ -40,6 +40,21 @@ async function expectAtMostControls(max: number): Promise<void> {
   const controls = await page.evaluate<string[]>(listControls);
   expect(controls).toContain("Grade");
   expect.soft(controls.length, controls.join(", ")).toBeLessThanOrEqual(max);
+}
+
+async function openWrongAnswer(part: string, slug: string, variant: string): Promise<void> {
+  const overlay = buildVariantOverlay(projectRoot, slug, variant);
+  const stored = listOverlayFiles(overlay)
+    .filter((file) => file !== "index.ts" && file !== "protocol.ts")
+    .map((file) => [
+      `work/${slug}/${file}`,
+      JSON.stringify({ text: readFileSync(findFile(overlay, file) as string, "utf8") }),
+    ]);
+  await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(Object.fromEntries(stored))})`);
+  await page.goto(`${book.base}${slug}.html`);
+  await turnToPage(page, part);
+  await getButton("Editor").click();
+  await page.locator(".cm-content:focus").waitFor();
 }
 
 const failures = [
@@ -60,18 +75,7 @@ describeBook("the workbench on a small laptop", () => {
   test.each(inject("tier") === "full" ? failures : failures.slice(0, 1))(
     "%s has few controls, and room for its code and its run",
     async (part, slug, variant) => {
-      const overlay = buildVariantOverlay(projectRoot, slug, variant);
-      const stored = listOverlayFiles(overlay)
-        .filter((file) => file !== "index.ts" && file !== "protocol.ts")
-        .map((file) => [
-          `work/${slug}/${file}`,
-          JSON.stringify({ text: readFileSync(findFile(overlay, file) as string, "utf8") }),
-        ]);
-      await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(Object.fromEntries(stored))})`);
-      await page.goto(`${book.base}${slug}.html`);
-      await turnToPage(page, part);
-      await getButton("Editor").click();
-      await page.locator(".cm-content:focus").waitFor();
+      await openWrongAnswer(part, slug, variant);
       await expectAtMostControls(15);
 
       await getButton("Grade").click();
@@ -92,24 +96,36 @@ describeBook("the workbench on a small laptop", () => {
       await expect.poll(() => page.evaluate(findBottom), { timeout: 60_000 }).toBeLessThanOrEqual(720);
       await expectAtMostControls(22);
       await expect.poll(() => listSeriousViolations(page, "#workspace")).toEqual([]);
-
-      await getButton("Take the controls").click();
-      await page.locator('.takeover[aria-busy="false"]').waitFor();
-      await expectAtMostControls(22);
-
-      await getButton("Skip to the failure").click();
-      await page.locator(".takeover article.failed").waitFor();
-      const readPosition = () => page.locator('.takeover[aria-busy="false"] .takeover-checks').textContent();
-      const position = await readPosition();
-      for (const names of [["Hint", "See the run"], ["Grade"]]) {
-        for (const name of names) await getButton(name).click();
-        await getButton("Back to your place in the run").waitFor();
-        await waitForVerdict(page);
-        await getButton("Back to your place in the run").click();
-        await expect.poll(readPosition).toBe(position);
-      }
     },
   );
+
+  test("a failure in a cluster can be taken over, and its position survives a hint and a grading", async () => {
+    await openWrongAnswer("01.2", "01-first-node", "new-id-on-retry");
+    await chooseFromMenu(page, "Grade the whole chapter");
+    await waitForVerdict(page);
+    for (const link of await page.getByRole("link", { name: "Next: step" }).all()) await link.click();
+    await chooseFromMenu(page, "All tests");
+    await page.locator(".step-group summary", { hasText: "The whole part" }).click();
+    await page.locator(".checklist button", { hasText: "Every call completes once, on time" }).click();
+    await getButton("Take the controls").click();
+    await page.locator('.takeover[aria-busy="false"]').waitFor();
+    const findFields = 'document.querySelector(".takeover .node-fields").getBoundingClientRect().top';
+    await expect.poll(() => page.evaluate(findFields)).toBeLessThan(660);
+    await expect.poll(() => listSeriousViolations(page, "#workspace")).toEqual([]);
+    await expectAtMostControls(22);
+
+    await getButton("Skip to the failure").click();
+    await page.locator(".takeover article.failed").waitFor();
+    const readPosition = () => page.locator('.takeover[aria-busy="false"] .takeover-checks').textContent();
+    const position = await readPosition();
+    for (const names of [["Hint", "See the run"], ["Grade"]]) {
+      for (const name of names) await getButton(name).click();
+      await getButton("Back to your place in the run").waitFor();
+      await waitForVerdict(page);
+      await getButton("Back to your place in the run").click();
+      await expect.poll(readPosition).toBe(position);
+    }
+  });
 
   test("the editor stays open on the second page of a long lesson", async () => {
     await page.goto(`${book.base}12-raft.html`);

@@ -1,4 +1,4 @@
-/* Lets the reader play the network in a figure's run, on the workbench's board. It is loaded on request. */
+/* Lets the reader play the network in a figure's run, as the workbench does. It is loaded on request. */
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Gauge } from "#drawing/card.tsx";
 import { Player } from "#drawing/player/player.tsx";
@@ -6,7 +6,7 @@ import type { Scene } from "#drawing/scene.ts";
 import type { MoveReplay } from "#engine/replay/move-replay.ts";
 import { listMoveEvents, undoMove } from "../editor/takeover/compare-runs.ts";
 import type { PositionRequest, TakeoverPosition } from "../editor/takeover/position.ts";
-import { TakeoverBoard } from "../editor/takeover/takeover-board.tsx";
+import { TakeoverStage } from "../editor/takeover/takeover-stage.tsx";
 import "../editor/takeover/takeover.css";
 import { FigureFrame, type FigureProps } from "./frame.tsx";
 import { useFigureResult } from "./worker-client.ts";
@@ -45,7 +45,7 @@ export function FigureTakeover({ slug, figure, start, scene, onLeave }: FigureTa
   const card = useRef<HTMLDivElement>(null);
   // The button that was pressed has disappeared.
   useEffect(
-    () => card.current?.querySelector<HTMLElement>(".takeover-board")?.focus({ preventScroll: true }),
+    () => card.current?.querySelector<HTMLElement>(".stage")?.focus({ preventScroll: true }),
     [!position],
   );
   const isFinished = request.mode === "finish" && !isStale;
@@ -85,7 +85,7 @@ export function FigureTakeover({ slug, figure, start, scene, onLeave }: FigureTa
           event={failure ? undefined : listMoveEvents(position).find(({ number }) => number)?.number}
         />
       )}
-      {position && !isFinished && <TakeoverBoard position={position} onPlay={(next) => ask("play", next)} />}
+      {position && !isFinished && <TakeoverStage position={position} onPlay={(next) => ask("play", next)} />}
     </FigureFrame>
   );
 }

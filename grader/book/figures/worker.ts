@@ -1,4 +1,3 @@
-import { findScene } from "#drawing/find-scene.ts";
 import type { SubmissionSource } from "#engine/compiler/submission.ts";
 import { resetStepBudget } from "#lib/exercise";
 import type { TakeoverSession } from "../editor/takeover/session.ts";
@@ -83,9 +82,7 @@ async function playMoves(request: FigureWorkerRequest): Promise<FigureResult> {
   const submission = await getSubmission(request, wrong === undefined ? correct : `wrong/${wrong}`);
   if (!submission) throw new Error("The code that made this run is no longer available.");
   const { TakeoverSession } = await import("../editor/takeover/session.ts");
-  // If the scene can't be downloaded, the generic one will do.
-  const scene = await findScene(slug).catch(() => undefined);
-  const session = sessions.get(submission) ?? new TakeoverSession(slug, submission, scene);
+  const session = sessions.get(submission) ?? new TakeoverSession(slug, submission);
   sessions.set(submission, session);
   scope.postMessage({ id, running: true });
   resetStepBudget();

@@ -3,7 +3,6 @@
  * Each worker loads one submission and is then discarded.
  */
 
-import { findScene } from "#drawing/find-scene.ts";
 import { CompilerError, compileFiles, listLocations } from "#engine/compiler/compile-files.ts";
 import type { CompiledFile, CompiledSubmission, SubmissionSource } from "#engine/compiler/submission.ts";
 import { diagnosePart } from "#engine/replay/diagnosis/diagnose-part.ts";
@@ -86,7 +85,7 @@ async function handleRequest(request: BrowserWorkerRequest): Promise<void> {
     post({ event: "passing-run", run: await findPassingRun(request.request) });
   } else if (request.type === "take-over") {
     const { TakeoverSession } = await import("../editor/takeover/session.ts");
-    takeover ??= new TakeoverSession(slug, getSubmission(), await findScene(slug).catch(() => undefined));
+    takeover ??= new TakeoverSession(slug, getSubmission());
     const result = await takeover.getPosition(request.request, (index) => post({ event: "move", index }));
     post({ event: "position", result });
   } else {

@@ -66,7 +66,9 @@ const maxItemsPerKind = 40;
 export function describeStage(cluster: ClusterDriver, rules: StageRules, look: StageLook = {}): StageView {
   const rows = look.rows ?? { memory: 2, disk: 2 };
   const label = (value: unknown): Chip => toMessageChip(value, look);
-  const { waiting } = cluster;
+  // The timers of a scenario's clients and applications only pace the test. They fire as time passes.
+  const nodes = new Set(cluster.actors.flatMap(({ name, role }) => (role === "node" ? name : [])));
+  const waiting = cluster.waiting.filter(({ node, move }) => move.kind !== "fire" || nodes.has(node));
   // A node's application appears only while it has something to do.
   const snapshots = cluster.actors.filter(
     ({ name, role }) => role !== "app" || waiting.some(({ node }) => node === name),
@@ -78,14 +80,13 @@ export function describeStage(cluster: ClusterDriver, rules: StageRules, look: S
     const { name: id, role, isUp, isPaused } = snapshot;
     const isPerson = role !== "node" || (rules.people?.includes(id) ?? false);
     const shown = toShownActor(cluster, snapshot);
-    const quoted = isPerson
-      ? { memory: showReports(shown.reports.slice(-2).map(label)) }
-      : quoteState(shown, rows);
+    const quote = () =>
+      isPerson ? { memory: showReports(shown.reports.slice(-2).map(label)) } : quoteState(shown, rows);
     return {
       id,
       isPerson,
       state: isUp ? (isPaused ? "paused" : "up") : "down",
-      face: look.show?.(shown) ?? quoted,
+      face: look.show?.(shown) ?? quote(),
       ...(rules.showsTime && role === "node" && { clock: formatSeconds(cluster.readClock(id)) }),
       items: listShownItems(waiting, id).map((item) =>
         describeItem(item, label(item.value), cluster, rules, movesByItem),
@@ -138,7 +139,8 @@ export function listInterruptions(cluster: ClusterDriver, offered: readonly Move
     );
 }
 
-function toAction(move: Move, text: string, name?: string): StageAction {
+/** Describes a move for a button. `name` is what to call its message or timer. */
+export function toAction(move: Move, text: string, name?: string): StageAction {
   return { move, text, description: describeMove(move, name) };
 }
 

@@ -22,6 +22,8 @@ export interface StageItem {
   readonly detail: string;
   /** Everything in it, as one line. */
   readonly contents: string;
+  /** Whether a run that was taken over originally went on with it. */
+  readonly isNext?: boolean;
   /** What can be done with it now. */
   readonly actions: readonly StageAction[];
 }
@@ -35,6 +37,8 @@ export interface StageActor {
   readonly face: ServerFace;
   /** The reading of its clock, if clocks matter. */
   readonly clock?: string;
+  /** The actors to or from which its links are cut. */
+  readonly cutFrom?: readonly string[];
   readonly items: readonly StageItem[];
   /** The moves that crash, restart, pause or resume it. */
   readonly actions: readonly StageAction[];
@@ -49,6 +53,8 @@ export interface StageView {
   readonly actions: readonly StageAction[];
   /** The variants of the latest move in which the node crashes partway through its handler. Each replaces that move. */
   readonly interruptions: readonly StageAction[];
+  /** The moves that are too many to show all the time. If there are any, a button unfolds them and the interruptions. */
+  readonly faults?: readonly StageAction[];
   /** The actor that handled the latest move. */
   readonly activeId?: string;
   /** What the latest move did, in the markup of `Prose`. It is empty before the first one. */

@@ -14,32 +14,40 @@ import { toVisibleText } from "../visible-text.ts";
 import type { StageAction, StageActor, StageItem, StageView } from "./stage-view.ts";
 
 /** The effect of a click on a message. */
-type MessageTool = "Deliver" | "Duplicate";
-const messageTools: readonly MessageTool[] = ["Deliver", "Duplicate"];
+type MessageTool = "Deliver" | "Duplicate" | "Drop";
+const messageTools: readonly MessageTool[] = ["Deliver", "Duplicate", "Drop"];
 
 /** The narrowest column, in pixels, in which a server's chips and a message's name fit. */
 export const minColumnWidth = 112;
 const maxColumnWidth = 176;
+/** On a dense stage, the narrowest column, and the scale of the drawings, which stage.css also has. */
+const minDenseWidth = 86;
+const denseScale = 0.8;
 
 interface StageProps {
   readonly view: StageView;
   /** The available width, in pixels. */
   readonly width: number;
+  /** Whether to keep to a fixed height, whatever the cluster's size. The actors are smaller, and the inboxes scroll. */
+  readonly isDense?: boolean | undefined;
+  /** Called with the ID of a server that is clicked on a dense stage. */
+  readonly onInspect?: ((id: string) => void) | undefined;
   onMove(move: Move): void;
   /** Called with a move that takes the place of the latest one. */
   onReplaceMove(move: Move): void;
 }
 
 /** Shows a cluster, and offers each of its moves as a button. */
-export function Stage({ view, width, onMove, onReplaceMove }: StageProps) {
+export function Stage({ view, width, isDense = false, onInspect, onMove, onReplaceMove }: StageProps) {
   const [tool, setTool] = useState<MessageTool>("Deliver");
+  const [showsFaults, setShowsFaults] = useState(false);
   const ref = useRef<HTMLDivElement>(null);
   useArrivals(ref, view);
-  const { actors, rows, activeId } = view;
-  const rowCount = Math.ceil(actors.length / Math.max(1, Math.floor(width / minColumnWidth)));
-  const columnWidth = Math.min(maxColumnWidth, Math.floor(width / Math.ceil(actors.length / rowCount)));
+  useNextInView(ref, view);
+  const { actors, activeId, faults = [] } = view;
   const play = (handler: (move: Move) => void) => (move: Move) => {
     setTool("Deliver");
+    setShowsFaults(false);
     // The button is about to disappear, and the focus would go back to the start of the page.
     if (ref.current?.contains(document.activeElement)) ref.current.focus({ preventScroll: true });
     handler(move);
@@ -49,30 +57,10 @@ export function Stage({ view, width, onMove, onReplaceMove }: StageProps) {
   );
   const tools = messageTools.filter((name) => name === "Deliver" || offered.includes(name));
   return (
-    <div class="stage" ref={ref} tabindex={-1}>
-      <div class="stage-actors">
-        {actors.map((actor) => (
-          <div
-            key={actor.id}
-            class={`stage-column ${actor.state} ${actor.id === activeId ? "is-active" : ""}`}
-            style={{ width: `${columnWidth}px` }}
-            role="group"
-            aria-label={toVisibleText(actor.id)}
-            data-actor={actor.id}
-          >
-            <ActorDrawing actor={actor} rows={rows} width={columnWidth} />
-            <div class="stage-node-moves">
-              {actor.clock && <span class="stage-clock">clock {actor.clock}</span>}
-              <ActionButtons actions={actor.actions} onMove={play(onMove)} />
-            </div>
-            <div class="stage-inbox">
-              {actor.items.map((item) => (
-                <ItemButton key={item.id} item={item} tool={tool} onMove={play(onMove)} />
-              ))}
-            </div>
-          </div>
-        ))}
-      </div>
+    <div class={isDense ? "stage is-dense" : "stage"} ref={ref} tabindex={-1}>
+      {groupActors(actors, width, isDense).map((group) => (
+        <Columns actors={group} {...{ view, width, isDense, tool, onInspect }} onMove={play(onMove)} />
+      ))}
       <div class="stage-tools">
         {tools.length > 1 && (
           <div class="stage-click">
@@ -86,14 +74,95 @@ export function Stage({ view, width, onMove, onReplaceMove }: StageProps) {
           </div>
         )}
         <ActionButtons actions={view.actions} onMove={play(onMove)} />
+        {faults.length > 0 && (
+          <button type="button" aria-expanded={showsFaults} onClick={() => setShowsFaults(!showsFaults)}>
+            Faults
+          </button>
+        )}
       </div>
-      {view.interruptions.length > 0 && (
+      {view.interruptions.length > 0 && (showsFaults || faults.length === 0) && (
         <div class="stage-tools stage-interruptions">
           <span aria-hidden="true">Or crash {toVisibleText(activeId ?? "")} in that move,</span>
           <ActionButtons actions={view.interruptions} onMove={play(onReplaceMove)} />
         </div>
       )}
+      {showsFaults && (
+        <div class="stage-tools stage-faults">
+          <ActionButtons actions={faults} onMove={play(onMove)} />
+        </div>
+      )}
     </div>
+  );
+}
+
+/** If a dense stage needs more than one row, the people get one of their own, which needn't be as tall as a server's. */
+function groupActors(
+  actors: readonly StageActor[],
+  width: number,
+  isDense: boolean,
+): (readonly StageActor[])[] {
+  if (!isDense || actors.length * minColumnWidth * denseScale <= width) return [actors];
+  const groups = [actors.filter(({ isPerson }) => !isPerson), actors.filter(({ isPerson }) => isPerson)];
+  return groups.filter((group) => group.length > 0);
+}
+
+interface ColumnsProps extends Omit<StageProps, "onReplaceMove"> {
+  readonly actors: readonly StageActor[];
+  readonly tool: MessageTool;
+}
+
+function Columns({ actors, view, width, isDense, tool, onInspect, onMove }: ColumnsProps) {
+  const maxColumns = Math.max(1, Math.floor(width / (isDense ? minDenseWidth : minColumnWidth)));
+  const rowCount = Math.ceil(actors.length / maxColumns);
+  const columnWidth = Math.min(maxColumnWidth, Math.floor(width / Math.ceil(actors.length / rowCount)));
+  const isBare = isDense && (rowCount > 1 || actors.every(({ isPerson }) => isPerson));
+  return (
+    <div class="stage-actors">
+      {actors.map((actor) => (
+        <div
+          key={actor.id}
+          class={`stage-column ${actor.state} ${actor.id === view.activeId ? "is-active" : ""}`}
+          style={{ width: `${columnWidth}px` }}
+          role="group"
+          aria-label={toVisibleText(actor.id)}
+          data-actor={actor.id}
+        >
+          {isDense ? (
+            <div
+              class={actor.isPerson ? undefined : "stage-server"}
+              onPointerUp={() => actor.isPerson || onInspect?.(actor.id)}
+            >
+              <SmallDrawing
+                actor={actor}
+                rows={isBare ? undefined : view.rows}
+                width={Math.floor(columnWidth / denseScale)}
+              />
+            </div>
+          ) : (
+            <ActorDrawing actor={actor} rows={view.rows} width={columnWidth} />
+          )}
+          <div class="stage-node-moves">
+            {actor.clock && <span class="stage-clock">clock {actor.clock}</span>}
+            {actor.cutFrom && <CutLinks peers={actor.cutFrom} />}
+            <ActionButtons actions={actor.actions} onMove={onMove} />
+          </div>
+          <div class="stage-inbox">
+            {actor.items.map((item) => (
+              <ItemButton key={item.id} {...{ item, tool, isDense, onMove }} />
+            ))}
+          </div>
+        </div>
+      ))}
+    </div>
+  );
+}
+
+function CutLinks({ peers }: { peers: readonly string[] }) {
+  const text = toVisibleText(`cut from ${peers.join(", ")}`);
+  return (
+    <span class="stage-cut" title={text}>
+      ✕ {text}
+    </span>
   );
 }
 
@@ -117,13 +186,10 @@ function ActionButtons({ actions, onMove }: ActionsProps) {
 function ItemButton({
   item,
   tool,
+  isDense,
   onMove,
-}: {
-  item: StageItem;
-  tool: MessageTool;
-  onMove(move: Move): void;
-}) {
-  const { id, kind, chip, from, detail, contents, actions } = item;
+}: Pick<ColumnsProps, "tool" | "isDense" | "onMove"> & { item: StageItem }) {
+  const { id, kind, chip, from, detail, contents, isNext, actions } = item;
   const action = kind === "message" ? actions.find(({ text }) => text === tool) : actions[0];
   return (
     <button
@@ -132,34 +198,43 @@ function ItemButton({
       disabled={!action}
       title={toVisibleText(contents)}
       aria-label={action && toVisibleText(action.description)}
+      aria-current={isNext ? "step" : undefined}
       data-item={id}
       data-from={from}
       onClick={() => action && onMove(action.move)}
     >
-      <b>{toVisibleText(chip.text)}</b> <small>{toVisibleText(detail)}</small>
+      {isDense ? <NarrowLabel text={chip.text} /> : <b>{toVisibleText(chip.text)}</b>}{" "}
+      <small>{toVisibleText(detail)}</small>
     </button>
+  );
+}
+
+/** Puts a message's name above its fields, and lets the name wrap between its words. */
+function NarrowLabel({ text }: { text: string }) {
+  const [name = "", ...fields] = toVisibleText(text).split(" ");
+  return (
+    <>
+      <b>{name.split(/(?<=[a-z])(?=[A-Z])/).flatMap((word) => [word, <wbr />])}</b>{" "}
+      {fields.length > 0 && <span>{fields.join(" ")}</span>}
+    </>
   );
 }
 
 const rowHeight = 28;
 
+interface ActorDrawingProps {
+  readonly actor: StageActor;
+  readonly rows: StageView["rows"];
+  readonly width: number;
+}
+
 /** Draws a server with its memory and disk, or a person. */
-export function ActorDrawing({
-  actor,
-  rows,
-  width,
-  maxServerWidth = 140,
-}: {
-  maxServerWidth?: number;
-  actor: Pick<StageActor, "id" | "isPerson" | "state" | "face">;
-  rows: StageView["rows"];
-  width: number;
-}) {
+function ActorDrawing({ actor, rows, width }: ActorDrawingProps) {
   const { id, isPerson, state } = actor;
   const hasLabels = rows.memory > 0 && rows.disk > 0;
   const getHeight = (count: number) => (count === 0 ? 0 : count * rowHeight + (hasLabels ? 26 : 8));
   const size = {
-    width: Math.min(maxServerWidth, width - 10),
+    width: Math.min(140, width - 10),
     memory: getHeight(rows.memory),
     disk: getHeight(rows.disk),
   };
@@ -167,23 +242,8 @@ export function ActorDrawing({
   const height = Math.max(136, size.memory + size.disk + 2 * getLidRadius(size) + 30);
   const face = fitFace(actor.face, isPerson ? width : size.width - 4);
   const memory = face.memory ?? [];
-  const describe = (name: string, chips: ServerFace["memory"] = []) =>
-    chips.length > 0
-      ? `${name}${chips
-          .flat()
-          .map(({ text }) => text)
-          .join(", ")}`
-      : "";
-  const { role, memory: fullMemory, disk, inferred } = actor.face;
-  const facts = [
-    id,
-    role,
-    state === "up" ? "" : state,
-    describe(inferred?.memory ? "inferred: " : "", fullMemory),
-    describe(inferred?.disk ? "inferred on disk: " : "on disk: ", disk),
-  ];
   return (
-    <Drawing width={width} height={height} label={toVisibleText(facts.filter(Boolean).join("; "))}>
+    <Drawing width={width} height={height} label={describeActor(actor)}>
       {isPerson ? (
         <>
           <Person name={id} x={width / 2} y={height - 106} />
@@ -201,14 +261,75 @@ export function ActorDrawing({
   );
 }
 
+/** Draws an actor for a dense stage, without labels. Without `rows`, it has only its name. */
+function SmallDrawing({
+  actor,
+  rows,
+  width,
+}: Omit<ActorDrawingProps, "rows"> & { rows: StageView["rows"] | undefined }) {
+  const { id, isPerson, state } = actor;
+  const size = rows
+    ? { width: width - 10, memory: rows.memory * rowHeight + 4, disk: rows.disk * rowHeight + 4 }
+    : { width: Math.min(width - 10, Math.max(80, id.length * charWidth + 16)), memory: 14, disk: 10 };
+  const serverHeight = size.memory + size.disk + 2 * getLidRadius(size) + 10;
+  const height = Math.max(serverHeight, isPerson ? 70 : 0);
+  return (
+    <Drawing width={width} height={height} label={describeActor(actor)}>
+      {isPerson ? (
+        <Person name={id} x={width / 2} y={height - 44} />
+      ) : (
+        <Server
+          {...{ name: id, size }}
+          face={rows ? fitFace(actor.face, size.width - 4, shortenName) : {}}
+          hasLabels={false}
+          x={width / 2}
+          y={height / 2 - 3}
+          wiped={state === "down" ? 1 : undefined}
+        />
+      )}
+    </Drawing>
+  );
+}
+
+/** Describes an actor for a screen reader. */
+function describeActor({ id, state, face: { role, memory, disk } }: StageActor): string {
+  const describe = (name: string, rows: ServerFace["memory"] = []) =>
+    rows.length > 0
+      ? name +
+        rows
+          .flat()
+          .map(({ text }) => text)
+          .join(", ")
+      : "";
+  const facts = [id, role, state === "up" ? "" : state, describe("", memory), describe("on disk: ", disk)];
+  return toVisibleText(facts.filter(Boolean).join("; "));
+}
+
 /** Shortens the chips of any row that is wider than the actor. */
-function fitFace(face: ServerFace, width: number): ServerFace {
+function fitFace(face: ServerFace, width: number, cut = shorten): ServerFace {
   const fit = (row: readonly Chip[]) =>
     row.map((chip) => {
       const room = width / row.length - (chip.look === "plain" ? 0 : 14) - (chip.locked ? 16 : 0);
-      return { ...chip, text: shorten(chip.text, Math.max(2, Math.floor(room / charWidth))) };
+      return { ...chip, text: cut(chip.text, Math.max(2, Math.floor(room / charWidth))) };
     });
   return { ...face, memory: face.memory?.map(fit), disk: face.disk?.map(fit) };
+}
+
+/** Shortens a field's name before its value, which is what differs from node to node. */
+function shortenName(text: string, maxLength: number): string {
+  const [name = "", ...words] = text.split(" ");
+  if (text.length <= maxLength || words.length === 0) return shorten(text, maxLength);
+  const value = words.filter((word) => word !== "=").join(" ");
+  return shorten(`${shorten(name, Math.max(5, maxLength - value.length - 1))} ${value}`, maxLength);
+}
+
+/** Scrolls an inbox to the original run's next item. Unlike `scrollIntoView`, this never moves the page. */
+function useNextInView(ref: { readonly current: HTMLElement | null }, view: StageView): void {
+  useLayoutEffect(() => {
+    const item = ref.current?.querySelector<HTMLElement>("[aria-current]");
+    const inbox = item?.parentElement;
+    if (item && inbox) inbox.scrollTop = item.offsetTop - (inbox.clientHeight - item.offsetHeight) / 2;
+  }, [view]);
 }
 
 /** Makes each message that the latest move has sent travel from its sender to its place. */

@@ -7,7 +7,7 @@ import { listLayerSlugs } from "../course/layers.ts";
 import { chaptersRoot } from "../course/paths.ts";
 import { loadChapter } from "../runner/worker/load-chapter.ts";
 import { AssertionFailure } from "../testkit/assert.ts";
-import { formatMoveReplay, type TakeoverPoint } from "./move-replay.ts";
+import { explainTestTakeover, formatMoveReplay, type TakeoverPoint } from "./move-replay.ts";
 import { describeBrokenAssumption, loadOriginalRun, playOrSkip } from "./takeover/load-run.ts";
 
 /** A run that was played by hand, as a test writes it. */
@@ -28,6 +28,8 @@ export interface SavedMoves extends TakeoverPoint {
  */
 export async function checkMoves(submission: object, saved: SavedMoves): Promise<void> {
   const { replay, eventCount } = saved;
+  const refusal = explainTestTakeover(formatMoveReplay({ replay, eventCount, moves: [] }));
+  if (refusal !== undefined) throw new Error(refusal);
   const { slug } = findTarget(chaptersRoot, replay.slice(0, 2));
   const bundles = {
     suites: await getSuitesScript(chaptersRoot, slug),
@@ -36,14 +38,12 @@ export async function checkMoves(submission: object, saved: SavedMoves): Promise
   await loadChapter(slug, bundles, async () => submission);
   const moves = parseMoves(saved.moves.join("+"));
   const original = await loadOriginalRun(replay, slug, submission);
-  if (moves.length === 0 || !original.judgesMoves) {
-    if (moves.length > 0)
-      console.warn("This test can judge only its original run, so the moves were left out.");
+  if (moves.length === 0) {
     if (!original.failure) return;
     const { message, where } = original.failure;
     throw new Error(`${message}${where ? ` (${where})` : ""}\nTo see the run: npm run replay ${replay}`);
   }
-  const cluster = await original.takeOver(eventCount);
+  const cluster = original.takeOver(eventCount);
   const skipped = moves.flatMap((move, i) => playOrSkip(cluster, move, i));
   if (skipped.length > 0) console.warn(skipped.map(({ text }) => text).join("\n"));
   cluster.runToEnd();

@@ -24,7 +24,6 @@ import type { FailingRun } from "./failing-run.ts";
 import { recordOutput } from "./record-output.ts";
 import { recordFailingRun } from "./record-test.ts";
 import { shrinkChoices } from "./shrink-choices.ts";
-import { formatPinnedRun, markTakeover } from "./takeover/pinned-run.ts";
 import { maxShrinkSteps, WorkBudget } from "./work-budget.ts";
 
 /** The work that an attempt takes besides running the submission, in steps: at least, and for each of its decisions. */
@@ -53,9 +52,7 @@ export async function minimizeGeneratedRun(
   const { check, choices } = shrinkRun(original.run, maxSteps);
   const trace = new Trace({ states: true });
   resetProbes();
-  const pinned = formatPinnedRun(id, { check: original.check, source: choices });
-  const record = () => markTakeover(trace, pinned, () => execute(check, choices, trace));
-  const { result, calls } = recordCalls(() => recordOutput(trace, record));
+  const { result, calls } = recordCalls(() => recordOutput(trace, () => execute(check, choices, trace)));
   const coverage = readCoverage();
   return {
     replay: formatTestReplay(id),
@@ -63,13 +60,7 @@ export async function minimizeGeneratedRun(
     outcome: result.failure ?? original.run.failure,
     ...(result.anomaly && { witnesses: { anomaly: result.anomaly } }),
     // A property may drive a node through a harness of its own, which knows nothing of the trace.
-    trace:
-      trace.length > 0
-        ? trace
-        : await recordFailingRun(
-            () => execute(check, choices),
-            () => pinned,
-          ),
+    trace: trace.length > 0 ? trace : await recordFailingRun(() => execute(check, choices)),
     calls,
     recording: { check: original.check, choices },
     coverage,
@@ -202,7 +193,6 @@ export async function recordWholeTest(id: TestReplay, slug: string): Promise<Fai
       if (!outcome) log.start();
       outcome = await runTest(test.run).finally(() => log.stop());
     },
-    (run) => formatPinnedRun(id, { check: run, source: [] }),
     (handlerCount) => {
       // A cost is a total over a long run, so a few of its events explain nothing.
       const rule = outcome?.anomaly?.rule;

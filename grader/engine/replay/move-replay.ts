@@ -1,4 +1,4 @@
-/* The replay string of a run that was played by hand. It doesn't depend on the kind of run. */
+/* The replay string of a run that was played by hand. */
 import { formatMoves, type Move, parseMoves } from "#lib/harness";
 import { MisuseError } from "#lib/sim";
 
@@ -48,4 +48,17 @@ export function parseMoveReplay(text: string): MoveReplay | undefined {
     eventCount: Number(count),
     moves: parseMoves(moves.join("+")),
   };
+}
+
+/**
+ * Up to release 1.3, a test that drives one node could be taken over too, and "run." introduced its decisions. Returns what
+ * to tell the owner of such a replay string, or undefined for any other.
+ */
+export function explainTestTakeover(replay: string): string | undefined {
+  const [, part] = /^(\d\d\.\d+)\/test.*:(?:run|at)\./.exec(replay) ?? [];
+  return (
+    part &&
+    `A test that drives one node can't judge your moves and can no longer be taken over, so discard this link or saved test, ` +
+      `and grade part ${part} instead.`
+  );
 }

@@ -4,7 +4,7 @@ import { type InjectedFault, parseReplay, type RunOptions, run, type Scenario } 
 import { MisuseError } from "#lib/sim";
 import { buildRecording, type Recording, Trace } from "#lib/trace";
 import { listPartFiles, minorTestsHeading, type PartRubric } from "../course/rubric.ts";
-import { nameTest, parseTestReplay, type TestName, type TestReplay } from "../runner/test-replay.ts";
+import { nameTest, parseTestReplay, type TestReplay } from "../runner/test-replay.ts";
 import { importScenarios, importSubmission } from "../runner/worker/chapter-modules.ts";
 import { runTest } from "../runner/worker/test-outcome.ts";
 import type { Choice } from "../testkit/choices.ts";
@@ -17,7 +17,6 @@ import { execute, findTest, loadChecks } from "./generated-run.ts";
 import { listDeliveries, listInputs, type PastFailure } from "./past-failure.ts";
 import { recordFailingRun } from "./record-test.ts";
 import { findScenario, offerTakeover } from "./rerun.ts";
-import { formatPinnedRun, markTakeover } from "./takeover/pinned-run.ts";
 
 /** A part whose tests all pass, and the last failure that it had. */
 export interface PassingRunRequest {
@@ -87,7 +86,7 @@ async function repeatRun(
   if (id?.run !== undefined) return await repeatGeneratedRun({ ...id, ...nameTest(part, index) }, slug, past);
   if (id) {
     const { run: test } = await findTest({ ...id, ...nameTest(part, index) }, slug);
-    const shown = await recordScriptedTest(test, { ...id, ...nameTest(part, index) }, slug, past);
+    const shown = await recordScriptedTest(test, slug, past);
     const inputs = shown.recording ? listInputs(shown.recording) : [];
     const isSame = shown.recording
       ? past.inputs?.length && past.inputs.every((input, i) => input === inputs[i])
@@ -112,7 +111,7 @@ async function repeatGeneratedRun(id: TestReplay, slug: string, past: PastFailur
   const checks = await loadChecks(id, slug);
   const check = checks[past.recording?.check ?? 0] ?? checks[0];
   const script = past.recording?.choices as readonly Choice[] | undefined;
-  const { choices, ...shown } = await recordGeneratedRun(check, script ?? (id.run as number), id, past);
+  const { choices, ...shown } = await recordGeneratedRun(check, script ?? (id.run as number), past);
   if (shown.relation === "still-fails") return shown;
   // Which events are possible depends on what the code has done, so neither a seed nor a script guarantees them.
   const events = listEventLabels(choices);
@@ -133,34 +132,26 @@ async function findTypicalRun({ slug, part }: PassingRunRequest): Promise<Passin
   for (const [index, title] of part.tests.entries()) {
     if (best && part.headings?.[index] === minorTestsHeading) continue;
     const { run: test } = await findTest(nameTest(part, index), slug);
-    const shown = await sampleTest(test, nameTest(part, index), slug);
+    const shown = await sampleTest(test, slug);
     const rating = shown.relation === "unrelated" ? rateRun(shown, listPartFiles(part)) : 0;
     if (rating > (best?.rating ?? 0)) best = { run: { ...shown, test: title }, rating };
   }
   return best?.run;
 }
 
-async function sampleTest(test: () => unknown, name: TestName, slug: string): Promise<ShownRun> {
+async function sampleTest(test: () => unknown, slug: string): Promise<ShownRun> {
   const checks: InterceptedCheck[] = [];
   setCheckInterceptor((check) => checks.push(check));
   const limited = () => {
     resetProbes({ maxHits: maxProbeHits });
     return test();
   };
-  const scripted = await recordScriptedTest(limited, { ...name, base: getSettings().seed }, slug).finally(
-    () => setCheckInterceptor(undefined),
-  );
+  const scripted = await recordScriptedTest(limited, slug).finally(() => setCheckInterceptor(undefined));
   resetProbes();
   const [first] = checks;
   const seed = getSettings().seed + 1;
   if (first?.kind === "generated") {
-    const id = {
-      ...name,
-      base: getSettings().seed,
-      run: seed,
-      ...(first.series && { series: first.series }),
-    };
-    const { choices: _, ...shown } = await recordGeneratedRun(first.check as GeneratedCheck, seed, id);
+    const { choices: _, ...shown } = await recordGeneratedRun(first.check as GeneratedCheck, seed);
     return shown;
   }
   if (!first) return scripted;
@@ -215,20 +206,12 @@ function recordScenario(
 async function recordGeneratedRun(
   check: GeneratedCheck,
   source: number | readonly Choice[],
-  id: TestReplay,
   past?: PastFailure,
 ): Promise<ShownRun & { choices: readonly Choice[] }> {
   const own = new Trace({ states: true });
-  const pinned = formatPinnedRun(id, { check: past?.recording?.check ?? 0, source });
-  const { result, calls } = recordCalls(() => markTakeover(own, pinned, () => execute(check, source, own)));
+  const { result, calls } = recordCalls(() => execute(check, source, own));
   const { choices, failure } = result;
-  const trace =
-    own.length > 0
-      ? own
-      : await recordFailingRun(
-          () => execute(check, source),
-          () => pinned,
-        );
+  const trace = own.length > 0 ? own : await recordFailingRun(() => execute(check, source));
   const relation = failure ? "still-fails" : "unrelated";
   if (trace.length === 0) return { relation, choices, calls: selectShownCalls(calls, past) };
   return {
@@ -238,12 +221,7 @@ async function recordGeneratedRun(
   };
 }
 
-async function recordScriptedTest(
-  test: () => unknown,
-  id: TestReplay,
-  slug: string,
-  past?: PastFailure,
-): Promise<ShownRun> {
+async function recordScriptedTest(test: () => unknown, slug: string, past?: PastFailure): Promise<ShownRun> {
   const log = new CallLog();
   let isFirstPass = true;
   let hasPassed = false;
@@ -252,8 +230,7 @@ async function recordScriptedTest(
     isFirstPass = false;
     hasPassed = (await runTest(test).finally(() => log.stop())).status === "passed";
   };
-  const pin = (run: number) => formatPinnedRun(id, { check: run, source: [] });
-  const trace = await recordFailingRun(runOnce, pin, () => hasPassed, past?.inputs);
+  const trace = await recordFailingRun(runOnce, () => hasPassed, past?.inputs);
   if (!hasPassed) return { relation: "unrelated" };
   if (trace.length === 0) return { relation: "unrelated", calls: selectShownCalls(log.lines, past) };
   // A test may also run a scenario that the chapter doesn't export, which a replay string can't find again.

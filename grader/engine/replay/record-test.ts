@@ -25,12 +25,10 @@ const maxValues = 300_000;
  * Executes a test once to find its failing run, and again to record it. The trace is empty if no node ran, or if the run
  * is too long to draw, or if `isWanted` rejects it given its number of handler calls.
  *
- * @param pin Returns the replay string with which to take over a run, given its position among those of the test.
  * @param inputs Selects the run that receives the most of these (see `listInputs`), for a test that now passes.
  */
 export async function recordFailingRun(
   test: () => unknown,
-  pin: (run: number) => string,
   isWanted = (_handlerCount: number) => true,
   inputs: readonly string[] = [],
 ): Promise<Trace> {
@@ -47,8 +45,7 @@ export async function recordFailingRun(
   };
   const first = await watch(new TestRecorder(undefined, new Trace(), inputs));
   const second = first.createSecondPass(isWanted);
-  const { trace, target, hasHarness } = second ? await watch(second) : first;
-  if (target !== undefined && hasHarness) trace.takeover = pin(target);
+  const { trace } = second ? await watch(second) : first;
   return isTooLarge(trace) ? new Trace() : trace;
 }
 
@@ -70,12 +67,11 @@ export class TestRecorder implements HandlerObserver {
   readonly #harnesses = new WeakMap<ObservedHarness, { run: number; recorder: NodeRecorder | undefined }>();
   /** The nodes of the latest run, or undefined if it is a simulation, which no harness can join. */
   #nodes: Set<NodeId> | undefined;
-  readonly #recorded: ObservedHarness[] = [];
   /** The position of the run whose node acted last. */
-  activeRun = -1;
+  #activeRun = -1;
   #nowMs = 0;
   /** The position of the run to record. */
-  readonly target: number | undefined;
+  readonly #target: number | undefined;
   /** The trace of the failing run. It stays empty in the first execution. */
   readonly trace: Trace;
 
@@ -85,28 +81,18 @@ export class TestRecorder implements HandlerObserver {
 
   constructor(target: number | undefined, trace: Trace, inputs: readonly string[] = []) {
     this.#inputs = inputs;
-    this.target = target;
+    this.#target = target;
     this.trace = trace;
-  }
-
-  /** Whether the recorded run is one of harnesses, as opposed to a simulation. */
-  get hasHarness(): boolean {
-    return this.#recorded.length > 0;
-  }
-
-  /** The time that those harnesses have reached, in ms. */
-  get endMs(): number {
-    return Math.max(this.#nowMs, ...this.#recorded.map(({ nowMs }) => nowMs));
   }
 
   /** The trace, while the run that it records is the active one. */
   get activeTrace(): Trace | undefined {
-    return this.activeRun === this.target ? this.trace : undefined;
+    return this.#activeRun === this.#target ? this.trace : undefined;
   }
 
   /** Returns the recorder for the second execution, or undefined if there was no run or it is too long to draw. */
   createSecondPass(isWanted: (handlerCount: number) => boolean): TestRecorder | undefined {
-    const run = this.#findClosestRun() ?? this.activeRun;
+    const run = this.#findClosestRun() ?? this.#activeRun;
     const size = this.#sizes[run];
     if (!size || size > maxHandlers || !isWanted(size)) return undefined;
     return new TestRecorder(run, new Trace({ states: size <= maxHandlersWithMemory }));
@@ -120,26 +106,26 @@ export class TestRecorder implements HandlerObserver {
 
   onSimulation(): Trace | undefined {
     this.#nodes = undefined;
-    this.activeRun = this.#sizes.push(0) - 1;
+    this.#activeRun = this.#sizes.push(0) - 1;
     return this.activeTrace;
   }
 
   onEnter({ kind, node, from, message, timer }: ObservedEvent, _ms: number, harness?: ObservedHarness): void {
-    const recorder = harness && this.activate(harness);
-    this.#sizes[this.activeRun] = (this.#sizes[this.activeRun] ?? 0) + 1;
-    const matches = this.#matches[this.activeRun] ?? 0;
+    const recorder = harness && this.#activate(harness);
+    this.#sizes[this.#activeRun] = (this.#sizes[this.#activeRun] ?? 0) + 1;
+    const matches = this.#matches[this.#activeRun] ?? 0;
     if (
       kind === "message" &&
       matches < this.#inputs.length &&
       this.#inputs[matches] === hashInput(node, from, message)
     )
-      this.#matches[this.activeRun] = matches + 1;
+      this.#matches[this.#activeRun] = matches + 1;
     if (kind === "message") recorder?.addDelivery(from as NodeId, message);
     else recorder?.addEvent(kind, timer);
   }
 
   onApply(harness: ObservedHarness, node: object): void {
-    const recorder = this.activate(harness);
+    const recorder = this.#activate(harness);
     if (!recorder) return;
     recorder.addState(node, harness.disk);
     recorder.beginEffects(harness);
@@ -153,11 +139,11 @@ export class TestRecorder implements HandlerObserver {
       skippedEffects.length > 0 && `after ${effects.length} of ${total}`,
       lostWrites > 0 && `losing ${pluralize(lostWrites, "unsynced write")}`,
     ];
-    this.activate(harness)?.addCrash(notes.filter(Boolean).join(", "), harness.lostWrites, harness.disk);
+    this.#activate(harness)?.addCrash(notes.filter(Boolean).join(", "), harness.lostWrites, harness.disk);
   }
 
   /** Makes a harness's run the active one. A new harness joins the latest run, unless it replaces one of its nodes. */
-  protected activate(harness: ObservedHarness): NodeRecorder | undefined {
+  #activate(harness: ObservedHarness): NodeRecorder | undefined {
     let entry = this.#harnesses.get(harness);
     if (!entry) {
       if (!this.#nodes || this.#nodes.has(harness.self)) {
@@ -167,12 +153,11 @@ export class TestRecorder implements HandlerObserver {
       this.#nodes.add(harness.self);
       const run = this.#sizes.length - 1;
       const recorder =
-        run === this.target ? new NodeRecorder(this.trace, harness.self, () => this.#nowMs) : undefined;
-      if (recorder) this.#recorded.push(harness);
+        run === this.#target ? new NodeRecorder(this.trace, harness.self, () => this.#nowMs) : undefined;
       entry = { run, recorder };
       this.#harnesses.set(harness, entry);
     }
-    this.activeRun = entry.run;
+    this.#activeRun = entry.run;
     // Each harness has its own clock, but the times in a trace must not decrease.
     if (entry.recorder) this.#nowMs = Math.max(this.#nowMs, harness.nowMs);
     return entry.recorder;

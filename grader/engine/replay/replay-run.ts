@@ -1,6 +1,7 @@
 /* Finds and executes the run that `npm run replay` was asked for, in the command's own process or in a worker. */
 import { parseExplorationReplay } from "#lib/explore";
 import { parseReplay, run } from "#lib/nemesis";
+import { MisuseError } from "#lib/sim";
 import { pluralize } from "#lib/text";
 import { formatTestReplay, parseTestReplay, type TestName, type TestReplay } from "../runner/test-replay.ts";
 import { importSubmission } from "../runner/worker/chapter-modules.ts";
@@ -10,12 +11,11 @@ import { getSettings, setSettings } from "../testkit/context/settings.ts";
 import type { FailureReport } from "./failure-report.ts";
 import { execute, findTest, loadChecks, recordShrunkRun } from "./generated-run.ts";
 import { minimizeFailure, summarize } from "./minimize.ts";
-import { type MoveReplay, parseMoveReplay } from "./move-replay.ts";
+import { explainTestTakeover, type MoveReplay, parseMoveReplay } from "./move-replay.ts";
 import { observeRun } from "./observe-run.ts";
 import { findExploration, findScenario, rerunExploration } from "./rerun.ts";
 import type { EventFilter } from "./select-events.ts";
 import { describeBrokenAssumption, loadOriginalRun, playOrSkip } from "./takeover/load-run.ts";
-import { parsePinnedRun } from "./takeover/pinned-run.ts";
 
 /** Identifies what to replay. */
 export interface ReplayTarget {
@@ -37,7 +37,7 @@ export type FailureSummary = Pick<TestOutcome, "anomaly" | "message" | "where">;
 export interface ReplayedRun {
   readonly lines: readonly string[];
   readonly failure: FailureSummary | undefined;
-  /** Set if moves broke a timing assumption or left a test's script, so that the run neither passed nor failed. */
+  /** Set if moves broke a timing assumption, so that the run neither passed nor failed. */
   readonly isUnjudged?: true;
 }
 
@@ -55,15 +55,14 @@ export async function planReplay(
     await prepareSearch();
     ({ replay, recording: shrunk } = await findFailingRun(target, slug));
   }
+  const refusal = explainTestTakeover(replay);
+  if (refusal !== undefined) throw new MisuseError(refusal);
   const played = parseMoveReplay(replay);
   if (played?.moves.length) return { replay, execute: () => replayMoves(played, slug, filter) };
   replay = played?.replay ?? replay;
   const test = parseTestReplay(replay);
   if (test && test.run === undefined) return { replay, execute: () => replayTest(test, slug, filter) };
   if (test) {
-    const pinned = parsePinnedRun(replay);
-    if (pinned)
-      return { replay, execute: () => replayGeneratedRun(test, slug, pinned.check, pinned.source, filter) };
     if (!shrunk) await prepareSearch();
     const { check, choices } = shrunk ?? (await recordShrunkRun(test, slug));
     return { replay, execute: () => replayGeneratedRun(test, slug, check, choices, filter) };
@@ -105,13 +104,13 @@ async function replayGeneratedRun(
   test: TestReplay,
   slug: string,
   index: number,
-  source: number | RunRecording["choices"],
+  choices: RunRecording["choices"],
   filter: EventFilter,
 ): Promise<ReplayedRun> {
   const checks = await loadChecks(test, slug);
   const check = checks[index] ?? checks[0];
   const { result, lines } = await observeRun(
-    (trace) => execute(check, source, trace),
+    (trace) => execute(check, choices, trace),
     filter,
     ({ failure, anomaly }) => ({
       failure: failure && { message: failure.message, ...(anomaly && { anomaly }) },
@@ -144,18 +143,17 @@ async function replayMoves(
   filter: EventFilter,
 ): Promise<ReplayedRun> {
   const original = await loadOriginalRun(point.replay, slug, await importSubmission(slug));
-  const { result, lines } = await observeRun(async (trace) => {
-    const cluster = await original.takeOver(point.eventCount, trace);
+  const { result, lines } = await observeRun((trace) => {
+    const cluster = original.takeOver(point.eventCount, trace);
     const skipped = moves.flatMap((move, i) => playOrSkip(cluster, move, i));
     cluster.runToEnd();
-    const notes = [...skipped.map(({ text }) => text), ...describeBrokenAssumption(cluster)];
-    return { notes: original.judgesMoves ? notes : [...notes, original.checks], cluster };
+    return { notes: [...skipped.map(({ text }) => text), ...describeBrokenAssumption(cluster)], cluster };
   }, filter);
   const { notes, cluster } = result;
   return {
     lines: [...lines, ...notes.flatMap((text) => ["", text])],
     failure: cluster.failure && summarize(cluster.failure),
-    ...((cluster.brokenAssumption !== undefined || !original.judgesMoves) && { isUnjudged: true }),
+    ...(cluster.brokenAssumption !== undefined && { isUnjudged: true }),
   };
 }
 

@@ -74,11 +74,10 @@ export function formatTestReplay({ base, run, series, ...name }: TestReplay): st
   return `${formatTestName(name)}:${isSequential ? seed : `${base}:${run ?? 0}`}${series ? `:${series}` : ""}`;
 }
 
-/** Parses the replay string of a test, or returns undefined for any other string. It ignores the decisions of a pinned run. */
+/** Parses the replay string of a test, or returns undefined for any other string. */
 export function parseTestReplay(text: string): TestReplay | undefined {
   const [, name = "", baseText, seedText, series] =
-    /^([^:]+):(?:(\d+):)?(\d+)(?::(delay|withhold|pairs|case\d+))?(?::run\.[\w.-]*)?$/.exec(text.trim()) ??
-    [];
+    /^([^:]+):(?:(\d+):)?(\d+)(?::(delay|withhold|pairs|case\d+))?$/.exec(text.trim()) ?? [];
   const test = parseTestName(name);
   const seed = Number(seedText);
   const base = baseText === undefined ? Math.floor(seed / seedsPerBase) : Number(baseText);

@@ -45,7 +45,6 @@ export class RestartableHarness<Message, Timer = unknown> {
     this.#createNode = createNode;
     this.node = new NodeHarness(createNode(), {
       ...options,
-      createNode,
       decideCrash: (effects) => {
         const crash = this.crashHooks?.decide({ effects, unsyncedCount: this.node.unsyncedCount });
         return crash ? effects.length - crash.skippedCount : options.decideCrash?.(effects);

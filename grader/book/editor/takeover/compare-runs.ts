@@ -20,7 +20,7 @@ const maxValueLength = 160;
 export function countEventsThrough(recording: Recording, keyframe: readonly RecordedEvent[]): number {
   const { events } = recording;
   const end = events.findLastIndex((event) => keyframe.includes(event));
-  return events.slice(0, end + 1).filter((event) => isInput(recording, event)).length;
+  return events.slice(0, end + 1).filter(isInput).length;
 }
 
 /** Removes the last move that was reached. Before the first one, it steps back through the original run. */
@@ -40,6 +40,11 @@ function listRows({ events }: Recording): RecordedEvent[] {
 /** Returns the events and effects of the latest move. */
 export function listMoveEvents({ recording, firstIndex }: TakeoverPosition): RecordedEvent[] {
   return recording.events.slice(firstIndex);
+}
+
+/** Returns the number of rows of a recording's trace that come before the event at an index. */
+export function countRowsBefore(recording: Recording, index: number): number {
+  return listRows({ ...recording, events: recording.events.slice(0, index) }).length;
 }
 
 /** Returns the index in a recording of a row of its trace, or the recording's length if it has no such row. */

@@ -1,6 +1,10 @@
 /* Turns a run that was played by hand into a link or a test. Neither contains any of the reader's code. */
-import { formatMoveReplay, type MoveReplay, parseMoveReplay } from "#engine/replay/move-replay.ts";
-import { parseTestReplay } from "#engine/runner/test-replay.ts";
+import {
+  explainTestTakeover,
+  formatMoveReplay,
+  type MoveReplay,
+  parseMoveReplay,
+} from "#engine/replay/move-replay.ts";
 import { describeMove, formatMoves } from "#lib/harness";
 import { hashString } from "#lib/random";
 
@@ -47,11 +51,12 @@ export function parseMoveLink(fragment: string): LinkedMoves | undefined {
     return { refusal: "This link has characters that no replay string has, so it wasn't made by the book." };
   if (fields.length > 3 || (part !== undefined && !/^\d\d\.\d+$/.test(part)))
     return { refusal: "This link names no valid part, so it wasn't made by the book." };
+  const refusal = explainTestTakeover(replay);
+  if (refusal !== undefined) return { refusal };
   try {
     const played = parseMoveReplay(replay);
     if (!played) return { refusal: "This link has no point of takeover." };
-    // A test's replay string names its own part.
-    return { played, setupHash, part: parseTestReplay(played.replay)?.part ?? part };
+    return { played, setupHash, part };
   } catch (error) {
     return { refusal: `This link is from another edition of the book. ${(error as Error).message}.` };
   }

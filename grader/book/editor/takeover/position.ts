@@ -1,11 +1,10 @@
 /* What the page asks of a takeover's worker, and what it gets back. */
-import type { CastMember } from "#drawing/stage/recorded-cast.ts";
+import type { StageView } from "#drawing/stage/stage-view.ts";
 import type { MoveReplay } from "#engine/replay/move-replay.ts";
-import type { SkippedMove } from "#engine/replay/takeover/load-run.ts";
-import type { OriginalRun } from "#engine/replay/takeover/original-run.ts";
+import type { OriginalRun, SkippedMove } from "#engine/replay/takeover/load-run.ts";
 import type { TestOutcome } from "#engine/runner/worker/journal.ts";
 import type { Recording } from "#lib/trace";
-import type { BoardOffer } from "./describe-board.ts";
+import type { NextMove } from "./describe-position.ts";
 
 /** A request for the position that the page wants to show. Following the original run moves the point, and adds no move. */
 export interface PositionRequest {
@@ -20,21 +19,23 @@ export interface PositionRequest {
 }
 
 /** A run after its moves. */
-export interface TakeoverPosition extends BoardOffer, Pick<OriginalRun, "judgesMoves" | "setup"> {
+export interface TakeoverPosition extends Pick<OriginalRun, "setup"> {
   readonly played: MoveReplay;
-  /** The whole run so far. Unless it was finished, the nodes' memory is exact only at its end. */
+  /** The whole run so far. */
   readonly recording: Recording;
+  /** Whether it has every change to the nodes' memory. If not, that is exact only from the latest move on, or in a finished run. */
+  readonly hasHistory: boolean;
   /** The index in the recording of the latest move's first event. */
   readonly firstIndex: number;
-  readonly cast: readonly CastMember[];
-  /** What the latest move did, in the markup of `Prose`. */
-  readonly caption: string;
-  /** The messages of the latest move, if they go to a test and so never become tiles. */
-  readonly sent: readonly string[];
+  /** The index of the event with which a server handled that move, or -1 if none did. */
+  readonly handlerIndex: number;
+  readonly stage: StageView;
+  /** The original run's next move. There is none after a departure. */
+  readonly next: NextMove | undefined;
   /** Says what is being checked. */
   readonly checks: string;
-  /** The variants of the latest move in which the node crashes partway through its handler. */
-  readonly interruptions: readonly { readonly text: string; readonly played: MoveReplay }[];
+  /** The run before the latest move, to which one of the stage's interruptions is added instead. */
+  readonly previous: MoveReplay;
   /** The number of trace rows before each of the player's own moves. The moves after a failure have no entry. */
   readonly moveRows: readonly number[];
   readonly skipped: readonly SkippedMove[];

@@ -14,7 +14,7 @@ interface SavedTestProps {
 
 /** Saves a run as a test when it is mounted, and says where the test is and whether the current code passes it. */
 export function SavedTest({ slug, part, position, replacedLayers }: SavedTestProps) {
-  const { setup, savedOutcome, judgesMoves } = position;
+  const { setup, savedOutcome } = position;
   const [status, setStatus] = useState("");
   // The position comes from the worker, and ends up in a test file, so check it like a stranger's link.
   const fragment = formatMoveLink(position.played, setup, part);
@@ -22,14 +22,10 @@ export function SavedTest({ slug, part, position, replacedLayers }: SavedTestPro
   const played = checked && "played" in checked ? checked.played : undefined;
   useEffect(() => {
     if (!played) return setStatus("This run can't be saved, because its replay string is malformed.");
-    const saved = judgesMoves ? played : { ...played, moves: [] };
-    saveTest(slug, formatMoveTest(saved, savedOutcome?.anomaly?.name)).then(setStatus);
+    saveTest(slug, formatMoveTest(played, savedOutcome?.anomaly?.name)).then(setStatus);
   }, []);
   const reason = savedOutcome?.status === "not-started" ? "it reaches a todo" : savedOutcome?.anomaly?.name;
   const sentences = [
-    !judgesMoves &&
-      position.played.moves.length > 0 &&
-      "Nothing can judge your own moves here, so the test repeats the original run.",
     savedOutcome?.status === "passed"
       ? "The test passes on your current code, so it shows no bug."
       : `The test fails on your current code${reason ? `: ${reason}` : ""}.`,

@@ -7,10 +7,10 @@ import { readSubmissionSource } from "#engine/compiler/compile-folder.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { checkMoves } from "#engine/replay/check-moves.ts";
 import { loadForDebugging } from "#engine/replay/load-for-replay.ts";
-import { formatMoveReplay, parseMoveReplay } from "#engine/replay/move-replay.ts";
+import { formatMoveReplay, type MoveReplay, parseMoveReplay } from "#engine/replay/move-replay.ts";
 import { planReplay } from "#engine/replay/replay-run.ts";
 import { importSubmission } from "#engine/runner/worker/chapter-modules.ts";
-import { parseMoves } from "#lib/harness";
+import { formatMoves, parseMoves } from "#lib/harness";
 import { createTestFolder } from "#support/test-folder.ts";
 import { describeEdit, listMoveEvents } from "./compare-runs.ts";
 import { formatMoveLink, formatMoveTest, hashForLink, parseMoveLink } from "./export-moves.ts";
@@ -21,13 +21,13 @@ const slug = "04-quorum-store";
 const point = { replay: "04/lose-n1-of-n1-n3:1", eventCount: 0 };
 const onWrite = 'case "ReplicaWrite":';
 
-/** Loads the solution, with a statement that runs whenever a replica receives a write. */
-async function load(statement = ""): Promise<object> {
+/** Loads the solution, with a statement that runs after a piece of the replica's code, by default whenever it receives a write. */
+async function load(statement = "", place: string | RegExp = onWrite): Promise<object> {
   const source = readSubmissionSource(slug, [solutionPath(projectRoot, slug)]);
   const files = source.files.map((file) => ({
     ...file,
     text: file.text.includes(onWrite)
-      ? `${file.text.replace(onWrite, `${onWrite} ${statement}`)}\nimport { todo } from "#lib/exercise";`
+      ? `${file.text.replace(place, `$& ${statement}`)}\nimport { todo } from "#lib/exercise";`
       : file.text,
   }));
   await loadForDebugging(projectRoot, { ...source, files });
@@ -61,14 +61,14 @@ test("the original run's next move is offered until the player departs from it",
   const names: string[] = [];
   while (position.next) {
     expect(position.failure).toBeUndefined();
-    names.push(position.next.name);
+    names.push(position.next.description);
     const played = { ...position.played, eventCount: position.next.to };
     position = (await session.getPosition({ played, mode: "play" })) as TakeoverPosition;
   }
-  expect(names.at(-1)).toBe("ReplicaWrite");
+  expect(names.at(-1)).toMatch(/^Deliver \w+ from/);
   expect(position.failure?.message).toContain("oops");
   expect(await session.getPosition({ played: position.played, mode: "open" })).toMatchObject({
-    next: { name: "ReplicaWrite" },
+    next: { description: names.at(-1) },
   });
   expect((await play(session, read)).next).toBeUndefined();
 });
@@ -79,23 +79,50 @@ test.each(["", read])("saving the moves `%s` says whether the test passes", asyn
   expect((await play(await open(), moves, "save")).savedOutcome?.status).toBe("passed");
 });
 
-test("a position has the latest memory, and only a finished run has all of its history", async () => {
-  const session = await open("if (from !== ctx.self) (this.writes ??= []).push(from);");
-  const visit = async (mode: PositionRequest["mode"]) => {
-    const played = { replay: "04/fault-free:1", eventCount: 300, moves: [] };
-    const { recording } = (await session.getPosition({ played, mode })) as TakeoverPosition;
-    const events = replayEvents(recording).filter(({ actor }) => actor === "n1");
-    const writes = events.filter(
-      ({ kind, message }) => kind === "message" && message.type === "ReplicaWrite",
-    );
-    expect(writes.length).toBeGreaterThan(2);
-    expect(events.at(-1)?.now.memory.writes).toEqual(writes.map(({ peer }) => peer));
-    const copies = events.filter(({ memory }) => memory?.some(([[field]]) => field === "writes"));
-    return { writes, copies };
-  };
-  expect((await visit("play")).copies).toHaveLength(2);
-  const { writes, copies } = await visit("finish");
-  expect(copies).toHaveLength(writes.length);
+test("a position has the memory before and after its move, and a short or finished run has all of its history", async () => {
+  const session = new TakeoverSession(
+    slug,
+    await load("if (from !== ctx.self) (this.times ??= []).push(ctx.now);", /onMessage\(.*\{/),
+  );
+  const visit = async (played: MoveReplay, mode: PositionRequest["mode"] = "play") =>
+    (await session.getPosition({ played, mode })) as TakeoverPosition;
+  const listDeliveries = ({ recording }: TakeoverPosition) =>
+    recording.events.filter(({ actor, kind }) => actor === "n1" && kind === "message");
+  const countCopies = (position: TakeoverPosition) =>
+    listDeliveries(position).filter(({ memory }) => memory?.some(([[field]]) => field === "times")).length;
+  let position = await visit({ replay: "04/old-hint:1", eventCount: 301, moves: [] });
+  while (!/^Deliver \w+ from \w+ to n1/.test(position.next!.description))
+    position = await visit({ ...position.played, eventCount: position.next!.to });
+  const { played, next } = position;
+  const followed = await visit({ ...played, eventCount: next!.to });
+  const departed = await visit({ ...played, moves: [next!.move!] });
+  for (const after of [followed, departed]) {
+    const times = listDeliveries(after).map(({ ms }) => ms);
+    const handler = replayEvents(after.recording)[after.handlerIndex];
+    expect(handler?.before.memory.times).toEqual(times.slice(0, -1));
+    expect(handler?.now.memory.times).toEqual(times);
+    expect(countCopies(after)).toBeLessThan(times.length);
+  }
+  const short = await visit({ ...played, eventCount: 290 });
+  expect([short.hasHistory, followed.hasHistory]).toEqual([true, false]);
+  expect(countCopies(short)).toBe(listDeliveries(short).length);
+  const finished = await visit(played, "finish");
+  expect(countCopies(finished)).toBe(listDeliveries(finished).length);
+});
+
+test("the test's own timers are hidden, and its clients act as time passes", async () => {
+  const session = await open();
+  const listItems = ({ stage }: TakeoverPosition) => stage.actors.flatMap(({ items }) => items);
+  const start = await play(session, "");
+  expect(start.recording.events.some(({ kind, actor }) => kind === "setTimer" && /app$/.test(actor))).toBe(
+    true,
+  );
+  expect(start.stage.actors.filter(({ isPerson }) => isPerson).flatMap(({ items }) => items)).toEqual([]);
+  expect(start.next?.description).not.toContain("timer");
+  expect(listItems(start).map(({ kind }) => kind)).not.toContain("message");
+  const later = await play(session, formatMoves(start.stage.actions.map(({ move }) => move)));
+  expect(listItems(later).map(({ kind }) => kind)).toContain("message");
+  expect(later.stage.caption).not.toContain("app's timer");
 });
 
 test("the simulator can finish the run", async () => {
@@ -208,11 +235,18 @@ test("a link survives intact, and is refused if it is cut short or changed anywh
   }
 });
 
-test("a link without a part still opens, at its test's part if it has a test", () => {
-  const parse = (replay: string) =>
-    parseMoveLink(formatMoveLink({ replay, eventCount: 7, moves: [] }, "setup"));
-  expect(parse("04.3/test2-kqz:41")).toHaveProperty("part", "04.3");
-  expect(parse("04/quorum:3")).toHaveProperty("played.eventCount", 7);
+test("a link without a part still opens", () => {
+  const link = formatMoveLink({ replay: "04/quorum:3", eventCount: 7, moves: [] }, "setup");
+  expect(parseMoveLink(link)).toHaveProperty("played.eventCount", 7);
+});
+
+test("an old link, saved test or replay string of a test that drives one node says what to do instead", async () => {
+  const played = { replay: "04.3/test2-kqz:41:run.0.WzAsMV0", eventCount: 7, moves: [] };
+  const advice = /can no longer be taken over, .* grade part 04\.3 instead\.$/;
+  expect(parseMoveLink(formatMoveLink(played, "setup"))).toEqual({ refusal: expect.stringMatching(advice) });
+  await expect(checkMoves({}, played)).rejects.toThrow(advice);
+  for (const target of [played.replay, formatMoveReplay(played)])
+    await expect(planReplay({ slug, target, seed: 0, runs: 1 }, async () => {})).rejects.toThrow(advice);
 });
 
 test("a link that would put shell syntax into the replay command is refused", () => {

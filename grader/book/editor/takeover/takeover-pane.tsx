@@ -1,8 +1,7 @@
 /* The pane in which the reader plays the network in a run of their own code. */
 import { useEffect, useLayoutEffect, useMemo } from "preact/hooks";
 import type { MoveReplay } from "#engine/replay/move-replay.ts";
-import { findHandlingNode } from "#lib/harness";
-import { formatRule, isEffect } from "#lib/trace";
+import { formatRule } from "#lib/trace";
 import { type RunLink, RunView } from "../results/run-view.tsx";
 import { LinkedText } from "../results/test-lists.tsx";
 import type { FileContents } from "../storage/file-storage.ts";
@@ -10,7 +9,7 @@ import type { ShownKeyframe } from "../use-keyframe-marks.ts";
 import { listMoveEvents, undoMove } from "./compare-runs.ts";
 import type { PositionRequest, TakeoverPosition } from "./position.ts";
 import { SavedTest } from "./saved-test.tsx";
-import { TakeoverBoard } from "./takeover-board.tsx";
+import { TakeoverStage } from "./takeover-stage.tsx";
 import { type TakeoverStart, useTakeover } from "./use-takeover.ts";
 
 interface TakeoverPaneProps {
@@ -21,7 +20,7 @@ interface TakeoverPaneProps {
   onLeave(): void;
 }
 
-/** Shows the board of a run that was taken over, or else the finished run in the player. */
+/** Shows the stage of a run that was taken over, or else the finished run in the player. */
 export function TakeoverPane({ start, link, onChange, onLeave }: TakeoverPaneProps) {
   const { request, setRequest, isBusy, position, texts, problem, editNote } = useTakeover(
     start,
@@ -33,7 +32,7 @@ export function TakeoverPane({ start, link, onChange, onLeave }: TakeoverPanePro
   const ask = (mode: PositionRequest["mode"], next = played) => isBusy || setRequest({ played: next, mode });
   const undone = isOnStage ? undoMove(played, current) : played;
   const eventCount = current?.next && current.failingEventCount;
-  const canFinish = current?.judgesMoves && current.wait && played.moves.length > 0;
+  const canFinish = current && current.stage.actions.length > 0 && played.moves.length > 0;
   useLayoutEffect(() => onChange(played), [played]);
   useEffect(() => () => link.onKeyframe(undefined), []);
   useEffect(() => {
@@ -79,7 +78,7 @@ export function TakeoverPane({ start, link, onChange, onLeave }: TakeoverPanePro
       {current && (isOnStage || !isBusy) && (
         <Outcome position={current} isFinished={request.mode === "finish"} {...{ editNote, link }} />
       )}
-      {position && isOnStage && <TakeoverBoard position={position} onPlay={(next) => ask("play", next)} />}
+      {position && isOnStage && <TakeoverStage position={position} onPlay={(next) => ask("play", next)} />}
       {current && !isOnStage && !isBusy && <Playback position={current} {...{ texts, link }} />}
     </section>
   );
@@ -87,19 +86,9 @@ export function TakeoverPane({ start, link, onChange, onLeave }: TakeoverPanePro
 
 /** Selects the handler of the latest move, whose lines the editor marks. */
 function toShownKeyframe(position: TakeoverPosition, texts: FileContents): ShownKeyframe {
-  const { recording, played } = position;
-  const last = played.moves.at(-1);
-  const events = listMoveEvents(position);
-  const effects = events.filter((event) => isEffect(event) && event.source);
-  const own = effects.filter(({ actor }) => last && actor === findHandlingNode(last));
-  // Earlier timers fire before the move's own.
-  const { cause } = (last?.kind === "fire" ? own.at(-1) : own[0]) ?? effects[0] ?? {};
-  const handled = effects.filter((effect) => effect.cause === cause);
-  // A write is often in a helper, whereas a send is next to the decision.
+  const { recording, handlerIndex } = position;
   const mainEvent =
-    events.find(({ interrupted }) => interrupted) ??
-    handled.find(({ kind }) => kind === "send") ??
-    handled[0];
+    listMoveEvents(position).find(({ interrupted }) => interrupted) ?? recording.events[handlerIndex];
   return { recording, mainEvent, texts, isInitial: false, cause: undefined };
 }
 
@@ -137,7 +126,7 @@ function Outcome({ position, isFinished, editNote, link: { onGoTo } }: OutcomePr
       )}
       {brokenAssumption && (
         <article tabindex={0}>
-          <h3>{position.judgesMoves ? "You broke a timing assumption" : "The node stopped"}</h3>
+          <h3>You broke a timing assumption</h3>
           <p>{brokenAssumption} Correct code can end up here too.</p>
         </article>
       )}

@@ -37,7 +37,7 @@ test.skipIf(missingBrowserReason !== undefined)(
       pane.getByRole("button", { name, disabled: false }).first().click();
     const waitForCaption = (text: string) => pane.locator(".card-caption", { hasText: text }).waitFor();
     await pane.getByText("This is the original run").waitFor();
-    await pane.getByText("Inject a fault").click();
+    await press("Faults");
     await press(/^Crash c\d$/);
     await press(/^Restart c/);
     await waitForCaption("restarts");

@@ -1,18 +1,33 @@
-/* Hands a run over to whoever plays the network. Only `loadOriginalRun` knows which kinds of run there are. */
+/* Hands a scenario's run over to whoever plays the network. */
 
-import { parseTestReplay } from "#engine/runner/test-replay.ts";
 import { redirectConsole } from "#engine/runner/worker/console.ts";
 import { explainError } from "#engine/runner/worker/explain-error.ts";
 import type { TestOutcome } from "#engine/runner/worker/journal.ts";
 import { NotImplemented } from "#lib/exercise";
 import { parseExplorationReplay } from "#lib/explore";
-import { ClusterHarness, describeMove, type Move, type RunDriver } from "#lib/harness";
+import { type ClusterDriver, ClusterHarness, describeMove, type Move } from "#lib/harness";
 import { parseReplay, run, runUntilEvent, type Scenario } from "#lib/nemesis";
 import { type Failure, MisuseError } from "#lib/sim";
 import { buildRecording, type Recording, Trace } from "#lib/trace";
 import { summarize } from "../minimize.ts";
 import { findScenario } from "../rerun.ts";
-import type { OriginalRun } from "./original-run.ts";
+
+/** A run as its scenario plays it on the current code, from which a player can depart at any point. */
+export interface OriginalRun {
+  /** The scenario's own verdict, if the run fails. */
+  readonly failure: TestOutcome | undefined;
+  /** Tells the player what is checked after a departure. */
+  readonly checks: string;
+  /** Describes the run's setup, whatever the submission. A link that was made for another setup is outdated. */
+  readonly setup: string;
+  /** Returns the run without its nodes' memory. A long one may end early, but well after the given point. */
+  record(eventCount: number): Recording;
+  /**
+   * Repeats the run up to a point, and hands it over. No move that the result accepts may give correct code a `failure`,
+   * since moves also come from links and saved tests.
+   */
+  takeOver(eventCount: number, trace?: Trace): ClusterDriver;
+}
 
 /** A move that was left out, because the run no longer offers it. */
 export interface SkippedMove {
@@ -39,11 +54,8 @@ export async function loadOriginalRun(
     throw new MisuseError(
       "This run is a path that the model checker found, so there is no simulation to carry on.",
     );
-  const test = parseTestReplay(replay);
   const stopMuting = redirectConsole(() => {});
   try {
-    // The browser downloads this only if it is needed.
-    if (test) return await (await import("./take-over-test.ts")).loadTestRun(test, replay, slug);
     return loadScenarioRun(await findScenario(parseReplay(replay).scenario, slug), submission, replay);
   } finally {
     stopMuting();
@@ -69,7 +81,6 @@ function loadScenarioRun(scenario: Scenario<unknown>, submission: unknown, repla
   let recorded: { readonly count: number; readonly recording: Recording } | undefined;
   return {
     failure: result.failure && explainFailure(result.failure),
-    judgesMoves: true,
     checks: faults?.length
       ? `Safety is still checked, and so is liveness if you finish before ${faultsMs} ms.`
       : "Only the safety rules that hold under any schedule are still checked.",
@@ -79,7 +90,7 @@ function loadScenarioRun(scenario: Scenario<unknown>, submission: unknown, repla
         recorded = recordUntil(eventCount + 2 * minEventsAhead);
       return recorded.recording;
     },
-    takeOver: async (eventCount, trace) => takeOver(eventCount, trace),
+    takeOver,
   };
 }
 
@@ -89,7 +100,7 @@ export function explainFailure(failure: Failure): TestOutcome {
 }
 
 /** Plays the move that has a position in a list, or else says why it no longer applies. A run that is over ignores it. */
-export function playOrSkip(cluster: RunDriver, move: Move, index: number): SkippedMove[] {
+export function playOrSkip(cluster: ClusterDriver, move: Move, index: number): SkippedMove[] {
   if (cluster.isOver) return [];
   const refusal = cluster.explainRefusal(move);
   if (refusal !== undefined)
@@ -99,7 +110,7 @@ export function playOrSkip(cluster: RunDriver, move: Move, index: number): Skipp
 }
 
 /** Returns the paragraph for a terminal about the assumption that ended a run, in a list that is otherwise empty. */
-export function describeBrokenAssumption({ brokenAssumption }: RunDriver): string[] {
+export function describeBrokenAssumption({ brokenAssumption }: ClusterDriver): string[] {
   if (brokenAssumption === undefined) return [];
   return [`After these moves, the run stopped without judging your code. ${brokenAssumption}`];
 }

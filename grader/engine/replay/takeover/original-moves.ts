@@ -19,19 +19,17 @@ export interface OriginalMove {
 }
 
 const inputKinds = new Set(["start", "restart", "message", "timer", "crash"]);
-/** Tests wait a few ms after each message in case the node batches, which isn't worth a move. */
+/** A shorter wait at the end of a run isn't worth a move. */
 const minWaitMs = 20;
 
-/** Returns whether the test plays the peers itself. Its replay string then starts with a part, where a scenario's has a chapter. */
-function isScripted({ takeover = "" }: Recording): boolean {
-  return /^\d\d\./.test(takeover);
+/** Returns whether an event is a node's or a client's own. A point of takeover is a number of these. */
+export function isInput({ kind }: RecordedEvent): boolean {
+  return inputKinds.has(kind);
 }
 
-/** Returns whether an event is a node's or a client's own. A point of takeover is a number of these. */
-export function isInput(recording: Recording, { kind, actor, peer, cause = -1 }: RecordedEvent): boolean {
-  if (kind !== "message" || actor === peer || !isScripted(recording)) return inputKinds.has(kind);
-  // Such a test shows each message of a node as arriving at once, although no handler runs.
-  return recording.events[cause]?.cause === undefined;
+/** Returns whether an event is a timer of a client or an application. Those only pace the test, so a player never sees them. */
+export function isTestTimer({ actors }: Recording, { kind, actor }: RecordedEvent): boolean {
+  return kind === "timer" && actors.some(({ id, kind }) => id === actor && kind !== "server");
 }
 
 /** Returns the message of a delivery or a loss, and the payload of any other event. */
@@ -42,13 +40,13 @@ export function readPayload({ events }: Recording, { kind, cause = -1, payload }
 /** Lists a run's moves in order. The list is empty if the run ends as soon as its nodes have started. */
 export function listOriginalMoves(recording: Recording): OriginalMove[] {
   const { events, endMs } = recording;
-  const polls = findPolls(events);
+  const polls = findPolls(recording);
   const moves: OriginalMove[] = [];
   let count = 0;
   let lastMs = 0;
   let firstIndex = 0;
   for (const [index, event] of events.entries()) {
-    if (!isInput(recording, event)) {
+    if (!isInput(event)) {
       const isConsequence = event.ms === lastMs && event.kind !== "fault" && event.cause !== undefined;
       if (index === firstIndex && isConsequence) firstIndex++;
       continue;
@@ -57,7 +55,7 @@ export function listOriginalMoves(recording: Recording): OriginalMove[] {
     const from = count++;
     const waitMs = event.ms - lastMs;
     const move = { from, to: count, firstIndex, event, value: readPayload(recording, event), waitMs };
-    if (needsNoDecision(recording, event, waitMs)) {
+    if (needsNoDecision(event, waitMs)) {
       const crash = event.kind === "crash" && { crashes: event.actor };
       if (last) moves[moves.length - 1] = { ...last, to: count, ...crash };
     } else addMove(moves, move, polls);
@@ -79,20 +77,24 @@ function addMove(moves: OriginalMove[], move: OriginalMove, polls: ReadonlySet<u
   } else moves.push(move);
 }
 
-/** Finds the timers whose handlers only set timers. */
-function findPolls(events: readonly RecordedEvent[]): Set<RecordedEvent | undefined> {
+/** Finds the timers whose handlers only set timers, and those of the test that send nothing. */
+function findPolls(recording: Recording): Set<RecordedEvent | undefined> {
+  const { events } = recording;
   const effects = events.filter(isEffect);
   const findHandler = ({ cause = -1 }: RecordedEvent) => events[cause];
   const setters = effects.filter(({ kind }) => kind === "setTimer").map(findHandler);
   const busy = new Set(effects.filter(({ kind }) => kind !== "setTimer").map(findHandler));
-  return new Set(setters.filter((handler) => handler?.kind === "timer" && !busy.has(handler)));
+  const senders = new Set(effects.filter(({ kind }) => kind === "send").map(findHandler));
+  return new Set([
+    ...setters.filter((handler) => handler?.kind === "timer" && !busy.has(handler)),
+    ...events.filter((event) => isTestTimer(recording, event) && !senders.has(event)),
+  ]);
 }
 
 /** A run can't be stopped just before a first start, a crash inside a handler, or a simulated message within a machine. */
-function needsNoDecision(recording: Recording, event: RecordedEvent, waitMs: number): boolean {
+function needsNoDecision(event: RecordedEvent, waitMs: number): boolean {
   const { kind, actor, peer, interrupted } = event;
   if (kind === "start" || interrupted) return true;
-  if (isScripted(recording)) return false;
   if (kind === "crash") return waitMs === 0;
   return kind === "message" && (actor === peer || actor === `${peer}'s app` || peer === `${actor}'s app`);
 }

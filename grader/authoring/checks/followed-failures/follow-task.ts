@@ -1,21 +1,16 @@
-/* Does what a learner would with the failure that leads a verdict: takes the controls, and follows the original run. */
+/* Does what a learner would with a failure: takes the controls, and follows the original run. */
 import { TakeoverSession } from "#book/editor/takeover/session.ts";
 import { diagnosePart } from "#engine/replay/diagnosis/diagnose-part.ts";
 import type { DiagnosisRequest } from "#engine/replay/diagnosis/request.ts";
 import type { FailureReport } from "#engine/replay/failure-report.ts";
-import { findTest } from "#engine/replay/generated-run.ts";
 import type { MoveReplay } from "#engine/replay/move-replay.ts";
 import { canTakeOver, isInput } from "#engine/replay/takeover/original-moves.ts";
 import { defineTask } from "#engine/runner/task.ts";
 import { importSubmission } from "#engine/runner/worker/chapter-modules.ts";
-import { runTest } from "#engine/runner/worker/test-outcome.ts";
-import { setHandlerObserver } from "#lib/sim";
 import type { Recording } from "#lib/trace";
 
 /** The result of taking over one failure. */
 export interface FollowedFailure {
-  /** Whether the failing test runs any node's handler, even if the verdict has no run to show. */
-  readonly involvesNode: boolean;
   readonly isOffered: boolean;
   /** How the takeover went wrong, if it did. */
   readonly problem?: string | undefined;
@@ -24,31 +19,21 @@ export interface FollowedFailure {
 /** Each position repeats the run from its start, so the middle of a longer run is skipped. */
 const maxMovesAtEachEnd = 8;
 
-/** Diagnoses a part, and follows its leading failure if the workbench would offer that. */
+/** Shrinks a failure, and follows it if the workbench would offer that. */
 export const followTask = defineTask<DiagnosisRequest, FollowedFailure>(
   import.meta.filename,
   async (request, { chapter }) => {
     let report: FailureReport | undefined;
-    let index = 0;
-    for await (const diagnosis of diagnosePart({ ...request, effort: 0 }))
-      ({ report, primary: index } = diagnosis);
-    if (!report?.viewerData) return { involvesNode: await runsNode(request, index), isOffered: false };
+    for await (const diagnosis of diagnosePart(request)) report = diagnosis.report;
+    if (!report?.viewerData) return { isOffered: false };
     const { recording, simulatedRun } = report.viewerData;
     const replay = simulatedRun?.replay ?? (canTakeOver(recording) ? recording.takeover : undefined);
-    if (replay === undefined) return { involvesNode: true, isOffered: false };
+    if (replay === undefined) return { isOffered: false };
     const session = new TakeoverSession(chapter, await importSubmission(chapter));
     const problem = await follow(session, replay, report).catch((error) => String(error));
-    return { involvesNode: true, isOffered: true, problem };
+    return { isOffered: true, problem };
   },
 );
-
-async function runsNode({ part, slug }: DiagnosisRequest, index: number): Promise<boolean> {
-  const { run } = await findTest({ part, index }, slug);
-  let handlerCount = 0;
-  setHandlerObserver({ onEnter: () => void handlerCount++ });
-  await runTest(run).finally(() => setHandlerObserver(undefined));
-  return handlerCount > 0;
-}
 
 async function follow(
   session: TakeoverSession,
@@ -65,8 +50,8 @@ async function follow(
   const nearEnd = (position.failingEventCount ?? 0) - maxMovesAtEachEnd;
   for (let count = 1; position.next; count++) {
     const { next, played } = position;
-    if (next.to === position.failingEventCount && next.moves.length > 0) {
-      const [skipped] = (await visit(played.eventCount, next.moves.slice(-1))).skipped;
+    if (next.to === position.failingEventCount && next.move) {
+      const [skipped] = (await visit(played.eventCount, [next.move])).skipped;
       if (skipped) return skipped.text;
     }
     position = await visit(count < maxMovesAtEachEnd ? next.to : Math.max(next.to, nearEnd));
@@ -79,8 +64,7 @@ async function follow(
     (simulatedRun || failure?.description === report.description);
   if (!failure || !isSame) return `expected "${report.message}", got "${failure?.message}"`;
   if (simulatedRun || !recording) return undefined;
-  // A model that finds a missed deadline as it hands over a message has recorded one that the node never gets.
-  const shown = listInputs(recording).replace(/, [^,]* message$/, "");
+  const shown = listInputs(recording);
   const followed = listInputs(position.recording);
   return followed.startsWith(shown)
     ? undefined
@@ -89,6 +73,6 @@ async function follow(
 
 function listInputs(recording: Recording): string {
   return recording.events
-    .flatMap((event) => (isInput(recording, event) ? `${event.actor} ${event.kind}` : []))
+    .flatMap((event) => (isInput(event) ? `${event.actor} ${event.kind}` : []))
     .join(", ");
 }
