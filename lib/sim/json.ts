@@ -147,7 +147,7 @@ function withArticle(noun: string): string {
 }
 
 function suggestRemedy(value: unknown): string {
-  if (value === undefined) return "use null, or omit the field";
+  if (value === undefined) return "find out why the value is missing. If that is intended, use null";
   if (typeof value === "bigint") return "use a number or a string";
   if (value instanceof Map || value instanceof Set) return "convert it to an array";
   if (value instanceof Date) return "use a number of milliseconds";

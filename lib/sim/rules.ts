@@ -39,6 +39,8 @@ export interface MessageCitation {
   readonly receiver?: string;
   /** Selects the last message that matches instead of the first. */
   readonly isLast?: true;
+  /** Selects the event in this row of the trace, for a test that knows it. The other fields are then ignored. */
+  readonly traceRow?: number;
   /** Says what is wrong with the message, if it is the mistake that the failure follows from: "too early". */
   readonly mark?: string;
   /** Fields of the message, or of one object inside it. An undefined value matches nothing. */

@@ -22,7 +22,7 @@ import {
   listOperationTopics,
 } from "./witnesses.ts";
 
-/** The facts about a failing run besides its trace. A `RunResult` has all of these fields but the last three. */
+/** The facts about a failing run besides its trace. A `RunResult` has all of these fields but the last four. */
 export interface FailureTraceOptions {
   /** The failure, whose subjects, earlier events and operations are shown. Its message is never read. */
   readonly failure?: Partial<Pick<Failure, "anomaly" | "about" | "earlier" | "operations">> | undefined;
@@ -34,6 +34,8 @@ export interface FailureTraceOptions {
   readonly causeRows?: readonly number[];
   /** The configuration of each node, which is the first argument of its constructor. */
   readonly configs?: ReadonlyMap<string, unknown>;
+  /** The fields of those configurations that can't have mattered, such as the switch of a feature that isn't built yet. */
+  readonly ignoredSettings?: readonly string[] | undefined;
   /**
    * The number of lines of an 80-column terminal to aim for. The events that prove the failure may take more.
    *
@@ -57,8 +59,6 @@ export interface FailureTrace {
 
 const defaultMaxHeight = 15;
 const maxFaultLeads = 8;
-/** The number of lines at the end whose changes aren't repeated. */
-const recentLineCount = 5;
 /** A shorter wait after the last event is only the allowance for batching. */
 const minSilenceMs = 20;
 
@@ -125,13 +125,12 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   const milestones = isShort ? [] : findMilestones({ ...run, isStall, state, restore });
   const shown = isShort ? lines : sliceTrace({ ...run, topics, leads, milestones, maxHeight, measureHeight });
   const absent = subjects.filter((subject) => topics.listMentions(subject).length === 0);
-  const opening = listOpeningRemarks({ ...run, all, shown, absent, showsTimers }, options.configs);
+  const opening = listOpeningRemarks({ ...run, all, shown, absent, showsTimers }, options);
   const isSilent = trace.endMs > (all.at(-1)?.row.ms ?? 0) + minSilenceMs;
   const silence = isSilent && `Nothing more has happened by ${trace.endMs} ms.`;
-  const summary = state?.summarize(isShort ? shown : shown.slice(-recentLineCount));
   return {
     faults: faults.map(({ text }) => text),
-    lines: [...formatRemarks(opening), ...layout.format(shown), ...formatRemarks([silence, summary])],
+    lines: [...formatRemarks(opening), ...layout.format(shown), ...formatRemarks([silence])],
     events: shown.map(({ number }) => number),
   };
 }
@@ -146,7 +145,7 @@ interface LineSelection extends Pick<LayoutInput, "trace" | "repeats" | "names" 
 
 function listOpeningRemarks(
   { trace, repeats, names, showsTimers, all, shown, absent }: LineSelection,
-  allConfigs: FailureTraceOptions["configs"],
+  { configs: allConfigs, ignoredSettings = [] }: FailureTraceOptions,
 ): (string | false | undefined)[] {
   const omittedCount = shown.reduce((count, line) => count - 1 - (repeats.get(line)?.count ?? 0), all.length);
   const rows = shown.map(({ row }) => row);
@@ -154,7 +153,7 @@ function listOpeningRemarks(
     ([node]) => trace.nodes.size === 1 || rows.some(({ actor }) => actor === node),
   );
   return [
-    describeSetup(configs, showsTimers || rows.some(({ kind }) => kind === "timer"), names),
+    describeSetup(configs, showsTimers || rows.some(({ kind }) => kind === "timer"), names, ignoredSettings),
     omittedCount > 0 && `… ${omittedCount} of ${all.length} events omitted`,
     ...describeFaultsInForce(trace, rows),
     // A failure is often about something that should have happened.

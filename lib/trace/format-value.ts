@@ -1,4 +1,4 @@
-import type { Rule } from "#lib/sim";
+import { canonical, type Rule } from "#lib/sim";
 
 /** Failure messages quote values, and must not truncate the part that they are about. */
 const defaultMaxLength = 300;
@@ -72,4 +72,75 @@ export function formatRule(rule: Rule | undefined): string | undefined {
 export function formatViolation(message: string, rule: Rule | undefined): string {
   const requirement = formatRule(rule);
   return requirement ? `${message}\nRule: ${requirement}` : message;
+}
+
+/** A reader can spot the difference between two values up to this length. */
+const maxComparableLength = 70;
+/** The length of the text that is kept on each side of a difference. */
+const contextLength = 40;
+
+/**
+ * Formats two unequal values as "X, got Y", to follow the word "expected". If they are long, it adds a sentence that says where
+ * they first differ, without a final period.
+ *
+ * @example
+ * `expected ${formatComparison([1, 3], [1, 2])}`; // "expected [1, 2], got [1, 3]"
+ */
+export function formatComparison(actual: unknown, expected: unknown): string {
+  const texts = formatPair(actual, expected);
+  const note = explainDifference(actual, expected, texts);
+  return `${texts.expected}, got ${texts.actual}${note && `. ${note}`}`;
+}
+
+/** Formats two unequal values. If truncating them would leave the same text, it omits their common start instead. */
+export function formatPair(actual: unknown, expected: unknown): { expected: string; actual: string } {
+  const texts = { expected: formatValue(expected), actual: formatValue(actual) };
+  if (texts.expected !== texts.actual || !texts.actual.endsWith("…")) return texts;
+  const wholeExpected = formatValue(expected, Number.POSITIVE_INFINITY);
+  const wholeActual = formatValue(actual, Number.POSITIVE_INFINITY);
+  let offset = 0;
+  while (offset < wholeExpected.length && wholeActual[offset] === wholeExpected[offset]) offset++;
+  const cut = (text: string) =>
+    `…${text.slice(offset - contextLength, offset + contextLength)}${text.length > offset + contextLength ? "…" : ""}`;
+  return { expected: cut(wholeExpected), actual: cut(wholeActual) };
+}
+
+/** Returns a sentence that says where two unequal values first differ, or an empty string if their `texts` make that plain. */
+export function explainDifference(
+  actual: unknown,
+  expected: unknown,
+  texts: { readonly expected: string; readonly actual: string },
+): string {
+  const both = Object.values(texts);
+  const isHardToCompare =
+    texts.expected === texts.actual ||
+    both.some((text) => text.startsWith("…") || text.endsWith("…")) ||
+    both.every((text) => text.length > maxComparableLength);
+  return isHardToCompare ? describeDifference(actual, expected, "") : "";
+}
+
+function describeDifference(actual: unknown, expected: unknown, path: string): string {
+  if (isContainer(actual) && isContainer(expected) && Array.isArray(actual) === Array.isArray(expected)) {
+    const keys = [...Object.keys(expected), ...Object.keys(actual)];
+    const key = keys.find((name) => canonical(actual[name]) !== canonical(expected[name]));
+    if (key === undefined) return "";
+    return describeDifference(
+      actual[key],
+      expected[key],
+      Array.isArray(actual) ? `${path}[${key}]` : `${path}.${key}`,
+    );
+  }
+  if (typeof actual === "string" && typeof expected === "string" && expected.length > maxComparableLength) {
+    let offset = 0;
+    while (offset < expected.length && actual[offset] === expected[offset]) offset++;
+    const quote = (text: string) => JSON.stringify(text.slice(offset, offset + 30));
+    return `The first difference is at offset ${offset}${path && ` of ${path}`}: expected ${quote(expected)}, got ${quote(actual)}`;
+  }
+  if (path === "") return "";
+  const format = (value: unknown) => (value === undefined ? "nothing" : formatValue(value));
+  return `The first difference is at ${path}: expected ${format(expected)}, got ${format(actual)}`;
+}
+
+function isContainer(value: unknown): value is { readonly [key: string]: unknown } {
+  return typeof value === "object" && value !== null;
 }

@@ -57,7 +57,10 @@ export {
   type TraceLine,
 } from "./format-trace.ts";
 export {
+  explainDifference,
+  formatComparison,
   formatMessage,
+  formatPair,
   formatRule,
   formatValue,
   formatViolation,

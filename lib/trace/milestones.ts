@@ -89,6 +89,7 @@ function findInputs({ trace, lines, memory, names, isStall }: MilestoneSearch, c
   const origin = lines.find(({ row }) => containsSubject(row.payload, subjects));
   // Such a test may also look at a reply only several events after it was sent.
   const reply = lines.findLast(({ row }) => row.actor.endsWith("'s app"));
+  const isRecent = reply !== undefined && lines.slice(-limits.inputs).includes(reply);
   const countLater = (line: EventLine, i: number) =>
     changing.slice(i + 1).filter((other) => getLineShape(other) === getLineShape(line)).length;
   const inputs = changing.filter((line, i) => countLater(line, i) < limits.inputsOfOneType);
@@ -100,7 +101,7 @@ function findInputs({ trace, lines, memory, names, isStall }: MilestoneSearch, c
   return [
     ...inputs.slice(lines.length > 100 ? -1 : -count),
     count < limits.inputs ? undefined : origin,
-    isStall || getViolatingRow(trace) ? undefined : reply,
+    getViolatingRow(trace) || (isStall && !isRecent) ? undefined : reply,
     timer,
     sent,
   ].filter((line) => line !== undefined);

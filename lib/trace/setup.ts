@@ -9,11 +9,13 @@ const maxSetupWidth = 140;
  *
  * @param configs The first argument of each node's constructor.
  * @param isTimed Whether timing matters. Otherwise, the durations are left out.
+ * @param ignored The names of further settings to leave out.
  */
 export function describeSetup(
   configs: readonly (readonly [node: string, config: unknown])[],
   isTimed: boolean,
   about: TraceSubjects,
+  ignored: readonly string[],
 ): string | undefined {
   const settings = new Map<string, { value: unknown; isShared: boolean }>();
   for (const [node, config] of configs)
@@ -25,7 +27,7 @@ export function describeSetup(
       settings.set(name, first);
     }
   const texts = [...settings]
-    .filter(([, { isShared }]) => isShared)
+    .filter(([name, { isShared }]) => isShared && !ignored.includes(name))
     .sort(([a, x], [b, y]) => Number(isTuning(a, x.value)) - Number(isTuning(b, y.value)))
     .map(([name, { value }]) => `${name} = ${shortenValue(value, 100, about)}`);
   const fitting = texts.filter((_, i) => texts.slice(0, i).join(", ").length < maxSetupWidth);

@@ -68,7 +68,6 @@ test("a value that moves between records is followed to the event that drops it"
   run.handle({ type: "Compact" }, () => records.delete("table2"));
   const text = run.explain();
   expect(text).toContain("Compact  ← the disk no longer has [k1, null], from event 2");
-  expect(text).toContain("n1's disk had table3[0] = [k1, old] (since event 1).");
 });
 
 /** Logs a write over an older version, flushes it as `table`, truncates the log, and returns the trace. */

@@ -7,7 +7,7 @@ import { containsLeaf, containsPair, isMarker, readDiskAfter } from "./disk-sear
 import { formatValue } from "./format-value.ts";
 import type { EventLine } from "./lines.ts";
 import type { MemoryChanges } from "./memory-changes.ts";
-import { areNested, formatPath, toName, toStep } from "./memory-tree.ts";
+import { areNested, toName, toStep } from "./memory-tree.ts";
 import { type FactQuery, listFacts, type StateFact } from "./state-facts.ts";
 import type { Trace, TraceRow } from "./trace.ts";
 import { containsSubject, isContainer, shortenValue, type TraceSubjects } from "./truncate.ts";
@@ -29,7 +29,7 @@ export interface DataLoss {
   readonly note: string;
 }
 
-const limits = { events: 4, eventsPerPlace: 2, facts: 6, summaryWidth: 240 };
+const limits = { events: 4, eventsPerPlace: 2 };
 
 /** The history of the state that one handler saw, as far as it concerns a failure. */
 export class StateSlice {
@@ -160,46 +160,6 @@ export class StateSlice {
     const current = stored.filter(({ from, until = Infinity }) => from <= row && row < until);
     const isAboutKey = ({ place, value }: FactSpan) => containsLeaf([place, value], key);
     return values.some(isMarker) && current.some((span) => isAboutKey(span) && !earlier.has(identify(span)));
-  }
-
-  /** Describes the facts that held when the handler started, except those that the `visible` lines have just set. */
-  summarize(visible: readonly EventLine[]): string | undefined {
-    const isVisible = ({ path, where, kind, from }: FactSpan) => {
-      const line = visible.find(({ row }) => row.number === from);
-      // A line has no room for many writes, or for all that is in a large record.
-      return (
-        line && kind !== "table" && (where === "memory" || (path.length === 1 && line.effects.length <= 4))
-      );
-    };
-    const order = ["subject", "table", "key"];
-    const current = this.#spans
-      .filter(
-        ({ until, kind, from }) => until === undefined && order.includes(kind) && this.#linesByRow.has(from),
-      )
-      .filter(({ kind, value }) => kind !== "table" || Object.keys(Object(value)).length > 0)
-      // A log entry only repeats the message that brought it.
-      .filter((span) => !isVisible(span) && !/^\[log\[/.test(span.place))
-      .sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind) || b.from - a.from);
-    const texts = { memory: [] as string[], disk: [] as string[] };
-    let room = limits.summaryWidth;
-    const seen = new Set<string>();
-    for (const { path, value, from, where, kind } of current.slice(0, limits.facts)) {
-      if (room <= 0) break;
-      // Memory often mirrors the disk.
-      const identity = `${from} ${formatValue(value)}`;
-      if (seen.has(identity) && kind !== "table") continue;
-      seen.add(identity);
-      const name = where === "disk" ? toName(path[0] ?? "") + path.slice(1).join("") : formatPath(path);
-      const since = kind === "table" ? "" : ` (since event ${this.#linesByRow.get(from)?.number})`;
-      const text = `${name} = ${shortenValue(value, 80, this.#subjects)}${since}`;
-      texts[where].push(text);
-      room -= text.length;
-    }
-    const { number, row } = this.handler;
-    const clauses = (["memory", "disk"] as const).flatMap((where) =>
-      texts[where].length > 0 ? `${row.actor}'s ${where} had ${texts[where].join(", ")}` : [],
-    );
-    return clauses.length > 0 ? `Before event ${number}, ${clauses.join(", and ")}.` : undefined;
   }
 }
 

@@ -81,9 +81,14 @@ function matchesPattern(value: unknown, pattern: unknown): boolean {
 
 /** Returns the line of a cited message, preferring one that arrived. */
 export function findCitedLine(
-  { sender, receiver, isLast, mark: _, ...fields }: MessageCitation,
+  { sender, receiver, isLast, traceRow, mark: _, ...fields }: MessageCitation,
   lines: readonly EventLine[],
 ): EventLine | undefined {
+  // A message that has arrived has no line for its send.
+  if (traceRow !== undefined)
+    return (
+      lines.find(({ row }) => row.number === traceRow) ?? lines.find(({ row }) => row.cause === traceRow)
+    );
   const hasFields = (value: unknown): boolean =>
     isObject(value) && (matchesPattern(value, fields) || Object.values(value).some(hasFields));
   const matches = lines.filter(({ row: { kind, actor, peer, payload } }) => {

@@ -52,7 +52,8 @@ export function formatUnwritten({ part, status, progress, tests }: PartReport): 
   const summary = `In progress: ${pluralize(count, "test")} stopped at a todo`;
   if (!progress) return [`${summary}.`];
   const next = `Next: ${formatNextFunction(part, progress.next)}`;
-  return [[`${summary}, with ${formatWritten(progress)}.`, ...formatRemaining(progress), next].join(" ")];
+  const written = formatWritten(progress);
+  return [[`${summary}${written ? `, with ${written}` : ""}.`, ...formatRemaining(progress), next].join(" ")];
 }
 
 /** Formats a part's failures as plain text. It is empty if the part passed. */

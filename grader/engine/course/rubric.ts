@@ -33,8 +33,10 @@ export interface PartRubric {
   readonly spoilers?: readonly string[];
   /** The part's calls of `todo` in the original stubs, in teaching order. `loadRubricWithTodos` adds them. */
   readonly todos?: readonly TodoCall[];
-  /** Marks a part whose failures can be caused by any file of the chapter, so the report doesn't blame a single one. */
+  /** Marks a part whose failures can be caused by the earlier parts' files, so that its verdict includes their warnings. */
   readonly spreads?: true;
+  /** The fields of the nodes' configuration that only other parts use, which a failure's "Setup" line leaves out. */
+  readonly ignoredSettings?: readonly string[];
   /** The files to suggest when a rule is violated, by the rule's ID, where they differ from the part's own. */
   readonly filesByRule?: { readonly [rule: string]: readonly string[] };
   /** The titles that the part's test file declares, in order. A test that is missing from a run counts as failed. */

@@ -16,6 +16,8 @@ export interface FailingRun
   /** The events. It is empty if the run involved no node, and then `calls` lists its calls of the submission. */
   readonly trace: Trace;
   readonly calls?: readonly LoggedCall[];
+  /** The settings that its failure trace leaves out. */
+  readonly ignoredSettings?: readonly string[] | undefined;
   /** The decisions of the run, if it was generated. */
   readonly recording?: RunRecording;
   /** The probes that the run hit. */

@@ -186,12 +186,22 @@ export async function recordWholeTest(id: TestReplay, slug: string): Promise<Fai
   setSettings({ ...getSettings(), seed: id.base });
   const test = await findTest(id, slug);
   let outcome: TestOutcome | undefined;
+  let anomaly: Anomaly | undefined;
+  // The outcome's copy of the anomaly has no citations.
+  const runKeepingAnomaly = async () => {
+    try {
+      await test.run();
+    } catch (error) {
+      anomaly = (error as { anomaly?: Anomaly } | null)?.anomaly;
+      throw error;
+    }
+  };
   const log = new CallLog();
   const trace = await recordFailingRun(
     async () => {
       resetProbes();
       if (!outcome) log.start();
-      outcome = await runTest(test.run).finally(() => log.stop());
+      outcome = await runTest(runKeepingAnomaly).finally(() => log.stop());
     },
     (handlerCount) => {
       // A cost is a total over a long run, so a few of its events explain nothing.
@@ -206,6 +216,7 @@ export async function recordWholeTest(id: TestReplay, slug: string): Promise<Fai
   return {
     replay: formatTestReplay(id),
     outcome,
+    ...(anomaly?.name === outcome.anomaly?.name && anomaly && { witnesses: { anomaly } }),
     trace: isUnrelated ? new Trace() : trace,
     calls: log.lines,
     coverage: readCoverage(),

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { type Choice, Choices } from "../testkit/choices.ts";
+import { drawNodeIds } from "../testkit/values.ts";
 import { isAboutLastCall, observeCalls, recordCalls } from "./call-log.ts";
 import { shrinkChoices } from "./shrink-choices.ts";
 
@@ -92,4 +93,31 @@ test("an event that makes many calls shrinks to those that matter, within a smal
     ++attempts > 150 ? undefined : [7, 40].every((key) => visit(new Choices(choices)).includes(key)),
   );
   expect(visit(new Choices(shrunk))).toEqual([7, 40]);
+});
+
+test("a large cluster with odd names shrinks to the first few nodes, although that takes fewer decisions", () => {
+  const generate = (random: Choices) => {
+    const ids = random.shuffle(drawNodeIds(random, random.count([1, 6], 0.05, 30)));
+    return { ids, events: random.list(0, 40, () => random.int(100)) };
+  };
+  const random = new Choices([
+    29,
+    1,
+    Array.from({ length: 30 }, () => [7]),
+    ...new Array(30).fill(3),
+    [[5], [99]],
+  ]);
+  expect(generate(random).ids).toHaveLength(30);
+  const shrunk = shrinkChoices(random.recorded, (choices) => {
+    const { ids, events } = generate(new Choices(choices));
+    return ids.length >= 2 && events.includes(99);
+  });
+  expect(generate(new Choices(shrunk))).toEqual({ ids: ["n1", "n2"], events: [99] });
+});
+
+test("every fresh run has a complication, but a shrunk one has it only if the failure needs it", () => {
+  const generate = (random: Choices) => random.isComplicated();
+  expect(generate(new Choices(1))).toBe(true);
+  expect(findSimplest(generate, () => true)).toBe(false);
+  expect(findSimplest(generate, (isComplicated) => isComplicated)).toBe(true);
 });

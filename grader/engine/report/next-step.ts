@@ -192,7 +192,7 @@ function describeFix(
   context: TerminalContext,
 ): string {
   const { cause, thrownAt: [thrown] = [] } = findPrimaryFailure(part)?.outcome ?? {};
-  const { part: name, spreads } = part.rubric;
+  const { part: name } = part.rubric;
   const step = getStepNumber(findCurrentStep(part)?.heading ?? "");
   // Whoever has passed several steps at once has probably written this one too.
   if (step !== undefined && context.getLastPassedSteps?.(name) === step - 2)
@@ -206,7 +206,7 @@ function describeFix(
   if (typeError) return `start with the type error at ${typeError}`;
   if (location) return `work back from ${location} to the bug in ${name}`;
   // The first suspect is often only a caller of the faulty code, so its file would mislead.
-  return `fix ${name} in ${ownFiles}${spreads ? " or a related file" : ""}`;
+  return `fix ${name} in ${ownFiles}`;
 }
 
 /** Points to the chapter's next part, for a verdict that has no path to follow. */

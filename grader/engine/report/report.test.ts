@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
-import { type Rubric, splitPoints } from "../course/rubric.ts";
+import { splitPoints } from "../course/rubric.ts";
 import { type ChapterVerdict, scoreChapter, scorePart } from "../runner/score.ts";
 import type { TestOutcome } from "../runner/worker/journal.ts";
 import { buildReport } from "./json.ts";
@@ -223,20 +223,17 @@ test("a stretch part graded alone gets its own progress bar", () => {
   expect(formatProgress([stretch(violated)])).toBe(`[${".".repeat(40)}] 0 of 4 stretch points`);
 });
 
-test("the next step doesn't blame one file if a part spans several", () => {
-  const spreads: Rubric = { ...chapter, parts: [{ ...chapter.parts[0], spreads: true } as never] };
+test("the next step names the file to fix, or the todo to replace", () => {
   const step = (one: TestOutcome) => {
     const findings = {
       outcomes: new Map(Object.entries({ ...allTests(passed), one })),
       output: [],
       omittedLines: 0,
     };
-    const scored = spreads.parts.map((partRubric) =>
-      scorePart(partRubric, { ...findings, typeErrors: [], todos: [] }),
-    );
-    return formatNextStep([scoreChapter(spreads, scored, [])], () => context);
+    const scored = scorePart(chapter.parts[0]!, { ...findings, typeErrors: [], todos: [] });
+    return formatNextStep([scoreChapter(chapter, [scored], [])], () => context);
   };
-  expect(step(violated)).toBe("Next: fix 90.1 in exercises/90-counter/add.ts or a related file.");
+  expect(step(violated)).toBe("Next: fix 90.1 in exercises/90-counter/add.ts.");
   expect(step(todo)).toContain("replace the call of todo");
 });
 

@@ -195,9 +195,11 @@ function formatInProgress(part: PartVerdict, context: TerminalContext): string[]
 function formatUnwritten({ progress, tests }: PartVerdict): string[] {
   if (hasPendingTests({ tests }) || !tests.some(({ status }) => status === "not-started")) return [];
   const passed = `${tests.filter(({ status }) => status === "passed").length} of ${pluralize(tests.length, "test")} passed.`;
-  const sentences = progress
-    ? [`${formatWritten(progress)}, ${passed}`, ...formatRemaining(progress)]
-    : [passed];
+  const written = progress && formatWritten(progress);
+  const sentences = [
+    written ? `${written}, ${passed}` : passed,
+    ...(progress ? formatRemaining(progress) : []),
+  ];
   return ["", ...sentences.flatMap((text) => wrap(text, 4))];
 }
 

@@ -111,8 +111,9 @@ export function measureProgress(
   );
 }
 
-/** Formats a phrase such as "1 of 4 functions written". */
-export function formatWritten({ written, remaining }: WritingProgress): string {
+/** Formats a phrase such as "1 of 4 functions written", or returns undefined if the part has only one function. */
+export function formatWritten({ written, remaining }: WritingProgress): string | undefined {
+  if (written === 0 && remaining.length === 1) return undefined;
   if (written === undefined) return `${pluralize(remaining.length, "function")} left to write`;
   return `${written} of ${pluralize(written + remaining.length, "function")} written`;
 }

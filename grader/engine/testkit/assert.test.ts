@@ -14,5 +14,9 @@ test("a comparison of long values says where they differ, and one of short value
   expect(compare(`${text}b`, `${text}a`)).toThrow(
     'The first difference is at offset 400: expected "a", got "b"',
   );
+  const counts = Array.from({ length: 200 }, (_, i) => i);
+  expect(compare(counts.with(150, 0), counts)).toThrow(
+    /expected ….* 149, 150, .*…, got ….* 149, 0, .*…\. The first/,
+  );
   expect(compare([1, 2], [1, 3])).toThrow(/got \[1, 2\]$/);
 });

@@ -1,5 +1,5 @@
 import { type Anomaly, canonical, type Failure, formatAnomaly } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { explainDifference, formatPair } from "#lib/trace";
 
 /** The parts of a failure message of the form "label: expected X, got Y", each formatted for display. */
 export interface Mismatch {
@@ -96,42 +96,10 @@ export function failComparison(
   expected: unknown,
   anomaly: Anomaly,
   label: string,
-  texts = { expected: formatValue(expected, maxValueLength), actual: formatValue(actual, maxValueLength) },
+  texts = formatPair(actual, expected),
 ): never {
-  const lengths = Object.values(texts).map((text) => text.length);
-  const isHardToCompare = lengths.includes(maxValueLength) || Math.min(...lengths) > maxComparableLength;
-  const note = isHardToCompare ? describeDifference(actual, expected, "") : "";
+  const note = explainDifference(actual, expected, texts);
   const mismatch = { label, ...texts, note };
   const description = `${label}: expected ${texts.expected}, got ${texts.actual}${note && `. ${note}`}`;
   throw new AssertionFailure(anomaly, formatAnomaly(anomaly, description), { description, mismatch });
-}
-
-const maxValueLength = 300;
-/** A reader can spot the difference between two values up to this length. */
-const maxComparableLength = 70;
-
-/** Says where two unequal values first differ, since their length or truncation may hide it. */
-function describeDifference(actual: unknown, expected: unknown, path: string): string {
-  if (isContainer(actual) && isContainer(expected) && Array.isArray(actual) === Array.isArray(expected)) {
-    const keys = [...Object.keys(expected), ...Object.keys(actual)];
-    const key = keys.find((name) => canonical(actual[name]) !== canonical(expected[name])) ?? "";
-    return describeDifference(
-      actual[key],
-      expected[key],
-      Array.isArray(actual) ? `${path}[${key}]` : `${path}.${key}`,
-    );
-  }
-  if (typeof actual === "string" && typeof expected === "string" && expected.length > maxComparableLength) {
-    let offset = 0;
-    while (offset < expected.length && actual[offset] === expected[offset]) offset++;
-    const quote = (text: string) => JSON.stringify(text.slice(offset, offset + 30));
-    return `The first difference is at offset ${offset}${path && ` of ${path}`}: expected ${quote(expected)}, got ${quote(actual)}`;
-  }
-  if (path === "") return "";
-  const format = (value: unknown) => (value === undefined ? "nothing" : formatValue(value, maxValueLength));
-  return `The first difference is at ${path}: expected ${format(expected)}, got ${format(actual)}`;
-}
-
-function isContainer(value: unknown): value is { readonly [key: string]: unknown } {
-  return typeof value === "object" && value !== null;
 }

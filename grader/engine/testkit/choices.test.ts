@@ -116,3 +116,11 @@ test("a property reports a later safety violation instead of an earlier, lesser 
   expect(check(150)).toThrow("Lost write: run 150");
   expect(check(-1)).toThrow("Stall: run 1");
 });
+
+test("a count takes the same values from a seed as a choice between two ranges", () => {
+  for (const seed of seeds) {
+    const random = new Choices(seed);
+    const expected = random.chance(0.2) ? random.between(10, 40) : random.between(2, 5);
+    expect(new Choices(seed).count([2, 5], 0.2, [10, 40])).toBe(expected);
+  }
+});

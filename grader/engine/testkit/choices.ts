@@ -6,6 +6,8 @@ import { type Random, Stream } from "#lib/random";
  */
 export type Choice = number | string | readonly (readonly Choice[])[];
 
+type IntegerRange = readonly [min: number, max: number];
+
 /**
  * The source of every decision in a generated run.
  *
@@ -36,7 +38,9 @@ export class Choices implements Random {
   /** Returns an integer in [0, bound) that `draw` produces with a distribution of its own. It is shrunk as one value. */
   biasedInt(bound: number, draw: (random: Random) => number): number {
     if (!(bound >= 1)) throw new RangeError(`Cannot choose from ${bound} values. This is a bug in the test`);
-    const scripted = this.#script[this.#position++];
+    const scripted = this.#script[this.#position];
+    // An edited recording may have too few decisions before a list, which must still get its own elements.
+    if (typeof scripted !== "object") this.#position++;
     const replayed = typeof scripted === "number" ? Math.min(scripted, bound - 1) : 0;
     const value = this.#stream ? draw(this.#stream) : replayed;
     this.recorded.push(value);
@@ -55,6 +59,31 @@ export class Choices implements Random {
     // Impossible outcomes must stay impossible when a recording is edited.
     if (probability <= 0 || probability >= 1) return probability >= 1;
     return this.biasedInt(2, (random) => Number(random.chance(probability))) === 1;
+  }
+
+  /**
+   * Returns true, unless the shrinker finds that the run also fails with false. Use it for a complication that every run
+   * should have, but that a reader should see only if the bug needs it. It draws nothing from the seed.
+   */
+  isComplicated(): boolean {
+    return this.biasedInt(2, () => 1) === 1;
+  }
+
+  /**
+   * Returns an integer from the `usual` range or, with the given probability, from the `large` one. Unlike a choice between
+   * two calls of {@link between}, it is shrunk as one value, so a large run can become any smaller one.
+   *
+   * @example
+   * const peerCount = random.count([2, 5], 0.04, [10, 40]);
+   */
+  count(usual: IntegerRange, probability: number, large: IntegerRange | number): number {
+    const [min] = usual;
+    const max = typeof large === "number" ? large : large[1];
+    const draw = (random: Random) => {
+      const range = random.chance(probability) ? large : usual;
+      return typeof range === "number" ? range : range[0] + random.int(range[1] - range[0] + 1);
+    };
+    return min + this.biasedInt(max - min + 1, (random) => draw(random) - min);
   }
 
   pick<T>(items: readonly T[]): T {
@@ -88,6 +117,8 @@ export class Choices implements Random {
     generate: (index: number) => T,
     lengths: "uniform" | "logarithmic" | "max" = "uniform",
   ): T[] {
+    // A simpler configuration takes fewer decisions, and those that are left over mustn't displace the events.
+    while (typeof this.#script[this.#position] === "number") this.#position++;
     const scripted = this.#script[this.#position++];
     const scripts = typeof scripted === "object" ? scripted : [];
     const draw = (random: Random) => {

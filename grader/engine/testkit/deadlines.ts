@@ -1,10 +1,13 @@
-import type { Anomaly } from "#lib/sim";
+import type { Anomaly, MessageCitation } from "#lib/sim";
 
 /** Something that a node must do by a certain time. */
 export interface Deadline {
   readonly atMs: number;
   isMet(): boolean;
-  readonly anomaly: Anomaly;
+  /** A function is called when the deadline is missed, and can then name whatever is still outstanding. */
+  readonly anomaly: Anomaly | (() => Anomaly);
+  /** The event that started the wait. */
+  readonly citations: readonly MessageCitation[];
   /** Says what happened, if the deadline is missed. */
   describe(): string;
 }

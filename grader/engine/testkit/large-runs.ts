@@ -76,7 +76,12 @@ export class LargeRun<Message> extends NodeDriver<Message> {
       if (results.length === 1 && (results[0] as { type?: string }).type === type)
         return results[0] as Extract<Message, { type: Type }>;
       const actual = results.map((result) => formatMessage(result)).join(" and ") || "none";
-      return fail(anomaly, `${situation} Expected one ${type} with seq ${seq}, got ${actual}`);
+      const { citations = [] } = anomaly;
+      const wrong = results.slice(-1).map((result) => ({ ...result, isLast: true }) as const);
+      return fail(
+        { ...anomaly, citations: [...citations, { seq }, ...wrong] },
+        `${situation} Expected one ${type} with seq ${seq}, got ${actual}`,
+      );
     });
   }
 }

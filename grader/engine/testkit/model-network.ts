@@ -6,7 +6,7 @@ export interface Envelope<Message> {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly message: Message;
-  /** Identifies the message to the shrinker: "a1>l1 Accepted". */
+  /** Identifies the message to the shrinker by its type and the positions of its nodes, which it may rename: "3>1 Accepted". */
   readonly label: string;
   /** For a peer's reply, the request that it answers. */
   readonly request?: Message | undefined;
@@ -24,10 +24,18 @@ export class ModelNetwork<Message> {
   /** The messages in flight, oldest first. */
   readonly inFlight: Envelope<Message>[] = [];
   readonly delivered: Envelope<Message>[] = [];
+  /** The node under test and its peers. */
+  nodes: readonly NodeId[] = [];
   readonly #deliveredSet = new Set<Envelope<Message>>();
 
   createEnvelope(from: NodeId, to: NodeId, message: Message): Envelope<Message> {
-    return { from, to, message, label: `${from}>${to} ${(message as { type?: string }).type}` };
+    const locate = (id: NodeId) => this.nodes.indexOf(id) + 1 || id;
+    return {
+      from,
+      to,
+      message,
+      label: `${locate(from)}>${locate(to)} ${(message as { type?: string }).type}`,
+    };
   }
 
   add(from: NodeId, to: NodeId, message: Message, request?: Message): void {

@@ -29,6 +29,16 @@ export class NodeRecorder {
     this.#getNowMs = getNowMs;
   }
 
+  /** The row of the node's latest event. */
+  get eventRow(): number {
+    return this.#eventRow;
+  }
+
+  /** The row of whatever was recorded last. */
+  get lastRow(): number {
+    return this.#trace.length - 1;
+  }
+
   /** Records an event that involves no other node. */
   addEvent(kind: "start" | "restart" | "timer", payload?: unknown): void {
     const cause = kind === "timer" ? (this.#timerRows.get(timerKey(payload)) ?? -1) : -1;

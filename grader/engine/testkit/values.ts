@@ -94,9 +94,9 @@ export function drawKeys(random: Choices, count: number, options: KeyOptions = {
 export function drawNodeIds(random: Choices, count: number, prefix = "n"): NodeId[] {
   const numbers = Array.from({ length: Math.max(12, count) }, (_, i) => i + 1);
   const isConsecutive = !random.chance(0.5);
-  return numbers
-    .slice(0, count)
-    .map(() => `${prefix}${numbers.splice(isConsecutive ? 0 : random.int(numbers.length), 1)[0]}`);
+  const drawId = () => `${prefix}${numbers.splice(isConsecutive ? 0 : random.int(numbers.length), 1)[0]}`;
+  // In a list of their own, these decisions can go without changing the meaning of the later ones.
+  return random.list(count, count, drawId, "max");
 }
 
 /** Draws a clock reading in ms: often 0, and otherwise anything up to a present-day Unix time. */

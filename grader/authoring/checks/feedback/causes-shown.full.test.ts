@@ -18,7 +18,6 @@ async function getVerdict(part: string, name: string): Promise<string> {
 
 test.each([
   ["07.2", "or-set-merge-shortcut", /removeItem\(.* mergeOrSets\(.*value: tea.* itemsOf\(/],
-  ["12.2", "match-of-an-old-term", /Before event \d+, n1's memory had .*matchIndex = \{/],
   [
     "12.4",
     "snapshot-with-the-leaders-term",
@@ -38,7 +37,7 @@ test.each([
   ["14.3", "rollback-frees-any-lock", /Rollback.*= \{ type: Aborted \} └ [^└]*(lock|intent)/],
   ["14.4", "retry-keeps-reads", /has received no Value of .* ← not from the snapshot at \d+/],
   ["14.4", "accepts-stale-replies", /TimestampReply .*← answers an earlier request/],
-  ["15.6", "stale-zone-maps", /col's disk had .*zoneMaps\.\w+ = \{.* Next: .*patch\.ts/],
+  ["15.6", "stale-zone-maps", /Entries .*amount: 50.* Select .* Next: .*patch\.ts/],
   [
     "18.1",
     "in-flight-tracked-by-key",

@@ -79,9 +79,11 @@ async function addDetails(
   { rubric, output }: PartVerdict,
   test: TestVerdict,
 ): Promise<void> {
-  const report = test.isPrimary
-    ? reports[test.id]
-    : (await worker.diagnose(planShrinking(slug, getReplay(test, defaultSeed))))?.report;
+  const request = {
+    ...planShrinking(slug, getReplay(test, defaultSeed)),
+    ignoredSettings: rubric.ignoredSettings,
+  };
+  const report = test.isPrimary ? reports[test.id] : (await worker.diagnose(request))?.report;
   if (!report) return;
   reports[test.id] = report;
   if (output.length === 0 || worker.hasFailed) return;

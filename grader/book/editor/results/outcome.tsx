@@ -135,8 +135,8 @@ function describePass({ selection, isOutdated }: WorkbenchModel, pass: "part" | 
 
 /** Says how far the reader is with a part whose tests stopped at a `todo`, and which function to write next. */
 function describeUnfinished({ status, progress, rubric }: PartVerdict, test: TestVerdict): BriefResult {
-  const title =
-    status === "not-started" ? "Not started" : `In progress${progress ? `: ${formatWritten(progress)}` : ""}`;
+  const written = progress && formatWritten(progress);
+  const title = status === "not-started" ? "Not started" : `In progress${written ? `: ${written}` : ""}`;
   if (!progress) return { kind: "unfinished", title, text: formatTestMessage(test) };
   const notes = formatRemaining(progress);
   const [nextPath] = progress.next.where.split(":");

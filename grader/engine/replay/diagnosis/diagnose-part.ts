@@ -37,9 +37,13 @@ export async function* diagnosePart(request: DiagnosisRequest): AsyncGenerator<D
 }
 
 async function* runPhases(request: DiagnosisRequest): AsyncGenerator<Diagnosis> {
-  const { effort = 1 } = request;
+  const { effort = 1, ignoredSettings } = request;
   const { index, run } = await choosePrimaryFailure(request);
-  const shrunk = { primary: index, ...(run && { report: buildFailureReport(run) }), tests: {} };
+  const shrunk = {
+    primary: index,
+    ...(run && { report: buildFailureReport({ ...run, ignoredSettings }) }),
+    tests: {},
+  };
   yield shrunk;
   const code = new CodeMap(listProbedFiles());
   if (effort === 0 || code.probes.length === 0) return;
@@ -61,7 +65,7 @@ async function investigate(
   run: FailingRun | undefined,
   shrunk: Diagnosis,
 ): Promise<Diagnosis> {
-  const { effort = 1, postponesRanking } = request;
+  const { effort = 1, postponesRanking, ignoredSettings } = request;
   let sampled: Promise<TrialRun[]> | undefined;
   const getTrials = () => (sampled ??= sampleTrials(request, effort * budgets.sampling));
   const repeatable = run?.simulatedRun ?? run;
@@ -90,7 +94,7 @@ async function investigate(
   const evidence = ranking?.listProbes().map(({ probe: { file, line }, clues }) => ({ file, line, clues }));
   return {
     ...shrunk,
-    ...(explained && shown && { report: buildFailureReport(explained, shown) }),
+    ...(explained && shown && { report: buildFailureReport({ ...explained, ignoredSettings }, shown) }),
     tests: Object.fromEntries(tests),
     ...(request.includesEvidence && evidence && { evidence }),
   };

@@ -21,6 +21,8 @@ export interface DiagnosisRequest {
   readonly part: string;
   /** The files that the part asks the learner to edit. */
   readonly files: readonly string[];
+  /** The settings that the part doesn't use, from its rubric. */
+  readonly ignoredSettings?: readonly string[] | undefined;
   /** The base seed with which it was graded. */
   readonly seed: number;
   /** The tests that can be rerun, each with its position in the part, its short name and the replay string of its failing run. */
@@ -82,6 +84,7 @@ export function planDiagnosis(slug: string, part: PartVerdict, seed: number): Di
     slug,
     part: part.rubric.part,
     files: listPartFiles(part.rubric),
+    ignoredSettings: part.rubric.ignoredSettings,
     seed,
     tests: part.tests.flatMap((test, index) =>
       test.status === "passed" || canRerun(test)
