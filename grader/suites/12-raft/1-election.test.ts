@@ -18,9 +18,8 @@ import { changeRoles, checkServerRun, collectVotes } from "./directed/server.ts"
 import { checkEventPairs, checkEvents } from "./directed/sweep.ts";
 import { voterPairSweep, voterSweep } from "./directed/voter.ts";
 import { checkServer } from "./model/server.ts";
-import { fiveMembers, self } from "./model/setup.ts";
+import { fiveMembers, self, threeMembers } from "./model/setup.ts";
 import { anomalies } from "./rules.ts";
-import { threeServers } from "./scenarios/config.ts";
 import { scenarios } from "./scenarios/index.ts";
 
 function checkQuorum(votes: readonly string[], members: readonly string[]): void {
@@ -52,7 +51,7 @@ function checkUpToDate(candidate: LastEntry, voter: LastEntry): void {
 describe("Step 1: Majorities", () => {
   test("a quorum is a strict majority of the members, each counted once (§5.2)", () => {
     // Each list of votes is one short, unless a duplicate or a non-member counts.
-    const extras = [[], ["n10"], ["n100"], ["n"]];
+    const extras = [[], ["n2"], ["n9"], ["n10"], ["n"]];
     checkDirectedRuns(
       [2, 3, 4, 5].flatMap((size) =>
         extras.map(
@@ -115,7 +114,7 @@ describe("Step 3: One vote per term", () => {
 
 describe("Step 4: Become a candidate", () => {
   test("an isolated server keeps starting elections, however many it loses (§5.2)", () =>
-    checkServerRun(work, { through: "election", config: { members: threeServers } }, 1, ({ state }) =>
+    checkServerRun(work, { through: "election", config: { members: threeMembers } }, 1, ({ state }) =>
       state.node.runOutage(largeCount * state.config.electionMaxMs),
     ));
 
@@ -133,14 +132,18 @@ describe("Step 5: Split votes and randomized timeouts", () => {
   test("the election timeout is randomized on every reset (§5.2)", () =>
     checkServerRun(
       work,
-      { through: "election", config: { members: threeServers } },
+      { through: "election", config: { members: threeMembers } },
       2,
       ({ actions, contract, state }) => {
         const { node, config } = state;
         const measure = (hasLeader: boolean) => {
           const heartbeat = { prevLogIndex: 0, prevLogTerm: 0, entries: [], leaderCommit: 0 };
           if (hasLeader)
-            node.deliver("n2", { type: "AppendEntries", term: state.sentTerm + 1, ...heartbeat });
+            node.deliver(state.setup.getId("n3"), {
+              type: "AppendEntries",
+              term: state.sentTerm + 1,
+              ...heartbeat,
+            });
           const startMs = node.nowMs;
           const term = state.maxTerm;
           while ((contract.candidate.election?.term ?? 0) <= term) actions.timeOut();
@@ -185,7 +188,7 @@ describe("Step 7: Heartbeats", () => {
     checkElectionRun(work, (model) => elections.leadFor(model, 2 * model.state.config.electionMaxMs));
     checkServerRun(
       work,
-      { through: "election", config: { members: threeServers } },
+      { through: "election", config: { members: threeMembers } },
       1,
       ({ actions, state }) => {
         actions.becomeLeader();

@@ -24,9 +24,8 @@ import {
 import { checkBasicRuns, checkEventPairs, checkEvents } from "./directed/sweep.ts";
 import { voterSweep } from "./directed/voter.ts";
 import { checkServer } from "./model/server.ts";
-import { fiveMembers } from "./model/setup.ts";
+import { fiveMembers, threeMembers } from "./model/setup.ts";
 import { anomalies } from "./rules.ts";
-import { threeServers } from "./scenarios/config.ts";
 import { scenarios } from "./scenarios/index.ts";
 
 function checkMajorityIndex(indexes: readonly number[]): void {
@@ -144,6 +143,7 @@ describe("Step 8: Commit on a majority", () => {
   });
 
   test("in a cluster of any size, a leader commits a command once a majority has it (§5.3)", () => {
+    checkBasicRuns(work, "replication", [basics.commitFirstCommand]);
     checkClusterSizes(work, "replication");
     checkEvents(work, establishedLeaderSweep, { through: "replication" });
   });
@@ -183,7 +183,7 @@ describe("The whole part", () => {
   });
 
   test("a log may be any length, and a follower may be unreachable for any time (§5.3)", () => {
-    const options = { through: "replication", config: { members: threeServers } } as const;
+    const options = { through: "replication", config: { members: threeMembers } } as const;
     checkServerRun(work, options, 1, inheritLongLog);
     checkServerRun(work, options, 1, (model) => {
       model.actions.becomeLeader();
@@ -224,7 +224,7 @@ describe("Costs and conventions", () => {
     checkServer(work, { ...options, role: "leader" }, 30);
     checkServer(work, { ...options, role: "follower" }, 15);
     checkServerRun(work, options, 15, (model) => overwriteEntries(model, "entries"));
-    checkServerRun(work, { ...options, config: { members: threeServers } }, 1, repeatObsoleteReplies);
+    checkServerRun(work, { ...options, config: { members: threeMembers } }, 1, repeatObsoleteReplies);
     checkBasicRuns(work, "replication", [basics.proposeAfterReelection], { gradesFlowControl: true });
   });
 

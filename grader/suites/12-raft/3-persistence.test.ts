@@ -14,7 +14,7 @@ import {
   voterCrashSweep,
 } from "./directed/voter.ts";
 import { checkServer } from "./model/server.ts";
-import { threeServers } from "./scenarios/config.ts";
+import { threeMembers } from "./model/setup.ts";
 import { explorations, scenarios } from "./scenarios/index.ts";
 
 describe("Step 1: Persist the vote", () => {
@@ -63,7 +63,7 @@ describe("The whole part", () => {
     checkServer(work, { through: "persistence" }, 30));
 
   test("a server recovers a log of any length (Figure 2, persistent state)", () =>
-    checkServerRun(work, { through: "persistence", config: { members: threeServers } }, 1, inheritLongLog));
+    checkServerRun(work, { through: "persistence", config: { members: threeMembers } }, 1, inheritLongLog));
 
   test("committed commands survive a crash of the whole cluster", () => {
     runScenario(scenarios.persistence1, work);

@@ -26,7 +26,7 @@ import {
 import { checkBasicRuns, checkCrashes, checkEventPairs, checkEvents } from "./directed/sweep.ts";
 import { newSnapshotSweep, obsoleteSnapshotSweep, voterCrashSweep, voterSweep } from "./directed/voter.ts";
 import { checkServer } from "./model/server.ts";
-import { threeServers } from "./scenarios/config.ts";
+import { threeMembers } from "./model/setup.ts";
 import { scenarios } from "./scenarios/index.ts";
 
 describe("Step 1: Take a snapshot", () => {
@@ -59,17 +59,18 @@ describe("Step 4: Obsolete snapshots", () => {
 });
 
 describe("Step 5: Send the snapshot", () => {
-  test("in every role, a server keeps its term and its vote when it compacts, or gets a snapshot or its reply (§7)", () =>
-    checkEvents(work, voterSweep, { through: "compaction", isNewOnly: true }));
-
   test("a leader sends its snapshot intact, and a reply counts only for what it acknowledges (§7)", () => {
+    checkBasicRuns(work, "compaction", [basics.leadPastStraggler]);
     checkEvents(work, snapshotContentSweep, { through: "compaction" });
     checkEvents(work, leaderSweep, { through: "compaction", isNewOnly: true });
     checkEventPairs(work, leaderPairSweep, { through: "compaction", isNewOnly: true });
   });
 
+  test("in every role, a server keeps its term and its vote when it compacts, or gets a snapshot or its reply (§7)", () =>
+    checkEvents(work, voterSweep, { through: "compaction", isNewOnly: true }));
+
   test("a leader retransmits its snapshot to a follower that has fallen behind, and then resumes with entries (§7)", () => {
-    checkServerRun(work, { through: "compaction", config: { members: threeServers } }, 10, (model) => {
+    checkServerRun(work, { through: "compaction", config: { members: threeMembers } }, 10, (model) => {
       leaveBehind(model);
       model.actions.catchUp();
     });
@@ -80,7 +81,7 @@ describe("Step 5: Send the snapshot", () => {
     checkLateReplies(work, "compaction"));
 
   test("a leader retransmits its snapshot for as long as it takes (§7)", () =>
-    checkServerRun(work, { through: "compaction", config: { members: threeServers } }, 1, (model) => {
+    checkServerRun(work, { through: "compaction", config: { members: threeMembers } }, 1, (model) => {
       compactPastFollower(model);
       leadThroughLongOutage(model);
     }));
@@ -95,7 +96,7 @@ describe("Step 6: Restart from a snapshot", () => {
   });
 
   test("a restarted server restores its snapshot before it applies anything (§7)", () => {
-    const options = { through: "compaction", config: { members: threeServers } } as const;
+    const options = { through: "compaction", config: { members: threeMembers } } as const;
     for (const snapshotData of [null, 0])
       checkServerRun(work, { ...options, snapshotData }, 2, applyAfterRestart);
     checkServerRun(work, options, 12, applyAfterRestart);
@@ -149,7 +150,7 @@ describe("Costs and conventions", () => {
     const options = { through: "compaction", withoutCrashes: true, gradesMinorRules: true } as const;
     checkServer(work, { ...options, role: "follower", checksDiskUse: true }, 20);
     checkServer(work, { ...options, role: "leader" }, 15);
-    checkServerRun(work, { ...options, config: { members: threeServers } }, 10, (model) => {
+    checkServerRun(work, { ...options, config: { members: threeMembers } }, 10, (model) => {
       leaveBehind(model);
       model.actions.catchUp();
     });

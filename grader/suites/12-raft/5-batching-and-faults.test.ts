@@ -8,13 +8,13 @@ import { replicateBacklog } from "./directed/long-logs.ts";
 import { checkServerRun, floodWithOldReplies } from "./directed/server.ts";
 import { checkBasicRuns, checkEvents } from "./directed/sweep.ts";
 import { checkServer } from "./model/server.ts";
+import { threeMembers } from "./model/setup.ts";
 import { anomalies } from "./rules.ts";
-import { threeServers } from "./scenarios/config.ts";
 import { explorations, scenarios } from "./scenarios/index.ts";
 
 /** These timers are so slow that no heartbeat falls between a command and its acknowledgment. */
 const slowConfig = {
-  members: threeServers,
+  members: threeMembers,
   heartbeatMs: 5_000,
   electionMinMs: 8_000,
   electionMaxMs: 9_000,
@@ -42,7 +42,7 @@ describe("Step 2: Flow control", () => {
         actions.propose(1);
         node.runHealthy(50);
       }
-      for (const id of ["n10", "n2"]) {
+      for (const id of ["n2", "n3"].map(state.setup.getId)) {
         const sizes = node.network.delivered
           .slice(deliveredBefore)
           .flatMap(({ to, message }) =>
@@ -66,7 +66,7 @@ describe("Step 2: Flow control", () => {
   test("duplicate replies don't amplify traffic", () =>
     checkServerRun(
       work,
-      { through: "batching", config: { members: threeServers } },
+      { through: "batching", config: { members: threeMembers } },
       12,
       floodWithOldReplies,
     ));
@@ -77,7 +77,7 @@ describe("Step 2: Flow control", () => {
   test("a leader works off a backlog of any length", () => {
     checkServerRun(
       work,
-      { through: "batching", config: { members: threeServers, maxEntries: 2 } },
+      { through: "batching", config: { members: threeMembers, maxEntries: 2 } },
       2,
       ({ actions, state }) => {
         actions.becomeLeader();
@@ -88,7 +88,7 @@ describe("Step 2: Flow control", () => {
     );
     checkServerRun(
       work,
-      { through: "batching", config: { members: threeServers, maxEntries: 1 } },
+      { through: "batching", config: { members: threeMembers, maxEntries: 1 } },
       1,
       replicateBacklog,
     );

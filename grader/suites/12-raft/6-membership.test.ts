@@ -43,9 +43,8 @@ import { checkBasicRuns, checkCrashes, checkEventPairs, checkEvents } from "./di
 import { voterCrashSweep, voterSweep } from "./directed/voter.ts";
 import { sortMembers } from "./model/logs.ts";
 import { checkServer } from "./model/server.ts";
-import { fiveMembers, self } from "./model/setup.ts";
+import { fiveMembers, self, threeMembers } from "./model/setup.ts";
 import { anomalies } from "./rules.ts";
-import { threeServers } from "./scenarios/config.ts";
 import { scenarios } from "./scenarios/index.ts";
 
 describe("Step 1: The latest configuration", () => {
@@ -136,7 +135,7 @@ describe("Step 6: Remove the leader", () => {
   test("a leader that was once removed, and has been added back, stays in office (thesis §4.2.2)", () =>
     checkServerRun(
       work,
-      { through: "membership", config: { members: threeServers } },
+      { through: "membership", config: { members: threeMembers } },
       8,
       ({ actions, rivals, state }) => {
         const rival = rivals.takeOver();
@@ -152,7 +151,7 @@ describe("Step 6: Remove the leader", () => {
   test("a leader that removes itself carries on, without counting itself, until the change commits (thesis §4.2.2)", () => {
     checkServerRun(work, { through: "membership" }, 50, removeLeader);
     // The change can commit only once the departing leader has sent its snapshot.
-    checkServerRun(work, { through: "membership", config: { members: threeServers } }, 2, (model) => {
+    checkServerRun(work, { through: "membership", config: { members: threeMembers } }, 2, (model) => {
       compactPastFollower(model);
       model.state.node.deliver(app, { type: "RemoveServer", server: self });
       model.actions.pause();
@@ -164,13 +163,13 @@ describe("Step 6: Remove the leader", () => {
 
 describe("The whole part", () => {
   test("a snapshot records the configuration as of its last entry (§7)", () => {
-    checkServerRun(work, { through: "membership", config: { members: threeServers } }, 30, (model) => {
-      const { actions, random } = model;
+    checkServerRun(work, { through: "membership", config: { members: threeMembers } }, 30, (model) => {
+      const { actions, random, state } = model;
       if (random.chance(0.5)) {
         // The next snapshot has to inherit this configuration from the one before it.
         actions.becomeLeader();
         actions.commitCommand();
-        actions.changeMembers("n20");
+        actions.changeMembers(state.setup.getId("n4"));
         actions.commitCommand();
         actions.compact();
       }
@@ -180,7 +179,7 @@ describe("The whole part", () => {
     // The uncommitted change is the first entry after the snapshot, and must still block a second one.
     checkServerRun(
       work,
-      { through: "membership", config: { members: threeServers } },
+      { through: "membership", config: { members: threeMembers } },
       4,
       ({ actions, state }) => {
         actions.becomeLeader();
@@ -190,7 +189,7 @@ describe("The whole part", () => {
         node.deliver(app, { type: "Compact", lastIncludedIndex: applied, data: setup.getState(applied) });
         for (const type of ["AddServer", "RemoveServer"] as const) {
           actions.pause();
-          node.deliver(app, { type, server: "n20" });
+          node.deliver(app, { type, server: setup.getId("n4") });
         }
       },
     );
@@ -209,7 +208,7 @@ describe("The whole part", () => {
     checkServerRun(work, { through: "membership", withoutCrashes: true }, 30, (model) =>
       overwriteEntries(model, "entries"),
     );
-    checkServerRun(work, { through: "membership", config: { members: threeServers } }, 30, (model) =>
+    checkServerRun(work, { through: "membership", config: { members: threeMembers } }, 30, (model) =>
       overwriteEntries(model, "snapshot"),
     );
   });
@@ -221,7 +220,7 @@ describe("The whole part", () => {
     checkServer(work, { through: "membership" }, 40));
 
   test("a configuration stays in effect however many entries follow it (thesis §4.1)", () => {
-    checkServerRun(work, { through: "membership", config: { members: threeServers } }, 1, inheritLongLog);
+    checkServerRun(work, { through: "membership", config: { members: threeMembers } }, 1, inheritLongLog);
   });
 
   test("a cluster grows from one server to five, and shrinks again (thesis §4.1)", () => {
@@ -271,7 +270,7 @@ describe("Costs and conventions", () => {
     // Everything is committed, so the only reason to refuse these changes is that they have no effect.
     checkServerRun(
       work,
-      { ...options, config: { members: threeServers } },
+      { ...options, config: { members: threeMembers } },
       1,
       ({ actions, peers, state }) => {
         state.node.runHealthy(3 * state.config.electionMaxMs, () => state.mayBeLeading);

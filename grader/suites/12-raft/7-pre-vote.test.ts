@@ -13,11 +13,10 @@ import {
 import { checkBasicRuns, checkCrashes, checkEvents } from "./directed/sweep.ts";
 import { voterCrashSweep, voterSweep } from "./directed/voter.ts";
 import { checkServer } from "./model/server.ts";
-import { fiveMembers } from "./model/setup.ts";
-import { threeServers } from "./scenarios/config.ts";
+import { fiveMembers, threeMembers } from "./model/setup.ts";
 import { preVoteScenarios } from "./scenarios/pre-vote-scenarios.ts";
 
-const preVoteWithThree = { through: "preVote", config: { members: threeServers } } as const;
+const preVoteWithThree = { through: "preVote", config: { members: threeMembers } } as const;
 
 describe("Step 1: PreVote", () => {
   test("hearing from a leader cancels a round of PreVote, however late the grants arrive (thesis §9.6)", () =>
@@ -34,7 +33,11 @@ describe("Step 1: PreVote", () => {
     checkServerRun(work, preVoteWithThree, 16, ({ rivals, state }) => {
       const rival = rivals.lead();
       if (!rival) return;
-      state.node.deliver("n2", { type: "PreVoteReply", term: rival.term + 1, voteGranted: false });
+      state.node.deliver(state.setup.getId("n3"), {
+        type: "PreVoteReply",
+        term: rival.term + 1,
+        voteGranted: false,
+      });
       state.node.advance(state.config.electionMinMs + 12);
       rivals.askForVote("PreVote", 2);
     }));
@@ -101,7 +104,7 @@ describe("The whole part", () => {
     checkServer(work, { through: "preVote", config: { preVote: false } }, 10);
     checkServerRun(
       work,
-      { through: "preVote", config: { members: threeServers, preVote: false } },
+      { through: "preVote", config: { members: threeMembers, preVote: false } },
       4,
       ({ actions, state }) => {
         actions.becomeLeader();

@@ -12,7 +12,7 @@ import { outsiders, type RaftScene, straggler } from "./scene.ts";
 
 /** Has a leader send the server entries that reach nobody else, and so aren't committed. */
 function follow(scene: RaftScene, count: number): void {
-  scene.extend(scene.elect(["n10"]), count, true);
+  scene.extend(scene.elect(["n2"]), count, true);
   scene.sendEntries(scene.rival, 0);
   scene.pause();
 }
@@ -31,16 +31,16 @@ function sendRange(scene: RaftScene, prevLogIndex: number, lastIndex: number): v
 /** Gives the server 4 entries, and elects a leader with 6, of which only the first 2 are the same. */
 function diverge(scene: RaftScene): void {
   scene.run.step("n1 had 4 entries, of which the last 2 conflicted with the new leader's");
-  scene.extend(scene.elect(["n10"]), 2);
+  scene.extend(scene.elect(["n2"]), 2);
   scene.extend(scene.rival, 2, true);
   scene.sendEntries(scene.rival, 0, 4, 0);
   scene.pause();
-  scene.extend(scene.elect(["n2"]), 4);
+  scene.extend(scene.elect(["n3"]), 4);
 }
 
 function inherit(scene: RaftScene, count = 3): void {
   scene.run.step(`n1 won an election with ${count} committed entries that ${straggler} lacked`);
-  scene.extend(scene.elect(["n10"]), count);
+  scene.extend(scene.elect(["n2"]), count);
   scene.sendEntries(scene.rival, 0);
   scene.pause();
   scene.win();
@@ -67,9 +67,9 @@ export function keepAppending(scene: RaftScene): void {
 
 export function appendInStaleTerm(scene: RaftScene): void {
   scene.run.step("n1 heard from a new leader, and then got an entry from the previous one");
-  const deposed = scene.elect(["n10"]);
+  const deposed = scene.elect(["n2"]);
   scene.extend(deposed, 1, true);
-  scene.sendEntries(scene.elect(["n2"]), 0);
+  scene.sendEntries(scene.elect(["n3"]), 0);
   scene.pause();
   scene.sendEntries(deposed, 0);
 }
@@ -77,7 +77,7 @@ export function appendInStaleTerm(scene: RaftScene): void {
 export function replaceLeader(scene: RaftScene): void {
   scene.run.step("n1 had 2 entries that the next leader lacked");
   follow(scene, 2);
-  scene.extend(scene.elect(["n2"]), 4, true);
+  scene.extend(scene.elect(["n3"]), 4, true);
   for (const prevLogIndex of [3, 2, 0]) {
     scene.run.step(`that leader sent a request with prevLogIndex ${prevLogIndex}`);
     scene.sendEntries(scene.rival, prevLogIndex);
@@ -93,9 +93,9 @@ export function backUpToMatch(scene: RaftScene): void {
 
 export function replaceLaterTerm(scene: RaftScene): void {
   scene.run.step("n1 had 2 entries, and the new leader had 2 from an earlier term than those");
-  scene.extend(scene.elect(["n2"]), 2, true);
+  scene.extend(scene.elect(["n3"]), 2, true);
   follow(scene, 2);
-  scene.elect(["n2"]);
+  scene.elect(["n3"]);
   for (const prevLogIndex of [2, 0]) sendRange(scene, prevLogIndex, 2);
 }
 
@@ -138,7 +138,7 @@ export function askWithAdequateLogs(scene: RaftScene): void {
   const own = getLastEntry(log.entries);
   const lastEntries = [own, { ...own, lastLogIndex: 3 }, { lastLogIndex: 1, lastLogTerm: sentTerm }];
   for (const [i, last] of lastEntries.entries()) {
-    scene.node.deliver("n2", { type: "RequestVote", term: sentTerm + i, ...last });
+    scene.node.deliver("n3", { type: "RequestVote", term: sentTerm + i, ...last });
     scene.pause();
   }
 }
@@ -155,7 +155,7 @@ export function keepAskingWithEmptyLog(scene: RaftScene): void {
 
 export function commitInOrder(scene: RaftScene): void {
   scene.run.step("n1 got entries 1 and 2 with leaderCommit 2");
-  scene.extend(scene.elect(["n10"]), 2);
+  scene.extend(scene.elect(["n2"]), 2);
   scene.sendEntries(scene.rival, 0);
 }
 
@@ -182,7 +182,7 @@ export function proposeTwice(scene: RaftScene): void {
 export function proposeWhenIdle(scene: RaftScene): void {
   scene.run.step("n1 won an election with an empty log");
   scene.win();
-  if (scene.state.log.entries.length === 0) scene.replicateTo("n10", straggler);
+  if (scene.state.log.entries.length === 0) scene.replicateTo("n2", straggler);
   scene.run.step("it got Propose, and its requests were lost");
   scene.propose();
   scene.awaitReports();
@@ -196,20 +196,20 @@ export function proposeWhenIdle(scene: RaftScene): void {
   if (!reachesEntry) scene.model.actions.catchUp();
 }
 
-/** A leader may hold the entry until its next heartbeat, but n10 has already shown that it needs no backing up. */
+/** A leader may hold the entry until its next heartbeat, but n2 has already shown that it needs no backing up. */
 export function proposeFirstEntry(scene: RaftScene): void {
-  scene.run.step("n1 won an election with an empty log, n10 answered its heartbeat, and it got Propose");
+  scene.run.step("n1 won an election with an empty log, n2 answered its heartbeat, and it got Propose");
   scene.win();
   if (scene.state.log.entries.length > 0) return;
-  scene.replicateTo("n10");
+  scene.replicateTo("n2");
   scene.propose();
   scene.awaitHeartbeat();
   assertThat(
     scene.node.network.inFlight.some(
-      ({ to, message }) => to === "n10" && message.type === "AppendEntries" && message.entries.length > 0,
+      ({ to, message }) => to === "n2" && message.type === "AppendEntries" && message.entries.length > 0,
     ),
-    anomalies.delayedRequest.of(self, "n10"),
-    `${self} appended entry 1. Expected it to send n10 that entry, but its requests to n10 had no entries`,
+    anomalies.delayedRequest.of(self, "n2"),
+    `${self} appended entry 1. Expected it to send n2 that entry, but its requests to n2 had no entries`,
   );
 }
 
@@ -218,12 +218,21 @@ export function proposeAfterReelection(scene: RaftScene): void {
   inherit(scene);
   scene.run.step("it got Propose, and in the same millisecond a rejection from a later term");
   scene.propose();
-  scene.node.deliver("n2", rejection(scene.state.sentTerm + 1, 0));
+  scene.node.deliver("n3", rejection(scene.state.sentTerm + 1, 0));
   scene.awaitReports();
-  scene.run.step("it won again, brought n10 up to date, and got Propose");
+  scene.run.step("it won again, brought n2 up to date, and got Propose");
   scene.win();
-  scene.replicateTo("n10");
+  scene.replicateTo("n2");
   scene.propose();
+}
+
+export function commitFirstCommand(scene: RaftScene): void {
+  scene.run.step("n1 won an election in a cluster of 5, and got Propose");
+  scene.win();
+  scene.propose();
+  scene.pause();
+  scene.run.step("n2 and n3 acknowledged the entry, which made a majority");
+  scene.replicateTo("n2", "n3");
 }
 
 export function repairFollowers(scene: RaftScene): void {
@@ -267,13 +276,13 @@ export function rejectAfterDeposal(scene: RaftScene): void {
   inherit(scene);
   scene.run.step("it got two rejections from a later term");
   const reply = rejection(scene.state.sentTerm + 1, 0);
-  for (const from of ["n2", straggler]) scene.node.deliver(from, reply);
+  for (const from of ["n3", straggler]) scene.node.deliver(from, reply);
 }
 
 export function rejectInStaleTerm(scene: RaftScene): void {
   inherit(scene);
   scene.run.step("it got a rejection from an earlier term");
-  scene.node.deliver("n2", rejection(scene.state.sentTerm - 1, 0));
+  scene.node.deliver("n3", rejection(scene.state.sentTerm - 1, 0));
   scene.awaitHeartbeat();
 }
 
@@ -308,6 +317,14 @@ export function repeatHeartbeat(scene: RaftScene): void {
 export function repeatEntries(scene: RaftScene): void {
   scene.run.step("n1 got entries 1 and 2, and later the same request again");
   sendLogTwice(scene, 2);
+}
+
+export function leadPastStraggler(scene: RaftScene): void {
+  inherit(scene);
+  scene.run.step(`it compacted its log through entry 3, and then ${straggler} rejected its request`);
+  scene.compact(3);
+  scene.pause();
+  scene.replicateTo(straggler);
 }
 
 export function rejectAtSnapshotEnd(scene: RaftScene): void {
@@ -429,24 +446,23 @@ export function leaveWithoutQuorum(scene: RaftScene): void {
   inherit(scene);
   scene.run.step("it got RemoveServer n1, and then heard from only 2 of the 4 remaining members");
   scene.commitCommand();
-  const reply = ack(state.sentTerm, state.cluster.getPeer("n2").log.length);
+  const reply = ack(state.sentTerm, state.cluster.getPeer("n3").log.length);
   scene.changeMembers("RemoveServer", self);
-  hearOnly(scene, ["n2", "n10"], reply);
+  hearOnly(scene, ["n3", "n2"], reply);
 }
 
-/** The second member's ID is a prefix of the first's. */
 export function keepBareQuorum(scene: RaftScene): void {
   const { state } = scene;
   inherit(scene);
-  scene.run.step("it committed a command, and then heard only from n20 and n2");
+  scene.run.step("it committed a command, and then heard only from n4 and n3");
   scene.commitCommand();
-  hearOnly(scene, ["n20", "n2"], ack(state.sentTerm, state.cluster.getPeer("n2").log.length));
+  hearOnly(scene, ["n4", "n3"], ack(state.sentTerm, state.cluster.getPeer("n3").log.length));
 }
 
 export function keepQuorumByRejections(scene: RaftScene): void {
   inherit(scene);
-  scene.run.step(`it got nothing but rejections in its own term, from n10 and ${straggler}`);
-  hearOnly(scene, ["n10", straggler], rejection(scene.state.sentTerm, 0));
+  scene.run.step(`it got nothing but rejections in its own term, from n2 and ${straggler}`);
+  hearOnly(scene, ["n2", straggler], rejection(scene.state.sentTerm, 0));
 }
 
 export function hearOnlyDeposedLeader(scene: RaftScene): void {

@@ -5,9 +5,11 @@
 
 import { assertThat, checkDirectedRuns, type NodeModel, type RunContext } from "#engine/testkit/index.ts";
 import type { AppendEntries, Entry, Exercise, RaftMessage } from "#protocol/12-raft";
-import { self } from "../model/setup.ts";
+import { self, threeMembers } from "../model/setup.ts";
 import { anomalies } from "../rules.ts";
-import { config } from "../scenarios/config.ts";
+import { config as clusterConfig } from "../scenarios/config.ts";
+
+const config = { ...clusterConfig, members: threeMembers };
 
 /** Starts a server whose peers grant every vote, and collects the AppendEntries that it sends. */
 function startServer(work: Exercise, run: RunContext) {

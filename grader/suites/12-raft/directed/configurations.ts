@@ -10,8 +10,7 @@ import { app, type NodeId } from "#lib/sim";
 import type { Exercise, RaftMessage } from "#protocol/12-raft";
 import type { RivalTerm } from "../model/peers.ts";
 import { RaftServerModel } from "../model/server.ts";
-import { fiveMembers, fourMembers } from "../model/setup.ts";
-import { threeServers } from "../scenarios/config.ts";
+import { fiveMembers, fourMembers, threeMembers } from "../model/setup.ts";
 import { checkServerRun } from "./server.ts";
 
 type Delivery = (model: RaftServerModel, rival: RivalTerm) => void;
@@ -63,25 +62,31 @@ function checkDeliveryCrashes(
   );
 }
 
-function changeMembers({ rivals }: RaftServerModel): RivalTerm | undefined {
+function changeMembers({ rivals, state }: RaftServerModel): RivalTerm | undefined {
   const rival = rivals.takeOver(0);
   if (!rival) return undefined;
   rivals.commitNoOps(rival, 1);
-  rivals.changeMembers(rival, "n20");
+  rivals.changeMembers(rival, state.setup.getId("n4"));
   return rival;
+}
+
+type MemberChange = Extract<RaftMessage, { type: "AddServer" | "RemoveServer" }>;
+
+function requestChange({ node, setup }: RaftServerModel["state"], { type, server }: MemberChange): void {
+  node.deliver(app, { type, server: setup.getId(server) });
 }
 
 /** Has the server append `ownCount` commands and a change, and then elects a leader that has none of them. */
 function loseChange(
   { actions, rivals, state }: RaftServerModel,
-  change: RaftMessage,
+  change: MemberChange,
   ownCount: number,
   rivalCount: number,
 ): RivalTerm | undefined {
   state.node.runHealthy(3 * state.config.electionMaxMs, () => state.mayBeLeading);
   actions.commitCommand();
   for (let i = 0; i < ownCount; i++) actions.propose(1);
-  state.node.deliver(app, change);
+  requestChange(state, change);
   actions.pause();
   state.node.network.inFlight.length = 0;
   const rival = rivals.takeOver();
@@ -89,7 +94,7 @@ function loseChange(
   return rival;
 }
 
-/** Has another leader add or remove n20, and tell the server in each possible way. */
+/** Has another leader add or remove n4, and tell the server in each possible way. */
 export function checkNewConfigurations(work: Exercise): void {
   const routes = [
     [sendUncommitted],
@@ -97,13 +102,13 @@ export function checkNewConfigurations(work: Exercise): void {
     [sendEntries, compact],
     [sendUncommitted, sendEarlySnapshot],
   ];
-  for (const members of [threeServers, fiveMembers])
+  for (const members of [threeMembers, fiveMembers])
     for (const deliveries of routes.flatMap((route) => [route, [...route, crash]]))
       checkServerRun(work, { through: "membership", config: { members } }, 1, (model) => {
         const rival = changeMembers(model);
         if (rival) deliverThenPoll(model, rival, deliveries);
       });
-  for (const members of [threeServers, fiveMembers])
+  for (const members of [threeMembers, fiveMembers])
     checkDeliveryCrashes(work, members, changeMembers, sendUncommitted);
 }
 
@@ -116,8 +121,8 @@ export function checkOverwrittenConfigurations(work: Exercise): void {
     { ownCount: 0, rivalCount: 3 },
   ];
   const changes = [
-    { type: "AddServer", server: "n200" },
-    { type: "RemoveServer", server: "n20" },
+    { type: "AddServer", server: "n5" },
+    { type: "RemoveServer", server: "n4" },
   ] as const;
   const cases = shapes.flatMap((shape) => routes.map((deliveries) => ({ ...shape, deliveries })));
   for (const change of changes)
@@ -131,7 +136,7 @@ export function checkOverwrittenConfigurations(work: Exercise): void {
         // The lost change mustn't hold up the next one.
         actions.becomeLeader();
         actions.commitCommand();
-        state.node.deliver(app, change);
+        requestChange(state, change);
       });
   for (const change of changes)
     checkDeliveryCrashes(work, fourMembers, (model) => loseChange(model, change, 2, 1), sendSnapshot);

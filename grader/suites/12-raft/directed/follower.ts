@@ -3,9 +3,9 @@
  *
  *   index   1  2  3  4  5  6  7  8  9
  *   n1      a  a  a  a  a  a             applied through entry 2
- *   n2      a  a  a  a  b  b  b  b  b    all committed
+ *   n3      a  a  a  a  b  b  b  b  b    all committed
  *
- * Entry 4 is a NoOp. From 12.6 on, entry 3, n1's entry 6, and n2's entries 7 and 8 are configurations.
+ * Entry 4 is a NoOp. From 12.6 on, entry 3, n1's entry 6, and n3's entries 7 and 8 are configurations.
  */
 
 import type { RivalTerm } from "../model/peers.ts";
@@ -13,7 +13,7 @@ import { outsiders, type RaftScene } from "./scene.ts";
 import type { RaftStep, RaftSweep } from "./sweep.ts";
 
 function diverge(scene: RaftScene, reachesServer = true): void {
-  const first = scene.elect(["n10"]);
+  const first = scene.elect(["n2"]);
   scene.extend(first, 2);
   scene.reconfigure(first, outsiders[0]);
   first.log.push({ type: "NoOp", term: first.term });
@@ -22,9 +22,9 @@ function diverge(scene: RaftScene, reachesServer = true): void {
   scene.reconfigure(first, outsiders[1], true);
   if (reachesServer) scene.sendEntries(first, 0, 6, 2);
   scene.pause();
-  const second = scene.elect(["n2"]);
+  const second = scene.elect(["n3"]);
   scene.extend(second, 2);
-  scene.reconfigure(second, "n20");
+  scene.reconfigure(second, "n4");
   scene.reconfigure(second, outsiders[1]);
   scene.extend(second, 1);
 }
@@ -65,11 +65,11 @@ const installed: RaftStep = {
 const outrun: RaftStep = {
   text: "had 6 uncommitted entries, and the new leader's log began with 4 from an earlier term than those",
   run(scene) {
-    scene.extend(scene.elect(["n10"]), 4, true);
-    scene.extend(scene.elect(["n2"]), 6, true);
+    scene.extend(scene.elect(["n2"]), 4, true);
+    scene.extend(scene.elect(["n3"]), 6, true);
     scene.sendEntries(scene.rival, 0);
     scene.pause();
-    scene.extend(scene.elect(["n10"]), 5);
+    scene.extend(scene.elect(["n2"]), 5);
   },
 };
 

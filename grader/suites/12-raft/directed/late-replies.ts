@@ -5,20 +5,19 @@
 import { app, type NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/12-raft";
 import type { RaftServerModel } from "../model/server.ts";
-import { fiveMembers, lagMs } from "../model/setup.ts";
-import { threeServers } from "../scenarios/config.ts";
+import { fiveMembers, lagMs, threeMembers } from "../model/setup.ts";
 import { checkServerRun } from "./server.ts";
 
 type Step = (model: RaftServerModel) => void;
 
-/** The member whose reply is late. */
-const straggler = "n10";
+/** Returns the member whose reply is late. */
+const getStraggler = ({ setup }: RaftServerModel["state"]) => setup.getId("n2");
 
 /** Lets the server exchange a few rounds of messages with every member but the straggler. */
 function runWithoutStraggler({ actions, state }: RaftServerModel): void {
   for (let round = 0; round < 3; round++) {
     actions.pause();
-    for (const id of state.members) if (id !== straggler) actions.exchange(id);
+    for (const id of state.members) if (id !== getStraggler(state)) actions.exchange(id);
   }
   actions.pause();
 }
@@ -44,7 +43,7 @@ const compact: Step = (model) => {
 /** Deposes the server and has it win again, with the same log. */
 const reelect: Step = (model) => {
   const { actions, state } = model;
-  const peer = state.cluster.getPeer("n2");
+  const peer = state.cluster.getPeer(state.setup.getId("n3"));
   peer.term = Math.max(peer.term, state.maxTerm + 1);
   state.node.deliver(peer.id, { type: "RequestVoteReply", term: peer.term, voteGranted: false });
   actions.timeOut();
@@ -53,15 +52,15 @@ const reelect: Step = (model) => {
 
 /** Has another leader overwrite the server's uncommitted entries if it can, and then has the server lead again. */
 const overwrite: Step = (model) => {
-  const { actions, rivals } = model;
-  const rival = rivals.takeOverExcept(straggler);
+  const { actions, rivals, state } = model;
+  const rival = rivals.takeOverExcept(getStraggler(state));
   if (!rival) return;
   rivals.commitNoOps(rival, 1);
   rivals.sendLog(rival);
   actions.timeOut();
   runWithoutStraggler(model);
   for (let i = 0; i < 3; i++) append(model);
-  actions.exchange("n2");
+  actions.exchange(state.setup.getId("n3"));
 };
 
 function changeMembers(model: RaftServerModel, type: "AddServer" | "RemoveServer", server: NodeId): void {
@@ -69,8 +68,8 @@ function changeMembers(model: RaftServerModel, type: "AddServer" | "RemoveServer
   runWithoutStraggler(model);
 }
 
-const remove: Step = (model) => changeMembers(model, "RemoveServer", straggler);
-const addBack: Step = (model) => changeMembers(model, "AddServer", straggler);
+const remove: Step = (model) => changeMembers(model, "RemoveServer", getStraggler(model.state));
+const addBack: Step = (model) => changeMembers(model, "AddServer", getStraggler(model.state));
 
 /** The steps after which the straggler's next reply is an acknowledgment, a rejection or a snapshot's reply. */
 const ack = [append, append, append];
@@ -95,7 +94,7 @@ const cases = {
 
 export function checkLateReplies(work: Exercise, through: keyof typeof cases): void {
   const { replies, delays } = cases[through];
-  for (const members of through === "replication" ? [threeServers, fiveMembers] : [threeServers])
+  for (const members of through === "replication" ? [threeMembers, fiveMembers] : [threeMembers])
     for (const before of replies)
       for (const during of delays)
         checkServerRun(work, { through, config: { members } }, 1, (model) =>
@@ -116,7 +115,7 @@ function delayReply(model: RaftServerModel, before: readonly Step[], during: rea
   actions.commitCommand();
   for (const step of before) step(model);
   node.advance(config.heartbeatMs + lagMs);
-  const request = inFlight.splice(0).findLast(({ to }) => to === straggler);
+  const request = inFlight.splice(0).findLast(({ to }) => to === getStraggler(state));
   if (request) node.transmit(request);
   const replies = inFlight.splice(0);
   for (const step of during) step(model);

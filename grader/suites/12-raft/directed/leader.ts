@@ -1,5 +1,5 @@
 /*
- * A leader with acknowledgments from n10, n2 and n20 on their way. It must not commit on too few of them, on the wrong
+ * A leader with acknowledgments from n2, n3 and n4 on their way. It must not commit on too few of them, on the wrong
  * ones or for an earlier term, nor start a membership change too soon.
  */
 
@@ -10,11 +10,11 @@ import { lagMs, type RaftFeature, self, sixMembers } from "../model/setup.ts";
 import { outsiders, RaftScene, straggler } from "./scene.ts";
 import type { RaftStep, RaftSweep } from "./sweep.ts";
 
-const followers = ["n10", "n2", "n20"];
+const followers = ["n2", "n3", "n4"];
 
 /** Has the server win with two committed entries, and with whatever `addMore` has the previous leader append. */
 function inherit(scene: RaftScene, addMore = () => {}): void {
-  const rival = scene.elect(["n10"]);
+  const rival = scene.elect(["n2"]);
   scene.extend(rival, 2);
   addMore();
   scene.sendEntries(rival, 0);
@@ -27,15 +27,15 @@ function establish(scene: RaftScene): void {
   scene.commitCommand();
 }
 
-/** Has the leader's entries reach only n10, and be overwritten. The server then wins again. */
+/** Has the leader's entries reach only n2, and be overwritten. The server then wins again. */
 function leadAgain(scene: RaftScene, removesWitness: boolean): void {
   establish(scene);
   for (let i = 0; i < 6; i++) scene.propose();
   scene.pause();
-  scene.replicateTo("n10");
-  const rival = scene.elect(["n2"]);
+  scene.replicateTo("n2");
+  const rival = scene.elect(["n3"]);
   scene.extend(rival, 1);
-  if (removesWitness) scene.reconfigure(rival, "n10");
+  if (removesWitness) scene.reconfigure(rival, "n2");
   scene.catchUp();
   scene.win();
 }
@@ -86,10 +86,10 @@ const electedWithCommittedLog = start(
 );
 
 const adding = startChange("AddServer", outsiders[0]);
-const removing = startChange("RemoveServer", "n10");
+const removing = startChange("RemoveServer", "n2");
 
 const reelected = start(
-  "was the leader again, after another had overwritten the entries that n10 acknowledged in its earlier term",
+  "was the leader again, after another had overwritten the entries that n2 acknowledged in its earlier term",
   (scene) => {
     leadAgain(scene, false);
     scene.propose();
@@ -112,12 +112,12 @@ const electedDuringChange = start(
 );
 
 const addingBack = start(
-  "was the leader again, and had just added back n10, whose acknowledged entries had been overwritten",
+  "was the leader again, and had just added back n2, whose acknowledged entries had been overwritten",
   (scene) => {
     leadAgain(scene, true);
     scene.commitCommand();
     scene.replicateTo(straggler);
-    scene.changeMembers("AddServer", "n10");
+    scene.changeMembers("AddServer", "n2");
   },
   "membership",
 );
@@ -191,24 +191,24 @@ const deposal: RaftStep = {
 
 const changes = [
   change("AddServer", outsiders[1]),
-  change("RemoveServer", "n20"),
+  change("RemoveServer", "n4"),
   change("RemoveServer", self),
 ];
 
 /** Delivers the acknowledgments one at a time. In between, the leader gets a command and is asked for a change. */
 function probe(scene: RaftScene): void {
   scene.run.step(
-    "n2, n10 and n20 acknowledged its earlier requests, one at a time, while more requests arrived",
+    "n3, n2 and n4 acknowledged its earlier requests, one at a time, while more requests arrived",
   );
   scene.propose();
-  for (const id of ["n2", "n10", "n20"]) {
+  for (const id of ["n3", "n2", "n4"]) {
     scene.release(id);
     scene.pause();
     if (!scene.has.membership) continue;
     scene.changeMembers("RemoveServer", straggler);
     scene.pause();
   }
-  if (scene.state.isLeading) scene.replicateTo(straggler, "n2");
+  if (scene.state.isLeading) scene.replicateTo(straggler, "n3");
   scene.pause();
 }
 
@@ -216,7 +216,7 @@ export const leaderSweep: RaftSweep = {
   starts,
   events: [
     propose,
-    acknowledge("n2", "n2", "n2"),
+    acknowledge("n3", "n3", "n3"),
     acknowledge(...followers),
     deposal,
     {
@@ -225,7 +225,7 @@ export const leaderSweep: RaftSweep = {
     },
     {
       text: "got rejections",
-      run: (scene) => reply(scene, ["n2", straggler], (term) => rejection(term, 1)),
+      run: (scene) => reply(scene, ["n3", straggler], (term) => rejection(term, 1)),
     },
     {
       text: "got acknowledgments from servers outside its configuration",
@@ -252,14 +252,14 @@ export const leaderSweep: RaftSweep = {
         })),
     },
     ...changes,
-    change("AddServer", "n2"),
+    change("AddServer", "n3"),
     {
       text: "heard from nobody until CheckQuorum deposed it, and then got late rejections",
       needs: "preVote",
       run(scene) {
         scene.node.runOutage(2 * scene.state.config.electionMaxMs + 3 * lagMs);
         reply(scene, [straggler], (term) => rejection(term, 0));
-        reply(scene, ["n2", straggler], (term) => rejection(term + 1, 0));
+        reply(scene, ["n3", straggler], (term) => rejection(term + 1, 0));
       },
     },
   ],
@@ -285,7 +285,7 @@ export const reelectedLeaderSweep: RaftSweep = { ...establishedLeaderSweep, star
 /** Requests to add or remove another server, once the leader has committed an entry of its own. */
 export const singleChangeSweep: RaftSweep = {
   starts: [established, compacted, adding, removing, addingBack],
-  events: [...changes.slice(0, 2), change("AddServer", "n2"), compact],
+  events: [...changes.slice(0, 2), change("AddServer", "n3"), compact],
   probe,
 };
 
@@ -298,14 +298,14 @@ export const earlyChangeSweep: RaftSweep = {
 
 export const leaderPairSweep: RaftSweep = {
   starts: [elected, established, compacted],
-  events: [propose, acknowledge("n10", "n2"), deposal, compact, snapshotReply, ...changes.slice(0, 2)],
+  events: [propose, acknowledge("n2", "n3"), deposal, compact, snapshotReply, ...changes.slice(0, 2)],
   probe,
 };
 
 /** The entries that a leader has committed must be on its disk, so they are still there to apply when the server leads again. */
 export const leaderCrashSweep: RaftSweep = {
   starts: [established],
-  events: [propose, acknowledge("n10", "n2"), compact, ...changes],
+  events: [propose, acknowledge("n2", "n3"), compact, ...changes],
   probe(scene) {
     scene.askForVotes();
     scene.pollMinority();

@@ -11,7 +11,7 @@ function leadWithLongLog({ rivals, state }: RaftServerModel) {
   if (!rival) return undefined;
   rivals.commitNoOps(rival, 1);
   const { term } = rival;
-  if (state.setup.has.membership) rivals.changeMembers(rival, "n20");
+  if (state.setup.has.membership) rivals.changeMembers(rival, state.setup.getId("n4"));
   rival.log.push(...createMany((i) => ({ type: "Command", term, command: vary(`c${i}`) }) as const));
   rivals.replicate(rival, 1);
   return rival;

@@ -16,10 +16,10 @@ import type { ServerState } from "../model/state.ts";
 import { slowTiming } from "./elections.ts";
 
 /** The member that no other leader reaches, and that therefore needs the server's whole log or its snapshot. */
-export const straggler = "n200";
+export const straggler = "n5";
 
 /** The servers outside the initial configuration. */
-export const outsiders = ["n21", "n201"] as const;
+export const outsiders = ["n6", "n7"] as const;
 
 /** The ways in which a run can differ from the usual one, which has five members and checks no costs. */
 export interface RaftSceneOptions {
@@ -83,7 +83,7 @@ export class RaftScene {
   }
 
   /** Has the most up-to-date of the `candidates` win `term` if it can, and otherwise a term that is new to everyone. */
-  elect(candidates: readonly NodeId[] = ["n2", "n10", "n20"], term?: number): RivalTerm {
+  elect(candidates: readonly NodeId[] = ["n3", "n2", "n4"], term?: number): RivalTerm {
     const { cluster, maxTerm } = this.state;
     const [peer] = candidates
       .map((id) => cluster.getPeer(id))
@@ -263,22 +263,25 @@ export class RaftScene {
       this.pause();
     };
     const term = state.sentTerm;
-    if (term > 1) ask(straggler, term - 1);
-    if (term > 0) ask(straggler, term);
-    if (state.votes.get(term) === straggler) ask("n20", term);
     const { entries } = state.log;
+    // A candidate's entries are all from before the term in which it campaigns.
+    if (term > 1) ask(straggler, term - 1, getLastEntry(entries.filter((entry) => entry.term < term - 1)));
+    if (term > 0) ask(straggler, term);
+    if (state.votes.get(term) === straggler) ask("n4", term);
     if (entries.length === 0) return;
     const nextTerm = state.maxTerm + 1;
     const { lastLogIndex, lastLogTerm } = getLastEntry(entries);
     ask(straggler, nextTerm, getLastEntry(entries.slice(0, -1)));
-    ask(straggler, nextTerm, { lastLogIndex: lastLogIndex + 5, lastLogTerm: lastLogTerm - 1 });
+    if (lastLogTerm > 1)
+      ask(straggler, nextTerm, { lastLogIndex: lastLogIndex + 5, lastLogTerm: lastLogTerm - 1 });
   }
 
   /** Has the server campaign, and gives it the votes of every non-member and of one member too few. */
   pollMinority(): void {
     const { state } = this;
     if (state.mayBeLeading) return;
-    this.run.step("it timed out, and got the votes of all non-members and of too few members");
+    const votes = state.members.length > 1 ? "all non-members and of too few members" : "non-members";
+    this.run.step(`it timed out, and got the votes of ${votes}`);
     if (!this.campaign()) return;
     const { members, setup } = state;
     const count = Math.floor(members.length / 2) - Number(members.includes(self));

@@ -9,7 +9,7 @@ import type { RaftStep, RaftSweep } from "./sweep.ts";
 
 /** Has the server follow a leader, store its entries, and then lose contact with it. */
 function follow(scene: RaftScene): void {
-  const rival = scene.elect(["n10"]);
+  const rival = scene.elect(["n2"]);
   if (scene.has.replication) scene.extend(rival, 2);
   scene.sendEntries(rival, 0);
   scene.pause();
@@ -26,7 +26,7 @@ function askForVote({ node, state }: RaftScene, from: NodeId, term: number): voi
 
 function vote(scene: RaftScene): void {
   follow(scene);
-  askForVote(scene, "n2", scene.elect(["n2"]).term);
+  askForVote(scene, "n3", scene.elect(["n3"]).term);
 }
 
 /** Has a peer answer the server's latest RequestVote, unless that is no longer in flight. */
@@ -43,13 +43,13 @@ function lead(scene: RaftScene): void {
   scene.win();
 }
 
-const voter: RaftStep = { text: "had voted for n2", run: vote };
+const voter: RaftStep = { text: "had voted for n3", run: vote };
 
 const candidate: RaftStep = {
-  text: "was a candidate with n10's vote, and had had n20's in its previous election",
+  text: "was a candidate with n2's vote, and had had n4's in its previous election",
   run(scene) {
     follow(scene);
-    for (const id of ["n20", "n10"]) {
+    for (const id of ["n4", "n2"]) {
       scene.campaign();
       deliverVote(scene, id);
       scene.pause();
@@ -70,11 +70,11 @@ const starts: RaftStep[] = [
       scene.commitCommand();
       scene.changeMembers("RemoveServer", self);
       scene.pause();
-      scene.replicateTo("n10", "n2", "n20");
+      scene.replicateTo("n2", "n3", "n4");
     },
   },
   {
-    text: "had voted for n2, and then started a round of PreVote",
+    text: "had voted for n3, and then started a round of PreVote",
     needs: "preVote",
     run(scene) {
       vote(scene);
@@ -117,27 +117,27 @@ const rejection = (term: number): RaftMessage => ({
   hintIndex: 0,
 });
 
-const others = ["n10", "n2", "n20"];
+const others = ["n2", "n3", "n4"];
 
 const heartbeat: RaftStep = {
   text: "got a heartbeat",
   run: (scene) => scene.sendEntries(scene.findLeader(), 0, 0),
 };
 
-const newerDenial = send("got a denied vote from a later term", ["n20"], 1, denial);
+const newerDenial = send("got a denied vote from a later term", ["n4"], 1, denial);
 
 const newerCandidate: RaftStep = {
-  text: "got RequestVote from n20 for the next term",
-  run: (scene) => askForVote(scene, "n20", scene.state.sentTerm + 1),
+  text: "got RequestVote from n4 for the next term",
+  run: (scene) => askForVote(scene, "n4", scene.state.sentTerm + 1),
 };
 
 const timeout: RaftStep = { text: "waited for an election timeout", run: (scene) => void scene.campaign() };
 
-const newerRejection = send("got a rejection from a later term", ["n20"], 1, rejection);
+const newerRejection = send("got a rejection from a later term", ["n4"], 1, rejection);
 
 const currentCandidate: RaftStep = {
-  text: "got RequestVote from n20 for its current term",
-  run: (scene) => askForVote(scene, "n20", scene.state.sentTerm),
+  text: "got RequestVote from n4 for its current term",
+  run: (scene) => askForVote(scene, "n4", scene.state.sentTerm),
 };
 
 const newEntry: RaftStep = {
@@ -162,7 +162,7 @@ const mismatch: RaftStep = {
 
 const emptyCandidate = send(
   "got RequestVote from a later term with an empty log",
-  ["n20"],
+  ["n4"],
   1,
   (term) => ({ type: "RequestVote", term, lastLogIndex: 0, lastLogTerm: 0 }),
   "replication",
@@ -204,7 +204,7 @@ const writingEvents: RaftStep[] = [
   { text: "compacted all that it had applied", needs: "compaction", run: (scene) => scene.compact() },
   send(
     "got InstallSnapshotReply from a later term",
-    ["n20"],
+    ["n4"],
     1,
     (term) => ({ type: "InstallSnapshotReply", term, matchIndex: 0 }),
     "compaction",
@@ -221,7 +221,7 @@ const writingEvents: RaftStep[] = [
   },
   send(
     "got a denied pre-vote from a later term",
-    ["n20"],
+    ["n4"],
     1,
     (term) => ({ type: "PreVoteReply", term, voteGranted: false }),
     "preVote",
@@ -231,8 +231,8 @@ const writingEvents: RaftStep[] = [
 const worthlessVotes: RaftStep[] = [
   send("got votes from non-members", outsiders, 0, grant),
   send("got votes from the previous term", others, -1, grant),
-  send("got a denied vote from n2", ["n2"], 0, denial),
-  { text: "got n10's answer to its RequestVote again", run: (scene) => deliverVote(scene, "n10") },
+  send("got a denied vote from n3", ["n3"], 0, denial),
+  { text: "got n2's answer to its RequestVote again", run: (scene) => deliverVote(scene, "n2") },
   send("got pre-votes for its current term", others, 0, preVoteGrant, "preVote"),
   {
     text: "got a majority of pre-votes, if it had asked for them",
@@ -245,7 +245,7 @@ const worthlessVotes: RaftStep[] = [
 ];
 
 const staleRequests: RaftStep[] = [
-  send("got a heartbeat from the previous term", ["n10"], -1, (term) => ({
+  send("got a heartbeat from the previous term", ["n2"], -1, (term) => ({
     type: "AppendEntries",
     term,
     prevLogIndex: 0,
@@ -254,10 +254,10 @@ const staleRequests: RaftStep[] = [
     leaderCommit: 0,
   })),
   {
-    text: "got PreVote from n20",
+    text: "got PreVote from n4",
     needs: "preVote",
     run: ({ node, state }) =>
-      node.deliver("n20", { type: "PreVote", term: state.sentTerm + 1, ...getLastEntry(state.log.entries) }),
+      node.deliver("n4", { type: "PreVote", term: state.sentTerm + 1, ...getLastEntry(state.log.entries) }),
   },
 ];
 
@@ -300,15 +300,15 @@ export const obsoleteSnapshotSweep: RaftSweep = { starts, events: [obsoleteSnaps
 export const durableVoteSweep: RaftSweep = {
   starts: [
     { text: "had just started", run() {} },
-    { text: "had voted for n2", run: (scene) => askForVote(scene, "n2", 1) },
+    { text: "had voted for n3", run: (scene) => askForVote(scene, "n3", 1) },
   ],
   events: [newerCandidate, timeout],
   probe(scene) {
     sendLateVotes(scene);
     // A crash between two writes could have given the new candidate the previous term's vote.
     if (scene.state.sentTerm > 0) {
-      scene.run.step("n20 asked for its vote in the last term that it had sent");
-      askForVote(scene, "n20", scene.state.sentTerm);
+      scene.run.step("n4 asked for its vote in the last term that it had sent");
+      askForVote(scene, "n4", scene.state.sentTerm);
       scene.pause();
     }
     scene.askForVotes();
@@ -338,7 +338,7 @@ export const durableTermSweep: RaftSweep = {
       text: "got a heartbeat, and then RequestVote for the same term",
       run(scene) {
         hearFromNewLeader(scene);
-        askForVote(scene, "n20", scene.rival.term);
+        askForVote(scene, "n4", scene.rival.term);
       },
     },
     newerDenial,
@@ -362,10 +362,10 @@ export const voterPairSweep: RaftSweep = {
     newerDenial,
     newerCandidate,
     {
-      text: "got RequestVote from n10 for the latest term",
-      run: (scene) => askForVote(scene, "n10", scene.state.maxTerm),
+      text: "got RequestVote from n2 for the latest term",
+      run: (scene) => askForVote(scene, "n2", scene.state.maxTerm),
     },
-    { text: "got n20's answer to its RequestVote", run: (scene) => deliverVote(scene, "n20") },
+    { text: "got n4's answer to its RequestVote", run: (scene) => deliverVote(scene, "n4") },
   ],
   probe(scene) {
     scene.pause();

@@ -207,7 +207,7 @@ export class CandidateRules {
     const listMissing = () => members.filter((id) => id !== self && !poll.asked.has(id));
     state.expectSoon(
       () => listMissing().length === 0 || state.maxTerm > term || state.mayBeLeading,
-      anomalies.omittedMember.of(self),
+      () => anomalies.omittedMember.of(self, ...listMissing()),
       () =>
         `the latest configuration in ${self}'s log is ${listIds(members)}. Expected it to send ` +
         `every other member ${type} for term ${term}, but it left out ${listIds(listMissing())}`,

@@ -1,5 +1,5 @@
 import { fail, maxBatchMs } from "#engine/testkit/index.ts";
-import type { NodeId } from "#lib/sim";
+import type { MessageCitation, NodeId } from "#lib/sim";
 import type {
   AppendEntries,
   AppendEntriesReply,
@@ -18,6 +18,8 @@ interface DueRequest {
   readonly sinceMs: number;
   readonly withinMs: number;
   readonly cause: string;
+  /** The event that `cause` describes. */
+  readonly citations: readonly MessageCitation[];
   /** The new entry that the request should carry, if there is one. */
   readonly index?: number;
 }
@@ -60,6 +62,7 @@ export class FollowerProgress {
       sinceMs: this.joinedMs,
       withinMs: setup.gradesFlowControl ? maxBatchMs : config.heartbeatMs,
       cause,
+      citations: this.#state.node.citeLatest(),
     };
     this.markBusy();
   }
@@ -81,7 +84,7 @@ export class FollowerProgress {
     if (!this.#state.setup.gradesFlowControl) return;
     const sinceMs = this.#state.node.nowMs;
     if (!this.#due || sinceMs + withinMs < this.#due.sinceMs + this.#due.withinMs)
-      this.#due = { sinceMs, withinMs, cause, index };
+      this.#due = { sinceMs, withinMs, cause, citations: this.#state.node.citeLatest(), index };
   }
 
   onNewEntry(index: number): void {
@@ -92,7 +95,7 @@ export class FollowerProgress {
 
   checkDue(term: number): void {
     if (!this.#due || this.joinedMs === undefined) return;
-    const { sinceMs, withinMs, cause } = this.#due;
+    const { sinceMs, withinMs, cause, citations } = this.#due;
     const elapsedMs = this.#state.node.nowMs - sinceMs;
     if (elapsedMs <= withinMs + lagMs) return;
     const [anomaly, limit] =
@@ -100,7 +103,7 @@ export class FollowerProgress {
         ? [anomalies.missedHeartbeat, `within heartbeatMs = ${withinMs} ms`]
         : [anomalies.delayedRequest, "right away"];
     fail(
-      anomaly.of(self, this.#id),
+      anomaly.citing(...citations).of(self, this.#id),
       `${self} leads term ${term}, and at ${sinceMs} ms ${cause}. ` +
         `Expected it to send ${this.#id} its next request ${limit}, got none in ${elapsedMs} ms`,
     );
@@ -152,6 +155,7 @@ export class FollowerProgress {
         sinceMs: node.nowMs,
         withinMs: config.heartbeatMs,
         cause: `it sent ${this.#id} ${request.type}`,
+        citations: node.citeLatest(),
       };
     this.#lastRequest = request;
     this.#isAwaitingReply = true;

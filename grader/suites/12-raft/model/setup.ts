@@ -43,7 +43,7 @@ export interface RaftModelOptions {
   readonly gradesFlowControl?: boolean;
   /** Whether to fail on disk writes and syncs that change no persistent state, which is a cost too. */
   readonly checksDiskUse?: boolean;
-  /** Fixes some of the settings that each run would otherwise draw. */
+  /** Fixes some of the settings that each run would otherwise draw. The run may rename the members (see `getId`). */
   readonly config?: Partial<RaftConfig>;
   /** Fixes the state machine's state, and so the data of every snapshot. */
   readonly snapshotData?: Json;
@@ -63,17 +63,23 @@ export interface RaftSetup extends RaftModelOptions {
   readonly peerIds: readonly NodeId[];
   /** The most entries that a peer appends at once. */
   readonly maxBurst: number;
+  /** Returns the ID that this run uses for the server that a script calls `plainId`, such as "n2". */
+  getId(plainId: NodeId): NodeId;
   /** Returns the state machine's state after an entry. */
   getState(index: number): Json;
 }
 
-/** Some IDs are prefixes of others, which exposes substring comparisons. */
-const otherIds = ["n10", "n2", "n20", "n200", "n21", "n201", "n210", "n100"];
+/** The other servers, as scripts name them. */
+const plainIds = ["n2", "n3", "n4", "n5", "n6", "n7", "n8", "n9"];
+
+/** The IDs that a generated run gives them instead. Some are prefixes of others, which exposes substring comparisons. */
+const confusableIds = ["n10", "n2", "n20", "n200", "n21", "n201", "n210", "n100"];
 
 /** Clusters for scripts that fix their members. */
-export const fourMembers = [self, ...otherIds.slice(0, 3)];
-export const fiveMembers = [self, ...otherIds.slice(0, 4)];
-export const sixMembers = [self, ...otherIds.slice(0, 5)];
+export const threeMembers = [self, ...plainIds.slice(0, 2)];
+export const fourMembers = [self, ...plainIds.slice(0, 3)];
+export const fiveMembers = [self, ...plainIds.slice(0, 4)];
+export const sixMembers = [self, ...plainIds.slice(0, 5)];
 
 const timings = [
   { electionMinMs: 150, electionMaxMs: 300, heartbeatMs: 50 },
@@ -96,8 +102,12 @@ export function createDistinctValue(prefix: string, number: number): Json {
 export function drawSetup(random: Choices, options: RaftModelOptions): RaftSetup {
   const flags = features.map((feature) => [feature, includesFeature(options.through, feature)]);
   const has = Object.fromEntries(flags) as RaftSetup["has"];
+  const isConfusable = random.isComplicated();
   const size = options.config?.members?.length || random.pick([3, 3, 3, 5, 5, 4, 4, 2, 2, 1, 7]);
-  const ids = options.config?.members ? otherIds : random.shuffle(otherIds);
+  const drawnIds = options.config?.members ? confusableIds : random.shuffle(confusableIds);
+  const ids = isConfusable ? drawnIds : plainIds;
+  const getId = (plainId: NodeId) => ids[plainIds.indexOf(plainId)] ?? plainId;
+  const fixedMembers = options.config?.members?.map(getId);
   const mayJoin = (has.membership || !has.replication) && !options.config?.members;
   const isJoining = mayJoin && random.chance(options.role === "follower" ? 0.25 : 0.06);
   const founders = isJoining
@@ -110,13 +120,14 @@ export function drawSetup(random: Choices, options: RaftModelOptions): RaftSetup
     gradesFlowControl:
       options.gradesFlowControl || options.gradesMinorRules || (has.batching && !has.preVote),
     config: {
-      members: isJoining ? [] : founders,
       ...random.pick(timings),
       maxEntries: has.batching ? random.pick([2, 1, 3, 10]) : 1_000_000,
       preVote: has.preVote,
       ...options.config,
+      members: fixedMembers ?? (isJoining ? [] : founders),
     },
-    founders: options.config?.members ?? founders,
+    founders: fixedMembers ?? founders,
+    getId,
     peerIds: ids.slice(0, size + 1),
     maxBurst: random.chance(0.06) ? 120 : random.pick([2, 2, 3, 3, 4, 8]),
     getState(index) {

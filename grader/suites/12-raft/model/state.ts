@@ -115,7 +115,7 @@ export class ServerState {
   }
 
   /** Requires a condition to hold now, or by the time that the server has finished its current batch. */
-  expectSoon(isMet: () => boolean, anomaly: Anomaly, describe: () => string): void {
+  expectSoon(isMet: () => boolean, anomaly: Anomaly | (() => Anomaly), describe: () => string): void {
     if (!isMet()) this.node.expectWithin(lagMs - maxBatchMs, isMet, anomaly, describe);
   }
 
