@@ -399,7 +399,7 @@ describe("The whole part", () => {
       const failed = amounts.find((amount) => byId.get(`call-${amount}`)?.value !== amount);
       assertThat(
         failed === undefined && results.length === amounts.length,
-        anomalies.missingOutcome,
+        anomalies.missingOutcome.citing({ callId: `call-${failed}` }),
         `${situation}, and then s1 answered every request. ` +
           `Expected one Done with the outcome "ok" for each call, got ${results.length} in ` +
           `all${failed === undefined ? "" : `, and ${byId.get(`call-${failed}`)?.outcome ?? "none"} for call-${failed}`}`,

@@ -101,7 +101,7 @@ function checkDeterminism(statement: Statement): void {
 }
 
 function drawIds(random: Choices): string[] {
-  const count = random.chance(0.03) ? 150 : random.between(1, 6);
+  const count = random.count([1, 6], 0.03, 150);
   return drawKeys(random, count, { allowUnusual: true });
 }
 

@@ -27,7 +27,7 @@ function formatPolicy(policy: SyncPolicy): string {
 }
 
 function drawFollowers(random: Choices): NodeId[] {
-  return drawNodeIds(random, random.chance(0.05) ? 30 : random.between(1, 6), vary("n"));
+  return drawNodeIds(random, random.count([1, 6], 0.05, 30), vary("n"));
 }
 
 /** Draws a policy that lists some of the followers, in any order. */

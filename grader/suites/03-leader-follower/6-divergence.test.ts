@@ -8,7 +8,7 @@ import { anomalies } from "./rules.ts";
 const { divergencePoint, findMostUpToDate }: Exercise = work;
 
 function checkMostUpToDate(random: Choices, maxEpochs: number): void {
-  const ids = drawNodeIds(random, random.chance(0.03) ? 30 : random.between(1, 5), vary("n"));
+  const ids = drawNodeIds(random, random.count([1, 5], 0.03, 30), vary("n"));
   // A run without epochs has only empty logs.
   const logs = random.chance(0.03) ? ids.map(() => []) : drawLogs(random, ids.length, maxEpochs);
   const bestRank = Math.max(...logs.map(rankLog));

@@ -110,7 +110,7 @@ describe("Step 3: The grace period", () => {
     const count = n1.listSent("PurgeTombstone", "n3").length;
     assertThat(
       rowsEqual(kept, live),
-      anomalies.purgedValue.of(live.key),
+      anomalies.purgedValue.citing({ type: "PurgeTombstone", key: live.key }).of(live.key),
       `n1 received PurgeTombstone for the version of ${formatEntry(live)}, which isn't a tombstone. ` +
         `Expected it to keep the row, got ${formatRow(kept)}`,
     );

@@ -87,7 +87,7 @@ describe("Step 2: Sloppy quorums", () => {
     n6.run([first, "n4"], 3 * retryMs);
     assertThat(
       n6.findReply(id)?.outcome !== "ok",
-      anomalies.miscountedQuorum.of("n4"),
+      anomalies.miscountedQuorum.citing({ type: "Put" }, { type: "WriteReply", mark: "too early" }).of("n4"),
       `W is 3, and put ${vary("x")} = v1 is on only two disks: ${first}'s, and n4's as hints. ` +
         `Expected no reply yet, got ${formatReply(n6.findReply(id))}`,
     );

@@ -1,6 +1,8 @@
 import { rubric } from "#engine/course/rubric.ts";
 import { rules } from "./rules.ts";
 
+const handoffSettings = ["fallbacks", "sloppy", "handoffMs"];
+
 export default rubric({
   chapter: "04-quorum-store",
   title: "Leaderless replication",
@@ -26,6 +28,7 @@ export default rubric({
       requiredStep: 7,
       effort: { minutes: 210, difficulty: "hard" },
       file: "replica.ts",
+      ignoredSettings: ["readRepair", "graceMs", ...handoffSettings, "antiEntropyMs", "writeBack"],
       also: ["storage.ts"],
       teaches: ["noNeedlessMessages"],
       order: [
@@ -44,6 +47,7 @@ export default rubric({
       points: 18,
       effort: { minutes: 60, difficulty: "medium" },
       file: "read-repair.ts",
+      ignoredSettings: ["graceMs", ...handoffSettings, "antiEntropyMs", "writeBack"],
       also: ["replica.ts"],
       teaches: ["noNeedlessMessages"],
     },
@@ -54,6 +58,7 @@ export default rubric({
       requiredStep: 3,
       effort: { minutes: 105, difficulty: "hard" },
       file: "tombstones.ts",
+      ignoredSettings: [...handoffSettings, "antiEntropyMs", "writeBack"],
       also: ["replica.ts", "storage.ts"],
       order: ["startGracePeriod", "purgeIfReplicated", "endGracePeriod"],
       teaches: ["garbageCollection"],
@@ -65,6 +70,7 @@ export default rubric({
       effort: { minutes: 120, difficulty: "hard" },
       stretch: true,
       file: "hints.ts",
+      ignoredSettings: ["antiEntropyMs", "writeBack"],
       also: ["replica.ts"],
       order: ["storeHint", "newestHint", "handOffHints", "deleteHint", "assignFallbacks"],
     },
@@ -75,6 +81,7 @@ export default rubric({
       effort: { minutes: 120, difficulty: "medium" },
       stretch: true,
       file: "anti-entropy.ts",
+      ignoredSettings: ["writeBack"],
       also: ["replica.ts"],
       teaches: ["merkleTraffic"],
     },

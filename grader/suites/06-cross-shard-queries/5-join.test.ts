@@ -14,8 +14,8 @@ import {
   vary,
 } from "#engine/testkit/index.ts";
 import type { Cell, Row } from "#lib/query";
-import type { Anomaly } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { type Anomaly, canonical } from "#lib/sim";
+import { formatComparison, formatValue } from "#lib/trace";
 import type { Exercise, JoinPlan, JoinSide, Movement } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
 import { anomalies } from "./rules.ts";
@@ -23,6 +23,9 @@ import { scenarios } from "./scenarios/index.ts";
 import { nestedLoopJoin, serializeUnordered } from "./scenarios/join.ts";
 
 const exercise: Exercise = work;
+
+/** The order of a join's rows doesn't matter, so it mustn't be reported as the difference. */
+const sortRows = (rows: readonly Row[]) => rows.toSorted((a, b) => (canonical(a) < canonical(b) ? -1 : 1));
 
 function checkHashJoin(drawDomain: (random: Choices) => readonly Cell[]): void {
   checkProperty(
@@ -49,7 +52,7 @@ function checkHashJoin(drawDomain: (random: Choices) => readonly Cell[]): void {
       fail(
         anomalies.wrongJoin,
         `the join of ${formatValue(left, 200)} and ${formatValue(right, 200)} on ${leftKey} = ${rightKey}: ` +
-          `expected ${formatValue(expected, 300)}, got ${formatValue(actual, 300)}`,
+          `expected ${formatComparison(Array.isArray(actual) ? sortRows(actual) : actual, sortRows(expected))}`,
       );
     },
     { runs: 60 },

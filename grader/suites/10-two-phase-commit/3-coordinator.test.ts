@@ -116,30 +116,40 @@ describe("Step 5: Surviving a crash", () => {
   });
 });
 
-describe("Step 6: Unique transaction IDs", () => {
-  // Every incarnation sees the same clock readings and random numbers. Many transactions, many incarnations and a node
-  // name that ends in a digit expose IDs whose components run together.
-  test("transaction IDs are unique across coordinators and crashes", () => {
-    const issuers = new Map<string, string>();
-    for (const self of ["c", "c1", "d"]) {
-      const c = new CoordinatorHarness(work, self);
-      for (let incarnation = 1; incarnation <= 12; incarnation++) {
-        const issuer = `incarnation ${incarnation} of ${self}`;
-        const count = self === "c" && incarnation === 1 ? 1_001 : 12;
-        for (let i = 1; i <= count; i++) {
-          const id = c.submit(["p1"]);
-          if (issuers.has(id))
-            fail(
-              anomalies.reusedId.of(id),
-              `${issuer} issued ${id}, which ${issuers.get(id)} had already used`,
-            );
-          issuers.set(id, issuer);
-          c.vote(id, "p1", false);
-        }
-        c.node.clockErrorMs = -c.node.nowMs;
-        c.crashAndRestart();
+/**
+ * Has each coordinator start as many transactions in each incarnation as its list says. Every incarnation sees the same
+ * clock readings and random numbers.
+ */
+function checkUniqueIds(countsByCoordinator: { readonly [self: string]: readonly number[] }): void {
+  const issuers = new Map<string, string>();
+  for (const [self, counts] of Object.entries(countsByCoordinator)) {
+    const c = new CoordinatorHarness(work, self);
+    for (const [crashCount, count] of counts.entries()) {
+      const issuer = `incarnation ${crashCount + 1} of ${self}`;
+      for (let i = 0; i < count; i++) {
+        const id = c.submit(["p1"]);
+        const prepare = { type: "Prepare", id };
+        if (issuers.has(id))
+          fail(
+            anomalies.reusedId.citing(prepare, { ...prepare, isLast: true }).of(id),
+            `${issuer} issued ${id}, which ${issuers.get(id)} had already used`,
+          );
+        issuers.set(id, issuer);
+        c.vote(id, "p1", false);
       }
+      c.node.clockErrorMs = -c.node.nowMs;
+      c.crashAndRestart();
     }
+  }
+}
+
+describe("Step 6: Unique transaction IDs", () => {
+  test("transaction IDs are unique across coordinators and crashes", () => {
+    checkUniqueIds({ c: [1, 1] });
+    // Many transactions, many incarnations and a node name that ends in a digit expose IDs whose components run together.
+    const dozens = new Array<number>(12).fill(12);
+    checkUniqueIds({ c: dozens, c1: dozens, d: dozens });
+    checkUniqueIds({ c: dozens.with(0, 1_001), c1: dozens, d: dozens });
   });
 });
 

@@ -24,6 +24,7 @@ export default rubric({
       points: 22,
       effort: { minutes: 120, difficulty: "hard" },
       file: "participant.ts",
+      ignoredSettings: ["cooperativeTermination"],
       teaches: ["cost", "tidyParticipant"],
     },
     {
@@ -47,6 +48,7 @@ export default rubric({
       points: 18,
       effort: { minutes: 40, difficulty: "medium" },
       file: "participant.ts",
+      ignoredSettings: ["cooperativeTermination"],
       also: ["coordinator.ts"],
     },
     {

@@ -10,7 +10,7 @@ import {
 } from "#engine/testkit/index.ts";
 import { type Query, toSql } from "#lib/query";
 import { canonical } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { formatComparison, formatValue } from "#lib/trace";
 import type { Exercise, RowGroup, Statistics } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
 import {
@@ -97,7 +97,7 @@ function assertPlan(query: Query, statistics: Statistics, domains: Domains): voi
     `the statistics are ${formatValue({ rowCount, columnCount, indexes, deltaRowCount }, 200)}, ` +
       `and the row groups that survive pruning have ${formatValue(scanned)} rows. ` +
       `The row store would read ${byRows} cells, and the column store ${byColumns}. ` +
-      `The plan for ${toSql(query)}: expected ${formatValue(expected)}, got ${formatValue(actual)}`,
+      `The plan for ${toSql(query)}: expected ${formatComparison(actual, expected)}`,
   );
 }
 

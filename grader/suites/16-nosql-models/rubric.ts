@@ -57,6 +57,7 @@ export default rubric({
       points: 20,
       effort: { minutes: 105, difficulty: "medium" },
       file: "store.ts",
+      ignoredSettings: ["maxSSTables"],
       teaches: ["writeAmplification"],
     },
     {

@@ -19,6 +19,7 @@ export default rubric({
       effort: { minutes: 60, difficulty: "medium" },
       teaches: ["constantLoad", "shuffledRounds"],
       file: "member.ts",
+      ignoredSettings: ["suspicionTimeoutMs", "maxPiggybacked", "retransmitLimit"],
     },
     {
       part: "17.2",

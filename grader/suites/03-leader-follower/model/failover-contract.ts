@@ -301,7 +301,7 @@ export class FailoverContract {
     const ageMs = nowMs - (this.#step.followingMs.get(to) ?? nowMs);
     if (this.#step.phase === "follow" && ageMs > uncertainMs)
       fail(
-        anomalies.needlessFollow.of(to),
+        anomalies.needlessFollow.citing({ type: "Following", sender: to, epoch: follow.epoch }).of(to),
         `${to} replied Following for epoch ${follow.epoch} ${ageMs} ms ago, but m sent it Follow again`,
       );
   }

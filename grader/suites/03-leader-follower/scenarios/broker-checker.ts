@@ -85,7 +85,9 @@ export class LogChecker {
         ? `in reply to ${quote(call.request)}`
         : "to a client that has no request with that ID";
       this.#fail(
-        anomalies.malformedMessage.of(from),
+        anomalies.malformedMessage
+          .citing(...(call ? [{ ...call.request, sender: call.client }] : []))
+          .of(from),
         `${from} sent ${quote(reply).slice(0, 200)} ${context}.`,
       );
       return false;

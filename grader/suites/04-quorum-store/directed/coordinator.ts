@@ -19,7 +19,7 @@ import {
   rowsEqual,
   versionsEqual,
 } from "../scenarios/rows.ts";
-import { ReplicaHarness } from "./replica-harness.ts";
+import { assertNoSecondReply, ReplicaHarness } from "./replica-harness.ts";
 
 const { replicas, retryMs } = baseConfig;
 
@@ -30,12 +30,13 @@ export function startNode(work: Exercise, config: Partial<ReplicaConfig> = {}, s
 
 /** Checks that the only request of a run has had exactly one reply. */
 function assertOneReply(node: ReplicaHarness, key: string, situation: string): void {
-  const count = node.allSent.filter(({ to }) => to === app).length;
+  const replies = node.allSent.flatMap(({ to, message }) => (to === app ? message : []));
   assertThat(
-    count === 1,
-    (count === 0 ? anomalies.stalledOperation : anomalies.secondReply).of(key),
-    `${situation}. Expected one reply, got ${count}`,
+    replies.length > 0,
+    anomalies.stalledOperation.of(key),
+    `${situation}. Expected one reply, got none`,
   );
+  assertNoSecondReply(replies, key, situation);
 }
 
 function assertOneVersion(node: ReplicaHarness, situation: string): void {
@@ -157,10 +158,9 @@ export function checkCounterCrashes(work: Exercise): void {
           const earlier = firsts.slice(0, i).find(({ version }) => version.counter >= later.version.counter);
           assertThat(
             earlier === undefined,
-            (versionsEqual(earlier?.version, later.version)
-              ? anomalies.reusedVersion
-              : anomalies.lowVersion
-            ).of(x),
+            (versionsEqual(earlier?.version, later.version) ? anomalies.reusedVersion : anomalies.lowVersion)
+              .citing({ type: "ReplicaWrite", value: earlier?.value }, { ...later, mark: "counter too low" })
+              .of(x),
             `${self} sent ${formatEntry(later)}, after an earlier Put had sent ${formatRow(earlier)}. Expected a higher counter`,
           );
         }

@@ -1,5 +1,6 @@
-import { assertThat, maxBatchMs, RestartableHarness } from "#engine/testkit/index.ts";
+import { assertThat, fail, maxBatchMs, RestartableHarness } from "#engine/testkit/index.ts";
 import { app, type NodeId, type SentMessage } from "#lib/sim";
+import { formatMessage } from "#lib/trace";
 import type { Exercise, Message, ReplicaConfig, Reply, Row } from "#protocol/04-quorum-store";
 import { slackMs } from "../model/setup.ts";
 import { anomalies } from "../rules.ts";
@@ -152,4 +153,14 @@ export class ReplicaHarness extends RestartableHarness<Message> {
     for (const outgoing of sent) this.allSent.push(outgoing);
     for (const { to, message } of sent) if (to === this.self) this.receive(to, message);
   }
+}
+
+/** Fails if there is more than one of the replies to a request, and cites the first two. */
+export function assertNoSecondReply(replies: readonly Message[], key: string, situation: string): void {
+  const [first, second] = replies;
+  if (!first || !second) return;
+  fail(
+    anomalies.secondReply.citing({ ...first }, { ...second, isLast: true, mark: "second reply" }).of(key),
+    `${situation}. Expected one reply, got ${formatMessage(first)}, and then ${formatMessage(second)}`,
+  );
 }

@@ -15,7 +15,7 @@ import type { Features } from "../model/setup.ts";
 import { anomalies } from "../rules.ts";
 import { baseConfig, formatEntry, formatReply, makeRow } from "../scenarios/rows.ts";
 import type { Scripts } from "./replica.ts";
-import { operationMs, ReplicaHarness } from "./replica-harness.ts";
+import { assertNoSecondReply, operationMs, ReplicaHarness } from "./replica-harness.ts";
 
 /** The features of a directed run, whose fractions must be 1. Unless they say otherwise, the node is a replica and coordinates. */
 type RunFeatures = Partial<Omit<Features, "faults">>;
@@ -92,12 +92,7 @@ export function forEachQuorum(
       `${situation}. Expected the outcome "ok", got ${formatReply(n6.findReply(id))}`,
     );
     check(n6, id, latest, situation);
-    const count = n6.listSent(type === "Get" ? "ReadReply" : "WriteReply").length;
-    assertThat(
-      count === 1,
-      anomalies.secondReply.of(latest.key),
-      `${situation}. Expected one reply, got ${count}`,
-    );
+    assertNoSecondReply(n6.listSent(type === "Get" ? "ReadReply" : "WriteReply"), latest.key, situation);
   }
 }
 

@@ -1,6 +1,6 @@
 import { assertEqual, assertThat, type Choices, type ObjectModel, vary } from "#engine/testkit/index.ts";
 import { canonical } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { formatComparison, formatValue } from "#lib/trace";
 import type { Exercise, Range, RangeStore, ShardId } from "#protocol/05-partitioning";
 import { anomalies } from "../rules.ts";
 import { drawRange, drawRangeKeys, formatKey, formatRange, isInRange } from "./keys.ts";
@@ -167,7 +167,7 @@ export class RangeStoreModel implements ObjectModel {
     assertThat(
       typeof boundary === "string" && medians.includes(boundary),
       anomalies.unevenSplit.of(id, right),
-      `after ${summary}, expected ${right} to start at the median, ${formatValue(medians[0])}, got ${formatValue(boundary)}`,
+      `after ${summary}, expected ${right} to start at the median, ${formatComparison(boundary, medians[0])}`,
     );
     this.#usedIds.push(right);
     this.#shards.splice(

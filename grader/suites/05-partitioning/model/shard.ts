@@ -1,6 +1,6 @@
 import { fail, type NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { formatComparison, formatValue } from "#lib/trace";
 import type { Row, ServerMessage, Session, ShardId, WrongShard } from "#protocol/05-partitioning";
 import { anomalies } from "../rules.ts";
 import { type ClientCall, describeCall, Register } from "./register.ts";
@@ -79,7 +79,9 @@ export class ShardModel {
   onWrongShard(call: ClientCall, { version }: WrongShard): void {
     if (this.phase === "serving" && call.rejectionCredits === 0) {
       fail(
-        anomalies.unavailableShard.of(this.id, call.key),
+        anomalies.unavailableShard
+          .citing({ type: "ActivateOk", shard: this.id, isLast: true })
+          .of(this.id, call.key),
         `n1 ${this.version === 1 ? "is configured to serve" : "has sent ActivateOk for"} ${this.id}, ` +
           `and no later migration has begun. For ${describeCall(call)}, expected Done, got WrongShard`,
       );
@@ -120,7 +122,7 @@ export class ShardModel {
         .citing({ client: call.client, seq: call.seq })
         .of(call.key, call.client),
       `${describeCall(call)} had already been applied. Expected the original reply, ` +
-        `with the previous value ${formatValue(call.result)}, got ${formatValue(value)}`,
+        `with the previous value ${formatComparison(value, call.result)}`,
     );
   }
 
@@ -216,7 +218,7 @@ export class ShardModel {
         (words.has(client) && !sharedClients.has(client) && `${client}'s session`);
       if (remnant)
         fail(
-          anomalies.leftoverData.of(this.id),
+          anomalies.leftoverData.citing({ key, client, value }, { type: "DropOk" }).of(this.id),
           `n1 has sent DropOk for ${this.id}, but ${remnant} is still on its disk`,
         );
     }

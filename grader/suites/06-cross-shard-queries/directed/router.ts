@@ -147,6 +147,11 @@ export function checkLargeGather(work: Exercise): void {
     const situation =
       `r1 received ${pluralize(queryCount, "request")} for ${pluralize(shardCount, "shard")}, ` +
       "and each of its Selects got a reply.";
-    r1.takeResults(seqs, "QueryResult", situation, anomalies.missingResult);
+    r1.takeResults(
+      seqs,
+      "QueryResult",
+      situation,
+      anomalies.missingResult.citing({ type: "Select", isLast: true }),
+    );
   }
 }

@@ -11,7 +11,7 @@ import {
   type Violation,
 } from "#lib/sim";
 import { pluralize } from "#lib/text";
-import { formatValue } from "#lib/trace";
+import { formatComparison } from "#lib/trace";
 import type { Exercise, Fetch, HedgerMessage } from "#protocol/06-cross-shard-queries";
 import { anomalies } from "../rules.ts";
 import { shards, splitIntoShards } from "./orders.ts";
@@ -115,7 +115,7 @@ class FetchingRouter implements Application<HedgerMessage, Timer> {
     if (canonical(message.rows) !== canonical(expected)) {
       this.violation ??=
         `the rows from ${shards[seq % shards.length]} for Fetch ${seq}: ` +
-        `expected ${formatValue(expected, 200)}, got ${formatValue(message.rows, 200)}.`;
+        `expected ${formatComparison(message.rows, expected)}.`;
     }
     this.#waiting.delete(seq);
     this.#endIfComplete(ctx, Math.floor(seq / shards.length));

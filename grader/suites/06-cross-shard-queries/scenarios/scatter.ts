@@ -3,7 +3,7 @@ import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import { type Query, type Row, select, toSql } from "#lib/query";
 import type { Random } from "#lib/random";
 import { type Application, canonical, type Invariant, type NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { formatComparison } from "#lib/trace";
 import type { Exercise, RouterMessage } from "#protocol/06-cross-shard-queries";
 import { anomalies } from "../rules.ts";
 import { orders, shards, splitIntoShards } from "./orders.ts";
@@ -81,7 +81,7 @@ function createShard(rows: readonly Row[]): Application<RouterMessage> {
 function findMismatch(rows: readonly Row[], query: Query, actual: readonly Row[]): string | undefined {
   const expected = select(rows, query);
   if (canonical(actual) === canonical(expected)) return undefined;
-  return `for ${toSql(query)}: expected ${formatValue(expected, 200)}, got ${formatValue(actual, 200)}.`;
+  return `for ${toSql(query)}: expected ${formatComparison(actual, expected)}.`;
 }
 
 export function repliesOnce(callers: readonly { readonly spuriousReply: string | undefined }[]): Invariant {

@@ -1,6 +1,6 @@
 import { type Choices, drawJson, fail, type ObjectModel } from "#engine/testkit/index.ts";
 import { canonical, type Json, type NodeId } from "#lib/sim";
-import { formatValue, type Trace } from "#lib/trace";
+import { formatComparison, formatValue, type Trace } from "#lib/trace";
 import type { ApMessage, Exercise, RegisterConfig, Sibling } from "#protocol/07-cap";
 import { anomalies } from "../rules.ts";
 import { Cluster, type Packet } from "./cluster.ts";
@@ -243,7 +243,7 @@ export class ApRegisterModel implements ObjectModel {
       const write = this.#writes.get(dot);
       if (!write || canonical(write.value) !== canonical(value))
         fail(
-          anomalies.phantomSibling.of(node, dot),
+          anomalies.phantomSibling.of(node, dot, ...dots),
           `${result()}. Expected ` +
             (write
               ? `the dot ${dot} to have the value ${formatValue(write.value)}`
@@ -255,14 +255,14 @@ export class ApRegisterModel implements ObjectModel {
     const resurrected = dots.find((dot) => view.replaced.has(dot));
     if (resurrected)
       fail(
-        anomalies.resurrection.of(node, resurrected),
+        anomalies.resurrection.of(node, resurrected, ...dots),
         `${result()}, although it has acknowledged or shown that ${resurrected} was replaced`,
       );
     for (const dot of view.seen) {
       if (dots.includes(dot) || view.replaced.has(dot)) continue;
       if (!this.#isReplaced(dot))
         fail(
-          anomalies.lostWrite.of(node, dot),
+          anomalies.lostWrite.of(node, dot, ...dots),
           `${result()}. Expected ${dot} too, which it had returned before and no client has replaced`,
         );
       view.replaced.add(dot);
@@ -301,7 +301,7 @@ export class ApRegisterModel implements ObjectModel {
         fail(
           anomalies.noConvergence.of(lagging),
           `${network} for ${periods * retryMs} ms. At ${lagging}, ` +
-            `expected the dots ${formatValue(live, 200)}, got ${formatValue(getDots(lagging), 200)}`,
+            `expected the dots ${formatComparison(getDots(lagging), live)}`,
         );
     }
   }

@@ -9,7 +9,7 @@ import {
   vary,
 } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
-import { formatMessage, formatValue } from "#lib/trace";
+import { formatComparison, formatMessage, formatValue } from "#lib/trace";
 import type { Exercise, TransactionMessage } from "#protocol/08-clocks";
 import { anomalies } from "../rules.ts";
 import { isWellFormed } from "../scenarios/truetime-invariants.ts";
@@ -222,7 +222,7 @@ export class TransactionServerModel
     if (keys.length !== txn.keys.length || !keys.every((key) => txn.keys.includes(key)))
       fail(
         anomalies.malformedMessage.of(reply.txn),
-        `expected the reply to ${formatTxn(txn)} to have previous values for ${formatValue(txn.keys)}, got ${formatValue(reply.before)}`,
+        `expected the reply to ${formatTxn(txn)} to have previous values for ${formatComparison(reply.before, txn.keys)}`,
       );
     this.#history.onReply(txn, reply, this.node.nowMs, this.node.gradesMinorRules);
   }

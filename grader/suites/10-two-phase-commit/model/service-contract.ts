@@ -1,7 +1,7 @@
 import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import { assertThat, fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import { app, canonical, type NodeId } from "#lib/sim";
-import { formatMessage, formatValue } from "#lib/trace";
+import { formatComparison, formatMessage, formatValue } from "#lib/trace";
 import type { Balance, SagaEvent, SagaResult, ServiceMessage } from "#protocol/10-two-phase-commit";
 import { anomalies } from "../rules.ts";
 import { type BalanceRead, describeInput, type ServiceInput } from "./service-history.ts";
@@ -222,7 +222,7 @@ export class ServiceContract {
     if (!Number.isInteger(seq) || seq < 1)
       reject(anomalies.malformedMessage, ". Expected numbers to start at 1");
     if (canonical(steps) !== canonical(cause.steps))
-      reject(anomalies.wrongOutput, `. Expected ${formatValue(cause.steps)}, got ${formatValue(steps)}`);
+      reject(anomalies.wrongOutput, `. Expected ${formatComparison(steps, cause.steps)}`);
     const earlier = link.published.get(seq) ?? cause;
     if (earlier !== cause)
       reject(

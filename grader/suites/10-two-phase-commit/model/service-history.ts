@@ -124,7 +124,7 @@ export function checkAccount(account: string, opening: number, operations: reado
   const { step } = blocked as ServiceInput;
   const verdict = getChange(blocked) === 0 ? "it to run, but it was refused" : "a refusal, but it ran";
   fail(
-    anomalies.wrongDecision.of(account),
+    anomalies.wrongDecision.citing({ sagaId: (blocked as ServiceInput).sagaId }).of(account),
     `${explanation}, which leaves ${balance}. Then ${describeInput(blocked as ServiceInput)} adds ${step.amount}. Expected ${verdict}`,
   );
 }

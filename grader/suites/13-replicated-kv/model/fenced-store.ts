@@ -9,7 +9,7 @@ import {
   vary,
 } from "#engine/testkit/index.ts";
 import { canonical, type NodeId } from "#lib/sim";
-import { formatMessage, formatValue } from "#lib/trace";
+import { formatComparison, formatMessage, formatValue } from "#lib/trace";
 import type { Exercise, LockMessage } from "#protocol/13-replicated-kv";
 import { anomalies } from "../rules.ts";
 import { tearWrites } from "./torn-writes.ts";
@@ -194,7 +194,7 @@ function checkList(facts: KeyFacts, delivery: Delivery, items: string[], summary
   assertThat(
     versions.length > 0,
     anomalies.wrongList.of(key),
-    `for ${summary}, expected ${formatValue(facts.lists.get(oldest))}, got ${formatValue(items)}`,
+    `for ${summary}, expected ${formatComparison(items, facts.lists.get(oldest))}`,
   );
   // Of several Writes with equal lists, an earlier Read may have shown that some were lost in a crash.
   const surviving = versions.filter((v) => findReadThatMissed(facts, v) === undefined);

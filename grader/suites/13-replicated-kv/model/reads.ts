@@ -101,7 +101,10 @@ export class ReadContract {
     view.node.expectWithin(
       0,
       () => this.#log.reads.findLast(isPending) !== undefined || !waiting.some(isWaiting),
-      anomalies.stuckRead.of(self),
+      () => {
+        const { client, seq } = waiting.find(isWaiting)!.exchange.command;
+        return anomalies.stuckRead.citing({ type: "Request", client, seq }).of(self);
+      },
       () =>
         `n1 leads term ${view.current.term}, has no unconfirmed ReadIndex, ` +
         `and has applied the log up to index ${view.applied.index}, which covers every read index. ` +

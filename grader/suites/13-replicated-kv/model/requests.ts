@@ -1,6 +1,6 @@
 import { assertThat, fail } from "#engine/testkit/index.ts";
 import type { Json, NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { formatComparison, formatValue } from "#lib/trace";
 import type { Command, NotLeader, Reply, Request, ServerConfig } from "#protocol/13-replicated-kv";
 import { anomalies } from "../rules.ts";
 import type { ModelClients } from "./clients.ts";
@@ -172,7 +172,7 @@ export class RequestContract {
     fail(
       anomalies.wrongResult.of(client, key),
       `${describeCommand(command)} committed at index ${record.index}, when ${formatValue(key)} was ` +
-        `${formatValue(before)}. Expected n1 to reply ${formatValue(record.result)}, got ${formatValue(result)}`,
+        `${formatValue(before)}. Expected n1 to reply ${formatComparison(result, record.result)}`,
     );
   }
 }

@@ -1,6 +1,6 @@
 import { assertThat, fail, maxBatchMs } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { formatComparison, formatValue } from "#lib/trace";
 import type { Change, Watch } from "#protocol/13-replicated-kv";
 import { anomalies } from "../rules.ts";
 import { isEqual } from "./kv-state.ts";
@@ -91,7 +91,7 @@ export class WatchContract {
         anomalies.wrongChange.citing(...watches).of(client, change?.key),
         `${last ? describeWatch(client, last.watch) : `${client} has no watch`}, ` +
           `and n1's store has reached revision ${revision}. As its next change, ` +
-          `expected ${expected ? formatValue(expected, 200) : "nothing"}, got ${formatValue(change, 200)}`,
+          `expected ${expected ? formatComparison(change, expected) : `nothing, got ${formatValue(change)}`}`,
       );
     }
     const updated = cursors.slice(cursors.indexOf(first)).flatMap((cursor) => {

@@ -51,20 +51,26 @@ function checkLateConflict(exercise: Exercise, isStep: boolean): void {
       g1.runHealthy(3 * config.lockTtlMs);
       const situation =
         "a duplicate Get reached each shard just after the Commit, and its WriteConflict overtook Committed";
+      const proof = [
+        { type: "Commit" },
+        { type: "Get", isLast: true },
+        { type: "WriteConflict" },
+        { type: "Committed" },
+      ] as const;
       assertThat(
         commits.size <= 1,
-        anomalies.duplicateExecution.of(...commits),
+        anomalies.duplicateExecution.citing(...proof).of(...commits),
         `${situation}. Expected the transaction to commit once, but it committed with the start timestamps ${[...commits].join(" and ")}`,
       );
       assertThat(
         commits.size === 0 || g1.results.every(({ type }) => type === "Executed"),
-        anomalies.falseFailure.of(...commits),
+        anomalies.falseFailure.citing(...proof).of(...commits),
         `${situation}. The transaction has committed. Expected Executed, got SerializationFailure`,
       );
       assertEqual(
         g1.results.length,
         1,
-        anomalies.unfinishedTransaction,
+        anomalies.unfinishedTransaction.citing(...proof),
         `${situation}. The number of Executed messages`,
       );
     },

@@ -61,7 +61,12 @@ export class LockRules {
       ? `It has waited ${nowMs - wait.sinceMs} ms, and the lock TTL is ${lockTtlMs} ms`
       : `It is older than the holder, with priorityTs ${priorityTs} against ${holder.priorityTs}`;
     const complaint = `${reason}. Expected a Rollback to the primary, ${holder.primary}, got none`;
-    this.#expect(wait, isChallenged, hasExpired ? anomalies.ignoredTtl : anomalies.missedWound, complaint);
+    this.#expect(
+      wait,
+      isChallenged,
+      hasExpired ? anomalies.ignoredTtl : anomalies.missedWound.citing({ priorityTs }),
+      complaint,
+    );
   }
 
   /** Handles a Committed or Aborted reply from `key`. */

@@ -1,6 +1,6 @@
 import { type Scenario, type ScenarioContext, scenario } from "#lib/nemesis";
 import { canonical, type Json, type SimEvent } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { formatComparison } from "#lib/trace";
 import type { Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
 import { anomalies } from "../rules.ts";
 import { audit, buildBank, scriptedClient } from "./bank.ts";
@@ -63,7 +63,7 @@ export const asPrinted: Scenario<Exercise> = scenario<Exercise>({
             if (!event.inApp || message?.type !== "Executed") return undefined;
             const [sql, expected] = chapterSql[Number(message.requestId.split(".")[1]) - 1]!;
             if (canonical(message.results) === canonical(expected)) return undefined;
-            return `the gateway ran ${sql.replace(/\s+/g, " ")} Expected ${formatValue(expected)}, got ${formatValue(message.results)}.`;
+            return `the gateway ran ${sql.replace(/\s+/g, " ")} Expected ${formatComparison(message.results, expected)}.`;
           },
         },
       ],

@@ -64,7 +64,7 @@ export function checkLongWait(work: Exercise): void {
   assertEqual(
     count("Rows"),
     largeCount,
-    anomalies.missingRows.of("col"),
+    anomalies.missingRows.citing({ type: "Select" }).of("col"),
     `${largeCount} Selects waited for entry 1, the first for ${node.nowMs} ms, and then it arrived. The number of replies`,
   );
 }

@@ -1,6 +1,6 @@
 import { type Query, type Row, select, toSql } from "#lib/query";
 import { canonical } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { formatComparison, formatValue } from "#lib/trace";
 import type { Change, Entry } from "#protocol/15-htap";
 
 /** A query result, and the log position that it claims to reflect. */
@@ -54,7 +54,7 @@ export class RowStoreLog {
         `Row ${index + 1} of the result: expected ${format(expected[index])}, got ${format(rows[index])}`
       );
     }
-    return `${prefix} with the wrong rows: expected ${formatValue(expected)}, got ${formatValue(rows)}`;
+    return `${prefix} with the wrong rows: expected ${formatComparison(rows, expected)}`;
   }
 
   /** Returns what a wrong result is about: the ID of a row that it lacks or shouldn't have, and the filtered columns. */

@@ -2,7 +2,7 @@ import { planCrashes } from "#engine/testkit/crash-points.ts";
 import { type Choices, drawKeys, fail } from "#engine/testkit/index.ts";
 import { app, type DiskWrite, DurableDisk, type Effect } from "#lib/sim";
 import { pluralize } from "#lib/text";
-import { formatValue } from "#lib/trace";
+import { formatComparison, formatValue } from "#lib/trace";
 import type { Entry } from "#protocol/16-nosql-models";
 import type { StoreSetup } from "../model/store.ts";
 import { anomalies } from "../rules.ts";
@@ -86,7 +86,7 @@ export function checkStoreCrashes(random: Choices, setup: StoreSetup): void {
         fail(
           classifyBadRead(other, expected, actual),
           `${describeCrash()}. After the restart, the value of ${JSON.stringify(other)}: ` +
-            `expected ${formatValue(expected)}, got ${formatValue(actual)}`,
+            `expected ${formatComparison(actual, expected)}`,
         );
       }
     };

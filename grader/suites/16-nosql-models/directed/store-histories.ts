@@ -1,7 +1,7 @@
 /* Directed runs for any LSM tree, in which a tombstone has to hide a value that lies far below it. */
 
 import { checkDirectedRuns, fail, vary } from "#engine/testkit/index.ts";
-import { formatValue } from "#lib/trace";
+import { formatComparison, formatValue } from "#lib/trace";
 import type { Entry, StoreConfig } from "#protocol/16-nosql-models";
 import { classifyBadRead, type StoreClass, StoreHarness } from "./store-harness.ts";
 
@@ -83,7 +83,7 @@ function checkValues(n1: StoreHarness, expected: ReadonlyMap<string, string | nu
     if (actual === value) continue;
     fail(
       classifyBadRead(key, value, actual),
-      `after ${latest}, the value of ${JSON.stringify(key)}: expected ${formatValue(value)}, got ${formatValue(actual)}`,
+      `after ${latest}, the value of ${JSON.stringify(key)}: expected ${formatComparison(actual, value)}`,
     );
   }
 }

@@ -1,6 +1,6 @@
 import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import { type Anomaly, canonical } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { formatComparison } from "#lib/trace";
 import type { Revision, RevisionId } from "#protocol/16-nosql-models";
 import { anomalies } from "../rules.ts";
 import { descendsFrom, getId } from "./revisions.ts";
@@ -114,7 +114,7 @@ export class DocumentBounds {
     return this.blame(
       anomalies.corruptedRevision,
       revision?.history?.[0],
-      `in ${this.name}, expected ${formatValue(original, 250)}, got ${formatValue(revision, 250)}`,
+      `in ${this.name}, expected ${formatComparison(revision, original)}`,
     );
   }
 }

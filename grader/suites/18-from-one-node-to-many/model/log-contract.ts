@@ -1,6 +1,6 @@
 import { assertThat, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import { canonical } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { formatComparison, formatValue } from "#lib/trace";
 import type {
   LogMessage,
   LogWriterConfig,
@@ -186,7 +186,7 @@ export class LogContract {
       canonical(expected) === canonical(body.records),
       anomalies.wrongRecords.of(key),
       `in ${key}, w1's earlier segments hold the first ${start} of its Appends, ` +
-        `so expected ${formatValue(expected)}, got ${formatValue(body.records)}`,
+        `so expected ${formatComparison(body.records, expected)}`,
     );
     this.#putCount = Math.max(this.#putCount, end);
     if (!this.#node.gradesMinorRules) return;
@@ -231,7 +231,7 @@ export class LogContract {
     assertThat(
       canonical(expected) === canonical(records),
       anomalies.wrongRecovery.of(formatKey(first)),
-      `expected Opened to list the records before ${formatKey(first)}, ${formatValue(expected)}, got ${formatValue(records)}`,
+      `expected Opened to list the records before ${formatKey(first)}, ${formatComparison(records, expected)}`,
     );
     this.#isOpen = true;
     this.#expectNextStep();

@@ -1,6 +1,6 @@
 import { jsonEquals } from "#lib/check";
 import type { SqlRow } from "#lib/sql";
-import { formatValue } from "#lib/trace";
+import { formatComparison, formatValue } from "#lib/trace";
 import type { Command, Prewrite, Reply } from "#protocol/14-distributed-sql";
 import type { CallResult } from "#protocol/19-your-database";
 import { anomalies } from "../rules.ts";
@@ -256,7 +256,7 @@ export class KeyClient {
     if (jsonEquals(actual, expected)) return rival;
     const text =
       `${received.node} reported an intent on ${key} that differs from its ${type}. ` +
-      `Expected ${formatValue(expected)}, got ${formatValue(actual)}.`;
+      `Expected ${formatComparison(actual, expected)}.`;
     return yield* this.#driver.fail(anomalies.wrongReply.of(key), text, this.#lock!.received);
   }
 

@@ -9,7 +9,7 @@ import type { DatabaseConfig } from "#protocol/19-your-database";
 import { anomalies } from "#suites/19-your-database/rules.ts";
 import type { Driver } from "../driver.ts";
 import { Account, type RunEvent } from "./account.ts";
-import { carries, describe, getCommand, hasType, joinSome, unwrap } from "./messages.ts";
+import { carries, describe, getCommand, hasType, joinSome, toFields, unwrap } from "./messages.ts";
 import { showDivergence, showSnapshot } from "./replicas.ts";
 import { listHops, showGroup, showMoves, showReply, showRetries } from "./requests.ts";
 import { showSplit } from "./splits.ts";
@@ -44,12 +44,15 @@ export function explainRun(
   if (rule.id === "availability" || failure.anomaly.name === anomalies.dependentGroup.name)
     explainStall(account, driver, requests, subject);
   else if (rule.id === "stableLeadership") explainElections(account, driver);
+  else if (failure.anomaly.name === anomalies.lostPriority.name) explainPriority(account, requests, replies);
   else if (rule.class === "cost") explainCost(account, rule.id, requests.at(-1)!, subject);
   else if (Object.hasOwn(config.groups, subject)) {
     showGroup(account, subject, driver.faultyNodes);
     account.show(account.list(subject, "BecameLeader").at(-1));
     account.show(deliveries.findLast(({ body }) => body.type === "Elected"));
   } else explainReply(account, driver, failure, requests, replies);
+  if (failure.anomaly.name === anomalies.missingGroup.name)
+    account.show(replies.findLast(({ body }) => body.type === "RangeSplit"));
   const lastReply = rule.id === "linearizableShards" ? replies.at(-1) : undefined;
   const server = lastReply && listHops(account, lastReply).at(-1)!.actor;
   const { key } = getCommand(
@@ -103,6 +106,9 @@ function explainReply(
     account.remarks.add(
       "In the message above, an account's value is its ref column, which names its last writer. It is null in the opening row.",
     );
+  for (const { process } of operations)
+    for (const request of driver.requestsByOperation.get(process) ?? [])
+      if (hasType(request, "Transact")) account.remarks.add(`${process} is ${describe(request)}.`);
   const cited = [
     ...operations.flatMap(({ process }) => driver.requestsByOperation.get(process) ?? []),
     ...earlier.map(({ body }) => body),
@@ -181,6 +187,16 @@ function explainStall(account: Account, driver: Driver, requests: RunEvent[], id
   }
   for (const group of account.groups) showMoves(account, group);
   for (const group of Object.keys(account.config.groups)) showGroup(account, group, driver.faultyNodes);
+}
+
+/** Shows a transaction's request, and the first and the last of its locks that the test found. */
+function explainPriority(account: Account, requests: RunEvent[], replies: RunEvent[]): void {
+  account.show(requests.findLast(({ body }) => body.type === "Transact"));
+  const locks = replies.filter(({ body }) => hasType(body.reply, "Locked"));
+  for (const lock of [locks[0], locks.at(-1)]) {
+    const { priorityTs } = toFields(toFields(lock?.body.reply).intent);
+    account.show(lock, `priorityTs ${priorityTs}`);
+  }
 }
 
 function explainElections(account: Account, driver: Driver): void {

@@ -69,7 +69,10 @@ function* probeWindow(load: Load, candidate: NodeId, isRestarted: boolean, optio
   driver.injectedFault =
     `${leader} ${history}, and was elected in ${group} at ${sim.now} ms. The grader sent requests at once, ` +
     `and blocked its commits for ${durationMs} ms, so that its state would stay behind its log.`;
-  sim.note("", `messages from ${followers.join(" and ")} to ${leader} are lost for ${durationMs} ms`);
+  sim.note(
+    "",
+    `messages from ${followers.join(" and ")} to ${leader}, the new leader of ${group}, are lost for ${durationMs} ms`,
+  );
   driver.stableFromMs = sim.now + durationMs + 50;
   const probing = driver.spawn(probe(load, leader));
   yield* driver.sleep(durationMs);

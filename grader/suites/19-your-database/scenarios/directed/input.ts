@@ -1,7 +1,7 @@
 /* Scripts with a wide range of keys, timestamps, names and statements, which the workloads keep few and plain. */
 import { jsonEquals } from "#lib/check";
 import type { Json } from "#lib/sim";
-import { formatValue } from "#lib/trace";
+import { formatComparison, formatValue } from "#lib/trace";
 import type { Command, Executed } from "#protocol/14-distributed-sql";
 import type { CallResult, Transact, Transacted } from "#protocol/19-your-database";
 import { anomalies } from "#suites/19-your-database/rules.ts";
@@ -79,7 +79,7 @@ function* checkSqlCase(
   if (jsonEquals(actual, expected)) return;
   const text =
     `the only client of a table ran "${sql.length > 90 ? `${sql.slice(0, 90)}…` : sql}". ` +
-    `Expected ${formatValue(expected)}, got ${formatValue(actual)}.`;
+    `Expected ${formatComparison(actual, expected)}.`;
   if (actual === null) yield* driver.fail(anomalies.missingResults, text);
   const isWellFormed = Array.isArray(actual) && actual.length === expected.length;
   yield* driver.fail(isWellFormed ? anomaly : anomalies.malformedReply, text);
