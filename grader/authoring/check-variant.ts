@@ -7,6 +7,7 @@ import { type ChapterVerdict, formatTestMessage, isSafetyViolation } from "#engi
 import { defaultSeed } from "#engine/testkit/context/settings.ts";
 import { buildVariantOverlay, type Variant } from "#engine/variants/variants.ts";
 import type { Rule, RuleClass } from "#lib/sim";
+import { checkEvidence } from "./missing-evidence.ts";
 import type { PassedParts } from "./passed-parts.ts";
 
 /** The result of grading one variant and comparing the verdict with its expectation. */
@@ -26,9 +27,14 @@ export interface VariantResult {
   readonly ruleClass?: RuleClass | undefined;
   /** Whether a wrong answer failed a suitable test, even if the anomaly isn't the expected one. */
   readonly isCaught: boolean;
+  /** The evidence that the printed failure lacks, if `checksEvidence` asked for that. */
+  readonly missingEvidence?: readonly string[];
 }
 
-type VariantOptions = Pick<GradeOptions, "runs" | "onlyTest" | "parts" | "compiled" | "cache">;
+interface VariantOptions extends Pick<GradeOptions, "runs" | "onlyTest" | "parts" | "compiled" | "cache"> {
+  /** Also shrinks the failure of a wrong answer that fails as expected, and compares its message with its excerpt. */
+  readonly checksEvidence?: boolean;
+}
 
 /**
  * Grades an alternative solution on every part, or a wrong answer on its own part up to the first failure.
@@ -38,17 +44,22 @@ export async function checkVariant(
   grader: Grader,
   variant: Variant,
   seed: number,
-  options: VariantOptions = {},
+  { checksEvidence, ...options }: VariantOptions = {},
 ): Promise<VariantResult> {
   const { slug, name, expect } = variant;
+  const overlay = buildVariantOverlay(grader.root, slug, name);
   const verdict = await grader.grade({
     chapter: slug,
-    overlay: buildVariantOverlay(grader.root, slug, name),
+    overlay,
     seed,
     ...options,
     ...(expect ? { parts: [expect.part], stopAtFirstFailure: true } : {}),
   });
-  return judgeVariant(variant, seed, findFirstFailure(verdict));
+  const result = judgeVariant(variant, seed, findFirstFailure(verdict));
+  const [part] = verdict.parts;
+  if (!checksEvidence || !part || !result.isAsExpected) return result;
+  const submission = { slug, overlay, seed, cache: options.cache };
+  return { ...result, missingEvidence: await checkEvidence(grader, part, submission) };
 }
 
 function judgeVariant(variant: Variant, seed: number, failure: FirstFailure | undefined): VariantResult {
@@ -83,15 +94,16 @@ export async function catchWrongAnswer(
   variant: Variant,
   seed: number,
   likelyTest: string | undefined,
+  checksEvidence = false,
 ): Promise<VariantResult> {
   const short = { runs: shortRuns };
   const shortcuts =
     likelyTest === undefined ? [short] : [{ ...short, onlyTest: likelyTest }, { onlyTest: likelyTest }];
   for (const options of shortcuts) {
-    const result = await checkVariant(grader, variant, seed, options);
+    const result = await checkVariant(grader, variant, seed, { ...options, checksEvidence });
     if (result.isAsExpected) return result;
   }
-  return await checkVariant(grader, variant, seed);
+  return await checkVariant(grader, variant, seed, { checksEvidence });
 }
 
 /**

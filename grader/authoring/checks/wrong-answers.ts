@@ -2,6 +2,7 @@
  * Every wrong answer must fail its part with the expected anomaly. To keep this fast, the tests share one grader, and
  * grade only that part, up to its first failure. `npm test` checks a sample, and `.ci/run` checks them all, along with
  * the hints. The full run adds a second base seed, because a bug that is caught by luck passes at home and fails in class.
+ * It also shrinks each failure, and checks that the excerpt shows what the message names.
  */
 
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
@@ -51,8 +52,9 @@ export function testWrongAnswers(parity: 0 | 1): void {
     test.each(wrongAnswers)("$slug/wrong/$name fails $expect.part", async (variant) => {
       // The full run takes the tests in order, so that the hints are compared with the failure that a learner sees first.
       const remembered = tier === "full" ? undefined : failingTests.get(variant.name);
-      const result = await expectCaught(grader, variant, defaultSeed, remembered);
+      const result = await expectCaught(grader, variant, defaultSeed, remembered, tier === "full");
       results.push(result);
+      expect(result.missingEvidence ?? [], result.message).toEqual([]);
       const otherSeed = inject("baseSeed") + 1 + (wrongAnswers.indexOf(variant) % 2);
       if (tier === "full") await expectCaught(grader, variant, otherSeed, result.failedTest);
     });

@@ -55,7 +55,8 @@ async function checkWrongAnswer(
   variant: Variant,
 ): Promise<VariantResult> {
   const name = `wrong/${variant.name}`;
-  const result = await checkVariant(grader, variant, defaultSeed, { cache: check.openCache(name) });
+  const options = { cache: check.openCache(name), checksEvidence: true };
+  const result = await checkVariant(grader, variant, defaultSeed, options);
   const {
     isAsExpected,
     isCaught,
@@ -78,6 +79,11 @@ async function checkWrongAnswer(
     rewriteQuotation(projectRoot, variant, anomalyName);
     check.print(`${name} was requoted: ${problem}.${details}`);
   }
+  if (result.missingEvidence?.length)
+    check.fail(
+      `${name}: ${result.missingEvidence.join("; ")}.${details}\n` +
+        "Give the anomaly the subjects and the messages that it is about, with `of` and `citing`, or compare with `assertEqual`.",
+    );
   return result;
 }
 
