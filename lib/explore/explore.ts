@@ -75,6 +75,7 @@ function searchUntilStable(
       byHistory: new Set(hidden.keys()),
       repeatsMessages,
       trustsFields,
+      rejectsFrozenInputs: options.rejectsFrozenInputs ?? false,
     });
     try {
       const result = runSearch(options, space, hidden);

@@ -10,6 +10,7 @@ import {
   type PendingEvent,
   RecordingContext,
   runHandler,
+  watchClock,
 } from "#lib/sim";
 
 /** The static description of one node or client in the system being checked. */
@@ -23,27 +24,47 @@ export interface NodeSpec {
   knows(id: NodeId): boolean;
 }
 
+/** The values that one handler call gets in place of the frozen ones. */
+export interface HandlerInputs {
+  /** The reading of both clocks, in ms. */
+  readonly clockMs?: number;
+  /** The first few values of the random stream, from 0 to 1. */
+  readonly draw?: number;
+}
+
 /**
  * One incarnation of a node: the object and its context. Both clocks are frozen at 0 and the random stream restarts at
  * every event, so that the node's behavior depends only on its state and not on the path that led there.
  */
 export class NodeInstance {
+  /** Whether the latest handler read a clock. It stays false unless the clock is watched. */
+  hasReadClock = false;
   readonly #actor;
   readonly #random: EventRandom;
 
   /** Creates an incarnation that hasn't started yet, with a copy of `durable` as its disk. */
-  constructor(spec: NodeSpec, durable: DiskImage) {
+  constructor(spec: NodeSpec, durable: DiskImage, watchesClock = false) {
     const { id, number, create } = spec;
     this.#random = new EventRandom(1, id);
     this.#actor = createActor(id, number, create);
     this.#actor.isUp = true;
     this.#actor.incarnation = 1;
     this.#actor.ctx = new RecordingContext(id, this.#random, durable.copy(), (to) => spec.knows(to));
+    if (!watchesClock) return;
+    watchClock(this.#actor.ctx, () => {
+      this.hasReadClock = true;
+    });
   }
 
-  handle(event: PendingEvent): HandlerResult {
-    this.#random.reset();
-    return runHandler(this.#actor, event, 0, 0);
+  handle(event: PendingEvent, inputs?: HandlerInputs): HandlerResult {
+    this.hasReadClock = false;
+    this.#random.reset(inputs?.draw);
+    return runHandler(this.#actor, event, inputs?.clockMs ?? 0, 0);
+  }
+
+  /** Whether the latest handler drew a random number. */
+  get hasDrawn(): boolean {
+    return this.#random.drawCount > 0;
   }
 
   /** The node object. It exists only after the start event has been handled. */
@@ -60,15 +81,21 @@ export class NodeInstance {
   }
 }
 
+/** Later draws vary, so that a loop which draws until it gets another value still ends. */
+const maxFixedDraws = 16;
+
 /** A random stream that can be rewound to its beginning. */
 class EventRandom extends Stream {
-  #drawCount = 0;
+  drawCount = 0;
+  #fixedDraw: number | undefined;
 
-  reset(): void {
-    this.#drawCount = 0;
+  reset(fixedDraw?: number): void {
+    this.drawCount = 0;
+    this.#fixedDraw = fixedDraw;
   }
 
   override next(): number {
-    return this.at(this.#drawCount++);
+    const index = this.drawCount++;
+    return this.#fixedDraw !== undefined && index < maxFixedDraws ? this.#fixedDraw : this.at(index);
   }
 }

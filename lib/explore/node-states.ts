@@ -2,6 +2,7 @@ import type { NodeAction } from "#lib/check";
 import { NotImplemented } from "#lib/exercise";
 import { DurableDisk, type Effect, type HandlerResult, type PendingEvent } from "#lib/sim";
 import { type AppliedEffects, type EffectApplier, toDisk } from "./apply-effects.ts";
+import { FrozenInputCheck } from "./frozen-inputs.ts";
 import { createHiddenStateError, findUncomparablePart, HiddenStateError } from "./hidden-state.ts";
 import { crash, type InternedItem, type InternTable, start } from "./intern-table.ts";
 import { NodeInstance, type NodeSpec } from "./node-instance.ts";
@@ -20,6 +21,8 @@ export interface MergePolicy {
   readonly repeatsMessages: boolean;
   /** See `ExploreOptions.trustsFields`. */
   readonly trustsFields: boolean;
+  /** See `ExploreOptions.rejectsFrozenInputs`. */
+  readonly rejectsFrozenInputs: boolean;
 }
 
 /**
@@ -51,12 +54,14 @@ export class NodeStateTable {
   /** A cache of event objects, by node index and event ID. */
   readonly #pending: PendingEvent[][] = [];
   readonly #instances = new Map<NodeState, NodeInstance>();
+  readonly #frozenInputs: FrozenInputCheck | undefined;
   #mergeCount = 0;
 
   constructor(interned: InternTable, applier: EffectApplier, policy: MergePolicy) {
     this.#interned = interned;
     this.#applier = applier;
     this.#policy = policy;
+    this.#frozenInputs = policy.rejectsFrozenInputs ? new FrozenInputCheck() : undefined;
   }
 
   /** Adds the state of a node before its first start, and returns its ID. */
@@ -141,7 +146,7 @@ export class NodeStateTable {
 
   /** Creates an object that hasn't started yet, using the disk of a node that is down. */
   createInstance({ spec, durable }: NodeState): NodeInstance {
-    return new NodeInstance(spec, durable);
+    return new NodeInstance(spec, durable, this.#policy.rejectsFrozenInputs);
   }
 
   /** Returns the actions that these effects amount to, or undefined if they don't produce the outcome's delta. */
@@ -200,6 +205,9 @@ export class NodeStateTable {
       if (handled.failure.error instanceof NotImplemented) throw handled.failure.error;
       return { outcomes: [], failure: handled.failure };
     }
+    this.#frozenInputs?.check(instance, this.pending(nodeState, event), () =>
+      isStart ? this.createInstance(nodeState) : this.replay(nodeState),
+    );
     if (isStart) this.classNames[nodeState.spec.number] = instance.className;
     const { effects } = handled;
     const completed = this.#completeHandler(nodeState, event, effects, instance);

@@ -46,6 +46,13 @@ export interface ExploreOptions {
    * @default false
    */
   readonly trustsFields?: boolean;
+  /**
+   * Whether to throw a `MisuseError` if a node's fields or effects depend on its clock or on `ctx.random`, apart from the delays of
+   * its timers.
+   *
+   * @default false
+   */
+  readonly rejectsFrozenInputs?: boolean;
   /** Called after every 10,000 states that the search has expanded. */
   onProgress?(progress: SearchProgress): void;
 }

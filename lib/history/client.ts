@@ -11,7 +11,7 @@ export interface SequentialClientOptions<Input, Output, Message> {
   /** The source of randomness for think times and for `next`. */
   readonly random: Random;
   /** Returns the input of operation number `index` (from 0), or `undefined` when the workload is finished. */
-  next(index: number, random: Random): Input | undefined;
+  next(index: number, random: Random, nowMs: number): Input | undefined;
   /**
    * Returns whether to issue operation number `index`. By default, all are issued. `next` is called either
    * way, so skipping an operation doesn't change later random choices.
@@ -36,6 +36,8 @@ export interface SequentialClientOptions<Input, Output, Message> {
    * The maximum pause before each operation, in ms. The actual pause is drawn uniformly from 0 to this value.
    */
   readonly thinkMs: number;
+  /** Returns the virtual time before which the pause for operation number `index` doesn't begin, in ms. */
+  getStartMs?(index: number): number;
   /**
    * The time after which an operation is abandoned with the outcome `"info"`, in ms. By default, there is no
    * timeout.
@@ -97,13 +99,15 @@ export class SequentialClient<Input, Output, Message> implements Application<Mes
   }
 
   #scheduleNext(ctx: Context<Message, ClientTimer>): void {
-    ctx.setTimer({ wake: "next", id: this.#index }, this.#options.random.int(this.#options.thinkMs + 1));
+    const { random, thinkMs, getStartMs } = this.#options;
+    const waitMs = getStartMs ? Math.max(0, getStartMs(this.#index) - ctx.now) : 0;
+    ctx.setTimer({ wake: "next", id: this.#index }, waitMs + random.int(thinkMs + 1));
   }
 
   #invoke(ctx: Context<Message, ClientTimer>): void {
     const { history, process, random } = this.#options;
     const index = this.#index++;
-    const input = this.#options.next(index, random);
+    const input = this.#options.next(index, random, ctx.now);
     if (input === undefined) {
       this.#isDone = true;
       return;

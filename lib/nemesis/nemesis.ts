@@ -43,6 +43,11 @@ export class Nemesis implements Adversary {
   #untilMs: number;
   #isStopped = false;
   readonly #delayMs: number;
+  readonly #timeScale: number;
+  readonly #windowMs: number;
+  readonly #completesHandlers: boolean;
+  /** The virtual time at which each node's latest stretched pause ends, in ms. */
+  readonly #pauseEnds = new Map<NodeId, number>();
   readonly #immuneNodes: ReadonlySet<NodeId>;
   readonly #links = new Map<NodeId, Map<NodeId, LinkStreams>>();
   readonly #crashes = new Map<NodeId, Stream>();
@@ -73,6 +78,9 @@ export class Nemesis implements Adversary {
     this.#decisions = options.decisions;
     this.#untilMs = options.untilMs;
     this.#delayMs = options.delayMs;
+    this.#timeScale = options.tuning?.timeScale ?? 1;
+    this.#windowMs = windowMs * this.#timeScale;
+    this.#completesHandlers = options.tuning?.completesHandlers ?? false;
     this.#immuneNodes = new Set(options.immuneNodes);
     // A replay needs no random faults, so skip drawing them.
     const faults = options.decisions.isReplay ? [] : options.faults;
@@ -140,7 +148,8 @@ export class Nemesis implements Adversary {
       stream = this.#decisions.stream("crash", node);
       this.#crashes.set(node, stream);
     }
-    const proposed = aimed ?? draw(stream, n, crash, 0, effectCount + 1, -1);
+    const min = this.#completesHandlers ? effectCount : 0;
+    const proposed = aimed ?? draw(stream, n, crash, min, effectCount + 1 - min, -1);
     const effectsBeforeCrash = this.#decisions.decide("crash", node, n, -1, proposed);
     if (effectsBeforeCrash < 0) return undefined;
     this.#countFault("crash");
@@ -175,7 +184,9 @@ export class Nemesis implements Adversary {
    */
   attach(sim: Simulation): void {
     for (const id of sim.nodeIds) this.#injectClockFaults(sim, id);
-    for (let n = 0; n * windowMs < this.#untilMs; n++) sim.at(n * windowMs, () => this.#startWindow(sim, n));
+    if (sim.recorder && this.#timeScale > 1) sim.recorder.windowMs = this.#windowMs;
+    for (let n = 0; n * this.#windowMs < this.#untilMs; n++)
+      sim.at(n * this.#windowMs, () => this.#startWindow(sim, n));
     this.#timedFaults = new TimedFaults(sim, this.#decisions, this.#untilMs, (kind) =>
       this.#countFault(kind),
     );
@@ -257,8 +268,9 @@ export class Nemesis implements Adversary {
     for (const kind of ["pause", "slow", "jump"] as const) {
       if (this.#swarm.windowRates[kind] === 0 && !this.#decisions.isReplay) continue;
       for (const id of sim.nodeIds) {
-        if (kind === "pause" && this.#immuneNodes.has(id)) continue;
-        const [min, span] = kind === "jump" ? [-500, 1001] : kind === "slow" ? [1, 300] : [1, windowMs - 1];
+        if (kind === "pause" && (this.#immuneNodes.has(id) || sim.now <= (this.#pauseEnds.get(id) ?? -1)))
+          continue;
+        const [min, span] = getValueRange(kind, this.#timeScale);
         const stream = this.#decisions.stream(kind, id);
         const value = this.#decisions.decide(
           kind,
@@ -296,7 +308,7 @@ export class Nemesis implements Adversary {
       sim,
       "",
       "partition",
-      `a partition: ${sides}, for ${windowMs} ms`,
+      `a partition: ${sides}, for ${this.#windowMs} ms`,
       `${sides} cannot reach each other`,
     );
   }
@@ -313,7 +325,7 @@ export class Nemesis implements Adversary {
     if (kind === "partial") this.#blockLinks(sim, [to, from]);
     const description =
       kind === "partial" ? `${from} and ${to} cannot reach each other` : `${from} cannot reach ${to}`;
-    noteFault(sim, "", kind, `${description}, for ${windowMs} ms`, description);
+    noteFault(sim, "", kind, `${description}, for ${this.#windowMs} ms`, description);
   }
 
   #blockLinks(sim: Simulation, ...links: readonly (readonly [NodeId, NodeId])[]): void {
@@ -332,9 +344,10 @@ export class Nemesis implements Adversary {
       sim.slowDown(id, value);
       this.#undo.push(() => sim.slowDown(id, 0));
       const summary = `messages to ${id} take ${value} ms longer`;
-      noteFault(sim, id, kind, `${summary}, for ${windowMs} ms`, summary);
+      noteFault(sim, id, kind, `${summary}, for ${this.#windowMs} ms`, summary);
     } else {
       sim.pause(id);
+      if (this.#timeScale > 1) this.#pauseEnds.set(id, sim.now + value);
       sim.at(sim.now + value, () => this.#isStopped || sim.resume(id));
       noteFault(sim, id, kind, `${id} is paused for ${value} ms`);
     }
@@ -365,6 +378,13 @@ export class Nemesis implements Adversary {
   #countFault(kind: FaultKind): void {
     this.faultCounts.set(kind, (this.faultCounts.get(kind) ?? 0) + 1);
   }
+}
+
+/** Returns the least duration of a fault in ms, and the number of durations to choose from. */
+function getValueRange(kind: "pause" | "slow" | "jump", timeScale: number): [min: number, span: number] {
+  if (kind === "jump") return [-500 * timeScale, 1000 * timeScale + 1];
+  if (kind === "slow") return [1, 300 * timeScale];
+  return [1, timeScale === 1 ? windowMs - 1 : 4 * windowMs * timeScale];
 }
 
 /**

@@ -77,6 +77,8 @@ export interface Cluster<Impl> {
   script?(sim: Simulation, event: SimEvent): void;
   /** Returns whether to drop the n-th message (counting from 0) sent from `from` to `to`. */
   shouldDrop?(from: NodeId, to: NodeId, message: unknown, n: number): boolean;
+  /** Is called whenever a node's handler reads one of its clocks. */
+  readonly onClockRead?: (() => void) | undefined;
   /** Chooses faults for particular messages of the nodes. Unlike those of a script, they can be shrunk. */
   readonly aim?: FaultAim | undefined;
   /** The nodes that are never crashed or paused at random. */

@@ -95,11 +95,24 @@ export interface FaultTuning {
   readonly maxDownMs?: number;
   /** The duration of a partition in ms, which is rounded up to whole windows. */
   readonly partitionMs?: number;
+  /**
+   * A whole number by which to stretch the windows, and the delays, downtimes, pauses and clock jumps that are drawn from the seed.
+   * It suits nodes with long timeouts. A stretched pause can last for up to four windows.
+   *
+   * @default 1
+   */
+  readonly timeScale?: number;
+  /**
+   * Whether a random crash waits until all of its handler's effects have happened.
+   *
+   * @default false
+   */
+  readonly completesHandlers?: boolean;
 }
 
 /** Draws the fault rates for a run. Each allowed kind of fault is enabled with probability 1/2, unless its rate is given. */
 export function drawSwarm(stream: Stream, faults: readonly FaultKind[], tuning: FaultTuning = {}): Swarm {
-  const { rates = {}, maxDelayMs, maxDownMs, partitionMs } = tuning;
+  const { rates = {}, maxDelayMs, maxDownMs, partitionMs, timeScale = 1 } = tuning;
   const enabled = new Set<FaultKind>();
   // Each kind reads its own position in the stream, so allowing another kind doesn't affect the rest.
   for (const [i, kind] of faultKinds.entries()) {
@@ -111,19 +124,21 @@ export function drawSwarm(stream: Stream, faults: readonly FaultKind[], tuning: 
     enabled.has(kind) ? (rates[kind] ?? pick(index, levels)) : 0;
   const pick = (index: number, levels: readonly number[]) =>
     levels[Math.floor(stream.at(100 + index) * levels.length)] as number;
+  // A node that ticks fast has many more handler calls in a stretched run, and at the usual rates would never stay up.
+  const crashDivisor = rates.crash === undefined ? pick(17, [1, Math.sqrt(timeScale), timeScale]) : 1;
   return {
     enabled,
     loss: level("loss", 0, [0.01, 0.05, 0.15, 0.3]),
     delay: level("delay", 1, [0.05, 0.3, 0.8]),
-    delayMs: maxDelayMs ?? pick(2, [20, 100, 400, 1500]),
+    delayMs: maxDelayMs ?? timeScale * pick(2, [20, 100, 400, 1500]),
     reorder: level("reorder", 3, [0.05, 0.3, 0.8]),
     duplication: level("duplication", 4, [0.02, 0.1, 0.4]),
-    crash: level("crash", 5, [0.005, 0.02, 0.06]),
-    downMs: maxDownMs ?? pick(6, [20, 200, 1000]),
+    crash: level("crash", 5, [0.005, 0.02, 0.06]) / crashDivisor,
+    downMs: maxDownMs ?? timeScale * pick(6, [20, 200, 1000]),
     disk: level("disk", 14, [1]),
     skew: level("skew", 15, [1]),
     drift: level("drift", 16, [1]),
-    windowsPerPartition: partitionMs ? Math.ceil(partitionMs / windowMs) : pick(7, [1, 2, 4]),
+    windowsPerPartition: partitionMs ? Math.ceil(partitionMs / (windowMs * timeScale)) : pick(7, [1, 2, 4]),
     windowRates: {
       partition: level("partition", 8, [0.1, 0.3, 0.6]),
       "one-way": level("one-way", 9, [0.1, 0.3, 0.6]),

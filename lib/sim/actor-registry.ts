@@ -7,19 +7,22 @@ import { app } from "./node.ts";
 import type { NodeId } from "./node-id.ts";
 import type { SimulationOptions } from "./options.ts";
 import { type RandomRedraw, RedrawnStream } from "./redrawn-stream.ts";
+import { watchClock } from "./watch-clock.ts";
 
 /** Creates and holds all nodes and applications of a run. */
 export class ActorRegistry {
   readonly #actors = new Map<string, Actor>();
   readonly #seed: number;
   readonly #redraw: RandomRedraw | undefined;
+  readonly #onClockRead: SimulationOptions["onClockRead"];
   readonly #getNowMs: () => number;
 
   constructor(
-    { nodes, applications = {}, disks = {}, seed, redraw }: SimulationOptions,
+    { nodes, applications = {}, disks = {}, seed, redraw, onClockRead }: SimulationOptions,
     getNowMs: () => number,
   ) {
     this.#redraw = redraw;
+    this.#onClockRead = onClockRead;
     this.#getNowMs = getNowMs;
     this.#seed = seed;
     for (const [id, createNode] of Object.entries(nodes))
@@ -74,6 +77,7 @@ export class ActorRegistry {
     const isKnownNode = (to: NodeId) =>
       to === app ? !inApp && actor.colocated !== undefined : this.#actors.has(to);
     actor.ctx = new RecordingContext(id, random, actor.disk.durable.copy(), isKnownNode);
+    if (this.#onClockRead && actor.createNode) watchClock(actor.ctx, this.#onClockRead);
     return true;
   }
 

@@ -175,6 +175,8 @@ export interface Adversary {
 export interface Recorder {
   /** The replay string of the run. A scenario's run sets it. */
   replay?: string;
+  /** The length of the run's fault windows in ms, if a scenario has stretched them. */
+  windowMs?: number;
   /**
    * Appends a row to the trace and returns its number.
    *

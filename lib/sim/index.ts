@@ -114,7 +114,13 @@ export type {
   SurvivingWrites,
 } from "./node-harness-types.ts";
 export type { NodeId } from "./node-id.ts";
-export { installTraps, reportMisuse, takeMisuse } from "./nondeterminism-traps.ts";
+export {
+  getRunningNode,
+  installTraps,
+  reportMisuse,
+  takeMisuse,
+  UnsimulatedError,
+} from "./nondeterminism-traps.ts";
 export type { AnyApplication, AnyNode, Application, PendingEvent, SimulationOptions } from "./options.ts";
 export { hasUnreadableFields, privateFields } from "./private-state.ts";
 export { type RandomRedraw, RedrawnStream } from "./redrawn-stream.ts";
@@ -128,3 +134,4 @@ export {
   violationOf,
 } from "./rules.ts";
 export { Simulation } from "./simulation.ts";
+export { watchClock } from "./watch-clock.ts";

@@ -98,6 +98,10 @@ class StateCopier {
     }
     if (value instanceof Set) return { Set: [...value].map((item) => this.copy(item)) };
     const name = getClassName(value);
+    // The collections of an asynchronous node belong to another realm.
+    if (name === "Map" && Symbol.iterator in value)
+      return this.#copyObject(new Map(value as Map<unknown, unknown>));
+    if (name === "Set" && Symbol.iterator in value) return this.#copyObject(new Set(value as Set<unknown>));
     if (name === "Promise" || name === "WeakMap" || name === "WeakSet" || name === "WeakRef") {
       this.isOpaque = true;
     }

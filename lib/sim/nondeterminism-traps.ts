@@ -10,6 +10,14 @@ export function setRunningNode(node: string | undefined): void {
   runningNode = node;
 }
 
+/** Returns the name of the node whose handler is running, if any. During a call of `console`, there is none. */
+export function getRunningNode(): string | undefined {
+  return runningNode;
+}
+
+/** The misuse of a handler that used the real clock, real randomness or the real event loop. */
+export class UnsimulatedError extends MisuseError {}
+
 /** Returns and clears the first misuse reported since the last call. */
 export function takeMisuse(): MisuseError | undefined {
   const misuse = pendingMisuse;
@@ -21,8 +29,8 @@ export function takeMisuse(): MisuseError | undefined {
  * Records an API misuse, so that the run fails even if the handler catches the error. Returns the error for
  * the caller to throw. If a misuse is already pending, returns that one instead.
  */
-export function reportMisuse(message: string): MisuseError {
-  pendingMisuse ??= new MisuseError(message);
+export function reportMisuse(message: string, ErrorClass = MisuseError): MisuseError {
+  pendingMisuse ??= new ErrorClass(message);
   return pendingMisuse;
 }
 
@@ -64,7 +72,8 @@ export function installTraps(): void {
     if (owner === undefined || typeof original !== "function") continue;
     const label = object === "" ? name : `${object}.${name}`;
     const wrapper = function (this: unknown, ...args: unknown[]): unknown {
-      if (runningNode !== undefined) throw reportMisuse(`${runningNode} called ${label}: use ${remedy}`);
+      if (runningNode !== undefined)
+        throw reportMisuse(`${runningNode} called ${label}: use ${remedy}`, UnsimulatedError);
       return Reflect.apply(original, this, args);
     };
     // Keep the original's properties accessible, such as the promisify hook of setTimeout.
@@ -98,6 +107,7 @@ function trapDate(): void {
       if (runningNode !== undefined && args.length === 0) {
         throw reportMisuse(
           `${runningNode} called new Date(): use ctx.now to read this node's clock, because the simulation runs in virtual time`,
+          UnsimulatedError,
         );
       }
       return Reflect.construct(target, args, newTarget);

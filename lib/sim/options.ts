@@ -52,6 +52,8 @@ export interface SimulationOptions {
    * points.
    */
   readonly script?: (sim: Simulation, event: SimEvent) => void;
+  /** Is called whenever a node's handler reads one of its clocks. */
+  readonly onClockRead?: (() => void) | undefined;
   /** The destination for the run's trace. Without one, no trace is kept. */
   readonly recorder?: Recorder;
   /**

@@ -1,5 +1,11 @@
 import type { AnyNode, NodeId } from "#lib/sim";
-import type { ClusterSnapshot, ClusterSpec, NodeFactories, SnapshotProperty } from "./spec.ts";
+import type {
+  ClusterSnapshot,
+  ClusterSpec,
+  NodeFactories,
+  SnapshotProperty,
+  SoughtSituation,
+} from "./spec.ts";
 import { checkFunction, checkInteger } from "./validation.ts";
 
 /** Returns a description unchanged. It lets TypeScript infer the types of one that several tests share. */
@@ -41,4 +47,20 @@ export function always<N = AnyNode>(
   holds: (cluster: ClusterSnapshot<N>) => boolean | string,
 ): SnapshotProperty {
   return { name, holds } as SnapshotProperty;
+}
+
+/**
+ * Names a situation that a test is meant to reach, for the list of `invariants`. `fuzzCluster` and `exploreCluster` fail if no run
+ * reaches it. This is a *sometimes assertion* in Antithesis, and a `sometimes` property in Stateright.
+ *
+ * @param name The situation as a statement.
+ * @param isReached Returns whether the cluster is in that situation. It must be pure.
+ * @example
+ * sometimes<Replica>("the backup takes over", ({ node }) => node("n2")?.isPrimary === true);
+ */
+export function sometimes<N = AnyNode>(
+  name: string,
+  isReached: (cluster: ClusterSnapshot<N>) => boolean,
+): SoughtSituation {
+  return { name, isReached } as SoughtSituation;
 }

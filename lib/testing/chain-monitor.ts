@@ -18,6 +18,13 @@ export class ChainMonitor implements Invariant {
   readonly #lengths = new Map<unknown, number>();
   #lastLongChainMs = Number.NEGATIVE_INFINITY;
 
+  readonly #maxLength: number;
+
+  /** @param timeScale Stretches the limit, because a node may rightly keep asking for as long as a stretched fault lasts. */
+  constructor(timeScale = 1) {
+    this.#maxLength = maxChainLength * timeScale;
+  }
+
   /** Returns whether a long chain is still growing at the virtual time `ms`. */
   isBusy(ms: number): boolean {
     return ms - this.#lastLongChainMs <= silenceMs;
@@ -28,7 +35,7 @@ export class ChainMonitor implements Invariant {
     const length = kind === "message" ? (this.#lengths.get(message) ?? 0) : 0;
     for (const effect of effects) if (effect.effect === "send") this.#lengths.set(effect.message, length + 1);
     if (length >= longChainLength) this.#lastLongChainMs = ms;
-    if (length < maxChainLength) return undefined;
+    if (length < this.#maxLength) return undefined;
     return (
       `a chain of ${formatNumber(length)} messages, each sent in response to the one before, hasn't ended. ` +
       `The latest is ${formatMessage(message)}, from ${from} to ${node}. ` +

@@ -7,6 +7,7 @@ import {
   describeShape,
   type Invariant,
   inspectState,
+  MisuseError,
   type NodeId,
   type SafetyProperty,
   type Simulation,
@@ -38,14 +39,32 @@ export const notLive: Anomaly = {
 };
 
 /** A simulation, or a state of the model checker. */
-type SnapshotSource = Pick<ClusterSnapshot, "node" | "disk">;
+type SnapshotSource = Simulation | Pick<ClusterSnapshot, "node" | "disk">;
 
 function takeSnapshot(ids: readonly NodeId[], source: SnapshotSource): ClusterSnapshot {
-  return {
-    nodes: ids.flatMap((id) => source.node(id) ?? []),
-    node: (id) => source.node(id),
-    disk: (id) => source.disk(id),
-  };
+  const nodes = ids.flatMap((id) => source.node(id) ?? []);
+  const node = (id: NodeId) => source.node(id);
+  const disk = (id: NodeId) => source.disk(id);
+  if (!("now" in source)) return Object.assign(Object.create(withoutTime), { nodes, node, disk });
+  const { now } = source;
+  const clock = (id: NodeId) => ({
+    now: source.clock(id).read(now),
+    monotonicNow: source.clock(id).readMonotonic(now),
+  });
+  return { nodes, node, disk, now, clock };
+}
+
+const withoutTime = {
+  get now(): never {
+    return rejectTime();
+  },
+  clock: rejectTime,
+};
+
+function rejectTime(): never {
+  throw new MisuseError(
+    "An invariant reads now or clock, but the model checker has no time. Leave that invariant to fuzzCluster.",
+  );
 }
 
 function evaluate(property: SnapshotProperty, snapshot: ClusterSnapshot): boolean | string {

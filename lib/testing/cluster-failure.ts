@@ -1,4 +1,4 @@
-import type { Failure } from "#lib/sim";
+import { type Failure, UnsimulatedError } from "#lib/sim";
 import { pluralize } from "#lib/text";
 import {
   buildFailureTrace,
@@ -41,8 +41,14 @@ export class ClusterFailure extends Error {
   }
 }
 
+const asyncAdvice =
+  'To run such code unchanged, load the node with loadNodes. See "Run asynchronous code" in the guide, testing.md.';
+
 function formatFailure({ failure, replay }: FailedClusterRun, { faults, lines }: FailureTrace): string {
-  const violation = formatViolation(failure.message, failure.anomaly.rule);
+  // An async handler is the one misuse of a node that comes without an error.
+  const isAsyncHandler = failure.kind === "misuse" && failure.error === undefined;
+  const advice = isAsyncHandler || failure.error instanceof UnsimulatedError ? `\n${asyncAdvice}` : "";
+  const violation = formatViolation(failure.message, failure.anomaly.rule) + advice;
   if (replay === undefined) return [violation, "", ...lines].join("\n");
   return [
     violation,

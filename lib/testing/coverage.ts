@@ -1,8 +1,10 @@
 import type { DependentFact } from "#lib/check";
 import type { Operation } from "#lib/history";
-import { collectFacts, type SafetyProperty } from "#lib/sim";
+import { collectFacts, jsonEquals, type SafetyProperty } from "#lib/sim";
 import { FieldReads } from "./field-reads.ts";
 import type { ResolvedSpec } from "./resolve-spec.ts";
+import type { ClusterSnapshot, SnapshotProperty, SoughtSituation } from "./spec.ts";
+import { rejectValue } from "./validation.ts";
 
 const replyAdvice =
   'A node must answer { type: "Request", id, input } with ctx.send(app, { type: "Reply", id, output })';
@@ -22,41 +24,96 @@ export class SearchCoverage {
   readonly #fieldReads = new FieldReads();
   /** Whether an operation has completed, for each `type` of input. */
   readonly #completedByType = new Map<string, boolean>();
+  /** The results of `agreement` that have never had two facts with one key. */
+  readonly #unpairedProperties: Set<SafetyProperty>;
+  /** The number of runs that have reached each situation, and the last of them. */
+  readonly #reached = new Map<SoughtSituation, { runCount: number; lastRun: number }>();
+  #runIndex = 0;
   #hasComparedOutput = false;
+  /** Whether the model has expected an output other than the one that it gives in its initial state. */
+  #hasObservedWrite = false;
 
   constructor(spec: ResolvedSpec) {
     this.#idleProperties = new Set(spec.factProperties);
     this.#vacuousProperties = new Set(spec.factProperties);
-    const actionProperties = spec.actionProperties.map(
-      (property): SafetyProperty => ({
-        ...property,
-        deriveFacts: (action) => {
-          const facts = collectFacts(property, action);
-          if (facts.length > 0) this.#idleProperties.delete(property);
-          if (facts.some((fact) => isCheckable(property, fact))) this.#vacuousProperties.delete(property);
-          return facts;
-        },
-      }),
+    this.#unpairedProperties = new Set(
+      spec.factProperties.filter(({ checkedField }) => checkedField === "value"),
     );
-    const snapshotProperties = spec.snapshotProperties.map((property) => this.#fieldReads.watch(property));
+    const actionProperties = spec.actionProperties.map((property) => this.#watchFacts(property));
+    const snapshotProperties = [
+      ...spec.snapshotProperties.map((property) => this.#fieldReads.watch(property)),
+      ...spec.situations.map((situation) => this.#watchSituation(situation)),
+    ];
     const eventually =
       spec.eventually && this.#fieldReads.watch({ name: "eventually", holds: spec.eventually }).holds;
     this.spec = { ...spec, actionProperties, snapshotProperties, eventually };
   }
 
-  /** Records the operations of one run. */
+  #watchFacts(property: SafetyProperty): SafetyProperty {
+    return {
+      ...property,
+      deriveFacts: (action) => {
+        const facts = collectFacts(property, action);
+        if (facts.length > 0) this.#idleProperties.delete(property);
+        if (facts.some((fact) => isCheckable(property, fact))) this.#vacuousProperties.delete(property);
+        return facts;
+      },
+      check: (fact, known) => {
+        if (this.#unpairedProperties.has(property) && known(fact.key).length > 0)
+          this.#unpairedProperties.delete(property);
+        return property.check(fact, known);
+      },
+    };
+  }
+
+  /** Returns an invariant that always holds, and counts the runs that reach a situation. */
+  #watchSituation(situation: SoughtSituation): SnapshotProperty {
+    const { name } = situation;
+    const counts = { runCount: 0, lastRun: -1 };
+    this.#reached.set(situation, counts);
+    const holds = (snapshot: ClusterSnapshot) => {
+      if (counts.lastRun === this.#runIndex) return true;
+      const isReached = situation.isReached(snapshot);
+      // Optional chaining gives undefined for a node that is down.
+      if (isReached === false || isReached === undefined) return true;
+      if (isReached !== true) rejectValue(isReached, `the result of "${name}"`, "true or false");
+      counts.runCount++;
+      counts.lastRun = this.#runIndex;
+      return true;
+    };
+    return { name, holds };
+  }
+
+  /** The number of runs that have reached each situation of a `sometimes`, by name. */
+  get reached(): Map<string, number> {
+    return new Map([...this.#reached].map(([{ name }, { runCount }]) => [name, runCount]));
+  }
+
+  /** Records the operations of a run that has ended. */
   addHistory(operations: readonly Operation<unknown, unknown>[]): void {
+    this.#runIndex++;
     const { model } = this.spec;
     const states = new Map<string | undefined, unknown>();
     for (const { input, outcome } of operations) {
       const type = String(Object(input).type ?? "");
       this.#completedByType.set(type, this.#completedByType.get(type) || outcome === "ok");
-      if (!model || this.#hasComparedOutput || outcome !== "ok") continue;
+      if (!model || this.#hasObservedWrite || outcome !== "ok") continue;
       const key = model.partitionKey?.(input);
       const { state, output } = model.step(states.has(key) ? states.get(key) : model.initial, input);
       states.set(key, state);
-      this.#hasComparedOutput = output !== undefined;
+      if (output === undefined) continue;
+      this.#hasComparedOutput = true;
+      this.#hasObservedWrite = !jsonEquals(output, model.step(model.initial, input).output);
     }
+  }
+
+  /** Describes the checks that had nothing to compare, but for which that can also be a sign of correct code. */
+  listGaps(): string[] {
+    const unpaired = [...this.#unpairedProperties].map(
+      ({ name }) =>
+        `The invariant "${name}" never had two facts with one key to compare. Unless only a bug repeats a key, make the key say less.`,
+    );
+    return [...unpaired, ...this.#fieldReads.listGaps()];
   }
 
   /**
@@ -72,6 +129,17 @@ export class SearchCoverage {
     }
     if (this.spec.model && !this.#hasComparedOutput)
       return "The model had no output to compare with any reply. Add operations that read, and return their output from model.step.";
+    if (this.spec.model && !this.#hasObservedWrite)
+      return (
+        "No output depended on an earlier operation. Add operations that write, and read the keys that they wrote. " +
+        "If your system has no state, replace the model with an invariant."
+      );
+    const [missed] = [...this.reached].find(([, runCount]) => runCount === 0) ?? [];
+    if (missed !== undefined)
+      return (
+        `No run reached the situation "${missed}". ` +
+        "Check its condition, and add the operations or faults that lead there, or allow a longer search."
+      );
     const [idle] = this.#idleProperties;
     if (idle)
       return `The invariant "${idle.name}" ignored every action. Check the kinds and message types that it looks for.`;

@@ -11,6 +11,7 @@ import {
   type Simulation,
 } from "#lib/sim";
 import { Trace } from "#lib/trace";
+import { rejectAsyncWork } from "./async-work.ts";
 import { ChainMonitor } from "./chain-monitor.ts";
 import {
   checkLiveness,
@@ -36,6 +37,7 @@ export interface DrivenCluster<Input, Output> extends ClusterHarness {
  * Starts a cluster in which you take the place of the workload and the network. The invariants and the model are checked after
  * every move, and `finish` also checks `eventually`. A move throws a {@link ClusterFailure} if a check fails, and a `MisuseError`
  * if it is impossible, or if it is a loss, a duplicate, a partition, a pause or a crash that the description doesn't allow.
+ * A `sometimes` is about many runs, so it isn't checked here.
  *
  * @throws `MisuseError` if the description is malformed.
  * @example
@@ -47,7 +49,7 @@ export interface DrivenCluster<Input, Output> extends ClusterHarness {
 export function driveCluster<Input, Output, State, Nodes extends NodeFactories>(
   spec: ClusterSpec<Input, Output, State, Nodes>,
 ): DrivenCluster<Input, Output> {
-  return new SpecHarness<Input, Output>(resolveSpec(spec));
+  return rejectAsyncWork(() => new SpecHarness<Input, Output>(resolveSpec(spec)));
 }
 
 /** For each move that is a fault, the kinds of faults that allow it. */
@@ -101,12 +103,12 @@ class SpecHarness<Input, Output> extends ClusterHarness implements DrivenCluster
   }
 
   override play(move: Move): void {
-    super.play(move);
+    rejectAsyncWork(() => super.play(move));
     this.#reportFailure();
   }
 
   override runToEnd(): void {
-    super.runToEnd();
+    rejectAsyncWork(() => super.runToEnd());
     this.#reportFailure();
   }
 

@@ -3,14 +3,17 @@ import {
   type Counterexample,
   type EventBudget,
   type ExplorationResult,
+  type ExploreOptions,
   explore,
   type StateInvariant,
+  UnsyncedWritesError,
 } from "#lib/explore";
 import { History, type Operation } from "#lib/history";
 import { faultKinds } from "#lib/nemesis";
 import { app, copyAndFreeze, MisuseError, type NodeId } from "#lib/sim";
 import { joinWords } from "#lib/text";
 import { Trace } from "#lib/trace";
+import { asyncNodeMark, rejectAsyncWork } from "./async-work.ts";
 import { checkSnapshot, listActionProperties, notLinearizable, parseAnswer } from "./checks.ts";
 import { ClusterFailure } from "./cluster-failure.ts";
 import { SearchCoverage } from "./coverage.ts";
@@ -48,11 +51,12 @@ export interface ExploreClusterOptions<Input = unknown> {
 /**
  * Checks the invariants and the model in every state that is reachable within the bounds, with `#lib/explore`. Any message may be
  * lost, duplicated or reordered, and any timer may fire at any time, so the rates and durations of faults play no part. Clocks
- * are frozen, and each random choice has one outcome.
+ * are frozen, and each random choice has one outcome, so nodes may use those only for the delays of their timers. A pass prints
+ * what it covered.
  *
  * @throws {@link ClusterFailure} with a shortest run that fails, if there is one.
  * @throws `MisuseError` if the search is incomplete or proves nothing, or if the description has a liveness condition or an aim,
- *   lists a clock fault, or assumes a more reliable network.
+ *   lists a clock fault, or assumes a more reliable network, or if a node is asynchronous or depends on its clock or on randomness.
  * @example
  * exploreCluster(spec, { inputs: { n1: [{ type: "write", value: 1 }], n2: [{ type: "read" }] } });
  */
@@ -81,7 +85,7 @@ export function exploreCluster<Input, Output, State, Nodes extends NodeFactories
       return undefined;
     },
   };
-  const result = explore({
+  const result = search(spec, {
     nodes: spec.nodes,
     requests,
     ...(spec.workload && { isResponse: (message) => parseAnswer(message) !== undefined }),
@@ -90,6 +94,7 @@ export function exploreCluster<Input, Output, State, Nodes extends NodeFactories
     invariants: listActionProperties(spec),
     stateInvariants: [...stateInvariants, spec.workload ? checkHistories(coverage, owners) : activity],
     maxStates,
+    rejectsFrozenInputs: true,
   });
   if (result.violation) throw explainViolation(spec, result.violation, owners);
   if (result.stopped !== "complete")
@@ -101,10 +106,31 @@ export function exploreCluster<Input, Output, State, Nodes extends NodeFactories
       ? coverage.findWeakness("within the limit on timers")
       : "No message was sent. Add a workload, or have a node send something in onStart.";
   if (weakness) throw new MisuseError(`This test proves nothing. ${weakness}`);
+  console.log([result.summary, ...coverage.listGaps().map((gap) => `  - ${gap}`)].join("\n"));
   return result;
 }
 
-function rejectUnsupported({ eventually, faults, aim }: ResolvedSpec): void {
+function search({ faults }: ResolvedSpec, options: ExploreOptions): ExplorationResult {
+  try {
+    return rejectAsyncWork(() => explore(options));
+  } catch (error) {
+    if (!(error instanceof UnsyncedWritesError)) throw error;
+    const kinds = faults.filter((kind) =>
+      ["loss", "duplication", "reorder", "delay", "crash"].includes(kind),
+    );
+    throw new MisuseError(
+      `${error.problem} Sync more often, or let no such write survive, by leaving "disk" out: faults: ${JSON.stringify(kinds)}.`,
+    );
+  }
+}
+
+function rejectUnsupported({ nodes, eventually, faults, aim }: ResolvedSpec): void {
+  for (const [id, create] of Object.entries(nodes)) {
+    if (asyncNodeMark in create())
+      throw new MisuseError(
+        `${id} is asynchronous, and the model checker can't compare its pending work. Use fuzzCluster.`,
+      );
+  }
   if (aim)
     throw new MisuseError(
       "The model checker can't aim faults. List their kinds in faults, and pass { ...description, aim: undefined } here.",

@@ -10,14 +10,31 @@ import {
 } from "#lib/nemesis";
 import { type Failure, MisuseError } from "#lib/sim";
 import { Trace } from "#lib/trace";
+import { rejectAsyncWork } from "./async-work.ts";
 import { ClusterFailure } from "./cluster-failure.ts";
-import { resolveSpec } from "./resolve-spec.ts";
-import { buildOwnScenario, type FuzzLimits, type FuzzSummary, searchRuns } from "./search-cluster.ts";
+import { FuzzSearch } from "./fuzz-search.ts";
+import { type FuzzSummary, findWeakness, summarize, undecidedAdvice } from "./fuzz-summary.ts";
+import { type ResolvedSpec, resolveSpec } from "./resolve-spec.ts";
 import type { ClusterSpec, NodeFactories } from "./spec.ts";
-import { checkKeys, rejectValue } from "./validation.ts";
+import { buildOwnScenario, parseTiming, type RunTiming } from "./timing.ts";
+import { checkInteger, checkKeys, rejectValue } from "./validation.ts";
 
 /** The options of {@link fuzzCluster}. */
-export interface FuzzClusterOptions extends FuzzLimits {
+export interface FuzzClusterOptions {
+  /**
+   * The maximum number of runs.
+   *
+   * @default 500, or no limit if there is a `maxEvents`.
+   */
+  readonly runs?: number;
+  /** The number of events, in all runs together, after which no further run starts. */
+  readonly maxEvents?: number;
+  /**
+   * The seed of the first run. The others have the seeds that follow it.
+   *
+   * @default 1
+   */
+  readonly seed?: number;
   /**
    * The replay string of a failure, to run once in place of the search. The test fails even if that run now passes, so that
    * the option can't be left in by accident.
@@ -27,6 +44,8 @@ export interface FuzzClusterOptions extends FuzzLimits {
 
 /**
  * Runs a cluster many times under random faults, and checks each run against its description. The result is the same every time.
+ * If the nodes use timers or clocks, some runs stretch the faults and the workload to outlast their timeouts. A pass prints and
+ * returns a summary of what it exercised.
  *
  * @throws {@link ClusterFailure} with the shrunk run, its trace and its replay string, if a run fails.
  * @throws `MisuseError` if the description is malformed, if a run isn't deterministic, or if a pass would prove nothing.
@@ -43,21 +62,45 @@ export function fuzzCluster<Input, Output, State, Nodes extends NodeFactories>(
 ): FuzzSummary {
   checkKeys(options, "the options", ["runs", "maxEvents", "seed", "replay"]);
   const resolved = resolveSpec(spec);
-  const scenario = buildOwnScenario(resolved);
-  if (options.replay !== undefined) throw replayRun(scenario, options.replay);
-  const summary = searchRuns(resolved, options, (result, runs) => {
-    // Some nondeterminism shows only under certain faults, so one repetition isn't enough.
-    if (runs <= 10 || runs % 10 === 0) repeatRun(scenario, result);
+  const summary = rejectAsyncWork(() => {
+    if (options.replay !== undefined) throw replayRun(resolved, options.replay);
+    return searchRuns(new FuzzSearch(resolved), options);
   });
-  const { failed, weakness } = summary;
+  console.log(summary.text);
+  return summary;
+}
+
+function searchRuns(search: FuzzSearch, options: FuzzClusterOptions): FuzzSummary {
+  const { seed = 1, maxEvents = Number.MAX_SAFE_INTEGER, runs = options.maxEvents ?? 500 } = options;
+  checkInteger(seed, "seed", 0);
+  checkInteger(maxEvents, "maxEvents");
+  checkInteger(runs, "runs");
+  while (search.runs < runs && search.eventCount < maxEvents) {
+    const { result, timing, group } = search.runNext((seed + search.runs) % 2 ** 53);
+    const { failure } = result;
+    if (failure && failure.kind !== "undecided") throw explainFailure(search, result, timing);
+    // A few such runs are only a gap, which the summary mentions.
+    if (failure && search.undecidedCount > Math.min(runs / 20, 25))
+      throw new MisuseError(`A history was too hard to check: ${failure.message}. ${undecidedAdvice}`);
+    // Some nondeterminism shows only under certain faults, so one repetition isn't enough.
+    if (group.runs % 10 === 0 || (group.runs <= 5 && group.scale === 1))
+      repeatRun(buildOwnScenario(search.spec, timing), result);
+  }
+  const weakness = findWeakness(search);
   if (weakness) throw new MisuseError(`This test proves nothing. ${weakness}`);
-  if (!failed) return summary;
-  if (failed.failure?.kind === "undecided")
-    throw new MisuseError(
-      `A history was too hard to check: ${failed.failure.message}. Lower maxOperations, or give the model a partitionKey.`,
-    );
+  return summarize(search);
+}
+
+function explainFailure(search: FuzzSearch, failed: RunResult, timing: RunTiming): ClusterFailure {
+  const scenario = buildOwnScenario(search.spec, timing);
+  const shrunk = minimize(scenario, failed);
+  // Shrinking may have turned a cluster that is stuck into one that is merely slow.
+  if (search.isOnlySlow(shrunk, timing)) {
+    const patient = search.addPatience(timing);
+    return explainFailure(search, run(buildOwnScenario(search.spec, patient), undefined, failed), patient);
+  }
   const trace = new Trace({ states: true });
-  throw explainRun(trace, repeatRun(scenario, minimize(scenario, failed), trace));
+  return explainRun(trace, repeatRun(scenario, shrunk, trace));
 }
 
 /** Executes a run again, and requires the same result. */
@@ -79,8 +122,11 @@ const maxExtraShrinks = 3;
 
 /** Shrinks a failure. If it stays large, tries other seeds that violate the same rule, since some runs shrink much better. */
 function minimize(scenario: Scenario<unknown>, failed: RunResult): RunResult {
-  const shrinkRun = (result: RunResult) =>
-    shrink(scenario, undefined, repeatRun(scenario, result, new Trace()), { maxEvents: 150_000 }).result;
+  const shrinkRun = (result: RunResult) => {
+    // A stretched run is long, and needs as many attempts as a short one.
+    const maxEvents = Math.min(Math.max(150_000, 100 * result.eventCount), 2_000_000);
+    return shrink(scenario, undefined, repeatRun(scenario, result, new Trace()), { maxEvents }).result;
+  };
   let best = shrinkRun(failed);
   let eventCount = 0;
   let shrinkCount = 0;
@@ -101,16 +147,17 @@ function countFaults({ injectedFaults = [] }: RunResult): number {
   return groupRelatedFaults(injectedFaults.filter((fault) => !isSkip(fault))).length;
 }
 
-function replayRun(scenario: Scenario<unknown>, replay: string): Error {
+function replayRun(spec: ResolvedSpec, replay: string): Error {
   if (typeof replay !== "string") rejectValue(replay, "replay", "the string that a failure printed");
   const { scenario: name, ...options } = parseReplay(replay);
   const advice = "Remove the replay option, and fuzz again.";
-  if (name !== scenario.name)
+  const timing = parseTiming(spec, name);
+  if (!timing)
     return new MisuseError(
       `The replay string is stale: it was printed for other nodes, clients, limits or faults. ${advice}`,
     );
   const recorder = new Trace({ states: true });
-  const result = run(scenario, undefined, { ...options, recorder });
+  const result = run(buildOwnScenario(spec, timing), undefined, { ...options, recorder });
   if (result.failure) return explainRun(recorder, result);
   return new MisuseError(
     `The replay string is stale: its run now passes. Either the bug is fixed, or the faults now hit other messages. ${advice}`,

@@ -19,7 +19,7 @@ const modelFields = [
 /**
  * Returns a model that behaves like the given one, but throws a `MisuseError` as soon as that breaks its contract. A misspelled
  * `output` would accept any history, and a modified state would corrupt the search. A description's model is guarded already, so this is
- * for code that calls `linearizable` itself.
+ * for a suite that calls `linearizable` itself.
  */
 export function guardModel(model: UntypedModel): UntypedModel {
   checkKeys(model, "model", modelFields);

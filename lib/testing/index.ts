@@ -6,13 +6,15 @@
  * model-checks it. They put together `#lib/nemesis`, `#lib/harness`, `#lib/explore` and `#lib/check`, which grade the chapters.
  *
  * A test that can't fail is worse than none. All three are therefore synchronous, so that there is no `await` to forget, and
- * they reject what they don't understand. The two searches also throw if they have exercised too little to mean anything.
+ * they reject what they don't understand. The two searches also throw if they have exercised too little to mean anything,
+ * and print what a pass covered. Handlers are synchronous too, unless their node comes from `loadNodes`, which needs Node and so
+ * lives in `grader/testing`.
  *
  * Clients run on the nodes' own machines and never retry. To put the network between a client and a server, write the client as
  * a node. Histories are checked only for linearizability; the checkers for weaker models are in `#lib/check`.
  *
  * ```ts example
- * import { type AppMessage, app, type Context, type CounterInput, counter, fuzzCluster } from "#lib/testing";
+ * import { type AppMessage, app, type Context, type CounterInput, counter, defineCluster, driveCluster } from "#lib/testing";
  *
  * type Message = AppMessage<CounterInput, number>;
  * class Counter {
@@ -24,66 +26,21 @@
  *     ctx.send(app, { type: "Reply", id: message.id, output: total });
  *   }
  * }
- * const { runs } = fuzzCluster({
+ * const description = defineCluster({
  *   nodes: { n1: () => new Counter() },
  *   workload: ({ random }) => random.pick<CounterInput>([{ type: "read" }, { type: "add", amount: 1 }]),
  *   model: counter,
  * });
- * console.log(runs); // → 500
+ * const cluster = driveCluster(description);
+ * cluster.invoke("n1", { type: "add", amount: 2 });
+ * console.log(cluster.invoke("n1", { type: "read" }).output); // → 2
  * ```
  *
  * @module
  */
-export {
-  agreement,
-  type CounterInput,
-  counter,
-  type KvInput,
-  kv,
-  type Model,
-  never,
-  precedence,
-  type QueueInput,
-  queue,
-  type RegisterInput,
-  register,
-} from "#lib/check";
-export {
-  type AimedFault,
-  type FaultAim,
-  type FaultKind,
-  faultKinds,
-  type OutgoingMessage,
-} from "#lib/nemesis";
-export type { Random } from "#lib/random";
-export {
-  app,
-  type Context,
-  type Json,
-  type Node,
-  type NodeAction,
-  type NodeId,
-  type SafetyProperty,
-} from "#lib/sim";
-export { always, defineCluster, replicas } from "./builders.ts";
-export { ClusterFailure, type FailedClusterRun } from "./cluster-failure.ts";
-export { type DrivenCluster, driveCluster } from "./drive-cluster.ts";
-export { type ExploreClusterOptions, exploreCluster } from "./explore-cluster.ts";
-export { type FuzzClusterOptions, fuzzCluster } from "./fuzz-cluster.ts";
+
+// These are for the course's own tools and suites, and aren't in the package.
+export { asyncNodeMark } from "./async-work.ts";
 export { guardModel } from "./guard-model.ts";
-export {
-  type FuzzLimits,
-  type FuzzSummary,
-  type SearchClusterOptions,
-  searchCluster,
-} from "./search-cluster.ts";
-export type {
-  AppMessage,
-  ClusterSnapshot,
-  ClusterSpec,
-  FaultPlan,
-  NodeFactories,
-  SnapshotProperty,
-  WorkloadContext,
-} from "./spec.ts";
+export * from "./public.ts";
 export { type SpecAnomalies, toScenario } from "./to-scenario.ts";

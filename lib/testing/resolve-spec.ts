@@ -9,7 +9,7 @@ import {
   validateProperty,
 } from "#lib/sim";
 import { guardModel, type UntypedModel } from "./guard-model.ts";
-import type { ClusterSpec, FaultPlan, NodeFactories, SnapshotProperty } from "./spec.ts";
+import type { ClusterSpec, FaultPlan, NodeFactories, SnapshotProperty, SoughtSituation } from "./spec.ts";
 import { checkFunction, checkInteger, checkKeys, checkNames, isRecord, rejectValue } from "./validation.ts";
 
 /** A description that has been validated, with its defaults filled in. */
@@ -24,10 +24,15 @@ export interface ResolvedSpec extends Pick<ClusterSpec, "workload" | "eventually
   /** Those of `actionProperties` that compare facts, and so should derive some from a correct run. */
   readonly factProperties: readonly SafetyProperty[];
   readonly snapshotProperties: readonly SnapshotProperty[];
+  readonly situations: readonly SoughtSituation[];
   readonly faults: readonly FaultKind[];
   readonly tuning: FaultTuning;
   readonly immuneNodes: readonly NodeId[];
   readonly faultsMs: number;
+  /** Whether the description sets `timeoutMs`, so that it isn't stretched. */
+  readonly hasFixedTimeout: boolean;
+  /** Whether the description sets `faults.durationMs`, so that it isn't stretched. */
+  readonly hasFixedDuration: boolean;
 }
 
 const workloadOptions = ["clients", "maxOperations", "timeoutMs", "model"] as const;
@@ -66,8 +71,10 @@ export function resolveSpec(description: object): ResolvedSpec {
   checkInteger(maxOperations, "maxOperations");
   checkInteger(timeoutMs, "timeoutMs");
   const properties = resolveInvariants(invariants);
-  if (model === undefined && invariants.length === 0 && !eventually)
-    throw new MisuseError("The description checks nothing. Add a model, invariants or eventually.");
+  if (model === undefined && invariants.length === properties.situations.length && !eventually)
+    throw new MisuseError(
+      "The description checks nothing. Add a model, eventually, or an invariant such as always or never.",
+    );
   return {
     ids,
     nodes,
@@ -75,6 +82,7 @@ export function resolveSpec(description: object): ResolvedSpec {
     clients,
     maxOperations,
     timeoutMs,
+    hasFixedTimeout: spec.timeoutMs !== undefined,
     model: model === undefined ? undefined : guardModel(model),
     eventually,
     aim,
@@ -119,24 +127,29 @@ function resolveInvariants(invariants: NonNullable<ClusterSpec["invariants"]>) {
   const actionProperties: SafetyProperty[] = [];
   const factProperties: SafetyProperty[] = [];
   const snapshotProperties: SnapshotProperty[] = [];
+  const situations: SoughtSituation[] = [];
   for (const [i, invariant] of invariants.entries()) {
     const where = `invariants[${i}]`;
     if (typeof invariant?.name === "string" && typeof invariant.holds === "function") {
       snapshotProperties.push(invariant);
       continue;
     }
+    if (typeof invariant?.name === "string" && typeof invariant.isReached === "function") {
+      situations.push(invariant);
+      continue;
+    }
     if (!invariant?.deriveFacts)
       rejectValue(
         invariant,
         where,
-        'always("a statement", ({ nodes }) => …), or the result of never, agreement or precedence',
+        'always("a statement", ({ nodes }) => …), or the result of never, agreement, precedence or sometimes',
       );
     const property = validateProperty(invariant, where, "You can also use always");
     actionProperties.push(property);
     // That is the check of `never`, for which every fact is a violation.
     if (invariant.check !== describeFact) factProperties.push(property);
   }
-  return { actionProperties, factProperties, snapshotProperties };
+  return { actionProperties, factProperties, snapshotProperties, situations };
 }
 
 /** The kinds of faults that each duration applies to. */
@@ -171,5 +184,11 @@ function resolveFaults(given: NonNullable<ClusterSpec["faults"]>, ids: readonly 
   }
   if (faults.includes("disk") && !faults.includes("crash"))
     throw new MisuseError('The fault "disk" occurs only in a crash. Remove it, or add "crash".');
-  return { faults, tuning, immuneNodes, faultsMs: durationMs };
+  return {
+    faults,
+    tuning,
+    immuneNodes,
+    faultsMs: durationMs,
+    hasFixedDuration: plan.durationMs !== undefined,
+  };
 }

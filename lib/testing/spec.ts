@@ -41,6 +41,10 @@ export interface ClusterSnapshot<N = AnyNode> {
   node(id: NodeId): N | undefined;
   /** Returns the durable contents of a node's disk, even if the node is down. */
   disk(id: NodeId): DiskImage;
+  /** The true virtual time in ms, from 0, which no node can know. The model checker has none. */
+  readonly now: number;
+  /** Returns what `ctx.now` and `ctx.monotonicNow` would be on a node at this instant, even if it is paused. */
+  clock(id: NodeId): { readonly now: number; readonly monotonicNow: number };
 }
 
 /** An invariant over the state of the cluster. Create one with `always`. */
@@ -51,8 +55,16 @@ export interface SnapshotProperty<N = AnyNode> {
   holds(cluster: ClusterSnapshot<N>): boolean | string;
 }
 
-/** The faults that a cluster must tolerate, as plain data. */
-export interface FaultPlan extends FaultTuning {
+/** A situation that some run must reach. Create one with `sometimes`. */
+export interface SoughtSituation<N = AnyNode> {
+  /** The situation as a statement. */
+  readonly name: string;
+  /** Returns whether the cluster is in that situation. */
+  isReached(cluster: ClusterSnapshot<N>): boolean;
+}
+
+/** The faults that a cluster must tolerate, as plain data. A duration that you set is never stretched. */
+export interface FaultPlan extends Omit<FaultTuning, "timeScale" | "completesHandlers"> {
   /**
    * The kinds of which each run enables a random half, at random rates.
    *
@@ -64,7 +76,7 @@ export interface FaultPlan extends FaultTuning {
   /**
    * The virtual time at which the faults end, in ms.
    *
-   * @default 2000
+   * @default 2000, which `fuzzCluster` stretches in some runs.
    */
   readonly durationMs?: number;
 }
@@ -95,13 +107,13 @@ export interface ClusterSpec<
   /**
    * The time for which a client waits for an answer, in ms.
    *
-   * @default 500
+   * @default 500, which `fuzzCluster` stretches in some runs.
    */
   readonly timeoutMs?: number | undefined;
   /** The sequential specification with respect to which the operations must be linearizable. */
   readonly model?: Model<Input, Output, State> | undefined;
-  /** The results of `always`, `never`, `agreement` and `precedence`, which are checked after every event. */
-  readonly invariants?: readonly (SafetyProperty | SnapshotProperty)[] | undefined;
+  /** The results of `always`, `never`, `agreement`, `precedence` and `sometimes`, which are checked after every event. */
+  readonly invariants?: readonly (SafetyProperty | SnapshotProperty | SoughtSituation)[] | undefined;
   /**
    * A liveness condition, which has at least 30 seconds of virtual time to become true once the faults and the workload have
    * ended. Until then, it returns false or a message.

@@ -18,7 +18,6 @@ import {
   type RegisterInput,
   register,
   replicas,
-  searchCluster,
   toScenario,
 } from "./index.ts";
 
@@ -262,20 +261,20 @@ describe("fuzzCluster", () => {
   });
 });
 
-describe("searchCluster", () => {
-  test("counts a failure only within its budget, and tries the runs of toScenario", () => {
-    const { failed, eventCount, runs } = searchCluster(forgetful);
-    expect(searchCluster(forgetful, { maxEvents: eventCount }).failed?.failure).toBeDefined();
-    expect(searchCluster(forgetful, { maxEvents: eventCount - 1 }).failed).toBeUndefined();
-    expect(run(toScenario("00/store", forgetful as ClusterSpec), undefined, { seed: runs }).hash).toBe(
-      failed?.hash,
-    );
-  });
+test("a search ends with its budget of events", () => {
+  const { eventCount } = fuzzCluster(correct, { runs: 10 });
+  expect(fuzzCluster(correct, { maxEvents: eventCount }).runs).toBe(10);
+});
 
-  test("applies a rate in every run, and spares immune nodes", () => {
-    const faults = { rates: { skew: 1, crash: 0.5 }, immuneNodes: ["n1"] };
-    expect([...searchCluster({ ...correct, faults }, { runs: 10 }).faultCounts]).toEqual([["skew", 10]]);
-  });
+test("a rate applies in every run, and immune nodes are spared", () => {
+  const faults = { rates: { skew: 1, crash: 0.5 }, immuneNodes: ["n1"] };
+  expect([...fuzzCluster({ ...correct, faults }, { runs: 10 }).faultCounts]).toEqual([["skew", 10]]);
+});
+
+test("a description can be a chapter's scenario", () => {
+  const scenario = toScenario("00/store", forgetful as ClusterSpec);
+  const seeds = Array.from({ length: 300 }, (_, seed) => seed);
+  expect(seeds.some((seed) => run(scenario, undefined, { seed }).failure)).toBe(true);
 });
 
 test("driveCluster refuses a fault that the description excludes", () => {

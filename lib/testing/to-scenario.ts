@@ -1,5 +1,6 @@
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, FaultAim, Scenario, ScenarioContext } from "#lib/nemesis";
+import type { Random } from "#lib/random";
 import { type Anomaly, copyAndFreeze, MisuseError, type NodeId, type Simulation } from "#lib/sim";
 import { ChainMonitor } from "./chain-monitor.ts";
 import {
@@ -23,7 +24,7 @@ export interface SpecAnomalies {
 }
 
 /**
- * Turns a description into a scenario, for a chapter's suite or for `#lib/nemesis`. A seed gives the same run as in `fuzzCluster`.
+ * Turns a description into a scenario, for a chapter's suite or for `#lib/nemesis`. Unlike `fuzzCluster`, it never stretches time.
  *
  * @param name The chapter number and a name, such as "05/move".
  * @throws `MisuseError` if the description is malformed or checks nothing.
@@ -36,7 +37,12 @@ export function toScenario<Impl = undefined>(
   anomalies: SpecAnomalies = {},
 ): Scenario<Impl> {
   checkKeys(anomalies, "the anomalies", ["model", "eventually"]);
-  return buildScenario(name, resolveSpec(spec), anomalies);
+  const resolved = resolveSpec(spec);
+  if (resolved.situations.length > 0)
+    throw new MisuseError(
+      "A scenario is judged one run at a time, so it can't check sometimes. Remove that invariant.",
+    );
+  return buildScenario(name, resolved, { anomalies });
 }
 
 /** Each run picks one of these as its clients' longest pause, in ms. Short pauses cause races, and long ones let timers fire. */
@@ -44,28 +50,40 @@ const thinkTimesMs = [20, 60, 300];
 /** Each run picks one of these shares of `maxOperations`. Short runs shrink better, and long ones reach deeper. */
 const workloadShares = [0.2, 0.5, 1];
 
+/** What distinguishes the scenarios of one description. */
+export interface ScenarioVariation {
+  readonly anomalies?: SpecAnomalies;
+  /** The time that the cluster has to settle once the faults and the workload have ended, in ms. */
+  readonly settleMs?: number;
+  /** `"bursts"` spreads the workload over a long fault phase, and `"rush"` gives every run all its operations, with short pauses. */
+  readonly pace?: "bursts" | "rush" | undefined;
+}
+
 /** Does the work of {@link toScenario}, for a description that has been validated. */
 export function buildScenario(
   name: string,
   spec: ResolvedSpec,
-  anomalies: SpecAnomalies = {},
+  variation: ScenarioVariation,
 ): Scenario<unknown> {
   const { faults, tuning, faultsMs, maxOperations, timeoutMs } = spec;
-  const healMs = settleMs + (maxOperations + 1) * (Math.max(...thinkTimesMs) + timeoutMs);
-  const build = (context: ScenarioContext) => buildCluster(spec, context, anomalies, faultsMs + healMs);
+  const healMs =
+    (variation.settleMs ?? settleMs) +
+    (variation.pace === "bursts" ? Math.ceil(faultsMs / 10) : 0) +
+    (maxOperations + 1) * (Math.max(...thinkTimesMs) + timeoutMs);
+  const build = (context: ScenarioContext) => buildCluster(spec, context, variation, faultsMs + healMs);
   return { name, faults, tuning, faultsMs, healMs, build };
 }
 
 function buildCluster(
   spec: ResolvedSpec,
   context: ScenarioContext,
-  anomalies: SpecAnomalies,
+  { anomalies = {}, pace }: ScenarioVariation,
   endMs: number,
 ): Cluster<unknown> {
   const { ids, nodes, model, immuneNodes } = spec;
   const history = new History<unknown, unknown>();
-  const clients = new Map(spec.clients.map((id) => [id, createClient(id, spec, context, history)]));
-  const chains = new ChainMonitor();
+  const clients = new Map(spec.clients.map((id) => [id, createClient(id, spec, context, history, pace)]));
+  const chains = new ChainMonitor(spec.tuning.timeScale);
   const invariants = [chains, ...createInvariants(spec)];
   if (model) invariants.push(createModelInvariant(model, history, anomalies.model));
   const aim = spec.aim?.(context.random("the aim")) as FaultAim | undefined;
@@ -107,22 +125,27 @@ function createClient(
   spec: ResolvedSpec,
   context: ScenarioContext,
   history: History<unknown, unknown>,
+  pace: ScenarioVariation["pace"],
 ) {
-  const { clients, maxOperations, timeoutMs } = spec;
+  const { clients, maxOperations, timeoutMs, faultsMs } = spec;
   // All clients of a run draw the same values from this stream.
-  const pace = context.random("the pace");
-  const operationCount = Math.ceil(maxOperations * pace.pick(workloadShares));
+  const shared = context.random("the pace");
+  const operationCount = Math.ceil(maxOperations * (pace === "rush" ? 1 : shared.pick(workloadShares)));
+  const thinkMs = shared.pick(pace === "rush" ? thinkTimesMs.slice(0, 1) : thinkTimesMs);
+  const startTimesMs = pace === "bursts" ? drawBursts(shared, operationCount, faultsMs) : undefined;
   // The leading digits of a value tell which client wrote it.
   const firstValue = Number(`${clients.indexOf(node) + 1}e${String(maxOperations).length}`);
   return new SequentialClient<unknown, unknown, unknown>({
     process: node,
     history,
     random: context.random(node),
-    thinkMs: pace.pick(thinkTimesMs),
+    thinkMs,
+    ...(startTimesMs && { getStartMs: (index: number) => startTimesMs[index] ?? 0 }),
     timeoutMs,
     shouldIssue: (index) => context.shouldIssue(node, index),
-    next(index, random) {
-      if (index >= operationCount) return undefined;
+    next(index, random, nowMs) {
+      // A client whose requests all time out would make a long run several times longer, and all of that without faults.
+      if (index >= operationCount || (startTimesMs && nowMs > 1.5 * faultsMs)) return undefined;
       const input = spec.workload?.({ random, unique: firstValue + index, node, index });
       if (input === undefined)
         rejectValue(input, "the result of workload", 'an input, as in () => ({ type: "read" })');
@@ -134,4 +157,15 @@ function createClient(
       return answer?.id === id ? answer : undefined;
     },
   });
+}
+
+/**
+ * Returns the time at which each operation is due, from the start until just after the faults. Long random pauses would keep
+ * operations from ever overlapping, so all clients use the same times, and about half of the operations follow another at once.
+ */
+function drawBursts(random: Random, count: number, faultsMs: number): number[] {
+  const timesMs: number[] = [];
+  for (let i = 0; i < count; i++)
+    timesMs.push(random.chance(0.5) ? (timesMs.at(-1) ?? 0) : random.int(Math.ceil(1.1 * faultsMs)));
+  return timesMs.sort((a, b) => a - b);
 }

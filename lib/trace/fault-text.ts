@@ -1,4 +1,4 @@
-import { type InjectedFault, isSkip, windowMs } from "#lib/nemesis";
+import { type InjectedFault, isSkip } from "#lib/nemesis";
 import type { DiskWrite } from "#lib/sim";
 import { joinWords } from "#lib/text";
 import type { Trace, TraceRow } from "./trace.ts";
@@ -199,10 +199,10 @@ function describePartition(
   group: readonly InjectedFault[],
 ): FaultDescription {
   const counts = group.map(({ count }) => count);
-  const [first] = counts.flatMap((count) => index.findFault(kind, count * windowMs, "") ?? []);
+  const [first] = counts.flatMap((count) => index.findFault(kind, count * index.windowMs, "") ?? []);
   const who = first?.detail?.summary ?? "some nodes are partitioned";
-  const fromMs = Math.min(...counts) * windowMs;
-  const toMs = (Math.max(...counts) + 1) * windowMs;
+  const fromMs = Math.min(...counts) * index.windowMs;
+  const toMs = (Math.max(...counts) + 1) * index.windowMs;
   return {
     text: `${who} ${index.formatSpan(fromMs, toMs)}`,
     row: first?.number ?? index.length,
@@ -216,12 +216,12 @@ const timedKinds: ReadonlySet<string> = new Set(["stop", "cut"]);
 /** Describes a fault that affects one node, such as a pause or clock skew, by quoting the nemesis's summary. */
 function describeNodeFault(index: TraceIndex, { kind, entity, count }: InjectedFault): FaultDescription {
   const isFromStart = kind === "skew" || kind === "drift";
-  const atMs = isFromStart ? 0 : timedKinds.has(kind) ? count : count * windowMs;
+  const atMs = isFromStart ? 0 : timedKinds.has(kind) ? count : count * index.windowMs;
   const note = index.findFault(kind, atMs, kind === "cut" ? "" : entity);
   const when = isFromStart
     ? ""
     : kind === "slow"
-      ? ` ${index.formatSpan(atMs, atMs + windowMs)}`
+      ? ` ${index.formatSpan(atMs, atMs + index.windowMs)}`
       : `, at ${atMs} ms`;
   return {
     text: (note?.detail?.summary ?? `${entity} has a fault`) + when,

@@ -1,10 +1,12 @@
-import type { InjectedFault } from "#lib/nemesis";
+import { type InjectedFault, windowMs } from "#lib/nemesis";
 import type { Trace, TraceRow } from "./trace.ts";
 
 /** An index over a trace, built in one pass, for finding the rows that an injected fault refers to. */
 export class TraceIndex {
   /** The number of rows. It also serves as a position after the last row. */
   readonly length: number;
+  /** The length of the run's fault windows, in ms. */
+  readonly windowMs: number;
   /** The time at which fault injection stopped, or undefined if the run ended first. */
   readonly #healMs: number | undefined;
   readonly #endMs: number;
@@ -18,6 +20,7 @@ export class TraceIndex {
 
   constructor(trace: Trace) {
     this.length = trace.length;
+    this.windowMs = trace.windowMs ?? windowMs;
     let endMs = 0;
     for (const row of trace.rows()) {
       this.#addRow(row);

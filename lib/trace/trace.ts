@@ -110,6 +110,8 @@ export class Trace implements Recorder {
   readonly rowsWithoutEffects = new Set<number>();
   /** The replay string of the run, if it is a scenario's. */
   declare replay?: string;
+  /** The length of the run's fault windows in ms, if a scenario has stretched them. */
+  declare windowMs?: number;
   /** The replay string with which the run can be taken over, if it can be. */
   declare takeover?: string;
   /** The row of a message that a test rejected as soon as it was sent, if one was. */

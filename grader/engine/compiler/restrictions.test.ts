@@ -99,7 +99,7 @@ test.each([
   expect(listViolations(text)[0]).toContain(message);
 });
 
-test.each(['import { linearizable } from "#lib/check";', 'import { searchCluster } from "#lib/testing";'])(
+test.each(['import { linearizable } from "#lib/check";', 'import { fuzzCluster } from "#lib/testing";'])(
   "a chapter in which you write a checker can't import the library's: %s",
   (text) => {
     const find = (slug: string) =>

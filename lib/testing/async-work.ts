@@ -1,0 +1,62 @@
+/*
+ * A simulation is one synchronous call, so work that a handler leaves to the real event loop would run only after the test has
+ * passed. Nothing in the language can intercept an `await`, but Node's hooks can. They are looked up at run time, so that this
+ * module still loads in a browser, where the check is skipped.
+ */
+import { getRunningNode, reportMisuse, UnsimulatedError } from "#lib/sim";
+
+/** The key of a property that the nodes from `loadNodes` have. */
+export const asyncNodeMark: unique symbol = Symbol("an asynchronous node");
+
+/** The parts of `node:v8` and `node:async_hooks` that are used here. */
+interface NodeHooks {
+  readonly promiseHooks: { onInit(hook: (promise: object, parent?: object) => void): () => void };
+  createHook(hooks: { init(id: number, type: string): void }): { enable(): void; disable(): void };
+}
+
+/** What a handler did, by the prefix of the type of Node's asynchronous resource. Synchronous calls create some others. */
+const deedsByResource = Object.entries({
+  TickObject: "called process.nextTick, perhaps through a stream",
+  Microtask: "queued a microtask",
+  Timeout: "set a real timer",
+  Immediate: "set a real timer",
+  FSREQ: "used a real file",
+  TCP: "opened a real socket",
+  UDP: "opened a real socket",
+  GETADDRINFO: "looked up a real host",
+  PROCESS: "started a process",
+  WORKER: "started a thread",
+});
+
+function report(deed: string): void {
+  const node = getRunningNode();
+  if (node === undefined) return;
+  reportMisuse(
+    `${node} ${deed}, and the simulator would never run the rest: finish the work in the handler, or continue it with ctx.setTimer`,
+    UnsimulatedError,
+  );
+}
+
+/** Calls `body`. Meanwhile, a handler that leaves work to the real event loop fails its run. */
+export function rejectAsyncWork<T>(body: () => T): T {
+  const host: { getBuiltinModule?(name: string): NodeHooks } | undefined = Reflect.get(globalThis, "process");
+  if (!host?.getBuiltinModule) return body();
+  // A promise without a parent has nothing waiting for it. Those of an asynchronous node belong to another realm.
+  const stopPromiseHook = host.getBuiltinModule("node:v8").promiseHooks.onInit((promise, parent) => {
+    if (parent && promise instanceof Promise) report("used await or then");
+  });
+  const resourceHook = host.getBuiltinModule("node:async_hooks").createHook({
+    init(_, type) {
+      if (type === "PROMISE") return;
+      const [, deed] = deedsByResource.find(([prefix]) => type.startsWith(prefix)) ?? [];
+      if (deed) report(deed);
+    },
+  });
+  resourceHook.enable();
+  try {
+    return body();
+  } finally {
+    resourceHook.disable();
+    stopPromiseHook();
+  }
+}

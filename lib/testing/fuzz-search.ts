@@ -1,0 +1,130 @@
+import type { Operation } from "#lib/history";
+import { type FaultAim, type FaultKind, type RunResult, run, type Scenario } from "#lib/nemesis";
+import { type Invariant, MisuseError, type NodeId, simulatorAnomalies } from "#lib/sim";
+import { SearchCoverage } from "./coverage.ts";
+import type { ResolvedSpec } from "./resolve-spec.ts";
+import { TimerUsage } from "./timer-usage.ts";
+import { buildOwnScenario, type RunTiming } from "./timing.ts";
+import { assumedTimeoutMs, type TimingGroup, TimingSchedule } from "./timing-schedule.ts";
+
+/** A cluster counts as stuck once this many of its longest timeouts have passed. */
+const patienceInTimeouts = 20;
+
+/** Makes the runs of `fuzzCluster`, one at a time, and keeps their statistics. */
+export class FuzzSearch {
+  readonly spec: ResolvedSpec;
+  readonly coverage: SearchCoverage;
+  readonly timers = new TimerUsage();
+  readonly schedule: TimingSchedule;
+  runs = 0;
+  eventCount = 0;
+  /** The number of operations that completed or, without a workload, of messages that were delivered. */
+  completed = 0;
+  /** The number of operations that were issued. */
+  issuedCount = 0;
+  /** The number of operations that completed, and were issued while one that also completed was in progress. */
+  overlapCount = 0;
+  /** The number of runs whose history was too hard to check. */
+  undecidedCount = 0;
+  /** Whether the description's `aim` has ever chosen a fault. */
+  hasAimed = false;
+  readonly faultCounts = new Map<FaultKind, number>();
+  /** The clients that have never had a reply. */
+  readonly unservedClients: Set<NodeId>;
+  #patienceSeconds = 0;
+
+  constructor(spec: ResolvedSpec) {
+    this.spec = spec;
+    this.coverage = new SearchCoverage(spec);
+    this.schedule = new TimingSchedule(spec, this.timers);
+    this.unservedClients = new Set(spec.clients);
+  }
+
+  /** Makes the next run. `group` includes it. */
+  runNext(seed: number): { result: RunResult; timing: RunTiming; group: TimingGroup } {
+    const group = this.schedule.next();
+    let timing = { scale: group.scale, isRushed: group.isRushed, patienceSeconds: this.#patienceSeconds };
+    let result = run(this.#buildObservedScenario(timing), undefined, { seed });
+    if (this.isOnlySlow(result, timing)) {
+      timing = this.addPatience(timing);
+      this.#patienceSeconds = timing.patienceSeconds;
+      result = run(this.#buildObservedScenario(timing), undefined, { seed });
+    }
+    this.#record(result, group);
+    return { result, timing, group };
+  }
+
+  /** Returns a timing that waits long enough for the nodes' timeouts. It isn't the default, as it makes a stuck run expensive. */
+  addPatience(timing: RunTiming): RunTiming {
+    const timeoutMs = Math.max(assumedTimeoutMs, this.timers.maxDelayMs);
+    return { ...timing, patienceSeconds: Math.ceil(timeoutMs / 1000) * patienceInTimeouts };
+  }
+
+  /** Returns whether a run failed only because it didn't wait long enough for `eventually`. */
+  isOnlySlow(result: RunResult, timing: RunTiming): boolean {
+    if (result.failure?.kind !== "eventually") return false;
+    const { failure } = run(buildOwnScenario(this.spec, this.addPatience(timing)), undefined, result);
+    // A cluster that is stuck but busy may reach the limit on events first.
+    return failure?.kind !== "eventually" && failure?.kind !== "flood";
+  }
+
+  #buildObservedScenario(timing: RunTiming): Scenario<unknown> {
+    const scenario = buildOwnScenario(this.coverage.spec, timing);
+    const observer: Invariant = {
+      anomaly: simulatorAnomalies.misuse,
+      onEvent: (event, sim) => {
+        const node = event.kind === "timer" && !event.inApp ? sim.node(event.node) : undefined;
+        if (node && !node.onTimer)
+          throw new MisuseError(
+            `${event.node} set a timer, but has no method onTimer to handle it. Add one, or check its spelling.`,
+          );
+        this.timers.observe(event);
+        return undefined;
+      },
+    };
+    const onClockRead = () => {
+      this.timers.hasReadClock = true;
+    };
+    return {
+      ...scenario,
+      build: (context) => {
+        const cluster = scenario.build(context);
+        const aim = cluster.aim && this.#observeAim(cluster.aim);
+        return { ...cluster, aim, onClockRead, invariants: [observer, ...(cluster.invariants ?? [])] };
+      },
+    };
+  }
+
+  #observeAim(aim: FaultAim): FaultAim {
+    return (send) => {
+      const fault = aim(send);
+      this.hasAimed ||= fault !== undefined;
+      return fault;
+    };
+  }
+
+  #record({ eventCount, completed, faultCounts, history, failure }: RunResult, group: TimingGroup): void {
+    for (const totals of [this, group]) {
+      totals.runs++;
+      totals.eventCount += eventCount;
+      totals.completed += completed;
+    }
+    group.maxRunEvents = Math.max(group.maxRunEvents, eventCount);
+    for (const [kind, count] of faultCounts)
+      this.faultCounts.set(kind, (this.faultCounts.get(kind) ?? 0) + count);
+    if (failure?.kind === "undecided") this.undecidedCount++;
+    else if (!failure) this.#recordHistory(history?.operations ?? []);
+  }
+
+  #recordHistory(operations: readonly Operation<unknown, unknown>[]): void {
+    this.coverage.addHistory(operations);
+    this.issuedCount += operations.length;
+    let lastReturn = -1;
+    for (const { process, outcome, invokedAt, returnedAt = -1 } of operations) {
+      if (outcome !== "ok") continue;
+      this.unservedClients.delete(process);
+      if (invokedAt < lastReturn) this.overlapCount++;
+      lastReturn = Math.max(lastReturn, returnedAt);
+    }
+  }
+}

@@ -1,0 +1,159 @@
+/* Judges a search that found no failure: whether it could have found one, and what it did and didn't exercise. */
+
+import type { FaultKind } from "#lib/nemesis";
+import { formatNumber, joinWords, pluralize } from "#lib/text";
+import type { FuzzSearch } from "./fuzz-search.ts";
+import { canStretch, getFaultsMs, getReachMs, scaleStep } from "./timing.ts";
+import { assumedTimeoutMs } from "./timing-schedule.ts";
+
+/** What a test that passed has exercised. */
+export interface FuzzSummary {
+  /** The number of runs. */
+  readonly runs: number;
+  /** The number of events in those runs. */
+  readonly eventCount: number;
+  /** The number of operations that completed or, without a workload, of messages that were delivered. */
+  readonly completed: number;
+  /** The number of times that each kind of fault occurred. */
+  readonly faultCounts: ReadonlyMap<FaultKind, number>;
+  /** What the test didn't exercise, although that may be as it should be, such as a timer that never fired. */
+  readonly gaps: readonly string[];
+  /** The summary as it was printed. */
+  readonly text: string;
+}
+
+/** In fewer runs than this, a fault may be absent by chance. */
+const minRunsForFaults = 20;
+/** A promise of Paxos that isn't synced, or a ballot that is reused after a crash, shows in one of some hundreds of rushed runs. */
+const thoroughRuns = 5000;
+/** The faults that can keep a node from hearing anything for as long as they last. */
+const outageKinds: readonly FaultKind[] = ["partition", "one-way", "partial", "pause", "crash"];
+
+/** Says why finding no failure proves nothing, or returns undefined if it does mean something. */
+export function findWeakness(search: FuzzSearch): string | undefined {
+  const { spec, coverage, schedule, runs, completed, faultCounts } = search;
+  if (!spec.workload && completed === 0)
+    return "No message was delivered. Add a workload, or have a node send something in onStart.";
+  const timeoutMs = spec.timeoutMs * (spec.hasFixedTimeout ? 1 : schedule.longest.scale);
+  const weakness = coverage.findWeakness(`within timeoutMs (${formatDuration(timeoutMs)})`);
+  if (weakness) return weakness;
+  // A slow cluster completes nothing in the unstretched runs, so one timing that suits it is enough.
+  if (spec.workload && schedule.groups.every((group) => group.completed < Math.max(1, group.runs / 2)))
+    return `Most runs completed no operation: the total is ${completed} in ${runs} runs. Raise timeoutMs, or make the faults milder.`;
+  if (runs >= minRunsForFaults && spec.aim && !search.hasAimed)
+    return "The aim never chose a fault. Check the types of the messages that it looks for, or remove it.";
+  if (runs >= minRunsForFaults && spec.faults.length > 0 && faultCounts.size === 0)
+    return "No fault occurred. List kinds that can affect these nodes, or say that there are none, with faults: [].";
+  return findUnreachedTimeout(search);
+}
+
+/** Finds a timeout that the listed faults ought to trigger, but that none of them lasted long enough for. */
+function findUnreachedTimeout(search: FuzzSearch): string | undefined {
+  const { spec, timers, schedule } = search;
+  if (!spec.faults.some((kind) => outageKinds.includes(kind))) return undefined;
+  const faultsMs = getFaultsMs(spec, schedule.longest.scale);
+  const timer = timers.listUnfired().find(({ maxPostponedMs }) => maxPostponedMs >= faultsMs);
+  if (!timer) return undefined;
+  return (
+    `${timer.label} waits for up to ${formatDuration(timer.maxPostponedMs)} and never fired, ` +
+    `because the faults lasted for only ${formatDuration(faultsMs)}. ${adviseOnLongerFaults(search)}`
+  );
+}
+
+function adviseOnLongerFaults({ spec, schedule, runs }: FuzzSearch): string {
+  if (!canStretch(spec, schedule.longest.scale * scaleStep)) {
+    const fixed = [
+      spec.hasFixedDuration && "faults.durationMs",
+      spec.tuning.partitionMs && "faults.partitionMs",
+    ];
+    return `Remove ${joinWords(fixed.filter((name) => typeof name === "string"))}, so that the faults can stretch.`;
+  }
+  if (runs < minRunsForFaults) return "Allow more runs.";
+  return "Longer runs would take too long, so give the nodes shorter timeouts in this test, or less frequent ticks.";
+}
+
+/** Summarizes a search that has passed. */
+export function summarize(search: FuzzSearch): FuzzSummary {
+  const { spec, runs, eventCount, completed, faultCounts, schedule } = search;
+  const work = spec.workload
+    ? `${formatNumber(completed)} of ${pluralize(search.issuedCount, "operation")} completed, ` +
+      `and ${formatNumber(search.overlapCount)} overlapped an earlier one.`
+    : `${pluralize(completed, "message was", "messages were")} delivered.`;
+  const counts = [...new Set([...spec.faults, ...faultCounts.keys()])].map(
+    (kind) => `${kind} ${formatNumber(faultCounts.get(kind) ?? 0)}`,
+  );
+  const { scale, runs: longRuns } = schedule.longest;
+  const gaps = listGaps(search);
+  const lines = [
+    `Passed ${pluralize(runs, "run")}. ${work}`,
+    `Faults: ${counts.join(", ") || "none"}.`,
+    ...(scale > 1
+      ? [
+          `Time was stretched up to ${formatNumber(scale)} times, for timeouts of ${formatDuration(getReachMs(scale))}, in ${pluralize(longRuns, "run")}.`,
+        ]
+      : []),
+    ...describeRushedRuns(search),
+    ...[...search.coverage.reached].map(([name, count]) => `Reached in ${pluralize(count, "run")}: ${name}.`),
+    ...(gaps.length > 0 ? ["Not exercised:", ...gaps.map((gap) => `  - ${gap}`)] : []),
+  ];
+  return { runs, eventCount, completed, faultCounts, gaps, text: lines.map(wrapLine).join("\n") };
+}
+
+/** Breaks a line at 96 columns, but never between a word and its count. */
+function wrapLine(line: string): string {
+  const indent = line.startsWith("  - ") ? "    " : "  ";
+  const rows: string[] = [];
+  for (const word of line.split(/(?<=\S) (?!\d)/)) {
+    const last = rows.at(-1);
+    if (last !== undefined && last.length + word.length < 96) rows[rows.length - 1] = `${last} ${word}`;
+    else rows.push(last === undefined ? word : indent + word);
+  }
+  return rows.join("\n");
+}
+
+function describeRushedRuns({ schedule, runs }: FuzzSearch): string[] {
+  const rushed = schedule.groups.find(({ isRushed }) => isRushed);
+  if (!rushed || runs >= thoroughRuns) return [];
+  const count = pluralize(rushed.runs, "run");
+  return [
+    `Only ${count} mixed races with quick restarts. For rare bugs of that kind, try { runs: ${thoroughRuns} }.`,
+  ];
+}
+
+function listGaps(search: FuzzSearch): string[] {
+  const { spec, timers, schedule, unservedClients, undecidedCount } = search;
+  const reachMs = Math.max(getReachMs(schedule.longest.scale), spec.tuning.partitionMs ?? 0);
+  const gaps = timers.listUnfired().map(({ label, maxSetMs }) => {
+    const advice =
+      maxSetMs > reachMs ? adviseOnLongerFaults(search) : "Add or aim faults that hold up what it waits for.";
+    return `${label} never fired after ${formatDuration(maxSetMs)}. ${advice}`;
+  });
+  if (timers.isTimeUsed && reachMs < assumedTimeoutMs)
+    gaps.push(
+      `The faults suit timeouts of up to ${formatDuration(reachMs)}. Do yours take longer? ${adviseOnLongerFaults(search)}`,
+    );
+  if (unservedClients.size > 0)
+    gaps.push(
+      `No operation completed on ${joinWords([...unservedClients])}. If none should, list the other nodes in clients.`,
+    );
+  if (spec.model && search.overlapCount === 0)
+    gaps.push(
+      spec.clients.length === 1
+        ? "No two operations overlapped, so no race between them was tried. Add a second node to clients."
+        : "No two operations overlapped, so no race between them was tried. If nodes answer at once, put the network before them.",
+    );
+  if (undecidedCount > 0)
+    gaps.push(
+      `${pluralize(undecidedCount, "history was", "histories were")} too hard to check. ${undecidedAdvice}`,
+    );
+  return [...gaps, ...search.coverage.listGaps()];
+}
+
+/** The advice for a history that was too hard to check. */
+export const undecidedAdvice = "Lower maxOperations, or give the model a partitionKey.";
+
+function formatDuration(ms: number): string {
+  return ms < 10_000
+    ? `${formatNumber(Math.round(ms))} ms`
+    : `${formatNumber(Math.floor(ms / 1000))} seconds`;
+}

@@ -1,0 +1,81 @@
+import type { ResolvedSpec } from "./resolve-spec.ts";
+import type { TimerUsage } from "./timer-usage.ts";
+import { canRush, canStretch, getReachMs, scaleStep } from "./timing.ts";
+
+/** The runs that a search has made with one timing. */
+export interface TimingGroup {
+  readonly scale: number;
+  readonly isRushed: boolean;
+  runs: number;
+  eventCount: number;
+  /** The number of events in the longest run. */
+  maxRunEvents: number;
+  /** The number of operations that completed. */
+  completed: number;
+}
+
+/** A node may count ticks or compare clock readings, which no timer reveals. So timeouts up to this length are always tried. */
+export const assumedTimeoutMs = 60_000;
+/** This reaches timeouts of two days. It also ends the climb if a node's delays grow with the length of the run. */
+const maxScale = scaleStep ** 8;
+/** A scale isn't tried if its runs would have more events than this, since the simulator stops a run at a million. */
+const maxRunEvents = 400_000;
+/** A stretched group waits while it has had more events than this for each run of the whole search, times its weight. */
+const eventsPerRun = 500;
+/** However long its runs are, a stretched group gets this share of them. */
+const minShare = 0.02;
+
+/** Chooses the timing of each run of a search, from what the earlier runs have shown about the nodes. */
+export class TimingSchedule {
+  readonly groups: TimingGroup[] = [createGroup(1)];
+  readonly #spec: ResolvedSpec;
+  readonly #timers: TimerUsage;
+
+  constructor(spec: ResolvedSpec, timers: TimerUsage) {
+    this.#spec = spec;
+    this.#timers = timers;
+    if (canRush(spec)) this.groups.unshift({ ...createGroup(1), isRushed: true });
+  }
+
+  /** The group with the longest faults. */
+  get longest(): TimingGroup {
+    return this.groups.at(-1) as TimingGroup;
+  }
+
+  /** Returns the group of the next run, to which the caller must add that run. */
+  next(): TimingGroup {
+    if (this.#shouldClimb()) this.groups.push(createGroup(this.longest.scale * scaleStep));
+    const runs = this.groups.reduce((sum, group) => sum + group.runs, 0);
+    const candidates = this.groups
+      .map((group) => ({ group, weight: this.#weigh(group) }))
+      .filter(
+        ({ group, weight }) =>
+          group.scale === 1 ||
+          group.runs <= runs * minShare ||
+          group.eventCount <= runs * eventsPerRun * weight,
+      )
+      .map(({ group, weight }) => ({ group, turn: group.runs / weight }));
+    // Of two groups whose turn it is, the later one goes first, so that the first run is an ordinary one.
+    return candidates.reduce((best, each) => (each.turn <= best.turn ? each : best)).group;
+  }
+
+  #shouldClimb(): boolean {
+    const { scale, runs, maxRunEvents: eventCount } = this.longest;
+    const next = scale * scaleStep;
+    const isNeeded =
+      this.#timers.isTimeUsed && getReachMs(scale) < Math.max(assumedTimeoutMs, this.#timers.maxDelayMs);
+    const isAffordable = runs > 0 && eventCount * scaleStep <= maxRunEvents && next <= maxScale;
+    return isNeeded && isAffordable && canStretch(this.#spec, next);
+  }
+
+  /** Most runs go to the unstretched faults, which find races, and to the scales that just outlast some timer. */
+  #weigh({ scale, isRushed }: TimingGroup): number {
+    if (scale === 1) return isRushed ? 3 : 4;
+    const fits = (ms: number) => ms > getReachMs(scale / scaleStep) && ms <= getReachMs(scale);
+    return this.#timers.records.some(({ maxSetMs }) => fits(maxSetMs)) ? 4 : 1;
+  }
+}
+
+function createGroup(scale: number): TimingGroup {
+  return { scale, isRushed: false, runs: 0, eventCount: 0, maxRunEvents: 0, completed: 0 };
+}

@@ -1,0 +1,97 @@
+/*
+ * A fault shows a bug in a timeout only if it outlasts that timeout, so the fuzzer runs one description under several timings.
+ * The name of a run's scenario includes its timing, which lets a replay string work without the search that chose it.
+ */
+import { type FaultKind, type Scenario, windowMs } from "#lib/nemesis";
+import { hashString } from "#lib/random";
+import { settleMs } from "./checks.ts";
+import type { ResolvedSpec } from "./resolve-spec.ts";
+import { buildScenario } from "./to-scenario.ts";
+
+/** The way in which a run uses time. */
+export interface RunTiming {
+  /** The factor by which the faults and the workload are stretched. It is a power of {@link scaleStep}. */
+  readonly scale: number;
+  /** Whether operations crowd together, and nodes restart so quickly that they get the messages of their previous incarnation. */
+  readonly isRushed: boolean;
+  /** The time that a slow cluster has to settle, in seconds, or 0 for the usual time. */
+  readonly patienceSeconds: number;
+}
+
+/** The ratio between one scale and the next. */
+export const scaleStep = 5;
+const unstretchedFaultsMs = 2000;
+/** The faults of a rushed run. The others would mostly keep operations from racing. */
+const rushedKinds: readonly FaultKind[] = ["delay", "reorder", "duplication", "crash"];
+
+/** Returns the longest timeout that a good share of the faults outlast at a scale, in ms. */
+export function getReachMs(scale: number): number {
+  return 2 * windowMs * scale;
+}
+
+/** Returns whether the faults can be stretched this far, without changing a duration that the description sets. */
+export function canStretch({ hasFixedDuration, faultsMs, tuning }: ResolvedSpec, scale: number): boolean {
+  if (hasFixedDuration && unstretchedFaultsMs * scale > faultsMs) return false;
+  return tuning.partitionMs === undefined || Math.ceil(tuning.partitionMs / windowMs) % scale === 0;
+}
+
+/** Returns whether the description leaves the frequency and the length of its crashes to us. */
+export function canRush({ faults, tuning }: ResolvedSpec): boolean {
+  return faults.includes("crash") && tuning.rates?.crash === undefined && tuning.maxDownMs === undefined;
+}
+
+/** Returns the length of the fault phase at a scale, in ms. */
+export function getFaultsMs({ hasFixedDuration, faultsMs }: ResolvedSpec, scale: number): number {
+  return hasFixedDuration ? faultsMs : faultsMs * scale;
+}
+
+/** Builds the scenario of a reader's own test. Its name changes with everything that gives a replay string its meaning. */
+export function buildOwnScenario(spec: ResolvedSpec, timing: RunTiming): Scenario<unknown> {
+  const { scale, isRushed, patienceSeconds } = timing;
+  const timed = isRushed ? rush(spec) : stretch(spec, scale);
+  return buildScenario(nameScenario(spec, timing), timed, {
+    settleMs: Math.max(settleMs * scale, patienceSeconds * 1000),
+    pace: isRushed ? "rush" : timed.faultsMs > unstretchedFaultsMs ? "bursts" : undefined,
+  });
+}
+
+/** Returns the timing in the name of a scenario, or undefined if the name belongs to another description. */
+export function parseTiming(spec: ResolvedSpec, name: string): RunTiming | undefined {
+  const timing = {
+    scale: Number(/-x([1-9]\d*)\b/.exec(name.replace(/^00\/own-\w+/, ""))?.[1] ?? 1),
+    isRushed: name.includes("-rushed"),
+    patienceSeconds: Number(/-wait(\d+)$/.exec(name)?.[1] ?? 0),
+  };
+  return nameScenario(spec, timing) === name ? timing : undefined;
+}
+
+function nameScenario(spec: ResolvedSpec, { scale, isRushed, patienceSeconds }: RunTiming): string {
+  const { ids, clients, maxOperations, timeoutMs, faults, immuneNodes, faultsMs, tuning } = spec;
+  const limits = [maxOperations, timeoutMs, spec.hasFixedTimeout, faultsMs, spec.hasFixedDuration];
+  const hash = hashString(JSON.stringify([ids, clients, limits, faults, immuneNodes, tuning]), 0);
+  const parts = [
+    scale > 1 && `x${scale}`,
+    isRushed && "rushed",
+    patienceSeconds > 0 && `wait${patienceSeconds}`,
+  ];
+  return [`00/own-${(hash >>> 12).toString(36)}`, ...parts.filter(Boolean)].join("-");
+}
+
+function stretch(spec: ResolvedSpec, scale: number): ResolvedSpec {
+  return {
+    ...spec,
+    faultsMs: getFaultsMs(spec, scale),
+    timeoutMs: spec.hasFixedTimeout ? spec.timeoutMs : spec.timeoutMs * scale,
+    tuning: { ...spec.tuning, timeScale: scale },
+  };
+}
+
+function rush(spec: ResolvedSpec): ResolvedSpec {
+  const { tuning } = spec;
+  const rates = { crash: 0.06, delay: 0.2, ...tuning.rates };
+  return {
+    ...spec,
+    faults: spec.faults.filter((kind) => rushedKinds.includes(kind) || tuning.rates?.[kind] !== undefined),
+    tuning: { maxDownMs: 2, maxDelayMs: 60, completesHandlers: true, ...tuning, rates },
+  };
+}
