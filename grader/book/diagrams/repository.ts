@@ -7,7 +7,7 @@ import { arrow, bar, box, type DiagramSet, label, layOut } from "./shapes.tsx";
 export const packageGroups = {
   Tools: ["cli", "authoring"],
   Teaching: ["classroom", "book"],
-  "Real systems": ["cluster", "labs"],
+  "Real systems": ["cluster", "labs", "testing"],
   Content: ["history", "quiz"],
   Runs: ["real-time", "viewer", "puzzles", "drawing"],
   Core: ["engine", "support"],

@@ -139,7 +139,7 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
     for (const name of Object.keys(manifest.dependencies))
       expect(lock.packages).toHaveProperty([`node_modules/${name}`]);
     expect(Object.keys(manifest.scripts).join(" ")).toBe(
-      "start grade hint replay path quiz lab cluster check:history reset pack unpack update",
+      "start grade hint replay path quiz lab cluster check:history build:testing reset pack unpack update",
     );
   });
 

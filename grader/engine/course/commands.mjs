@@ -77,6 +77,11 @@ export const commands = {
     summary: "Checks a history from Jepsen or your own tests for linearizability or an isolation level.",
     exitStatus: "0 the history is valid, 1 it is invalid, 2 it is undecided or malformed.",
   },
+  "build:testing": {
+    audience: "learner",
+    args: "",
+    summary: "Builds the simulator and the fuzzer as a package, to install in a project of your own.",
+  },
   reset: {
     audience: "learner",
     bundled: true,

@@ -40,6 +40,7 @@ export const graderPackages: readonly string[] = [
   "real-time",
   "quiz",
   "history",
+  "testing",
   "suites",
   "labs",
   "cluster",

@@ -1,0 +1,105 @@
+/* A new realm has only the globals of the language. This adds Node's, and puts time and randomness under the simulator's control. */
+
+import type { RealmRequire } from "./built-in-modules.ts";
+import { epochMs } from "./epoch.ts";
+import type { Realm, RealmCallback } from "./realm.ts";
+import { createRefusal } from "./refuse.ts";
+import type { NodeTimers } from "./timers.ts";
+
+/** These only compute. The binary types are among them, so that a `Buffer` is an instance of the realm's `Uint8Array`. */
+const sharedGlobals = [
+  ...[
+    "Buffer",
+    "ArrayBuffer",
+    "DataView",
+    "Uint8Array",
+    "Uint8ClampedArray",
+    "Uint16Array",
+    "Uint32Array",
+    "Int8Array",
+  ],
+  ...["Int16Array", "Int32Array", "Float32Array", "Float64Array", "BigInt64Array", "BigUint64Array"],
+  ...["URL", "URLSearchParams", "TextEncoder", "TextDecoder", "atob", "btoa"],
+  ...["AbortController", "Event", "EventTarget", "CustomEvent", "DOMException"],
+];
+
+const refusedGlobals = [
+  ...["fetch", "WebSocket", "MessageChannel", "BroadcastChannel", "Request", "Response", "Blob"],
+  ...["ReadableStream", "WritableStream", "TransformStream"],
+];
+
+/** Completes the globals of a realm, before any of the node's code runs. */
+export function installGlobals(realm: Realm, timers: NodeTimers, require: RealmRequire): void {
+  const { global, ctx } = realm;
+  for (const name of sharedGlobals) Reflect.set(global, name, Reflect.get(globalThis, name));
+  for (const name of refusedGlobals) Reflect.set(global, name, createRefusal(realm, name));
+  Object.assign(global, timers.functions, {
+    global,
+    Date: createDate(realm),
+    AbortSignal: createAbortSignal(timers),
+    performance: require("node:perf_hooks").performance,
+    structuredClone: (value: unknown) => realm.copyIn(value),
+    queueMicrotask: (callback: RealmCallback) => void realm.Promise.resolve().then(() => void callback()),
+  });
+  defineLazily(global, "process", () => require("node:process"));
+  defineLazily(global, "console", () => require("node:console"));
+  defineLazily(global, "crypto", () => require("node:crypto").webcrypto);
+  global.Math.random = () => {
+    realm.countStep("drew a random number");
+    return ctx.random.next();
+  };
+  // These would finish on another thread, or when the garbage collector chooses.
+  for (const name of ["compile", "instantiate"])
+    Reflect.set(global.WebAssembly, name, createRefusal(realm, `WebAssembly.${name}`));
+  for (const name of ["wait", "waitAsync"])
+    Reflect.set(global.Atomics, name, createRefusal(realm, `Atomics.${name}`));
+  global.FinalizationRegistry.prototype.register = () => {};
+  // Node's own modules throw the errors of our realm.
+  Object.defineProperty(global.Error, Symbol.hasInstance, {
+    configurable: true,
+    value(this: ErrorConstructor, value: unknown) {
+      const hostClass = global.Error === this ? Error : undefined;
+      return (
+        Object.prototype.isPrototypeOf.call(this.prototype, value as object) ||
+        (!!hostClass && value instanceof hostClass)
+      );
+    },
+  });
+}
+
+/** A realm is created for every start of every node, so it pays to skip what few nodes use. */
+function defineLazily(object: object, name: string, create: () => unknown): void {
+  const set = (value: unknown) => {
+    Object.defineProperty(object, name, { value, writable: true, configurable: true });
+    return value;
+  };
+  Object.defineProperty(object, name, { get: () => set(create()), set, configurable: true });
+}
+
+function createDate(realm: Realm): DateConstructor {
+  const { Date: RealmDate } = realm.global;
+  const now = () => {
+    realm.countStep("read the clock");
+    return epochMs + realm.ctx.now;
+  };
+  RealmDate.now = now;
+  RealmDate.prototype.constructor = new Proxy(RealmDate, {
+    construct: (target, args, newTarget) =>
+      Reflect.construct(target, args.length > 0 ? args : [now()], newTarget),
+    apply: () => String(new RealmDate(now())),
+  });
+  return RealmDate.prototype.constructor as DateConstructor;
+}
+
+function createAbortSignal(timers: NodeTimers): typeof AbortSignal {
+  const timeout = (ms: number) => {
+    const controller = new AbortController();
+    const abort = () =>
+      controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"));
+    timers.functions.setTimeout(abort, ms);
+    return controller.signal;
+  };
+  return new Proxy(AbortSignal, {
+    get: (target, key) => (key === "timeout" ? timeout : Reflect.get(target, key)),
+  });
+}

@@ -1,0 +1,174 @@
+import { constants, createContext, Script } from "node:vm";
+import { type Context, getRunningNode, MisuseError, reportMisuse } from "#lib/sim";
+import { RejectionTracker } from "./rejections.ts";
+
+/** A function of the code under test. */
+export type RealmCallback = (...args: unknown[]) => unknown;
+
+/** Running any script drains the realm's queue of microtasks. */
+const emptyScript = new Script("");
+
+/** V8 queues a promise's handler in the realm of that function, so one of ours, such as `console.log`, needs a wrapper. */
+const patchThenScript = new Script(`(markHandled) => {
+  const original = Promise.prototype.then;
+  const wrap = (handler) => (typeof handler !== "function" || handler instanceof Function ? handler : (value) => handler(value));
+  Promise.prototype.then = function then(onFulfilled, onRejected) {
+    markHandled(this);
+    return original.call(this, wrap(onFulfilled), wrap(onRejected));
+  };
+  return Promise.prototype.then;
+}`);
+
+/** A task that does more than this is taken to be in an endless loop. Time stands still during a task, so it can't wait for that. */
+const maxStepsPerTask = 1_000_000;
+
+/**
+ * The JavaScript world of one incarnation of a node: its own globals, and its own queue of microtasks. Each event of the simulator
+ * is one task, which ends when all the work that doesn't wait for a timer or a message is done.
+ */
+export class Realm {
+  readonly ctx: Context<unknown, unknown>;
+  readonly global: typeof globalThis;
+  /** The realm's own `Promise`, even if a package replaces the global. */
+  readonly Promise: PromiseConstructor;
+  readonly #mapStack: (stack: string) => string;
+  readonly #rejections = new RejectionTracker(() => this.#reportForeignPromise());
+  readonly #then: Promise<unknown>["then"];
+  readonly #ticks: (() => void)[] = [];
+  #hostNextTick = process.nextTick;
+  #stepCount = 0;
+
+  constructor(ctx: Context<unknown, unknown>, mapStack: (stack: string) => string) {
+    this.ctx = ctx;
+    this.#mapStack = mapStack;
+    // Without this constant, every use of a global would go through a slow interceptor.
+    const context = createContext(constants.DONT_CONTEXTIFY, { microtaskMode: "afterEvaluate" });
+    this.global = context as typeof globalThis;
+    this.Promise = this.global.Promise;
+    const patchThen = this.evaluate(patchThenScript) as (
+      mark: (promise: object) => void,
+    ) => Promise<unknown>["then"];
+    this.#then = patchThen((promise) => this.#rejections.markHandled(promise));
+  }
+
+  evaluate(script: Script): unknown {
+    return script.runInContext(this.global);
+  }
+
+  /** The realm's `process.nextTick`. */
+  readonly nextTick = (callback: RealmCallback, ...args: unknown[]): void => {
+    this.countStep("called process.nextTick");
+    this.#ticks.push(() => callback(...args));
+  };
+
+  /** Calls `body`, and then all the ticks and microtasks that follow from it. Throws their first exception or unhandled rejection. */
+  runTask(body: () => unknown): void {
+    const errors: unknown[] = [];
+    this.#stepCount = 0;
+    this.#hostNextTick = process.nextTick;
+    this.#ticks.push(body);
+    this.#enter();
+    try {
+      do {
+        this.#runTicks(errors);
+        this.evaluate(emptyScript);
+      } while (this.#ticks.length > 0 || this.#rejections.attachHandlers(this.#then));
+    } finally {
+      this.#leave();
+    }
+    errors.push(...this.#rejections.takeReasons());
+    if (errors.length > 0) throw this.#locate(errors[0]);
+  }
+
+  /** Calls a function that needs the real event loop, and whose effects the node can't observe. */
+  runOutside(body: () => void): void {
+    if (RejectionTracker.active !== this.#rejections) return body();
+    this.#leave();
+    try {
+      body();
+    } finally {
+      this.#enter();
+    }
+  }
+
+  /**
+   * Counts a call that only a task may make.
+   *
+   * @param deed Completes a sentence about the node, such as "read the clock".
+   */
+  countStep(deed: string): void {
+    if (RejectionTracker.active !== this.#rejections)
+      throw new MisuseError(
+        `A check called code of ${this.ctx.self} that ${deed}. Have the node keep what you need in a field, ` +
+          "and take the time from the check's own argument, which has now and clock(id).",
+      );
+    if (++this.#stepCount > maxStepsPerTask)
+      throw this.refuse(
+        `${deed} a million times in one event`,
+        "time stands still until it waits, so use setTimeout in that loop",
+      );
+  }
+
+  /** Fails the run, even if the node catches the error that this returns. */
+  refuse(deed: string, advice: string): Error {
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 30;
+    const frames = String(new Error().stack).split("\n");
+    Error.stackTraceLimit = stackTraceLimit;
+    const caller = frames.map(this.#mapStack).find((frame, i) => frame !== frames[i]);
+    const place = caller === undefined ? "" : `, ${caller.trim()}`;
+    return this.#locate(reportMisuse(`${this.ctx.self} ${deed}${place}: ${advice}`));
+  }
+
+  /** Like `structuredClone`, but the copy consists of the realm's own arrays and objects, so that `instanceof` works there. */
+  copyIn<T>(value: T): T {
+    const copy = structuredClone(value);
+    const visited = new Set<unknown>([copy]);
+    for (const item of visited) {
+      if (typeof item !== "object" || item === null || ArrayBuffer.isView(item)) continue;
+      const children =
+        item instanceof Map || item instanceof Set ? [...item.entries()].flat() : Object.values(item);
+      for (const child of children) visited.add(child);
+      const ownClass = Reflect.get(this.global, Object.getPrototypeOf(item)?.constructor?.name);
+      if (ownClass) Object.setPrototypeOf(item, ownClass.prototype);
+    }
+    return copy;
+  }
+
+  /** Node's own modules, such as `node:stream`, look up `process.nextTick` on each call, so they use the realm's queue too. */
+  #enter(): void {
+    RejectionTracker.active = this.#rejections;
+    process.nextTick = this.nextTick;
+  }
+
+  #leave(): void {
+    RejectionTracker.active = undefined;
+    process.nextTick = this.#hostNextTick;
+  }
+
+  #runTicks(errors: unknown[]): void {
+    while (this.#ticks.length > 0) {
+      for (const tick of this.#ticks.splice(0)) {
+        try {
+          tick();
+        } catch (error) {
+          errors.push(error);
+        }
+      }
+    }
+  }
+
+  #reportForeignPromise(): void {
+    if (getRunningNode() === undefined) return;
+    this.refuse(
+      "used a promise of one of Node's own modules, which the simulator can't run",
+      "use the form of that function that takes a callback, or listen for its events",
+    );
+  }
+
+  #locate<T>(error: T): T {
+    const { stack } = Object(error);
+    if (typeof stack === "string") Reflect.set(Object(error), "stack", this.#mapStack(stack));
+    return error;
+  }
+}
