@@ -42,7 +42,8 @@ function listRequired(locked, scope) {
 export function inspectInstall(root, scope) {
   const locked = readJson(join(root, "package-lock.json"))?.packages ?? {};
   const recorded = readJson(join(root, recordPath))?.packages;
-  const readVersion = (path) => readJson(join(root, path, "package.json"))?.version;
+  // A package may spell its version with a leading "v", which npm drops.
+  const readVersion = (path) => readJson(join(root, path, "package.json"))?.version?.replace(/^v/, "");
   const isIntact = (path) => recorded?.[path]?.version === readVersion(path);
   const isCurrent = (path) => recorded?.[path]?.version === locked[path].version && isIntact(path);
   // npm silently skips a native binary that doesn't support the running Node, or that fails to download. A platform may

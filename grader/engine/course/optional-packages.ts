@@ -12,7 +12,7 @@ import { inspectInstall } from "../build/inspect-install.mjs";
 import { folders, projectRoot } from "./paths.ts";
 
 /** The name of a group of optional packages, which is also the name of its folder. */
-export type OptionalGroup = "mutants" | "postgres" | "pouchdb" | "queue" | "yjs";
+export type OptionalGroup = "mutants" | "postgres" | "pouchdb" | "queue" | "redlock" | "yjs";
 
 /** Returns a path in the folder of a group. */
 export function optionalPath(group: OptionalGroup, ...segments: string[]): string {
@@ -36,7 +36,7 @@ export function describeMissingGroup(group: OptionalGroup): string | undefined {
  * @throws UsageError if the group isn't installed.
  */
 export async function importOptional<Exports>(
-  group: Exclude<OptionalGroup, "postgres" | "yjs">,
+  group: Exclude<OptionalGroup, "postgres" | "redlock" | "yjs">,
 ): Promise<Exports> {
   const missing = describeMissingGroup(group);
   if (missing !== undefined) throw new UsageError(missing);

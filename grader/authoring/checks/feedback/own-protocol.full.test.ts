@@ -1,6 +1,6 @@
-/* Follows chapters/testing.md in a handout, with the learner's own Vitest configuration. */
+/* Follows chapters/testing.md and the end of chapter 20 in a handout, with the learner's own Vitest configuration. */
 
-import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { buildHandout, writeHandout } from "#classroom/handout/build.ts";
@@ -9,6 +9,7 @@ import { describeMissingGroup, optionalPath } from "#engine/course/optional-pack
 import { projectRoot } from "#engine/course/paths.ts";
 import { runProcessSync } from "#support/subprocess.ts";
 import { createTestFolder } from "#support/test-folder.ts";
+import { writePackageFiles } from "#testing/build-package.ts";
 
 const root = join(createTestFolder(), "handout");
 const handout = await buildHandout(projectRoot, { chapters: ["01-first-node"], suites: "none" });
@@ -16,7 +17,10 @@ const starter = String(handout.get("chapters/testing-starter.ts"));
 const page = String(handout.get("chapters/testing.md"));
 const listBlocks = (text: string, language: string) =>
   [...text.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, "gms"))].map(([, code = ""]) => code);
-const examples = listBlocks(page.slice(page.indexOf("## Describe the cluster")), "ts");
+const examples = listBlocks(
+  page.slice(page.indexOf("## Describe the cluster"), page.indexOf("## Run asynchronous")),
+  "ts",
+).filter((code) => code.includes("test("));
 const yjsExample = examples.pop() ?? "";
 
 beforeAll(() => {
@@ -59,6 +63,7 @@ test("the examples pass, even with a private field, and the planted bug fails as
   });
   expect(output).toContain(`1 failed | ${examples.length + 1} passed`);
   expect(output.replace(/\s+/g, " ")).toContain(listBlocks(page, "console")[0]?.replace(/\s+/g, " "));
+  expect(output).toContain(listBlocks(page, "console")[1]);
   const [, path = ""] = /Step through it: (\S+)/.exec(output) ?? [];
   expect(readFileSync(join(root, path), "utf8")).toContain(
     "<title>Your protocol: the counter is linearizable",
@@ -88,4 +93,53 @@ test("Yjs converges, but not without anti-entropy, and needs a seeded ID", ({ sk
   expect(output).toMatch(/yjs-random-id.*\n.*isn't deterministic/);
   expect(output).toContain("Step through it");
   expect(checkTypes("yjs-correct")).toBe("");
+});
+
+test("chapter 20 finds the bug in redlock as printed, and its fork passes", ({ skip }) => {
+  const missing = describeMissingGroup("redlock");
+  skip(missing !== undefined, missing);
+  rmSync(join(root, "exercises/node_modules"), { force: true });
+  symlinkSync(optionalPath("redlock", "node_modules"), join(root, "exercises/node_modules"), "junction");
+  const chapter = readFileSync(join(projectRoot, "chapters/20-testing.md"), "utf8");
+  const section = chapter.slice(chapter.indexOf("### A bug in a real package"));
+  const [worker = "", outline = "", invariant = ""] = listBlocks(section, "ts");
+  const answer = outline.replace("invariants: []", () => `invariants: [${invariant}]`);
+  writeFileSync(join(root, "exercises/worker.ts"), worker);
+  writeFileSync(join(root, "exercises/fixed.ts"), worker.replace('"redlock"', '"redlock-temp-fix"'));
+  const output = runTests({
+    "redlock-beta": answer,
+    "redlock-fork": answer.replaceAll("worker.ts", "fixed.ts"),
+  });
+  expect(output).toContain("1 failed | 1 passed");
+  expect(output).toMatch(/FAIL .*redlock-beta/);
+  expect(output).toContain(listBlocks(section, "console")[0]);
+});
+
+test("the package installs in an empty folder, and runs the asynchronous example under both runners", async () => {
+  const project = createTestFolder();
+  const installed = join(project, "node_modules/workbook-testing");
+  mkdirSync(installed, { recursive: true });
+  await writePackageFiles(installed);
+  for (const name of ["rolldown", "vitest", "@types"])
+    symlinkSync(join(projectRoot, "node_modules", name), join(project, "node_modules", name), "junction");
+  const [gateway = "", example = ""] = listBlocks(page.slice(page.indexOf("## Run asynchronous")), "ts");
+  const files = {
+    "package.json": '{ "type": "module" }',
+    "tsconfig.json": listBlocks(page, "json")[0] ?? "",
+    "gateway.ts": gateway,
+    "own.test.ts": starter + example,
+    "own.node.ts": starter.replace('"vitest"', '"node:test"') + example,
+  };
+  for (const [name, text] of Object.entries(files)) {
+    const renamed = text
+      .replaceAll("#lib/testing", "workbook-testing")
+      .replace("#testing/async.ts", "workbook-testing/async");
+    writeFileSync(join(project, name), renamed);
+  }
+  const runTool = (script: string, ...args: string[]) =>
+    runProcessSync(process.execPath, [join(projectRoot, "node_modules", script), ...args], { cwd: project });
+  const passes = { status: 0, stdout: expect.stringContaining("Passed 100 runs") };
+  expect(runTool("vitest/vitest.mjs", "run", "--testTimeout=0", "--reporter=default")).toMatchObject(passes);
+  expect(runTool("tsx/dist/cli.mjs", "--test", "own.node.ts")).toMatchObject(passes);
+  expect(runTool("typescript/bin/tsc")).toMatchObject({ status: 0, stdout: "" });
 });
