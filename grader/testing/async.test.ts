@@ -145,7 +145,9 @@ test("a rejection that is handled in the same event is no failure", async () => 
   expect(await observe(body)).toEqual([1, 2, 3, 4, 5]);
 });
 
-const unused = `import net from "node:net"; import fs from "fs"; import { generateKeyPair } from "crypto"; import { on, EventEmitter } from "events";
+const unused =
+  `import net from "node:net"; import fs from "fs"; import { generateKeyPair } from "crypto";` +
+  ` import { on, EventEmitter } from "events";
   class Socket extends net.Socket {}`;
 
 test.each([

@@ -24,7 +24,7 @@ const sharedModules =
 const allowedFunctions: { readonly [module: string]: RegExp } = {
   async_hooks: /^AsyncResource$/,
   crypto:
-    /^(create(Hash|Hmac|Cipheriv|Decipheriv|\w+Key|Verify)|hash|Hash|Hmac|KeyObject|timingSafeEqual|get(Hashes|Ciphers)|(pbkdf2|scrypt|hkdf)Sync)$/,
+    /^(create(Hash|Hmac|Cipheriv|Decipheriv|\w+Key|Verify)|hash|Hash|Hmac|KeyObject|timingSafeEqual|getHashes|(pbkdf2|scrypt|hkdf)Sync)$/,
   net: /^(isIP|BlockList)/,
   os: /^(platform|arch|type|release|endianness|tmpdir|homedir)$/,
   process: /^(cwd|versions|release)$/,

@@ -1,13 +1,12 @@
 import { Stream } from "#lib/random";
 import { type Actor, createActor } from "./actor.ts";
 import { drawMonotonicOrigin } from "./clock.ts";
-import { RecordingContext } from "./context.ts";
+import { RecordingContext, watchClock } from "./context.ts";
 import { copyAndFreeze, MisuseError } from "./json.ts";
 import { app } from "./node.ts";
 import type { NodeId } from "./node-id.ts";
 import type { SimulationOptions } from "./options.ts";
 import { type RandomRedraw, RedrawnStream } from "./redrawn-stream.ts";
-import { watchClock } from "./watch-clock.ts";
 
 /** Creates and holds all nodes and applications of a run. */
 export class ActorRegistry {

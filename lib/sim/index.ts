@@ -54,7 +54,7 @@ export {
   isTracingComponents,
   traceComponent,
 } from "./component-events.ts";
-export { RecordingContext } from "./context.ts";
+export { RecordingContext, watchClock } from "./context.ts";
 export { type Disk, DiskImage, type DiskLog, DiskView, type DiskWrite, DurableDisk } from "./disk.ts";
 export type {
   Adversary,
@@ -134,4 +134,3 @@ export {
   violationOf,
 } from "./rules.ts";
 export { Simulation } from "./simulation.ts";
-export { watchClock } from "./watch-clock.ts";

@@ -89,7 +89,8 @@ export function summarize(search: FuzzSearch): FuzzSummary {
     `Faults: ${counts.join(", ") || "none"}.`,
     ...(scale > 1
       ? [
-          `Time was stretched up to ${formatNumber(scale)} times, for timeouts of ${formatDuration(getReachMs(scale))}, in ${pluralize(longRuns, "run")}.`,
+          `Time was stretched up to ${formatNumber(scale)} times, ` +
+            `for timeouts of ${formatDuration(getReachMs(scale))}, in ${pluralize(longRuns, "run")}.`,
         ]
       : []),
     ...describeRushedRuns(search),

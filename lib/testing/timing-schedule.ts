@@ -17,7 +17,7 @@ export interface TimingGroup {
 /** A node may count ticks or compare clock readings, which no timer reveals. So timeouts up to this length are always tried. */
 export const assumedTimeoutMs = 60_000;
 /** This reaches timeouts of two days. It also ends the climb if a node's delays grow with the length of the run. */
-const maxScale = scaleStep ** 8;
+const maxScale = 390_625;
 /** A scale isn't tried if its runs would have more events than this, since the simulator stops a run at a million. */
 const maxRunEvents = 400_000;
 /** A stretched group waits while it has had more events than this for each run of the whole search, times its weight. */
