@@ -258,7 +258,9 @@ test.each<[string, (ms: number, bug: string) => object, number]>([
   expect(() => fuzzCluster(spec, { replay: details.replay ?? "" })).toThrow(message);
 });
 
-test("finds a missing margin for drift, which the defaults miss, once fewer faults compete", () => {
+test("finds a missing margin for drift, which the defaults miss, once every run has drift and partitions", () => {
   const spec = describeLease(10_000, "there is no margin for drift") as ClusterSpec;
-  expect(() => fuzzCluster({ ...spec, faults: ["drift", "partition"] })).toThrow("must never overlap");
+  expect(() => fuzzCluster({ ...spec, faults: { rates: { drift: 1, partition: 0.5 } } })).toThrow(
+    "must never overlap",
+  );
 });
