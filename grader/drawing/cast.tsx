@@ -188,11 +188,6 @@ export function getLidRadius({ width }: ServerSize): number {
   return width > 140 ? 18 : width > 80 ? 15 : 11;
 }
 
-function labelHalf(half: "memory" | "disk", { inferred }: ServerFace, { width }: ServerSize): string {
-  if (!inferred?.[half]) return half;
-  return width < 130 ? "inferred" : `inferred ${half}`;
-}
-
 /** Draws a server as a cylinder, with its memory above and its disk below. Either half may have a height of 0. */
 export function Server({ name, face = {}, size = defaultSize, x = 0, y = 0, ...props }: ServerProps) {
   const { wiped, timer, hasLabels = size.width > 140 } = props;
@@ -231,7 +226,7 @@ export function Server({ name, face = {}, size = defaultSize, x = 0, y = 0, ...p
         <g opacity={clamp(1 - 6 * drained)}>
           {hasLabels && size.memory > 0 && (
             <text class="overline" y={top + ry + 12}>
-              {labelHalf("memory", face, size)}
+              memory
             </text>
           )}
           <ChipRows rows={face.memory} y={top + rowsOffset + size.memory / 2} />
@@ -240,7 +235,7 @@ export function Server({ name, face = {}, size = defaultSize, x = 0, y = 0, ...p
       {isDown && <MemoryLoss drained={drained} hasLabel={hasLabels} y={top + size.memory / 2} />}
       {hasLabels && size.disk > 0 && (
         <text class="overline" y={seam + ry + 12}>
-          {labelHalf("disk", face, size)}
+          disk
         </text>
       )}
       <ChipRows rows={face.disk} y={seam + rowsOffset + size.disk / 2} />

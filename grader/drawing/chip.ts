@@ -78,8 +78,6 @@ export interface ServerFace {
   readonly crown?: boolean | undefined;
   readonly memory?: readonly (readonly Chip[])[] | undefined;
   readonly disk?: readonly (readonly Chip[])[] | undefined;
-  /** The halves to label as a scene's inference, which may differ from what code with a bug really holds. */
-  readonly inferred?: { readonly memory: boolean; readonly disk: boolean } | undefined;
 }
 
 /** A server's width, and the heights of its two halves, in pixels. A row of chips takes 28. */

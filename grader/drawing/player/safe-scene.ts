@@ -32,11 +32,6 @@ export function cleanFace(face: ActorFace | null | undefined): ActorFace | null 
   };
 }
 
-/** Marks the halves of a server that a scene has filled in, as opposed to those that will quote the node. */
-export function markInferred(face: ActorFace): ActorFace {
-  return { ...face, inferred: { memory: face.memory !== undefined, disk: face.disk !== undefined } };
-}
-
 /** Returns the chip for a message to which a scene has given this look. That of a dot has no text. */
 export function toPillChip(message: SceneData, pill: ScenePill | null | undefined): Chip | null | undefined {
   if (!pill) return pill;

@@ -13,7 +13,7 @@ import { findChapterSlug } from "#engine/runner/load-in-process.ts";
 import { isClusterFailure, type PartVerdict } from "#engine/runner/score.ts";
 import { defaultRuns, defaultSeed } from "#engine/testkit/context/settings.ts";
 import { buildVariantOverlay, type Variant } from "#engine/variants/variants.ts";
-import { listCoreWrongAnswers } from "../first-failures/follow-wrong-answers.ts";
+import { listCoreWrongAnswers } from "../first-failures/core-wrong-answers.ts";
 import { type FollowedFailure, followTask } from "./follow-task.ts";
 
 let grader: Grader;
