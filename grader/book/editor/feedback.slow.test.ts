@@ -253,9 +253,7 @@ describeBook("the editor's feedback", () => {
       .getByText(/^server\.ts:\d+$/)
       .first()
       .waitFor();
-    await expect
-      .poll(() => page.locator(".run .event-output").innerText())
-      .toBe("s1 » handling a request");
+    await expect.poll(() => page.locator(".run .event-output").innerText()).toBe("s1 » handling a request");
     // The editor shows the lines that ran, and a field leads to the events that changed it.
     await page.locator(".ran-line", { hasText: "handling a request" }).waitFor();
     await page.locator(".node-field.changed").getByRole("button", { name: "on disk, not synced" }).click();

@@ -101,7 +101,9 @@ async function checkModelFailure(page: Page): Promise<void> {
   await page.locator(".stale").waitFor();
   await poll(() => readLines(page, "cause")).toEqual(announcement);
   await page.keyboard.type("void ");
-  await poll(() => page.locator(".cause-line, .current-line, .ran-line, .skipped-line, .crash-mark").count()).toBe(0);
+  await poll(() =>
+    page.locator(".cause-line, .current-line, .ran-line, .skipped-line, .crash-mark").count(),
+  ).toBe(0);
 }
 
 /** Steps back through a run by keyboard, until it has seen a send, on a line that does just that and is among those that ran. */
@@ -239,7 +241,9 @@ describeBook("the browser and the CLI give the same verdict", () => {
         if (await page.locator("#results .player").isVisible()) break;
         await chooseFromMenu(page, "All tests");
       }
-      await poll(() => page.locator(".cm-line:is(.current-line, .rejected-line, .cause-line)").count()).toBeGreaterThan(0);
+      await poll(() =>
+        page.locator(".cm-line:is(.current-line, .rejected-line, .cause-line)").count(),
+      ).toBeGreaterThan(0);
       const file = await page.getByRole("tab", { selected: true }).innerText();
       expect(Object.keys(texts)).toContain(file);
     },
