@@ -14,6 +14,8 @@ export function listenForShortcuts(
     const target = event.target as Element;
     // An editor in the text, such as a puzzle's, has these shortcuts for its own code.
     if (!isWorkbenchOpen() || target.closest("main :is(.cm-editor, textarea)")) return;
+    // On a link, Ctrl+Enter opens a new tab.
+    if (key === "enter" && target.closest("a[href]")) return;
     if (key === "enter" || (key === "s" && !event.shiftKey)) {
       event.preventDefault();
       event.stopPropagation();

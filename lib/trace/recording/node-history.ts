@@ -96,7 +96,7 @@ export class NodeHistory {
     const rank = ({ isChanged, isSetting, where, path }: FieldValues) => {
       if (isSetting) return 3;
       if (isChanged) return 0;
-      return names.has(where === "memory" ? path.at(-1) : "disk") ? 1 : 2;
+      return names.has(where === "memory" ? (path.at(-1) ?? "") : "disk") ? 1 : 2;
     };
     return fields.sort((a, b) => rank(a) - rank(b));
   }

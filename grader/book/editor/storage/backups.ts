@@ -13,7 +13,7 @@ import {
   type CodePass,
   describeCodePass,
   formatPassName,
-  supersedes,
+  listSuperseded,
 } from "#engine/course/backups/passed-code.ts";
 import { hashString } from "#lib/random";
 
@@ -49,7 +49,8 @@ export function addPassedFile(slug: string, file: string, text: string, pass: Co
   if (old && old.text !== text && usedLength < maxUsedLength) addBackup(slug, file, old.text, old.reason);
   const backup: FileBackup = { text, time: Date.now(), reason: describeCodePass(pass), isPass: true };
   if (!writeStored(prefix + formatPassName(pass), backup)) return false;
-  for (const key of listStoredKeys(prefix)) if (supersedes(pass, key.slice(prefix.length))) removeStored(key);
+  const names = listStoredKeys(prefix).map((key) => key.slice(prefix.length));
+  for (const name of listSuperseded(pass, names)) removeStored(prefix + name);
   return true;
 }
 
@@ -64,7 +65,12 @@ export function addBackup(slug: string, file: string, text: string, reason: stri
   for (const key of duplicates) removeStored(key);
   // An undo needs its backup however old that is.
   const needed = listSkips().map(({ replaced }) => replaced[file]);
-  for (const key of listKeys(slug, file).slice(0, -maxBackupsPerFile))
+  // Earlier passes go first, or regrading a finished part would push out the backup from before a reset.
+  const keys = listKeys(slug, file);
+  const isEarlierPass = (key: string) =>
+    readStoredJson<FileBackup>(key)?.reason.startsWith("passed ") === true;
+  const expendableFirst = [...keys.filter(isEarlierPass), ...keys.filter((key) => !isEarlierPass(key))];
+  for (const key of expendableFirst.slice(0, -maxBackupsPerFile))
     if (!needed.includes(hashString(readStoredJson<FileBackup>(key)?.text ?? ""))) removeStored(key);
   return true;
 }

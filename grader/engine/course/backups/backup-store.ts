@@ -3,12 +3,12 @@
  * own paths. Nothing ever deletes one. The code that passed is there too, in the folders that passed-code.ts names.
  * Paths in this module are relative to the workbook, with forward slashes.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { isFolder, writeFileAtomic } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { folders } from "../paths.ts";
-import { type CodePass, describeCodePass, formatPassName, parsePassName, supersedes } from "./passed-code.ts";
+import { type CodePass, describeCodePass, formatPassName, parsePassName } from "./passed-code.ts";
 
 /** A version of a file that the learner can restore, because it passed, or was replaced by something other than typing. */
 export interface FileBackup {
@@ -44,15 +44,12 @@ export function writeBackup(
 
 /** Saves a file as it was when it passed. */
 export function writePassedFile(root: string, path: string, text: string, pass: CodePass): void {
-  const parent = join(root, backupsFolder);
-  const target = join(parent, formatPassName(pass), path);
+  const target = join(root, backupsFolder, formatPassName(pass), path);
   const old = existsSync(target) ? readTextFile(target) : undefined;
   if (old !== undefined && old !== text)
     writeBackup(root, [[path, old]], describeCodePass(pass), statSync(target).mtime);
   // The file's time says when this code first passed.
   if (old !== text) writeFileAtomic(target, text);
-  for (const name of readdirSync(parent).filter((name) => supersedes(pass, name)))
-    rmSync(join(parent, name), { recursive: true, force: true });
 }
 
 /** Backs up the files that exist, and then writes their new texts. Returns the backup's folder, unless none existed. */

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { createTestFolder } from "#support/test-folder.ts";
 import type { PartRubric, Rubric } from "../rubric.ts";
 import { readBackups, writePassedFile } from "./backup-store.ts";
-import { findCodePass, selectPassedFiles } from "./passed-code.ts";
+import { findCodePass, listSuperseded, selectPassedFiles } from "./passed-code.ts";
 
 const root = createTestFolder();
 
@@ -23,7 +23,7 @@ test("a pass saves the part's files and the learner's helpers", () => {
   expect(selected).toEqual(["a.ts", "b.ts", "helper.ts"]);
 });
 
-test("a part's pass replaces its steps', and survives a later pass of a step or of other code", () => {
+test("on disk, no pass deletes an earlier one", () => {
   const path = "exercises/90-counter/add.ts";
   writePassedFile(root, path, "step", { part: "90.1", step: 1 });
   writePassedFile(root, path, "other part", { part: "90.2", step: 1 });
@@ -35,5 +35,12 @@ test("a part's pass replaces its steps', and survives a later pass of a step or 
     ["first", "passed 90.1", undefined],
     ["other part", "passed step 1 of 90.2", true],
     ["second", "passed 90.1", true],
+    ["step", "passed step 1 of 90.1", true],
   ]);
+});
+
+test("in a browser, a part's pass replaces its steps', apart from the last", () => {
+  const names = ["passed-90.1-step-10", "passed-90.1-step-2", "passed-90.2-step-1", "passed-90.1"];
+  expect(listSuperseded({ part: "90.1" }, names)).toEqual(["passed-90.1-step-2"]);
+  expect(listSuperseded({ part: "90.1", step: 11 }, names)).toEqual([]);
 });

@@ -1,7 +1,6 @@
 /*
  * Decides which code is saved when a step or a part passes, in the terminal and in the book. Each step and each part has
- * one such backup, which becomes an ordinary one when other code passes it. A part's backup replaces those of its steps,
- * because a browser's storage is too small for all of them.
+ * one such backup, which becomes an ordinary one when other code passes it.
  */
 import { listPartFiles, type PartRubric, type Rubric } from "../rubric.ts";
 
@@ -43,9 +42,16 @@ export function parsePassName(name: string): CodePass | undefined {
   return part === undefined ? undefined : { part, step: step === undefined ? undefined : Number(step) };
 }
 
-/** Returns whether the backup of a pass makes the one with the given name redundant. */
-export function supersedes(pass: CodePass, name: string): boolean {
-  return pass.step === undefined && name.startsWith(`${formatPassName(pass)}-step-`);
+/**
+ * Lists the backups, by name, that a browser can do without once this pass is saved: those of a finished part's steps. The last
+ * step's stays, because the code that finished the part may be ours.
+ */
+export function listSuperseded(pass: CodePass, names: readonly string[]): string[] {
+  const getStep = (name: string) => parsePassName(name)?.step ?? 0;
+  const steps = names.filter(
+    (name) => pass.step === undefined && name.startsWith(`${formatPassName(pass)}-step-`),
+  );
+  return steps.sort((a, b) => getStep(a) - getStep(b)).slice(0, -1);
 }
 
 /** Returns the reason for a pass's backup, such as "passed step 3 of 04.2". */

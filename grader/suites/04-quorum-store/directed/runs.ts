@@ -92,7 +92,13 @@ export function forEachQuorum(
       `${situation}. Expected the outcome "ok", got ${formatReply(n6.findReply(id))}`,
     );
     check(n6, id, latest, situation);
-    assertNoSecondReply(n6.listSent(type === "Get" ? "ReadReply" : "WriteReply"), latest.key, situation);
+    const replyType = type === "Get" ? "ReadReply" : "WriteReply";
+    assertThat(
+      n6.listSent(replyType).length > 0,
+      anomalies.stalledOperation.of(latest.key),
+      `${situation}. Expected a ${replyType}, got ${formatReply(n6.findReply(id))}`,
+    );
+    assertNoSecondReply(n6.listSent(replyType), latest.key, situation);
   }
 }
 

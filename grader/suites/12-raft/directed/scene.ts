@@ -264,8 +264,8 @@ export class RaftScene {
     };
     const term = state.sentTerm;
     const { entries } = state.log;
-    // A candidate's entries are all from before the term in which it campaigns.
-    if (term > 1) ask(straggler, term - 1, getLastEntry(entries.filter((entry) => entry.term < term - 1)));
+    // Nobody has an entry from a later term than its own. The log is otherwise complete, so only the term is a reason to deny.
+    if (term > 1) ask(straggler, term - 1, getLastEntry(entries.filter((entry) => entry.term < term)));
     if (term > 0) ask(straggler, term);
     if (state.votes.get(term) === straggler) ask("n4", term);
     if (entries.length === 0) return;

@@ -17,7 +17,7 @@ export function numberedIds(count: number, from = 1): NodeId[] {
   return Array.from({ length: count }, (_, i) => `n${from + i}`);
 }
 
-export const threeServers = serverIds(3);
+const threeServers = serverIds(3);
 
 export const config: RaftConfig = {
   members: threeServers,
