@@ -28,7 +28,7 @@ export async function buildPackage(outFolder: string, npmScript: string): Promis
 }
 
 /** Writes the package's files to an empty folder, and returns its version. */
-export async function writePackageFiles(folder: string): Promise<string> {
+async function writePackageFiles(folder: string): Promise<string> {
   await build({
     cwd: projectRoot,
     input: entryPoints,

@@ -10,12 +10,11 @@ const maxDelayMs = 2 ** 31 - 1;
 /** Beyond this many immediates in a row, each takes 1 ms, so that a loop which polls with them lets time pass. */
 const maxInstantImmediates = 100;
 
-/** The object that `setTimeout` returns. A simulated process never exits, so `unref` changes only what `hasRef` says. */
+/** The object that `setTimeout` returns. A simulated process never exits, so `unref` has no effect. */
 class Timeout {
   readonly #id: number;
   readonly #restart: () => void;
   readonly #cancel: () => void;
-  #hasRef = true;
 
   constructor(id: number, restart: () => void, cancel: () => void) {
     this.#id = id;
@@ -24,17 +23,15 @@ class Timeout {
   }
 
   ref(): this {
-    this.#hasRef = true;
     return this;
   }
 
   unref(): this {
-    this.#hasRef = false;
     return this;
   }
 
   hasRef(): boolean {
-    return this.#hasRef;
+    return true;
   }
 
   refresh(): this {

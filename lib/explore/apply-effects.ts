@@ -27,18 +27,6 @@ export interface CrashResult {
 
 const maxUnsyncedWrites = 8;
 
-/** The error for a crash with too many unsynced writes. A caller that has other options can give other advice. */
-export class UnsyncedWritesError extends MisuseError {
-  /** The first sentence of the message, without the advice. */
-  readonly problem: string;
-
-  constructor(id: NodeId, count: number) {
-    const problem = `${id} has ${count} unsynced writes at a crash, too many to try every subset.`;
-    super(`${problem} Sync more often, or set survivors to "none"`);
-    this.problem = problem;
-  }
-}
-
 /** Computes the results of effects and crashes, without modifying the node states that it starts from. */
 export class EffectApplier {
   readonly #interned: InternTable;
@@ -87,7 +75,11 @@ export class EffectApplier {
   applyCrash(id: NodeId, { disk, actions }: Pick<AppliedEffects, "disk" | "actions">): CrashResult[] {
     const { unsynced } = disk;
     if (this.#triesAllSurvivors && unsynced.length > maxUnsyncedWrites) {
-      throw new UnsyncedWritesError(id, unsynced.length);
+      throw new MisuseError(
+        `${id} has ${unsynced.length} unsynced writes at a crash, too many to try every subset. ` +
+          'Sync more often, or let none survive. For explore, set survivors to "none". ' +
+          'For exploreCluster, leave out "disk", as in faults: ["loss","delay","reorder","duplication","crash"].',
+      );
     }
     const choiceCount = this.#triesAllSurvivors ? 2 ** unsynced.length : 1;
     return Array.from({ length: choiceCount }, (_, survivors) => {

@@ -57,7 +57,6 @@
  */
 
 export { exploreModel, type StateModel, type StateModelResult } from "./abstract-model.ts";
-export { UnsyncedWritesError } from "./apply-effects.ts";
 export { explore } from "./explore.ts";
 export type {
   EventBudget,

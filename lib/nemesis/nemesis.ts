@@ -270,7 +270,7 @@ export class Nemesis implements Adversary {
       for (const id of sim.nodeIds) {
         if (kind === "pause" && (this.#immuneNodes.has(id) || sim.now <= (this.#pauseEnds.get(id) ?? -1)))
           continue;
-        const [min, span] = getValueRange(kind, this.#timeScale);
+        const [min, span] = getValueRange(kind, this.#swarm, this.#timeScale);
         const stream = this.#decisions.stream(kind, id);
         const value = this.#decisions.decide(
           kind,
@@ -381,9 +381,13 @@ export class Nemesis implements Adversary {
 }
 
 /** Returns the least duration of a fault in ms, and the number of durations to choose from. */
-function getValueRange(kind: "pause" | "slow" | "jump", timeScale: number): [min: number, span: number] {
-  if (kind === "jump") return [-500 * timeScale, 1000 * timeScale + 1];
-  if (kind === "slow") return [1, 300 * timeScale];
+function getValueRange(
+  kind: "pause" | "slow" | "jump",
+  { slowMs }: Swarm,
+  timeScale: number,
+): [min: number, span: number] {
+  if (kind === "jump") return [-500, 1001];
+  if (kind === "slow") return [1, slowMs];
   return [1, timeScale === 1 ? windowMs - 1 : 4 * windowMs * timeScale];
 }
 

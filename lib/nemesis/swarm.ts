@@ -52,6 +52,8 @@ export interface Swarm {
   readonly delay: number;
   /** The maximum extra delay of a delayed or duplicated message, in ms. */
   readonly delayMs: number;
+  /** The maximum extra delay of the messages to a slow node, in ms. */
+  readonly slowMs: number;
   /** The probability that a message is delayed just enough to be overtaken. */
   readonly reorder: number;
   /** The probability that a message is duplicated. */
@@ -91,12 +93,18 @@ export interface FaultTuning {
   readonly rates?: { readonly [kind in FaultKind]?: number };
   /** The maximum extra delay of a delayed or duplicated message, in ms. */
   readonly maxDelayMs?: number;
+  /**
+   * Whether `maxDelayMs` bounds the sum of that delay and a slow node's.
+   *
+   * @default false
+   */
+  readonly boundsSlowNodes?: boolean;
   /** The maximum downtime after a crash, in ms. */
   readonly maxDownMs?: number;
   /** The duration of a partition in ms, which is rounded up to whole windows. */
   readonly partitionMs?: number;
   /**
-   * A whole number by which to stretch the windows, and the delays, downtimes, pauses and clock jumps that are drawn from the seed.
+   * A whole number by which to stretch the windows, and the delays, downtimes and pauses that are drawn from the seed.
    * It suits nodes with long timeouts. A stretched pause can last for up to four windows.
    *
    * @default 1
@@ -126,11 +134,15 @@ export function drawSwarm(stream: Stream, faults: readonly FaultKind[], tuning: 
     levels[Math.floor(stream.at(100 + index) * levels.length)] as number;
   // A node that ticks fast has many more handler calls in a stretched run, and at the usual rates would never stay up.
   const crashDivisor = rates.crash === undefined ? pick(17, [1, Math.sqrt(timeScale), timeScale]) : 1;
+  const maxLateMs = (tuning.boundsSlowNodes && enabled.has("slow") && maxDelayMs) || undefined;
+  const slowShare = enabled.has("delay") || enabled.has("duplication") ? 0.5 : 1;
+  const slowMs = Math.min(300 * timeScale, Math.ceil((maxLateMs ?? Infinity) * slowShare));
   return {
     enabled,
     loss: level("loss", 0, [0.01, 0.05, 0.15, 0.3]),
     delay: level("delay", 1, [0.05, 0.3, 0.8]),
-    delayMs: maxDelayMs ?? timeScale * pick(2, [20, 100, 400, 1500]),
+    delayMs: maxLateMs ? maxLateMs - slowMs : (maxDelayMs ?? timeScale * pick(2, [20, 100, 400, 1500])),
+    slowMs,
     reorder: level("reorder", 3, [0.05, 0.3, 0.8]),
     duplication: level("duplication", 4, [0.02, 0.1, 0.4]),
     crash: level("crash", 5, [0.005, 0.02, 0.06]) / crashDivisor,

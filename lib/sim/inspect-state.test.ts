@@ -1,3 +1,4 @@
+import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
 import { inspectState } from "./inspect-state.ts";
 import { privateFields } from "./private-state.ts";
@@ -61,4 +62,20 @@ test("includes the private fields that each class in the hierarchy exposes", () 
     }
   }
   expect(inspectState(new Replica()).fields).toEqual({ open: true, "#term": 2, "#votes": 1 });
+});
+
+test("tells another realm's collections from a class that only has the same name", () => {
+  const OwnSet = class {
+    static readonly name = "Set";
+    items = [1];
+    *[Symbol.iterator]() {
+      yield* this.items;
+    }
+  };
+  const foreign = runInNewContext("({ set: new Set([1]), map: new Map([[1, 2]]) })");
+  expect(inspectState({ own: new OwnSet(), ...foreign }).fields).toEqual({
+    own: { Set: { items: [1] } },
+    set: { Set: [1] },
+    map: { Map: [[1, 2]] },
+  });
 });

@@ -99,15 +99,25 @@ class StateCopier {
     if (value instanceof Set) return { Set: [...value].map((item) => this.copy(item)) };
     const name = getClassName(value);
     // The collections of an asynchronous node belong to another realm.
-    if (name === "Map" && Symbol.iterator in value)
+    if (name === "Map" && isBuiltIn(Map, value))
       return this.#copyObject(new Map(value as Map<unknown, unknown>));
-    if (name === "Set" && Symbol.iterator in value) return this.#copyObject(new Set(value as Set<unknown>));
+    if (name === "Set" && isBuiltIn(Set, value)) return this.#copyObject(new Set(value as Set<unknown>));
     if (name === "Promise" || name === "WeakMap" || name === "WeakSet" || name === "WeakRef") {
       this.isOpaque = true;
     }
     const fields: { [name: string]: unknown } = {};
     for (const [field, item] of listShownFields(value)) fields[field] = this.copy(item);
     return name === "Object" ? fields : { [name]: fields };
+  }
+}
+
+/** Returns whether a value is a real map or set, from any realm. The built-in methods throw on anything else. */
+function isBuiltIn({ prototype }: MapConstructor | SetConstructor, value: object): boolean {
+  try {
+    Reflect.apply(prototype.has, value, [undefined]);
+    return true;
+  } catch {
+    return false;
   }
 }
 

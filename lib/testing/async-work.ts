@@ -11,7 +11,10 @@ export const asyncNodeMark: unique symbol = Symbol("an asynchronous node");
 /** The parts of `node:v8` and `node:async_hooks` that are used here. */
 interface NodeHooks {
   readonly promiseHooks: { onInit(hook: (promise: object, parent?: object) => void): () => void };
-  createHook(hooks: { init(id: number, type: string): void }): { enable(): void; disable(): void };
+  createHook(hooks: { init(id: number, type: string, triggerId: number, resource: object): void }): {
+    enable(): void;
+    disable(): void;
+  };
 }
 
 /** What a handler did, by the prefix of the type of Node's asynchronous resource. Synchronous calls create some others. */
@@ -37,6 +40,17 @@ function report(deed: string): void {
   );
 }
 
+/** A synchronous call of `node:crypto` creates the same job as an asynchronous one. Only the latter then gives it an `ondone`. */
+function watchCryptoJob(job: object): void {
+  Object.defineProperty(job, "ondone", {
+    configurable: true,
+    set(value: unknown) {
+      Object.defineProperty(job, "ondone", { value, writable: true });
+      report("called an asynchronous function of node:crypto");
+    },
+  });
+}
+
 /** Calls `body`. Meanwhile, a handler that leaves work to the real event loop fails its run. */
 export function rejectAsyncWork<T>(body: () => T): T {
   const host: { getBuiltinModule?(name: string): NodeHooks } | undefined = Reflect.get(globalThis, "process");
@@ -46,8 +60,9 @@ export function rejectAsyncWork<T>(body: () => T): T {
     if (parent && promise instanceof Promise) report("used await or then");
   });
   const resourceHook = host.getBuiltinModule("node:async_hooks").createHook({
-    init(_, type) {
+    init(_id, type, _triggerId, resource) {
       if (type === "PROMISE") return;
+      if (type.endsWith("REQUEST") && getRunningNode() !== undefined) watchCryptoJob(resource);
       const [, deed] = deedsByResource.find(([prefix]) => type.startsWith(prefix)) ?? [];
       if (deed) report(deed);
     },

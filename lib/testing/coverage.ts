@@ -27,7 +27,7 @@ export class SearchCoverage {
   /** The results of `agreement` that have never had two facts with one key. */
   readonly #unpairedProperties: Set<SafetyProperty>;
   /** The number of runs that have reached each situation, and the last of them. */
-  readonly #reached = new Map<SoughtSituation, { runCount: number; lastRun: number }>();
+  readonly #reached: { name: string; runCount: number; lastRun: number }[] = [];
   #runIndex = 0;
   #hasComparedOutput = false;
   /** Whether the model has expected an output other than the one that it gives in its initial state. */
@@ -69,8 +69,8 @@ export class SearchCoverage {
   /** Returns an invariant that always holds, and counts the runs that reach a situation. */
   #watchSituation(situation: SoughtSituation): SnapshotProperty {
     const { name } = situation;
-    const counts = { runCount: 0, lastRun: -1 };
-    this.#reached.set(situation, counts);
+    const counts = { name, runCount: 0, lastRun: -1 };
+    this.#reached.push(counts);
     const holds = (snapshot: ClusterSnapshot) => {
       if (counts.lastRun === this.#runIndex) return true;
       const isReached = situation.isReached(snapshot);
@@ -84,9 +84,9 @@ export class SearchCoverage {
     return { name, holds };
   }
 
-  /** The number of runs that have reached each situation of a `sometimes`, by name. */
-  get reached(): Map<string, number> {
-    return new Map([...this.#reached].map(([{ name }, { runCount }]) => [name, runCount]));
+  /** The number of runs that have reached each situation of a `sometimes`. Several may share a name. */
+  get reached(): readonly { readonly name: string; readonly runCount: number }[] {
+    return this.#reached;
   }
 
   /** Records the operations of a run that has ended. */
@@ -134,10 +134,10 @@ export class SearchCoverage {
         "No output depended on an earlier operation. Add operations that write, and read the keys that they wrote. " +
         "If your system has no state, replace the model with an invariant."
       );
-    const [missed] = [...this.reached].find(([, runCount]) => runCount === 0) ?? [];
-    if (missed !== undefined)
+    const missed = this.#reached.find(({ runCount }) => runCount === 0);
+    if (missed)
       return (
-        `No run reached the situation "${missed}". ` +
+        `No run reached the situation "${missed.name}". ` +
         "Check its condition, and add the operations or faults that lead there, or allow a longer search."
       );
     const [idle] = this.#idleProperties;

@@ -1,7 +1,8 @@
 /* Each system here is broken, or its test is too weak to tell. None may pass in silence. */
 
+import { pbkdf2, pbkdf2Sync } from "node:crypto";
 import { setTimeout as setRealTimeout } from "node:timers";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import {
   type AppMessage,
   agreement,
@@ -104,6 +105,57 @@ describe("timeouts", () => {
     );
   });
 
+  test("stretching keeps to maxDelayMs, and to the size of a clock jump", () => {
+    /** Returns the largest change that a node sees in its wall clock, or else the longest time that a message takes. */
+    const measure = (faults: object, subject: "jumps" | "messages") => {
+      let maxMs = 0;
+      const createPinger = () => {
+        let lastMs: number | undefined;
+        return {
+          onStart: (ctx: Ctx) => ctx.setTimer("ping", 100),
+          onTimer(ctx: Ctx) {
+            if (subject === "jumps")
+              maxMs = Math.max(maxMs, Math.abs(ctx.now - (lastMs ?? ctx.now - 200) - 200));
+            lastMs = ctx.now;
+            ctx.send(ctx.self === "n1" ? "n2" : "n1", ctx.now);
+            ctx.setTimer("ping", 200);
+          },
+          onMessage(ctx: Ctx, _: string, sentMs: number) {
+            if (subject === "messages") maxMs = Math.max(maxMs, ctx.now - sentMs - 10);
+          },
+        };
+      };
+      const spec = { nodes: replicas(2, createPinger), eventually: () => true, faults };
+      expect(fuzzCluster(spec, { runs: 40 }).text).toContain("125 times");
+      return maxMs;
+    };
+    const lateMs = measure({ kinds: ["delay", "duplication", "slow"], maxDelayMs: 400 }, "messages");
+    expect(lateMs).toBeGreaterThan(350);
+    expect(lateMs).toBeLessThanOrEqual(400);
+    // When the faults end, one correction undoes the jumps of all eight windows.
+    const jumpMs = measure({ rates: { jump: 0.5 } }, "jumps");
+    expect(jumpMs).toBeGreaterThan(400);
+    expect(jumpMs).toBeLessThanOrEqual(8 * 500);
+  });
+
+  test("a timeout that a busy cluster can't be stretched to is listed, with advice that works", () => {
+    const listGaps = (timeoutMs: number) => {
+      const nodes = replicas(2, (ids) => ({
+        onStart: (ctx: Ctx) => ctx.setTimer("tick", 2),
+        onTimer(ctx: Ctx, timer: string) {
+          if (timer !== "tick") return;
+          for (const id of ids) if (id !== ctx.self) ctx.send(id, "heartbeat");
+          ctx.setTimer("tick", 2);
+        },
+        onMessage: (ctx: Ctx) => ctx.setTimer("suspect", timeoutMs),
+      }));
+      const faults = { rates: { partition: 0.2 } };
+      return fuzzCluster({ nodes, eventually: () => true, faults }, { runs: 3, seed: 3 }).gaps.join("\n");
+    };
+    expect(listGaps(60_000)).toMatch(/"suspect" never fired after 60 seconds. .* at most 2,500 ms/);
+    expect(listGaps(2500)).not.toContain("never fired");
+  });
+
   test("a pass lists a timer that never fired, and a node that never served", () => {
     const { text, gaps } = fuzzCluster({ ...failover(30_000), faults: ["reorder"] }, { runs: 20 });
     expect(text).toMatch(/^Passed 20 runs. \d+ of \d+ operations completed.*\nFaults: reorder [1-9]/);
@@ -151,8 +203,22 @@ describe.each(
     ["used await or then", () => Promise.resolve().then(() => {})],
     ["called process.nextTick", () => process.nextTick(() => {})],
     ["set a real timer", () => setRealTimeout(() => {})],
+    ["called an asynchronous function of node:crypto", () => pbkdf2("a", "b", 1, 8, "sha256", () => {})],
   ])("rejects a handler that %s", (text, leaveWork) => {
     expect(() => attempt(electWith(leaveWork))).toThrow(new RegExp(`${text}[^]*loadNodes`));
+  });
+
+  test("accepts a synchronous function of node:crypto", () => {
+    expect(() => attempt(electWith(() => pbkdf2Sync("a", "b", 1, 8, "sha256")))).not.toThrow();
+  });
+
+  test("needs no console, which a class's sandbox lacks", () => {
+    vi.stubGlobal("console", undefined);
+    try {
+      expect(() => attempt(electWith(() => false))).not.toThrow();
+    } finally {
+      vi.unstubAllGlobals();
+    }
   });
 
   test("accepts a promise that nothing waits for", () => {
@@ -173,6 +239,11 @@ describe.each(Object.entries({ fuzz, explore }))("%s", (_, attempt) => {
     expect(() => attempt({ ...electWith(() => true), invariants: invariants.slice(1) })).toThrow(
       "checks nothing",
     );
+  });
+
+  test("requires each of several situations that share a name", () => {
+    const invariants = [oneLeader, sometimes("it happens", () => false), sometimes("it happens", () => true)];
+    expect(() => attempt({ ...electWith(() => false), invariants })).toThrow("No run reached");
   });
 });
 
@@ -224,7 +295,10 @@ describe("fuzzCluster", () => {
       onMessage() {},
     });
     const nodes = replicas(2, createTicker);
-    expect(() => fuzz({ nodes, eventually })).not.toThrow();
+    expect(fuzz({ nodes, eventually }).text).toMatch(
+      /The cluster is slow: .* The timer "elect" was set for 5,000 ms/,
+    );
+    expect(fuzz({ nodes, eventually: () => true }).text).not.toContain("is slow");
     expect(() => fuzz({ nodes, eventually: () => false })).toThrow("No progress");
   });
 

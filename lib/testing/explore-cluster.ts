@@ -3,10 +3,8 @@ import {
   type Counterexample,
   type EventBudget,
   type ExplorationResult,
-  type ExploreOptions,
   explore,
   type StateInvariant,
-  UnsyncedWritesError,
 } from "#lib/explore";
 import { History, type Operation } from "#lib/history";
 import { faultKinds } from "#lib/nemesis";
@@ -85,17 +83,19 @@ export function exploreCluster<Input, Output, State, Nodes extends NodeFactories
       return undefined;
     },
   };
-  const result = search(spec, {
-    nodes: spec.nodes,
-    requests,
-    ...(spec.workload && { isResponse: (message) => parseAnswer(message) !== undefined }),
-    budgets: listBudgets(spec, options),
-    survivors: spec.faults.includes("disk") ? "any" : "none",
-    invariants: listActionProperties(spec),
-    stateInvariants: [...stateInvariants, spec.workload ? checkHistories(coverage, owners) : activity],
-    maxStates,
-    rejectsFrozenInputs: true,
-  });
+  const result = rejectAsyncWork(() =>
+    explore({
+      nodes: spec.nodes,
+      requests,
+      ...(spec.workload && { isResponse: (message) => parseAnswer(message) !== undefined }),
+      budgets: listBudgets(spec, options),
+      survivors: spec.faults.includes("disk") ? "any" : "none",
+      invariants: listActionProperties(spec),
+      stateInvariants: [...stateInvariants, spec.workload ? checkHistories(coverage, owners) : activity],
+      maxStates,
+      rejectsFrozenInputs: true,
+    }),
+  );
   if (result.violation) throw explainViolation(spec, result.violation, owners);
   if (result.stopped !== "complete")
     throw new MisuseError(
@@ -106,22 +106,9 @@ export function exploreCluster<Input, Output, State, Nodes extends NodeFactories
       ? coverage.findWeakness("within the limit on timers")
       : "No message was sent. Add a workload, or have a node send something in onStart.";
   if (weakness) throw new MisuseError(`This test proves nothing. ${weakness}`);
-  console.log([result.summary, ...coverage.listGaps().map((gap) => `  - ${gap}`)].join("\n"));
+  // A class's sandbox has no console, and a submission must get the same result there.
+  globalThis.console?.log([result.summary, ...coverage.listGaps().map((gap) => `  - ${gap}`)].join("\n"));
   return result;
-}
-
-function search({ faults }: ResolvedSpec, options: ExploreOptions): ExplorationResult {
-  try {
-    return rejectAsyncWork(() => explore(options));
-  } catch (error) {
-    if (!(error instanceof UnsyncedWritesError)) throw error;
-    const kinds = faults.filter((kind) =>
-      ["loss", "duplication", "reorder", "delay", "crash"].includes(kind),
-    );
-    throw new MisuseError(
-      `${error.problem} Sync more often, or let no such write survive, by leaving "disk" out: faults: ${JSON.stringify(kinds)}.`,
-    );
-  }
 }
 
 function rejectUnsupported({ nodes, eventually, faults, aim }: ResolvedSpec): void {

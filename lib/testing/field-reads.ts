@@ -16,12 +16,12 @@ export class FieldReads {
   /** The name of a condition that reads each missing field. */
   readonly #missing = new Map<string, string>();
   /** For each condition that has seen no change so far, the one value of each field that it reads. */
-  readonly #constants = new Map<string, Map<string, string>>();
+  readonly #constants = new Map<SnapshotProperty, Map<string, string>>();
 
   /** Returns an equivalent property, which reports to this object. */
   watch(property: SnapshotProperty): SnapshotProperty {
     let probeCount = 0;
-    this.#constants.set(property.name, new Map());
+    this.#constants.set(property, new Map());
     const holds = (snapshot: ClusterSnapshot) => {
       probeCount++;
       if (probeCount <= maxProbes) this.#probe(property, snapshot);
@@ -30,7 +30,7 @@ export class FieldReads {
         this.#found.add(field);
         this.#missing.delete(field);
       }
-      this.#noteChanges(property.name, snapshot);
+      this.#noteChanges(property, snapshot);
       return property.holds(snapshot);
     };
     return { name: property.name, holds };
@@ -48,14 +48,14 @@ export class FieldReads {
   listGaps(): string[] {
     return [...this.#constants]
       .filter(([, fields]) => fields.size > 0)
-      .map(([name, fields]) => {
+      .map(([{ name }, fields]) => {
         const values = [...fields].map(([field, value]) => `${field} was always ${value}`);
         return `The condition "${name}" never saw a change: ${joinWords(values)}. If it should have, require that with sometimes.`;
       });
   }
 
-  #noteChanges(name: string, { nodes }: ClusterSnapshot): void {
-    for (const [field, known] of this.#constants.get(name) ?? []) {
+  #noteChanges(property: SnapshotProperty, { nodes }: ClusterSnapshot): void {
+    for (const [field, known] of this.#constants.get(property) ?? []) {
       try {
         if (
           nodes.every((node) => !(field in node) || describeSimpleValue(Reflect.get(node, field)) === known)
@@ -64,14 +64,14 @@ export class FieldReads {
       } catch {
         // A getter may throw in a state in which the condition wouldn't have called it.
       }
-      this.#constants.delete(name);
+      this.#constants.delete(property);
     }
   }
 
-  #noteRead(name: string, field: string, value: unknown): void {
-    const fields = this.#constants.get(name);
+  #noteRead(property: SnapshotProperty, field: string, value: unknown): void {
+    const fields = this.#constants.get(property);
     const text = describeSimpleValue(value);
-    if (text === undefined) this.#constants.delete(name);
+    if (text === undefined) this.#constants.delete(property);
     else if (!fields?.has(field)) fields?.set(field, text);
   }
 
@@ -81,7 +81,7 @@ export class FieldReads {
       // Libraries look for optional members, such as toJSON, so only names in the condition's own source count.
       if (isUnknown && String(property.holds).includes(field)) this.#missing.set(field, property.name);
       const value = Reflect.get(node, field);
-      if (typeof field === "string" && field in node) this.#noteRead(property.name, field, value);
+      if (typeof field === "string" && field in node) this.#noteRead(property, field, value);
       return typeof value === "function" ? value.bind(node) : value;
     };
     const proxies = new Map<unknown, AnyNode>(snapshot.nodes.map((node) => [node, new Proxy(node, { get })]));
@@ -90,7 +90,7 @@ export class FieldReads {
         nodes: [...proxies.values()],
         node: (id) => proxies.get(snapshot.node(id)),
         disk: (id) => {
-          this.#constants.delete(property.name);
+          this.#constants.delete(property);
           return snapshot.disk(id);
         },
         get now() {

@@ -66,7 +66,8 @@ export function fuzzCluster<Input, Output, State, Nodes extends NodeFactories>(
     if (options.replay !== undefined) throw replayRun(resolved, options.replay);
     return searchRuns(new FuzzSearch(resolved), options);
   });
-  console.log(summary.text);
+  // A class's sandbox has no console, and a submission must get the same result there.
+  globalThis.console?.log(summary.text);
   return summary;
 }
 

@@ -31,7 +31,8 @@ export class FuzzSearch {
   readonly faultCounts = new Map<FaultKind, number>();
   /** The clients that have never had a reply. */
   readonly unservedClients: Set<NodeId>;
-  #patienceSeconds = 0;
+  /** The longer wait for `eventually` that some run has needed, in seconds, or 0 if none has. */
+  patienceSeconds = 0;
 
   constructor(spec: ResolvedSpec) {
     this.spec = spec;
@@ -43,11 +44,11 @@ export class FuzzSearch {
   /** Makes the next run. `group` includes it. */
   runNext(seed: number): { result: RunResult; timing: RunTiming; group: TimingGroup } {
     const group = this.schedule.next();
-    let timing = { scale: group.scale, isRushed: group.isRushed, patienceSeconds: this.#patienceSeconds };
+    let timing = { scale: group.scale, isRushed: group.isRushed, patienceSeconds: this.patienceSeconds };
     let result = run(this.#buildObservedScenario(timing), undefined, { seed });
     if (this.isOnlySlow(result, timing)) {
       timing = this.addPatience(timing);
-      this.#patienceSeconds = timing.patienceSeconds;
+      this.patienceSeconds = timing.patienceSeconds;
       result = run(this.#buildObservedScenario(timing), undefined, { seed });
     }
     this.#record(result, group);

@@ -2,6 +2,7 @@
 
 import type { FaultKind } from "#lib/nemesis";
 import { formatNumber, joinWords, pluralize } from "#lib/text";
+import { settleMs } from "./checks.ts";
 import type { FuzzSearch } from "./fuzz-search.ts";
 import { canStretch, getFaultsMs, getReachMs, scaleStep } from "./timing.ts";
 import { assumedTimeoutMs } from "./timing-schedule.ts";
@@ -51,6 +52,8 @@ export function findWeakness(search: FuzzSearch): string | undefined {
 function findUnreachedTimeout(search: FuzzSearch): string | undefined {
   const { spec, timers, schedule } = search;
   if (!spec.faults.some((kind) => outageKinds.includes(kind))) return undefined;
+  // Our own limit is no flaw of the test, so the summary only lists the timer.
+  if (schedule.isAtLimit && canStretch(spec, schedule.longest.scale * scaleStep)) return undefined;
   const faultsMs = getFaultsMs(spec, schedule.longest.scale);
   const timer = timers.listUnfired().find(({ maxPostponedMs }) => maxPostponedMs >= faultsMs);
   if (!timer) return undefined;
@@ -60,7 +63,7 @@ function findUnreachedTimeout(search: FuzzSearch): string | undefined {
   );
 }
 
-function adviseOnLongerFaults({ spec, schedule, runs }: FuzzSearch): string {
+function adviseOnLongerFaults({ spec, schedule }: FuzzSearch): string {
   if (!canStretch(spec, schedule.longest.scale * scaleStep)) {
     const fixed = [
       spec.hasFixedDuration && "faults.durationMs",
@@ -68,8 +71,10 @@ function adviseOnLongerFaults({ spec, schedule, runs }: FuzzSearch): string {
     ];
     return `Remove ${joinWords(fixed.filter((name) => typeof name === "string"))}, so that the faults can stretch.`;
   }
-  if (runs < minRunsForFaults) return "Allow more runs.";
-  return "Longer runs would take too long, so give the nodes shorter timeouts in this test, or less frequent ticks.";
+  if (!schedule.isAtLimit) return "Allow more runs.";
+  // The longest runs are too few to rely on.
+  const reach = formatDuration(getReachMs(schedule.longest.scale / scaleStep));
+  return `Longer runs would have too many events, so give the nodes timeouts of at most ${reach} in this test, or less frequent ticks.`;
 }
 
 /** Summarizes a search that has passed. */
@@ -93,23 +98,26 @@ export function summarize(search: FuzzSearch): FuzzSummary {
             `for timeouts of ${formatDuration(getReachMs(scale))}, in ${pluralize(longRuns, "run")}.`,
         ]
       : []),
+    ...describeLongWait(search),
     ...describeRushedRuns(search),
-    ...[...search.coverage.reached].map(([name, count]) => `Reached in ${pluralize(count, "run")}: ${name}.`),
+    ...search.coverage.reached.map(
+      ({ name, runCount }) => `Reached in ${pluralize(runCount, "run")}: ${name}.`,
+    ),
     ...(gaps.length > 0 ? ["Not exercised:", ...gaps.map((gap) => `  - ${gap}`)] : []),
   ];
-  return { runs, eventCount, completed, faultCounts, gaps, text: lines.map(wrapLine).join("\n") };
+  return { runs, eventCount, completed, faultCounts, gaps, text: lines.join("\n") };
 }
 
-/** Breaks a line at 96 columns, but never between a word and its count. */
-function wrapLine(line: string): string {
-  const indent = line.startsWith("  - ") ? "    " : "  ";
-  const rows: string[] = [];
-  for (const word of line.split(/(?<=\S) (?!\d)/)) {
-    const last = rows.at(-1);
-    if (last !== undefined && last.length + word.length < 96) rows[rows.length - 1] = `${last} ${word}`;
-    else rows.push(last === undefined ? word : indent + word);
-  }
-  return rows.join("\n");
+function describeLongWait({ spec, schedule, timers, patienceSeconds }: FuzzSearch): string[] {
+  const waitMs = Math.max(settleMs * schedule.longest.scale, patienceSeconds * 1000);
+  if (!spec.eventually || waitMs === settleMs) return [];
+  const wait = `waited for up to ${formatDuration(waitMs)}, instead of ${formatDuration(settleMs)}`;
+  if (patienceSeconds === 0) return [`For eventually, the stretched runs ${wait}.`];
+  const longest = timers.records.find(({ maxSetMs }) => maxSetMs === timers.maxDelayMs);
+  const suspect = longest ? ` ${longest.label} was set for ${formatDuration(longest.maxSetMs)}.` : "";
+  return [
+    `The cluster is slow: eventually became true only because the test ${wait}.${suspect} Is that intended?`,
+  ];
 }
 
 function describeRushedRuns({ schedule, runs }: FuzzSearch): string[] {

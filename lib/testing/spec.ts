@@ -64,7 +64,7 @@ export interface SoughtSituation<N = AnyNode> {
 }
 
 /** The faults that a cluster must tolerate, as plain data. A duration that you set is never stretched. */
-export interface FaultPlan extends Omit<FaultTuning, "timeScale" | "completesHandlers"> {
+export interface FaultPlan extends Omit<FaultTuning, "timeScale" | "completesHandlers" | "boundsSlowNodes"> {
   /**
    * The kinds of which each run enables a random half, at random rates.
    *

@@ -42,6 +42,12 @@ export class TimingSchedule {
     return this.groups.at(-1) as TimingGroup;
   }
 
+  /** Whether stretching any further would exceed our own limits on a run. */
+  get isAtLimit(): boolean {
+    const { scale, maxRunEvents: eventCount } = this.longest;
+    return eventCount * scaleStep > maxRunEvents || scale * scaleStep > maxScale;
+  }
+
   /** Returns the group of the next run, to which the caller must add that run. */
   next(): TimingGroup {
     if (this.#shouldClimb()) this.groups.push(createGroup(this.longest.scale * scaleStep));
@@ -60,12 +66,10 @@ export class TimingSchedule {
   }
 
   #shouldClimb(): boolean {
-    const { scale, runs, maxRunEvents: eventCount } = this.longest;
-    const next = scale * scaleStep;
+    const { scale, runs } = this.longest;
     const isNeeded =
       this.#timers.isTimeUsed && getReachMs(scale) < Math.max(assumedTimeoutMs, this.#timers.maxDelayMs);
-    const isAffordable = runs > 0 && eventCount * scaleStep <= maxRunEvents && next <= maxScale;
-    return isNeeded && isAffordable && canStretch(this.#spec, next);
+    return isNeeded && runs > 0 && !this.isAtLimit && canStretch(this.#spec, scale * scaleStep);
   }
 
   /** Most runs go to the unstretched faults, which find races, and to the scales that just outlast some timer. */

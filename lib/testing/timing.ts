@@ -48,7 +48,8 @@ export function getFaultsMs({ hasFixedDuration, faultsMs }: ResolvedSpec, scale:
 /** Builds the scenario of a reader's own test. Its name changes with everything that gives a replay string its meaning. */
 export function buildOwnScenario(spec: ResolvedSpec, timing: RunTiming): Scenario<unknown> {
   const { scale, isRushed, patienceSeconds } = timing;
-  const timed = isRushed ? rush(spec) : stretch(spec, scale);
+  const tuning = { ...spec.tuning, boundsSlowNodes: spec.tuning.maxDelayMs !== undefined };
+  const timed = isRushed ? rush({ ...spec, tuning }) : stretch({ ...spec, tuning }, scale);
   return buildScenario(nameScenario(spec, timing), timed, {
     settleMs: Math.max(settleMs * scale, patienceSeconds * 1000),
     pace: isRushed ? "rush" : timed.faultsMs > unstretchedFaultsMs ? "bursts" : undefined,

@@ -1,15 +1,14 @@
 /* Follows chapters/testing.md and the end of chapter 20 in a handout, with the learner's own Vitest configuration. */
 
-import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { buildHandout, writeHandout } from "#classroom/handout/build.ts";
 import { planUpdate, readBaseline } from "#classroom/update/plan.ts";
 import { describeMissingGroup, optionalPath } from "#engine/course/optional-packages.ts";
 import { projectRoot } from "#engine/course/paths.ts";
-import { runProcessSync } from "#support/subprocess.ts";
+import { readOutputSync, runProcessSync } from "#support/subprocess.ts";
 import { createTestFolder } from "#support/test-folder.ts";
-import { writePackageFiles } from "#testing/build-package.ts";
 
 const root = join(createTestFolder(), "handout");
 const handout = await buildHandout(projectRoot, { chapters: ["01-first-node"], suites: "none" });
@@ -63,7 +62,7 @@ test("the examples pass, even with a private field, and the planted bug fails as
   });
   expect(output).toContain(`1 failed | ${examples.length + 1} passed`);
   expect(output.replace(/\s+/g, " ")).toContain(listBlocks(page, "console")[0]?.replace(/\s+/g, " "));
-  expect(output).toContain(listBlocks(page, "console")[1]);
+  expect(output).toContain(listBlocks(page, "console")[1]?.replaceAll("\n  ", " "));
   const [, path = ""] = /Step through it: (\S+)/.exec(output) ?? [];
   expect(readFileSync(join(root, path), "utf8")).toContain(
     "<title>Your protocol: the counter is linearizable",
@@ -113,18 +112,23 @@ test("chapter 20 finds the bug in redlock as printed, and its fork passes", ({ s
   expect(output).toContain("1 failed | 1 passed");
   expect(output).toMatch(/FAIL .*redlock-beta/);
   expect(output).toContain(listBlocks(section, "console")[0]);
+  // The code behind loadNodes needs Node's types, so only grader/tsconfig.json checks it. An editor shows the reader's files.
+  const errors = checkTypes("redlock-beta").split("\n");
+  expect(errors.filter((line) => /^\S/.test(line) && !line.startsWith("grader/testing/"))).toEqual([]);
 });
 
-test("the package installs in an empty folder, and runs the asynchronous example under both runners", async () => {
+test("the package installs in an empty folder, and runs the asynchronous example under both runners", () => {
   const project = createTestFolder();
-  const installed = join(project, "node_modules/workbook-testing");
-  mkdirSync(installed, { recursive: true });
-  await writePackageFiles(installed);
-  for (const name of ["rolldown", "vitest", "@types"])
+  const printed = readOutputSync("npm", ["run", "build:testing"], { cwd: projectRoot });
+  const [, tarball = ""] = /npm install --save-dev "(.+)"/.exec(printed) ?? [];
+  const runNpm = (...args: string[]) => readOutputSync("npm", args, { cwd: project });
+  runNpm("init", "--yes");
+  runNpm("install", "--save-dev", tarball, "--prefer-offline", "--no-audit", "--no-fund");
+  runNpm("pkg", "set", "type=module");
+  for (const name of ["vitest", "@types"])
     symlinkSync(join(projectRoot, "node_modules", name), join(project, "node_modules", name), "junction");
   const [gateway = "", example = ""] = listBlocks(page.slice(page.indexOf("## Run asynchronous")), "ts");
   const files = {
-    "package.json": '{ "type": "module" }',
     "tsconfig.json": listBlocks(page, "json")[0] ?? "",
     "gateway.ts": gateway,
     "own.test.ts": starter + example,
