@@ -36,8 +36,8 @@ interface NodeFieldsProps {
   readonly index: number;
   /** The text of the submission's files. The fields that the handler's code names are then listed early. */
   readonly sources?: { readonly [file: string]: string } | undefined;
-  /** Called with the number of an event that the reader picks from a field's changes. Without it, they aren't links. */
-  readonly onSelect?: ((event: number) => void) | undefined;
+  /** Called with an event that the reader picks from a field's changes, and its name in the code. Without this, they aren't links. */
+  readonly onSelect?: ((event: number, field: string) => void) | undefined;
 }
 
 /** Shows a node's real fields and disk in a table, with the changes first. */
@@ -67,11 +67,11 @@ export function NodeFields({ recording, node, index, sources, onSelect }: NodeFi
         aria-expanded={field.name === openField}
         onClick={() => setOpenField(field.name === openField ? undefined : field.name)}
       >
-        {toVisibleText(field.where === "memory" ? field.name : (field.path[0] ?? "log"))}
+        {renderName(field.where === "memory" ? field.name : (field.path[0] ?? "log"))}
         {field.where !== "memory" && " "}
         {field.where !== "memory" && <small>{field.isUnsynced ? "on disk, not synced" : "on disk"}</small>}
       </button>
-      <FieldColumns field={field} isCrash={isDown} />
+      <FieldColumns field={field} isCrash={isDown} hasAfter={isOwnEvent} />
       {field.name === openField && <FieldChanges {...{ recording, history, field, index, onSelect }} />}
     </div>
   );
@@ -112,17 +112,34 @@ export function NodeFields({ recording, node, index, sources, onSelect }: NodeFi
   );
 }
 
+/** Lets a long name wrap between its pieces. */
+const renderName = (name: string) =>
+  toVisibleText(name)
+    .split(/(?<=[./])/)
+    .flatMap((piece) => [piece, <wbr />]);
+
 const toText = (value: unknown, maxLength = maxWholeLength) => toVisibleText(formatValue(value, maxLength));
 
 /** Renders a field's values. If they are long, it renders only the places in which they differ. */
 function FieldColumns({
-  field: { before, after, isChanged },
+  field,
   isCrash,
+  hasAfter,
 }: {
   field: FieldValues;
   isCrash: boolean;
+  hasAfter: boolean;
 }) {
-  if (!isChanged) return <span class="unchanged">{toText(after)}</span>;
+  const { before, after, isChanged } = field;
+  if (!isChanged && (!hasAfter || toText(after).length > maxValueLength))
+    return <span class="unchanged">{toText(after)}</span>;
+  if (!isChanged)
+    return (
+      <>
+        <span>{toText(after)}</span>
+        <span class="absent">same</span>
+      </>
+    );
   const differences = listDifferences(before, after, maxValueLength);
   const renderValue = (value: unknown, absence: string) =>
     value === undefined ? <span class="absent">{absence}</span> : <span>{toText(value)}</span>;
@@ -171,7 +188,12 @@ function FieldChanges({ recording, history, field, index, onSelect }: FieldChang
               aria-current={transition.index === index}
             >
               {onSelect && number !== undefined ? (
-                <button type="button" onClick={() => onSelect(number)}>
+                <button
+                  type="button"
+                  onClick={() =>
+                    onSelect(number, field.where === "memory" ? (field.path.at(-1) ?? "") : "disk")
+                  }
+                >
                   {label}
                 </button>
               ) : (

@@ -33,8 +33,8 @@ interface RunDebuggerProps {
   readonly current: number;
   /** More controls for the footer. */
   readonly controls?: ComponentChildren;
-  /** Called when the reader moves to another event. */
-  onSelect(event: number): void;
+  /** Called when the reader moves to another event, with the name of the field whose changes led there, if one did. */
+  onSelect(event: number, field?: string): void;
 }
 
 /** Shows one event of a run at a time. It never plays automatically. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Effect, EffectSource } from "#lib/sim";
 import type { RecordedEvent } from "#lib/trace";
-import { followLine, listKeyframeMarks } from "./keyframe-marks.ts";
+import { followLine, listKeyframeMarks, markFieldUse } from "./keyframe-marks.ts";
 
 /** Returns the source with these lines, innermost first. */
 function at(line: number, ...callers: number[]): EffectSource {
@@ -75,6 +75,14 @@ test("a handler that does nothing is marked where it stopped", () => {
     "9 current the last statement that ran",
     ...ran,
   ]);
+});
+
+test("following a field leads to a line that ran and changes it", () => {
+  const lines = ["if (this.#votes.has(id)) {", "this.#votes.clear();", "this.#votes.add(id);"];
+  const ranMarks = [1, 3].map((line) => ({ file: "a.ts", line, kind: "ran", label: "" }) as const);
+  const follow = (field: string) => markFieldUse(ranMarks, field, { "a.ts": lines.join("\n") });
+  expect(follow("votes")[0]).toEqual({ file: "a.ts", line: 3, kind: "current", label: "uses votes" });
+  expect(follow("vote")).toEqual(ranMarks);
 });
 
 test.each([

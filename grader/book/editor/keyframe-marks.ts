@@ -58,6 +58,27 @@ function markEnd({ executed, decisive }: RecordedEvent): LineMark[] {
   return [{ ...executed.last, kind: "current", label }];
 }
 
+/** Makes the main mark a line that ran and that names a field, preferably one that looks like a change to it, if there is one. */
+export function markFieldUse(
+  marks: readonly LineMark[],
+  field: string,
+  texts: { readonly [file: string]: string },
+): readonly LineMark[] {
+  const name = `\\.#?${field.replace(/[^\w]/g, "\\$&")}\\b`;
+  const findLine = (pattern: string) =>
+    marks.find(
+      ({ kind, file, line }) =>
+        kind === "ran" && new RegExp(pattern).test(texts[file]?.split("\n")[line - 1] ?? ""),
+    );
+  const change = String.raw`(\[.*\])?(\s*[-+|?]*=[^=>]|\+\+|--|\.(set|add|push|delete|clear|splice|shift|pop|append|truncate)\b)`;
+  const use = findLine(name + change) ?? findLine(name);
+  if (!use) return marks;
+  return [
+    { ...use, kind: "current", label: `uses ${field}` },
+    ...marks.filter(({ kind }) => kind === "ran" || kind === "rejected"),
+  ];
+}
+
 const isVisibleEffect = ({ kind }: RecordedEvent) => kind === "send" || kind === "write" || kind === "sync";
 
 function describeEffect({ kind, peer, payload }: RecordedEvent): string {

@@ -3,7 +3,7 @@ import { selectLayerFiles } from "#engine/course/layers.ts";
 import type { FailureCause } from "#engine/runner/worker/journal.ts";
 import type { RecordedEvent, Recording } from "#lib/trace";
 import type { CodeEditor } from "./code-mirror.ts";
-import { followLine, type LineMark, listKeyframeMarks } from "./keyframe-marks.ts";
+import { followLine, type LineMark, listKeyframeMarks, markFieldUse } from "./keyframe-marks.ts";
 import type { EditorNavigation } from "./navigation.ts";
 import type { FileContents } from "./storage/file-storage.ts";
 import type { WorkspaceFiles } from "./storage/workspace-files.ts";
@@ -13,6 +13,8 @@ export interface ShownKeyframe {
   readonly recording: Recording;
   /** The event that the keyframe is about, if any. */
   readonly mainEvent: RecordedEvent | undefined;
+  /** The name of the field whose changes the reader is following, if any. */
+  readonly field?: string | undefined;
   /** The code that produced the run. */
   readonly texts: FileContents;
   /** Whether the run has only just appeared, so that the reader didn't ask for this keyframe. */
@@ -21,8 +23,16 @@ export interface ShownKeyframe {
 }
 
 /** Adds the failure's cause to the marks of a keyframe. The editor goes to the first mark, which is the cause when a run opens. */
-function listMarks({ recording, mainEvent, isInitial, cause }: Partial<ShownKeyframe>): LineMark[] {
-  const ofKeyframe = recording && mainEvent ? listKeyframeMarks(recording, mainEvent) : [];
+function listMarks({
+  recording,
+  mainEvent,
+  field,
+  texts = {},
+  isInitial,
+  cause,
+}: Partial<ShownKeyframe>): readonly LineMark[] {
+  const ofEvent = recording && mainEvent ? listKeyframeMarks(recording, mainEvent) : [];
+  const ofKeyframe = field === undefined ? ofEvent : markFieldUse(ofEvent, field, texts);
   if (!cause) return ofKeyframe;
   const { file, line, label } = cause;
   const ofCause: LineMark = { file, line, label, kind: "cause" };

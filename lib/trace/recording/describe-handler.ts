@@ -68,7 +68,9 @@ function listRemarks(
     effectCount === 0 && "It sends nothing, writes nothing, and sets no timer.",
     skippedCount > 0 && `A crash prevents ${skippedCount} of its ${pluralize(effectCount ?? 0, "effect")}.`,
     unrecordedCount > 0 &&
-      `It also asks for ${pluralize(unrecordedCount, "effect")} that this run doesn't show.`,
+      (decisive === "rejected"
+        ? `The test stops there, before the handler's ${pluralize(unrecordedCount, "remaining effect")}.`
+        : `The run didn't record its ${pluralize(unrecordedCount, "other effect")}.`),
     decisive && openingRemarks[decisive],
   ];
   return remarks.filter((remark) => typeof remark === "string");

@@ -116,5 +116,5 @@ test("a handler's remarks account for the effects that a crash prevented, or tha
   };
   expect(listRemarks(0, 0)).toEqual(["It sends nothing, writes nothing, and sets no timer."]);
   expect(listRemarks(2, 0)).toEqual(["A crash prevents 2 of its 2 effects."]);
-  expect(listRemarks(1, 1)).toEqual(["It also asks for 1 effect that this run doesn't show."]);
+  expect(listRemarks(1, 1)).toEqual(["The run didn't record its 1 other effect."]);
 });

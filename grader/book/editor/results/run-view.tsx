@@ -68,7 +68,14 @@ export function RunView({
   const loaded = useScene(link.workspace.slug);
   const indexes = useEventIndexes(recording);
   const opening = useMemo(() => event ?? chooseOpeningEvent(run), [run]);
-  const [selected, onSelect] = useState(opening);
+  const [{ selected, field }, setPlace] = useState<{ selected: number; field?: string | undefined }>({
+    selected: opening,
+  });
+  // The player reports the event again when it arrives there.
+  const onSelect = (number: number, name?: string) =>
+    setPlace((old) =>
+      old.selected === number && name === undefined ? old : { selected: number, field: name },
+    );
   const current = indexes.has(selected) ? selected : opening;
   const mainEvent = recording.events[indexes.get(current) ?? -1];
   const isInitial = useRef(true);
@@ -77,13 +84,14 @@ export function RunView({
   useLayoutEffect(() => {
     link.onKeyframe({
       recording,
+      field,
       mainEvent,
       texts,
       cause,
       isInitial: isInitial.current && current === opening,
     });
     isInitial.current &&= current === opening;
-  }, [mainEvent, cause]);
+  }, [mainEvent, cause, field]);
   useEffect(() => () => link.onKeyframe(undefined), []);
   if (!loaded) return null;
   const takeover = (
