@@ -134,7 +134,9 @@ function listGaps(search: FuzzSearch): string[] {
   const reachMs = Math.max(getReachMs(schedule.longest.scale), spec.tuning.partitionMs ?? 0);
   const gaps = timers.listUnfired().map(({ label, maxSetMs }) => {
     const advice =
-      maxSetMs > reachMs ? adviseOnLongerFaults(search) : "Add or aim faults that hold up what it waits for.";
+      maxSetMs > reachMs
+        ? adviseOnLongerFaults(search)
+        : "If it is a timeout, add or aim faults that hold up what it waits for. If it renews something, hold that for longer.";
     return `${label} never fired after ${formatDuration(maxSetMs)}. ${advice}`;
   });
   if (timers.isTimeUsed && reachMs < assumedTimeoutMs)
@@ -148,7 +150,8 @@ function listGaps(search: FuzzSearch): string[] {
   if (spec.model && search.overlapCount === 0)
     gaps.push(
       spec.clients.length === 1
-        ? "No two operations overlapped, so no race between them was tried. Add a second node to clients."
+        ? "No two operations overlapped, so no race between them was tried. Add a second node to clients or, " +
+            "to race calls inside one node, shorten timeoutMs and allow the fault delay."
         : "No two operations overlapped, so no race between them was tried. If nodes answer at once, put the network before them.",
     );
   if (undecidedCount > 0)
