@@ -132,7 +132,7 @@ function FieldColumns({
 }) {
   const { before, after, isChanged } = field;
   if (!isChanged && (!hasAfter || toText(after).length > maxValueLength))
-    return <span class="unchanged">{toText(after)}</span>;
+    return <span class="both-columns">{toText(after)}</span>;
   if (!isChanged)
     return (
       <>
@@ -143,17 +143,28 @@ function FieldColumns({
   const differences = listDifferences(before, after, maxValueLength);
   const renderValue = (value: unknown, absence: string) =>
     value === undefined ? <span class="absent">{absence}</span> : <span>{toText(value)}</span>;
+  const renderPair = (old: unknown, current: unknown) => {
+    const only = old === undefined ? current : current === undefined ? old : undefined;
+    // In one column, a whole record that comes or goes would push the other changes out of sight.
+    if (toText(only).length > maxValueLength)
+      return (
+        <span class="both-columns">
+          <span class="absent">{old === undefined ? "added" : isCrash ? "lost" : "removed"}</span>{" "}
+          {toText(only)}
+        </span>
+      );
+    return [renderValue(old, "none"), renderValue(current, isCrash ? "lost" : "none")];
+  };
   return (
     <>
       {differences.slice(0, maxDifferences).map(({ path, before, after }) => (
         <>
           {path !== "" && <span class="field-path">{toVisibleText(path)}</span>}
-          {renderValue(before, "none")}
-          {renderValue(after, isCrash ? "lost" : "none")}
+          {renderPair(before, after)}
         </>
       ))}
       {differences.length > maxDifferences && (
-        <span class="unchanged absent">
+        <span class="both-columns absent">
           and {pluralize(differences.length - maxDifferences, "other change")}
         </span>
       )}

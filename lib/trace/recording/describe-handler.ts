@@ -92,7 +92,8 @@ function describeTrigger(events: Recording["events"], event: RecordedEvent): Han
 /** Groups the consecutive sends of one message, and a write with the sync that follows it. */
 function groupEffects(effects: readonly RecordedEvent[]): [RecordedEvent, ...RecordedEvent[]][] {
   const groups: [RecordedEvent, ...RecordedEvent[]][] = [];
-  const identify = ({ kind, payload, decisive }: RecordedEvent) => JSON.stringify([kind, payload, decisive]);
+  const identify = ({ kind, payload, decisive }: RecordedEvent) =>
+    JSON.stringify([kind, payload, decisive === "rejected"]);
   for (const effect of effects) {
     const group = groups.at(-1);
     const isRepeat = group && effect.kind === "send" && identify(group[0]) === identify(effect);
