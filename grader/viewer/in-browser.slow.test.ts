@@ -154,10 +154,12 @@ describeInBrowser("the trace viewer in a browser", () => {
   });
 
   test("renders hostile strings as plain text", async () => {
+    const controlCharacter = /[\p{Cc}\p{Bidi_C}\p{Zl}\p{Zp}]/u;
     const page = await open(buildHostileData());
     await press(page, "Home");
     for (const i of hostileStrings.keys()) {
       await expectEvent(page, 2 * i + 1);
+      await expect.poll(() => page.locator("main").textContent()).not.toMatch(controlCharacter);
       await press(page, "j", "j");
     }
     await expect.poll(() => page.locator("script").count()).toBe(2);
@@ -173,9 +175,7 @@ describeInBrowser("the trace viewer in a browser", () => {
           .trim(),
       );
     expect(rows.join()).toContain("\\u{202e}right to left");
-    await expect
-      .poll(() => page.locator("main").textContent())
-      .not.toMatch(/[\p{Cc}\p{Bidi_C}\p{Zl}\p{Zp}]/u);
+    await expect.poll(() => page.locator("main").textContent()).not.toMatch(controlCharacter);
     expect(problems).toEqual([]);
     await page.close();
   });
@@ -204,6 +204,7 @@ describeInBrowser("the trace viewer in a browser", () => {
     await expect
       .poll(() => page.locator(".card-title").innerText())
       .toMatch(/without its first [\d,]+ events$/);
+    await press(page, "End");
     await expectEvent(page, last);
     await press(page, "Home");
     await expectEvent(page, last - viewerLimits.maxEvents + 1);

@@ -17,7 +17,7 @@ export const hostileStrings: readonly string[] = [
   "x".repeat(50_000),
 ];
 
-/** Builds a run that uses each string as an actor name, message type, field, value, note and file name. */
+/** Builds a run that uses each string as an actor name, message type, field, value, note, file name and line of code. */
 export function buildHostileData(texts = hostileStrings): ViewerData {
   const events = texts.flatMap((text, i): RecordedEvent[] => {
     const common = {
@@ -28,9 +28,18 @@ export function buildHostileData(texts = hostileStrings): ViewerData {
       source: { file: text, line: 1, callers: [] },
     };
     const payload = { type: text, [text]: [text], nested: JSON.parse(`{${JSON.stringify(text)}: 1}`) };
+    const executed = { lines: { [text]: [1] }, last: common.source };
     return [
       { ...common, kind: "send", actor: texts.at(i - 1) ?? "", peer: text, payload },
-      { ...common, kind: "message", peer: texts.at(i - 1) ?? "", cause: 5 * i, memory: [[[text], text]] },
+      {
+        ...common,
+        kind: "message",
+        peer: texts.at(i - 1) ?? "",
+        cause: 5 * i,
+        memory: [[[text], text]],
+        effectCount: 2,
+        executed,
+      },
       { ...common, kind: "write", cause: 5 * i + 1, payload: { write: "set", records: { [text]: text } } },
       { ...common, kind: "log", cause: 5 * i + 1 },
       { ...common, kind: "fault", number: 2 * i + 2 },
@@ -42,6 +51,7 @@ export function buildHostileData(texts = hostileStrings): ViewerData {
     part: all,
     test: all,
     faults: texts,
+    sources: Object.fromEntries(texts.map((text) => [text, text])),
     keyEvents: events.map(({ number = 0 }) => number),
     recording: {
       replay: all,

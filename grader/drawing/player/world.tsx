@@ -5,6 +5,7 @@ import { Cross, Person, Server, Tear } from "../cast.tsx";
 import { clamp, lerpPoint, type Point, translate } from "../geometry.ts";
 import type { ActorFace } from "../scene.ts";
 import { shorten } from "../summarize.ts";
+import { toVisibleText } from "../visible-text.ts";
 import type { ReplayedEvent } from "./actor-states.ts";
 import type { Outage } from "./animation.ts";
 import { getServerSize, listPermanentLinks } from "./auto-layout.ts";
@@ -221,7 +222,10 @@ function Tears({ plan, time, outage, links }: FrameProps & { outage: Outage; lin
 
 function InspectTarget({ plan, id, onInspect }: FrameProps & { id: string }) {
   const { side, above, below } = plan.actors.get(id) as Footprint;
-  const action = { onClick: () => onInspect?.(id), children: <title>Show the fields of {id}</title> };
+  const action = {
+    onClick: () => onInspect?.(id),
+    children: <title>Show the fields of {toVisibleText(id)}</title>,
+  };
   return (
     <rect class="target" x={-side} y={-above} width={2 * side} height={above + below} rx={16} {...action} />
   );
