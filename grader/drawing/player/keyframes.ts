@@ -1,6 +1,6 @@
 /* Chooses the moments that get a caption, and decides how long every moment lasts. */
 
-import { isEffect } from "#lib/trace";
+import { findHandler } from "#lib/trace";
 import type { ReplayedEvent } from "./actor-states.ts";
 import { captionOrder, describeEvent, isTurningPoint } from "./captions.ts";
 import type { Moment } from "./moments.ts";
@@ -67,9 +67,11 @@ export function markViolatingKeyframe(
   const keyframe = keyframes[index];
   const event = keyframe?.mainEvent;
   if (!keyframe || !event || isTurningPoint(event) || event.kind === "lost") return keyframes;
-  // The keyframe may be about the arrival of the rejected message, or about an effect of the violating handler.
-  const cause = event.kind === "message" || isEffect(event) ? events[event.cause ?? -1] : undefined;
-  if (![event, cause].some((each) => each?.decisive === "rejected" || each?.decisive === "violating"))
+  // A scene may tell of a rejected message as it arrives, or in the caption of the handler that sent it.
+  const caught = events.find(({ decisive }) => decisive !== undefined && decisive !== "related");
+  const handler = caught && findHandler({ events }, caught.index);
+  const isOtherMessage = caught?.kind === "send" && event.kind === "send" && event !== caught;
+  if (handler === undefined || handler !== findHandler({ events }, event.index) || isOtherMessage)
     return keyframes;
   return keyframes.with(index, { ...keyframe, caption: `{fault:✕ The run fails here.} ${keyframe.caption}` });
 }

@@ -2,10 +2,12 @@ import { afterAll, expect, test } from "vitest";
 import { measureDiagnosis } from "#authoring/measure-diagnosis.ts";
 import { findScene } from "#drawing/find-scene.ts";
 import { RunAnimation } from "#drawing/player/animation.ts";
+import type { AnimationKeyframe } from "#drawing/player/keyframes.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { Grader } from "#engine/runner/grader.ts";
 import { findChapterSlug } from "#engine/runner/load-in-process.ts";
 import { buildVariantOverlay } from "#engine/variants/variants.ts";
+import { findHandler } from "#lib/trace";
 
 const grader = await Grader.open();
 afterAll(() => grader.close());
@@ -24,13 +26,35 @@ test.each([
   ["15.4", "skips-read-index", "sends `Select`"],
   ["17.1", "fails-probe-at-ack-timeout", "reports that its probe"],
   ["18.6", "conflict-means-fenced", "replies that it has been fenced"],
-])("in %s, the faulty keyframe of %s is marked, and isn't justified", async (part, name, action) => {
-  const slug = findChapterSlug(part.slice(0, 2));
-  const overlay = buildVariantOverlay(projectRoot, slug, name);
-  const { diagnosis } = await measureDiagnosis(grader, { slug, part, overlay, base: overlay.slice(1) });
-  const { recording } = diagnosis!.report!.viewerData!;
-  const { keyframes } = new RunAnimation(recording, await findScene(slug), { isDetailed: true });
-  const marked = keyframes.map(({ caption }) => caption).filter((caption) => caption.includes("fails here"));
-  expect(marked).toEqual([expect.stringContaining(action)]);
-  expect(marked[0]).not.toMatch(/, so |because/);
-});
+])(
+  "in %s, the faulty keyframe of %s belongs to the decisive handler, and isn't justified",
+  async (part, name, action) => {
+    const slug = findChapterSlug(part.slice(0, 2));
+    const overlay = buildVariantOverlay(projectRoot, slug, name);
+    const { diagnosis } = await measureDiagnosis(grader, { slug, part, overlay, base: overlay.slice(1) });
+    const { recording } = diagnosis!.report!.viewerData!;
+    const { keyframes } = new RunAnimation(recording, await findScene(slug), { isDetailed: true });
+    const decisive = findHandler(
+      recording,
+      recording.events.findIndex((event) => event.decisive),
+    );
+    const isOfDecisiveHandler = ({ mainEvent }: AnimationKeyframe) =>
+      mainEvent !== undefined &&
+      mainEvent.kind !== "violation" &&
+      findHandler(recording, mainEvent.index) === decisive;
+    const faulty = keyframes.filter(isOfDecisiveHandler).findLast(({ caption }) => caption.includes(action));
+    expect(
+      faulty,
+      keyframes
+        .slice(-6)
+        .map(({ caption }) => caption)
+        .join("\n"),
+    ).toBeDefined();
+    // If the test noticed the failure only later, marking any keyframe would be a guess.
+    const isCaught = recording.events.some((event) => event.decisive && event.decisive !== "related");
+    expect(keyframes.filter(({ caption }) => caption.includes("fails here"))).toEqual(
+      isCaught ? [faulty] : [],
+    );
+    expect(faulty?.caption).not.toMatch(/, so |because/);
+  },
+);
