@@ -24,12 +24,12 @@ export const viewerLimits: ViewerLimits = {
  * because the violation is at the end. Its events keep their numbers, and its nodes their state.
  */
 export function packViewerData(data: ViewerData, limits: ViewerLimits = viewerLimits): string {
-  // The files are as long as the grader allowed them to be, and their last lines matter as much as their first.
-  const sources = new Set<unknown>(Object.values(data.sources ?? {}));
-  const truncate = (_: string, value: unknown) =>
-    typeof value === "string" && value.length > limits.maxStringLength && !sources.has(value)
-      ? `${value.slice(0, limits.maxStringLength)}… (${value.length} characters, truncated)`
-      : value;
+  function truncate(this: unknown, _key: string, value: unknown): unknown {
+    // The last lines of a file matter as much as its first.
+    if (typeof value !== "string" || value.length <= limits.maxStringLength || this === data.sources)
+      return value;
+    return `${value.slice(0, limits.maxStringLength)}… (${value.length} characters, truncated)`;
+  }
   for (let count = limits.maxEvents; ; count = Math.floor(count / 2)) {
     const json = JSON.stringify({ ...data, recording: keepLastEvents(data.recording, count) }, truncate);
     if (json.length <= limits.maxCharacters || count <= 1) return escapeJsonForScript(json);
