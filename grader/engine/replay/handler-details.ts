@@ -82,7 +82,7 @@ function formatField(
   const notes = [
     isUnsynced && "not synced",
     events.length > 0 &&
-      `${isChanged ? "also " : ""}changed in ${events.length === 1 ? "event" : "events"} ${latest}`,
+      `${isChanged ? `${name} also ` : ""}changed in ${events.length === 1 ? "event" : "events"} ${latest}`,
   ].filter(Boolean);
   return notes.length === 0 ? lines : lines.with(-1, `${lines.at(-1)}  (${notes.join("; ")})`);
 }
