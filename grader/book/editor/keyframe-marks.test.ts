@@ -81,7 +81,7 @@ test("following a field leads to a line that ran and changes it", () => {
   const lines = ["if (this.#votes.has(id)) {", "this.#votes.clear();", "this.#votes.add(id);"];
   const ranMarks = [1, 3].map((line) => ({ file: "a.ts", line, kind: "ran", label: "" }) as const);
   const follow = (field: string) => markFieldUse(ranMarks, field, { "a.ts": lines.join("\n") });
-  expect(follow("votes")[0]).toEqual({ file: "a.ts", line: 3, kind: "current", label: "uses votes" });
+  expect(follow("votes")[0]).toEqual({ file: "a.ts", line: 3, kind: "current", label: "mentions votes" });
   expect(follow("vote")).toEqual(ranMarks);
 });
 

@@ -74,7 +74,7 @@ export function markFieldUse(
   const use = findLine(name + change) ?? findLine(name);
   if (!use) return marks;
   return [
-    { ...use, kind: "current", label: `uses ${field}` },
+    { ...use, kind: "current", label: `mentions ${field}` },
     ...marks.filter(({ kind }) => kind === "ran" || kind === "rejected"),
   ];
 }

@@ -58,6 +58,7 @@ test.each([
   ["10.3", "announced-before-logged", "opens"],
   ["12.1", "denied-vote-counted", "opens"],
   ["12.2", "match-of-an-old-term", "field"],
+  ["15.6", "stale-zone-maps", "field"],
 ])("the run of %s's wrong answer %s opens at the distance %s", async (part, name, distance) => {
   expect(await openWrongAnswer(part, name)).toBe(distance);
 });
