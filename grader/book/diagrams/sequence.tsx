@@ -1,3 +1,4 @@
+import type { ComponentChildren } from "preact";
 import { Person } from "#drawing/cast.tsx";
 import { charWidth, type Tone } from "#drawing/chip.ts";
 import { clamp } from "#drawing/geometry.ts";
@@ -12,6 +13,7 @@ import {
   label,
   labelCharWidth,
   layOut,
+  line,
   lineHeight,
   move,
   rule,
@@ -19,19 +21,26 @@ import {
   wrapLabel,
 } from "./shapes.tsx";
 
+type SequenceContext = Pick<DiagramContext, "width" | "isWide">;
+
 /** A participant. One without a `role` is a client, and the role "leader" wears a crown. */
-type SequenceLane = readonly [name: string, role?: string];
+export type SequenceLane = readonly [name: string, role?: string];
 
 /** A message between two lanes, or something that happens in one. Lanes are given by their index. */
-type SequenceItem =
-  | { from: number; to: number; text: string; detail?: string; look?: Tone | "dashed" }
+export type SequenceItem =
+  | { from: number; to: number; text: string; detail?: string; look?: Tone | "dashed"; isLost?: boolean }
   | { at: number; text: string; entry?: string };
 
-/** Draws a sequence diagram, in which time runs down. The items in a nested list share a row. */
+/**
+ * Draws a sequence diagram, in which time runs down. The items in a nested list share a row.
+ *
+ * @param wrapRow Puts an element around each row, so that a slide can reveal them one by one.
+ */
 export function drawSequence(
-  context: DiagramContext,
+  context: SequenceContext,
   lanes: readonly SequenceLane[],
   items: readonly (SequenceItem | readonly SequenceItem[])[],
+  wrapRow = (row: ComponentChildren) => row,
 ): DiagramShapes {
   const { width, isWide } = context;
   const margin = lanes.length === 2 ? width / 5 : isWide ? 72 : lanes.length === 3 ? 40 : 30;
@@ -44,16 +53,18 @@ export function drawSequence(
       [host([xs[i]!, top], name, { crown: role === "leader" }), label([xs[i]!, top + 41], role, "aside")]
     ),
   );
-  let y = top + 62;
+  // Lanes start below the labels of the roles, if there are any.
+  const start = top + (lanes.every(([, role]) => role === "") ? 30 : 54);
+  let y = start + 8;
   const rows = items.map((row) => {
     const drawn = [row].flat().map((item) => drawItem(context, xs, item));
     const height = Math.max(...drawn.map((shapes) => shapes.height));
     y += height;
-    return drawn.map(({ content }) => move(0, y - height, content));
+    return wrapRow(drawn.map(({ content }) => move(0, y - height, content)));
   });
   return layOut(
     y + 4,
-    xs.map((x) => rule(x, top + 54, y + 4)),
+    xs.map((x) => rule(x, start, y + 4)),
     heads,
     rows,
   );
@@ -99,7 +110,7 @@ export async function drawRecordedRound(
 }
 
 function drawItem(
-  { width, isWide }: DiagramContext,
+  { width, isWide }: SequenceContext,
   xs: readonly number[],
   item: SequenceItem,
 ): DiagramShapes {
@@ -118,17 +129,20 @@ function drawItem(
       label([x, 4 + entryHeight + textHeight / 2], lines.join("\n")),
     );
   }
-  const { text, detail, look = "ink" } = item;
+  const { text, detail, isLost = false, look = "ink" } = item;
   const from = xs[item.from]!;
   const to = xs[item.to]!;
   const direction = Math.sign(to - from);
   // On a phone, or with a long name, a pill would hide its arrow, so the name goes above the arrow instead.
   const hasPill = isWide && text.length * charWidth + 8 < spacing;
   const [x, y] = hasPill ? [from + (direction * spacing) / 2, 16] : [(from + to) / 2, 24];
+  const end = to - (isLost ? 24 : 2) * direction;
   return layOut(
     (detail ? 50 : 33) + (hasPill ? 0 : 2),
     !hasPill && label([x, 12], text, `data halo ${look}`),
-    arrow([from, y], [to - 2 * direction, y], look, hasPill ? text : "", spacing / 2 / Math.abs(to - from)),
+    arrow([from, y], [end, y], look, hasPill ? text : "", spacing / 2 / Math.abs(to - from)),
+    isLost &&
+      line(`M${end + 6 * direction} ${y - 6}l${12 * direction} 12m0 -12l${-12 * direction} 12`, "fault"),
     detail && label([x, 38], detail, "aside"),
   );
 }

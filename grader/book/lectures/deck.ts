@@ -1,14 +1,13 @@
 /* Shows slides one at a time under a clicker's control, or all together for printing. */
-import { type FigureStepper, startFigure } from "./figure-steps.ts";
+import { listAlternatives, loadFigure, type SlideStep, startFigure, startSequence } from "./figure-steps.ts";
 import "./slides.css";
 
 /** The size that slides are laid out for, which slides.css also has. The whole slide is then scaled to the window. */
 const slideWidth = 1120;
 const slideHeight = 630;
-/** A taller body gets another layout. */
-const maxBodyHeight = 620;
-/** A taller drawing has room for only a caption above it, so longer text goes next to it. */
-const maxStackedHeight = 240;
+/** At this scale, a drawing's smallest type, of 13 pixels, has 16 points on a slide that is 7.5 inches tall. */
+const minDrawingScale = 1.44;
+const maxDrawingScale = 1.9;
 /** How long a key waits for a figure to load, before it moves on without it. */
 const figureWaitMs = 4000;
 
@@ -24,16 +23,42 @@ export function openDeck(deck: HTMLElement): void {
   for (const [i, slide] of slides.entries()) {
     layOut(slide);
     slide.ariaLabel = `Slide ${i + 1}`;
-    slide.append(create("footer", { textContent: `${deck.dataset.deck} · ${i + 1}` }));
+    const footer = slide.appendChild(create("footer", { textContent: String(i + 1) }));
+    footer.prepend(create("span", { textContent: `${deck.dataset.deck} · ` }));
   }
-  // The book's style sheet leaves these out of a printed page.
-  for (const run of deck.querySelectorAll("figure.run")) run.classList.remove("run");
   for (const figure of deck.querySelectorAll<HTMLElement>("[data-live]")) {
     figure.dataset.figure = figure.dataset.live;
     delete figure.dataset.live;
   }
-  if (location.search !== "?print")
-    new Presentation(slides, JSON.parse(document.querySelector("#speaker-notes")?.textContent ?? "[]"));
+  if (location.search === "?print") void prepareToPrint(slides);
+  else new Presentation(slides, JSON.parse(document.querySelector("#speaker-notes")?.textContent ?? "[]"));
+}
+
+/** Loads every figure, since a still is laid out for the book. A figure's second alternative gets a page of its own. */
+async function prepareToPrint(slides: readonly HTMLElement[]): Promise<void> {
+  const status = create("p", {
+    className: "print-status",
+    role: "status",
+    textContent: "Loading the figures…",
+  });
+  document.body.prepend(status);
+  const load = async (slide: HTMLElement, alternative = 0) => {
+    const figure = slide.querySelector<HTMLElement>("[data-figure]");
+    if (!figure) return;
+    const copy = slide.cloneNode(true) as HTMLElement;
+    await loadFigure(figure).catch(console.error);
+    const buttons = listAlternatives(figure);
+    buttons[alternative]?.click();
+    await chooseLayout(slide);
+    if (alternative + 1 >= buttons.length) return;
+    slide.after(copy);
+    keepScaled(copy.querySelector(".slide-body") as HTMLElement);
+    await load(copy, alternative + 1);
+  };
+  await Promise.all(slides.map((slide) => load(slide)));
+  status.replaceChildren(
+    create("button", { textContent: "Print, or save as a PDF", onclick: () => window.print() }),
+  );
 }
 
 /** Gives a slide a body that is scaled to fit. That is its drawing if it has one, and otherwise its text. */
@@ -47,16 +72,13 @@ function layOut(slide: HTMLElement): void {
   text.append(...blocks);
   body.append(drawing ?? text);
   slide.append(...(drawing ? [text, area] : [area]));
-  slide.classList.add("slide", `is-${classify(title, drawing)}`);
-  const hasMuchText = text.querySelector(":scope > :not(p:only-child)") !== null;
-  if (drawing && hasMuchText && body.offsetHeight > maxStackedHeight) slide.classList.add("is-split");
+  slide.className += ` slide is-${classify(title, drawing)}`;
   keepScaled(body);
 }
 
 function classify(title: Element | null, drawing: Element | null): string {
   if (!drawing) return title?.matches("h1") ? "divider" : "text";
-  if (drawing.matches("[data-trace]")) return "trace";
-  if (drawing.querySelector(".puzzle")) return "puzzle";
+  if (drawing.querySelector(".puzzle")) return "puzzle is-beside";
   return drawing.matches("[data-live]") ? "figure" : "diagram";
 }
 
@@ -64,15 +86,12 @@ function classify(title: Element | null, drawing: Element | null): string {
 function keepScaled(body: HTMLElement): void {
   const area = body.parentElement as HTMLElement;
   const slide = area.parentElement as HTMLElement;
-  const maxScale = body.querySelector("figure, img") ? 1.7 : 1;
+  const maxScale = body.querySelector("figure, img") ? maxDrawingScale : 1;
   let height = 0;
   const fit = () => {
     // Once the lecturer is stepping through a figure, it doesn't grow back, or it would twitch with each caption.
     const isStarted = slide.matches(".is-started");
     height = Math.max(body.offsetHeight, isStarted ? height : 0);
-    // A tall figure may have a wider layout. A tall diagram or trace doesn't, so its text moves aside.
-    if (!isStarted && height > maxBodyHeight)
-      slide.classList.add(slide.matches(".is-figure") ? "is-wide" : "is-tall");
     body.style.scale = String(
       Math.min(maxScale, area.clientWidth / body.offsetWidth, area.clientHeight / height),
     );
@@ -83,11 +102,26 @@ function keepScaled(body: HTMLElement): void {
   observer.observe(area);
 }
 
+/** Gives a tall figure the slide's whole height, with the text beside it, if that makes its type larger. */
+async function chooseLayout(slide: HTMLElement): Promise<void> {
+  const measureScale = async () => {
+    // A figure is drawn for its new width in one frame, and the body is scaled in the next.
+    for (let i = 0; i < 3; i++) await new Promise(requestAnimationFrame);
+    return Number(slide.querySelector<HTMLElement>(".slide-body")?.style.scale);
+  };
+  const scale = await measureScale();
+  if (scale < minDrawingScale && slide.matches(".is-figure")) {
+    slide.classList.add("is-beside");
+    slide.classList.toggle("is-beside", (await measureScale()) > scale);
+  }
+  slide.classList.add("is-loaded");
+}
+
 /** Runs a presentation. The URL's hash has the number of the current slide. */
 class Presentation {
   readonly #slides: readonly HTMLElement[];
   readonly #notes: readonly string[];
-  readonly #steppers = new Map<number, Promise<FigureStepper | undefined>>();
+  readonly #steppers = new Map<number, Promise<SlideStep | undefined>>();
   #index = 0;
   #isWaiting = false;
   #notesWindow: Window | null = null;
@@ -206,10 +240,15 @@ class Presentation {
 }
 
 /** Returns what the clicker does within a slide, if it has a figure to step through. */
-async function startSlide(slide: HTMLElement): Promise<FigureStepper | undefined> {
-  const figure = slide.querySelector<HTMLElement>("[data-figure], [data-trace]");
+async function startSlide(slide: HTMLElement): Promise<SlideStep | undefined> {
+  const rows = [...slide.querySelectorAll(".sequence-row")];
+  if (rows.length > 0) return startSequence(rows);
+  const figure = slide.querySelector<HTMLElement>("[data-figure]");
+  if (!figure) return undefined;
   // If a figure fails to load, its still remains.
-  return figure ? await startFigure(figure).catch((error) => void console.error(error)) : undefined;
+  const step = await startFigure(figure).catch((error) => void console.error(error));
+  await chooseLayout(slide);
+  return step;
 }
 
 function enterFullScreen(): void {

@@ -1,20 +1,68 @@
 /* Steps through a live figure by working its controls, so that a figure needs to know nothing about slides. */
 
-/** Moves a figure one step forward or back, and returns false if it is at that end already. */
-export type FigureStepper = (direction: 1 | -1) => boolean;
+/** Moves a slide's drawing one step forward or back, and returns false if it is at that end already. */
+export type SlideStep = (direction: 1 | -1) => boolean;
+
+interface FigureStepper {
+  readonly step: SlideStep;
+  /** Jumps as far as it can in a direction. */
+  jump(direction: 1 | -1): void;
+}
 
 const maxSliderStops = 4;
 const maxTimeStops = 24;
 
-/** Loads the figure or trace on a slide, and rewinds it, since the frame that it opens on gives its point away. */
-export async function startFigure(figure: HTMLElement): Promise<FigureStepper> {
-  if (figure.dataset.trace) await (await import("../client/runs.tsx")).mountTrace(figure);
-  else await (await import("../figures/mount.tsx")).mount(figure, figure.dataset.figure);
+/** Loads a figure, which opens on the frame that makes its point. */
+export async function loadFigure(figure: HTMLElement): Promise<void> {
+  await (await import("../figures/mount.tsx")).mount(figure, figure.dataset.figure);
+}
+
+/** Returns the buttons that choose among a figure's alternatives, of which a slide shows one at a time. */
+export function listAlternatives(figure: Element): HTMLElement[] {
+  return [...figure.querySelectorAll<HTMLElement>(".alternative-switch button")];
+}
+
+/** Loads the figure on a slide, and rewinds it, since the frame that it opens on gives its point away. */
+export async function startFigure(figure: HTMLElement): Promise<SlideStep> {
+  await loadFigure(figure);
   const transports = [...figure.querySelectorAll(".card-footer:has([aria-label='Next step'])")];
-  if (transports.length === 0) return stepThrough(listStops(figure));
-  for (const transport of transports) setSlider(transport.querySelector("input[type=range]"), 0);
-  // Runs that are side by side advance together.
-  return (direction) => transports.filter((transport) => moveTransport(transport, direction)).length > 0;
+  const runs = transports.map(stepThroughRun);
+  for (const run of runs) run.jump(-1);
+  return stepThroughAlternatives(figure, runs.length > 0 ? runs : [stepThrough(listStops(figure))]);
+}
+
+/** Hides the rows of a sequence diagram, and reveals one with each step. */
+export function startSequence(rows: readonly Element[]): SlideStep {
+  const reveal = (count: number) => {
+    for (const [i, row] of rows.entries()) row.classList.toggle("is-hidden", i >= count);
+  };
+  reveal(0);
+  return stepThrough(Array.from({ length: rows.length + 1 }, (_, count) => () => reveal(count))).step;
+}
+
+/** Goes through each alternative in turn. They either have a stepper each, or share one. */
+function stepThroughAlternatives(figure: Element, steppers: readonly FigureStepper[]): SlideStep {
+  const getStepper = (index: number) => steppers[index] ?? steppers[0];
+  return (direction) => {
+    const buttons = listAlternatives(figure);
+    const index = buttons.findIndex(({ ariaPressed }) => ariaPressed === "true");
+    if (getStepper(index)?.step(direction)) return true;
+    const next = buttons[index + direction];
+    if (!next) return false;
+    next.click();
+    getStepper(index + direction)?.jump(direction > 0 ? -1 : 1);
+    return true;
+  };
+}
+
+function stepThroughRun(transport: Element): FigureStepper {
+  return {
+    step: (direction) => moveTransport(transport, direction),
+    jump(direction) {
+      const slider = transport.querySelector<HTMLInputElement>("input[type=range]");
+      setSlider(slider, direction > 0 ? Number(slider?.max) : 0);
+    },
+  };
 }
 
 function moveTransport(transport: Element, direction: 1 | -1): boolean {
@@ -68,12 +116,16 @@ function listValues(slider: HTMLInputElement, maxCount: number): (() => void)[] 
 
 function stepThrough(stops: readonly (() => void)[]): FigureStepper {
   let index = 0;
-  return (direction) => {
-    const stop = stops[index + direction];
+  const goTo = (wanted: number) => {
+    const stop = stops[wanted];
     if (!stop) return false;
-    index += direction;
+    index = wanted;
     stop();
     return true;
+  };
+  return {
+    step: (direction) => goTo(index + direction),
+    jump: (direction) => goTo(direction > 0 ? stops.length - 1 : 0),
   };
 }
 

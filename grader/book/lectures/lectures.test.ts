@@ -2,7 +2,10 @@ import { existsSync } from "node:fs";
 import { expect, test } from "vitest";
 import { listChapters, listCoreChapters } from "#engine/course/chapters.ts";
 import { lecturePath, projectRoot } from "#engine/course/paths.ts";
+import { listLectures } from "../pages/generated-pages.ts";
+import { BookPages } from "../pages/pages.ts";
 import { renderDeck } from "./render-slides.tsx";
+import { readTopics, sumMinutes } from "./topics.ts";
 
 const render = (text: string) => renderDeck(projectRoot, "10-two-phase-commit", text);
 
@@ -12,26 +15,66 @@ const slugs = listChapters(projectRoot).filter(
   (slug) => coreChapters.includes(slug) || existsSync(lecturePath(projectRoot, slug)),
 );
 
-test.each(slugs)("%s has lectures, which embed only what exists", (slug) => {
+test.each(slugs)("%s has slides, which embed only what exists", (slug) => {
   expect(renderDeck(projectRoot, slug).slides.length).toBeGreaterThan(0);
 });
 
-test("figures, traces and diagrams are embedded by name, and comments become notes", () => {
-  const images = ["figure:10/crash", "trace:10/blocked-before", "../images/10-two-phase-commit-round.svg"];
-  const { slides, notes } = render(
-    images.map((name) => `![](${name})\n\n<!-- Say it. -->`).join("\n\n---\n\n"),
-  );
+test.each(coreChapters)("every slide of %s belongs to a topic, and has a time", (slug) => {
+  const { slides, notes } = renderDeck(projectRoot, slug);
+  expect(slides[0]).toContain("<h1");
+  expect(notes.filter((note) => !/^\d+ minutes?\./.test(note))).toEqual([]);
+  const times = notes.map((note) => ({ minutes: Number.parseInt(note, 10) }));
+  expect(sumMinutes(readTopics(projectRoot, slug))).toBe(sumMinutes(times));
+});
+
+test("a lecture has a title slide, and then the slides and notes of just its topics", async () => {
+  const html = await new BookPages(projectRoot).renderHtml("week-7-of-14-lecture-2.slides");
+  expect([...html.matchAll(/<h1>(.*?)</g)].map(([, title]) => title)).toEqual([
+    "Week 7, lecture 2",
+    "Causal broadcast and checking histories",
+    "Serializability and locking",
+  ]);
+  const notes: string[] = JSON.parse(/id="speaker-notes">(.*?)<\/script>/s.exec(html)?.[1] ?? "");
+  expect(notes).toHaveLength(html.split("<section").length - 1);
+  const times = notes.slice(1).map((note) => ({ minutes: Number.parseInt(note, 10) }));
+  expect(notes[0]).toContain(`about ${sumMinutes(times)} minutes`);
+});
+
+test("a book with only some chapters has only the lectures that they can fill", () => {
+  const course = [{ name: "07-cap", title: "CAP", manifest: {}, hasQuiz: false, parts: [], topics: [] }];
+  expect(listLectures(course).map(({ page }) => page)).toEqual([
+    "week-3-of-10-lecture-2.slides",
+    "week-5-of-14-lecture-1.slides",
+  ]);
+});
+
+const drawSequence = (lines: string) =>
+  `~~~mermaid\nsequenceDiagram\nactor Ann\nparticipant c\n${lines}\n~~~`;
+
+test("figures and diagrams are embedded by name, sequences are drawn, and comments become notes", () => {
+  const drawings = [
+    "![](figure:10/crash)",
+    drawSequence("Ann-xc: Pay <b>\nNote over c: waits"),
+    "![](../images/10-two-phase-commit-round.svg)",
+  ];
+  const { slides, notes } = render(drawings.map((text) => `${text}\n\n<!-- Say it. -->`).join("\n\n---\n\n"));
   expect(slides[0]).toContain('<figure data-live="10/crash"><div class="figure-still"');
-  expect(slides[1]).toContain('data-trace="10-2"');
+  expect(slides[1]?.match(/"sequence-row"/g)).toHaveLength(2);
+  expect(slides[1]).toContain("Pay &lt;b");
   expect(slides[2]).toContain('<figure class="static-diagram">');
   expect(slides.join()).not.toContain("Say it.");
-  expect(notes).toEqual(images.map(() => "Say it."));
+  expect(notes).toEqual(drawings.map(() => "Say it."));
 });
 
 test.each([
   ["![](figure:10/crush)", /:3: The chapter has no "figure:10\/crush".*figure:10\/crash/],
   ["![](puzzle:10/crash)", /has no .*puzzle:10\/closing-day/],
-  ["![](trace:10/lost-prepare#2)", /has no/],
+  ["![](trace:10/lost-prepare)", /has no/],
+  ["~~~mermaid\nflowchart LR\n~~~", /:4: Expected "sequenceDiagram"/],
+  [drawSequence("Ann->>p1: Pay"), /:7: Add "actor p1" or "participant p1"/],
+  [drawSequence("loop forever"), /:7: Expected "actor Ann"/],
+  [drawSequence("c->>c: Think"), /:7: Expected "actor Ann"/],
+  [drawSequence("Ann->>c: Pay\n".repeat(12)), /pixels tall/],
   ["![](../images/10-two-phase-commit-missing.png)", /has no/],
   ["![](https://example.com/a.png)", /has no/],
   ["See ![](figure:10/crash)", /a paragraph of its own/],

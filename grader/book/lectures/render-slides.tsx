@@ -1,19 +1,24 @@
-/* Renders a chapter's lectures with Marpit, which splits the slides, applies their directives and collects the notes. */
+/* Renders slides with Marpit, which splits the slides, applies their directives and collects the notes. */
 import { existsSync } from "node:fs";
 import { Element, Marpit } from "@marp-team/marpit";
 import createMarkdown, { type MarkdownIt, type Token } from "markdown-it";
+import { renderToString } from "preact-render-to-string";
 import { chapterPath, lecturePath } from "#engine/course/paths.ts";
 import { createAuthoringError, mapCollectingErrors } from "#engine/variants/authoring-error.ts";
+import { pluralize } from "#lib/text";
 import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import type { CourseChapter } from "../pages/course.ts";
 import { inlineDiagrams } from "../pages/diagrams.tsx";
-import { formatChapterTitle, renderDocument } from "../pages/document.tsx";
+import { type DocumentOptions, formatChapterTitle, renderDocument } from "../pages/document.tsx";
 import { getSlidesPage } from "../pages/generated-pages.ts";
 import { RawHtml } from "../pages/html.ts";
+import { findTopics, type PlannedLecture } from "../syllabus/lectures.ts";
 import { listExhibits } from "./exhibits.tsx";
+import { renderSequenceBlock } from "./sequence-block.tsx";
+import { formatTopics, type LectureTopic, readTopics, sumMinutes } from "./topics.ts";
 
-/** A chapter's slides. */
+/** The slides of a chapter, a topic or a lecture. */
 export interface SlideDeck {
   /** The HTML of each slide, which is a `section`. */
   readonly slides: readonly string[];
@@ -47,36 +52,92 @@ export function renderSlidesPage(
   chapter: CourseChapter,
   course: readonly CourseChapter[],
 ): string {
-  const { slides, notes, css } = renderDeck(root, chapter.name);
   const title = formatChapterTitle(chapter);
+  const description = `The slides of chapter ${title}, with speaker’s notes.`;
+  const name = getSlidesPage(chapter.name);
+  return renderPage(renderDeck(root, chapter.name), title, {
+    title: `Slides: ${title}`,
+    description,
+    name,
+    course,
+  });
+}
+
+/** Renders the complete HTML document of a lecture: a title slide of its own, and then the slides of its topics. */
+export function renderLecturePage(
+  root: string,
+  lecture: PlannedLecture,
+  course: readonly CourseChapter[],
+): string {
+  const topics = findTopics(
+    lecture,
+    course.flatMap((chapter) => chapter.topics ?? []),
+  );
+  const times = topics.map(({ title, minutes }) => `${title}: ${pluralize(minutes, "minute")}.`);
+  const opening = (
+    <section>
+      <h1>{lecture.name}</h1>
+      <ul>
+        {topics.map(({ title }) => (
+          <li>{title}</li>
+        ))}
+      </ul>
+    </section>
+  );
+  const note = [`This lecture takes about ${sumMinutes(topics)} minutes.`, ...times].join("\n\n");
+  const decks = topics.map((topic) => renderTopic(root, topic));
+  const deck = {
+    slides: [renderToString(opening), ...decks.flatMap(({ slides }) => slides)],
+    notes: [note, ...decks.flatMap(({ notes }) => notes)],
+    css: [...new Set(decks.map(({ css }) => css))].join("\n"),
+  };
+  const description = `A lecture of the ${lecture.weekCount}-week course, with speaker’s notes.`;
+  const title = `${lecture.name}: ${formatTopics(topics)}`;
+  return renderPage(deck, lecture.name, { title, description, name: lecture.page, course });
+}
+
+function renderTopic(root: string, { slug, title }: LectureTopic): SlideDeck {
+  const { slides, notes, css } = renderDeck(root, slug);
+  const starts = slides.flatMap((slide, i) => (slide.includes("<h1") ? [i] : []));
+  const index = readTopics(root, slug).findIndex((topic) => topic.title === title);
+  const [start, end] = starts.slice(index);
+  return { slides: slides.slice(start, end), notes: notes.slice(start, end), css };
+}
+
+function renderPage(
+  { slides, notes, css }: SlideDeck,
+  footer: string,
+  page: Omit<DocumentOptions, "body">,
+): string {
   const body = (
-    <main id="text" tabindex={-1} data-deck={title}>
+    <main id="text" tabindex={-1} data-deck={footer}>
       <RawHtml html={slides.join("")} />
       <style dangerouslySetInnerHTML={{ __html: css }} />
     </main>
   );
-  return renderDocument({
-    title: `Slides: ${title}`,
-    description: `The lectures on chapter ${title}, with speaker’s notes.`,
-    name: getSlidesPage(chapter.name),
-    course,
-    body,
-    data: { "speaker-notes": notes },
-  });
+  return renderDocument({ ...page, body, data: { "speaker-notes": notes } });
 }
 
-/** Replaces each image that names a figure, a puzzle or a trace, and makes other images' paths relative to the book. */
+/**
+ * Replaces each image that names a figure or a puzzle, draws each sequence diagram, and makes other images' paths relative
+ * to the book.
+ */
 function embedExhibits(md: MarkdownIt, root: string, slug: string): void {
   const exhibits = listExhibits(root, slug);
   const imagePrefix = `../images/${slug}-`;
   md.core.ruler.push("exhibits", ({ tokens }) => {
     let line = 0;
     let hasImage = false;
-    const reject = (message: string) =>
-      createAuthoringError(`${displayPath(lecturePath(root, slug))}:${line + 1}`, message);
+    const reject = (message: string, offset = 0) =>
+      createAuthoringError(`${displayPath(lecturePath(root, slug))}:${line + offset + 1}`, message);
     mapCollectingErrors(tokens, (token, i) => {
       line = token.map?.[0] ?? line;
       if (token.type === "hr") hasImage = false;
+      if (token.type === "fence" && token.info === "mermaid") {
+        if (hasImage) throw reject("A slide can have one image or diagram. Split the slide.");
+        hasImage = true;
+        Object.assign(token, { type: "html_block", content: renderSequenceBlock(token.content, reject) });
+      }
       const image = token.children?.find(({ type }) => type === "image");
       if (!image) return;
       if (hasImage || token.children?.length !== 1 || tokens[i - 1]?.type !== "paragraph_open")

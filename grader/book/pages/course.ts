@@ -5,6 +5,7 @@ import type { PathDefinition } from "#engine/course/learning-path.ts";
 import { lecturePath, questionBankFile, suitePath } from "#engine/course/paths.ts";
 import { listStepHeadings, type Rubric } from "#engine/course/rubric.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
+import { type LectureTopic, readTopics } from "../lectures/topics.ts";
 import { type CoursePuzzle, readPuzzles } from "./course-puzzles.ts";
 
 /** A graded part of a chapter, as shown in the book. */
@@ -29,7 +30,8 @@ export interface CourseChapter {
   /** Its rubric's fields, apart from those for grading. A page without exercises has none. */
   readonly manifest: Partial<Omit<Rubric, "parts" | "rules">>;
   readonly hasQuiz: boolean;
-  readonly hasLectures?: boolean;
+  /** The topics of its slides, if it has any. */
+  readonly topics?: readonly LectureTopic[];
   readonly puzzles?: readonly CoursePuzzle[];
   readonly parts: readonly CoursePart[];
   /** The default path through the whole book. Only the first entry has it. */
@@ -51,7 +53,7 @@ export async function loadCourse(root: string, names: readonly string[]): Promis
         manifest,
         ...(index === 0 && { path: readPathDefinition(root) }),
         hasQuiz: existsSync(suitePath(root, name, questionBankFile)),
-        hasLectures: existsSync(lecturePath(root, name)),
+        ...(existsSync(lecturePath(root, name)) && { topics: readTopics(root, name) }),
         puzzles: readPuzzles(root, name, text),
         parts: parts.map((partRubric) => {
           const { part, title: partTitle, file, points, stretch = false } = partRubric;

@@ -15,7 +15,7 @@ const policy = formatPagePolicy(
   [themeScript, frameScript].map((script) => createHash("sha256").update(script).digest("base64")),
 );
 
-interface DocumentOptions {
+export interface DocumentOptions {
   readonly title: string;
   /** One or two sentences of plain text for search engines and link previews. */
   readonly description: string;

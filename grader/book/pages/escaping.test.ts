@@ -61,7 +61,7 @@ test("a chapter shows authors' text literally", () => {
 });
 
 test("the list of lectures shows authors' text literally", () => {
-  const html = renderLectureList(course.map((each) => ({ ...each, hasLectures: true })));
+  const html = renderLectureList(course.map((each) => ({ ...each, topics: [] })));
   expectEscaped(html, contentsFields);
 });
 

@@ -1,3 +1,5 @@
+import { listPlannedLectures, type PlannedLecture } from "../syllabus/lectures.ts";
+import { termPlans } from "../syllabus/plans.ts";
 import type { CourseChapter } from "./course.ts";
 
 /** Returns the name of the page that has a chapter's slides. */
@@ -5,6 +7,15 @@ export const getSlidesPage = (slug: string) => `${slug}.slides`;
 
 /** Lists the pages that have no chapter of their own: the cover, the lists of lectures and puzzles, and the slides. */
 export function listGeneratedPages(course: readonly CourseChapter[]): string[] {
-  const decks = course.filter(({ hasLectures }) => hasLectures).map(({ name }) => getSlidesPage(name));
-  return ["index", "lectures", "puzzles", ...decks];
+  const decks = course.filter(({ topics }) => topics !== undefined).map(({ name }) => getSlidesPage(name));
+  return ["index", "lectures", "puzzles", ...decks, ...listLectures(course).map(({ page }) => page)];
+}
+
+/** Lists the lectures of every plan for a term, apart from those that need a chapter which this book leaves out. */
+export function listLectures(course: readonly CourseChapter[]): PlannedLecture[] {
+  const isInBook = (topic: string) =>
+    course.some(({ name, topics }) => topics && name.startsWith(topic.slice(0, 2)));
+  return [...termPlans.values()]
+    .flatMap(listPlannedLectures)
+    .filter(({ plannedTopics }) => plannedTopics.length > 0 && plannedTopics.every(isInBook));
 }

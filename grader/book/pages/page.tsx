@@ -53,7 +53,7 @@ export function renderChapterPage(
     <>
       <p class="eyebrow">{formatChapterTitle(chapter)}</p>
       <PageList course={course} chapter={chapter} pages={pages} />
-      {chapter.hasLectures && (
+      {chapter.topics && (
         <LinkList>
           <a href={`./${getSlidesPage(chapter.name)}.html`}>
             <span class="number" />

@@ -64,7 +64,7 @@ test("the book has no broken links", async () => {
   for (const name of listGeneratedPages(await pages.loadCourse())) ids.set(name, ids.get(name) ?? new Set());
   const dead = [...html].flatMap(([name, text]) =>
     [...text.matchAll(/ href="([^"]+)"/g)].flatMap(([, href = ""]) => {
-      const link = href.replace(/\?(editor|console)/, "");
+      const link = href.replace(/\?(editor|console|print)/, "");
       const [path = "", id] = link.split("#");
       if (/^[a-z]+:/.test(href) || path.startsWith("./client/")) return [];
       const target = ids.get(path === "" ? name : path.replace(/^\.\/|\.html$/g, ""));

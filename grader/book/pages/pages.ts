@@ -7,7 +7,7 @@ import { lintPredictions } from "../text/predictions.ts";
 import { type CourseChapter, loadCourse } from "./course.ts";
 import { renderCover } from "./cover.tsx";
 import { linkDatabaseMap } from "./diagrams.tsx";
-import { getSlidesPage, listGeneratedPages } from "./generated-pages.ts";
+import { getSlidesPage, listGeneratedPages, listLectures } from "./generated-pages.ts";
 import { linkDefiningSections, parseGlossary } from "./glossary.tsx";
 import { extractText } from "./html.ts";
 import { renderLectureList } from "./lecture-list.tsx";
@@ -62,11 +62,11 @@ export class BookPages {
     if (name === "lectures") return renderLectureList(course);
     if (name === "puzzles") return renderPuzzleList(course);
     const presented = course.find((candidate) => getSlidesPage(candidate.name) === name);
-    if (presented) {
-      // Most readers never open the slides, and shouldn't wait for their library to load.
-      const { renderSlidesPage } = await import("../lectures/render-slides.tsx");
-      return renderSlidesPage(this.#root, presented, course);
-    }
+    const lecture = listLectures(course).find(({ page }) => page === name);
+    // Most readers never open the slides, and shouldn't wait for their library to load.
+    const loadSlides = () => import("../lectures/render-slides.tsx");
+    if (presented) return (await loadSlides()).renderSlidesPage(this.#root, presented, course);
+    if (lecture) return (await loadSlides()).renderLecturePage(this.#root, lecture, course);
     const chapter = course.find((candidate) => candidate.name === name);
     if (chapter) {
       const html = renderChapterPage(chapter, this.#renderPage(name), course);

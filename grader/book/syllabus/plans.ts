@@ -1,5 +1,5 @@
 /*
- * The plans for a term. docs/syllabus.md and `class init --weeks` are made from them.
+ * The plans for a term. docs/syllabus.md, the book's lectures and `class init --weeks` are made from them.
  * They hold only decisions: titles, parts, hours and citations come from the chapters. After a change, run
  * `npm run generate syllabus`.
  */
@@ -10,10 +10,14 @@ export type PlannedPaper = readonly [title: string, sections: string];
 /** A written problem, as a chapter and a number in its "Problems" section. */
 export type PlannedProblem = readonly [chapter: string, number: number];
 
+/** A chapter's number, and the heading of a title slide in its file in chapters/lectures/, such as "12 Snapshots". */
+export type PlannedTopic = `${number} ${string}`;
+
 /** One week of a plan. */
 export interface PlannedWeek {
   readonly theme: string;
-  readonly lectures: readonly [string, string];
+  /** The topics of both lectures. The midterm takes the place of one that has none. */
+  readonly lectures: readonly [readonly PlannedTopic[], readonly PlannedTopic[]];
   /** For each chapter, the last part to do. A chapter is due in the last week that names it, and its later parts are optional. */
   readonly work: readonly string[];
   /** The design challenge that the plan requires. Its chapter must be due this week. */
@@ -53,8 +57,8 @@ const tenWeeks: readonly PlannedWeek[] = [
   {
     theme: "RPC and single-leader replication",
     lectures: [
-      "A tour of the simulator; timeouts, retries, idempotence and linearizability",
-      "Scaling up and out; the replicated log and replication lag",
+      ["01 Timeouts, retries and idempotence"],
+      ["02 Scaling up and scaling out", "03 The replicated log"],
     ],
     work: ["01.4", "02.1", "03.5"],
     papers: [rifl],
@@ -64,8 +68,8 @@ const tenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Failover, quorums and hashing",
     lectures: [
-      "Failover and fencing; quorum reads and writes",
-      "Read repair; hash partitioning and consistent hashing",
+      ["03 Failover and fencing", "04 Quorum reads and writes"],
+      ["04 Read repair", "05 Hash partitioning"],
     ],
     work: ["03.7", "04.3", "05.2"],
     papers: [["Dynamo:", "sections 4.2, 4.5 and 6.2"]],
@@ -74,7 +78,10 @@ const tenWeeks: readonly PlannedWeek[] = [
   },
   {
     theme: "Shards and network partitions",
-    lectures: ["Ranges, request routing and scatter-gather", "The CAP theorem and CRDTs"],
+    lectures: [
+      ["05 Ranges and routing", "06 Scatter-gather"],
+      ["07 The CAP theorem", "07 CRDTs"],
+    ],
     work: ["05.4", "06.3", "07.2"],
     papers: [cap],
     problem: ["07", 3],
@@ -83,8 +90,8 @@ const tenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Clocks, consistency and atomic commit",
     lectures: [
-      "Happens-before and logical clocks; consistency models and read your writes",
-      "Serializability, two-phase locking and two-phase commit",
+      ["08 Clocks and causality", "09 Consistency models"],
+      ["10 Serializability and locking", "10 Two-phase commit"],
     ],
     work: ["08.2", "09.2", "10.4"],
     papers: [presumedAbort],
@@ -94,8 +101,8 @@ const tenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Consensus: Paxos and Raft",
     lectures: [
-      "Consensus and Paxos; terms and leader election",
-      "Log replication, the commit rule and the safety argument",
+      ["11 Consensus and Paxos", "12 Terms and leader election"],
+      ["12 Log replication", "12 The commit rule"],
     ],
     work: ["11.2", "12.2"],
     papers: [raftBasics],
@@ -104,7 +111,7 @@ const tenWeeks: readonly PlannedWeek[] = [
   },
   {
     theme: "Raft in practice",
-    lectures: ["Midterm exam", "Persistence, log compaction, batching and model checking"],
+    lectures: [[], ["12 Restarts", "12 Snapshots", "12 Batching and model checking"]],
     work: ["12.5"],
     papers: [raftInPractice],
     problem: ["12", 2],
@@ -114,8 +121,8 @@ const tenWeeks: readonly PlannedWeek[] = [
   {
     theme: "A service on Raft, and MVCC",
     lectures: [
-      "Replicated state machines, client sessions and ReadIndex",
-      "SQL over a key-value store, MVCC and snapshot isolation",
+      ["13 Deterministic state machines", "13 Sessions and linearizable reads"],
+      ["14 SQL, MVCC and snapshot isolation"],
     ],
     work: ["13.4", "14.3"],
     papers: [raftClients],
@@ -125,8 +132,8 @@ const tenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Distributed transactions",
     lectures: [
-      "Percolator's two-phase commit, abandoned locks and deadlock prevention",
-      "Isolation levels; distributed SQL and HTAP",
+      ["14 Percolator's two-phase commit"],
+      ["14 Isolation levels and distributed SQL", "15 Column stores", "15 HTAP"],
     ],
     work: ["14.7", "15.1"],
     papers: [percolator, isolationLevels],
@@ -136,8 +143,12 @@ const tenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Databases in practice",
     lectures: [
-      "Partition and sort keys; failure detection",
-      "Live migration, and the architecture of the term project",
+      [
+        "16 Choosing keys for a workload",
+        "16 Data models and LSM trees",
+        "17 Failure detection and rebalancing",
+      ],
+      ["18 Operations and live migration", "19 The architecture of your database"],
     ],
     work: ["16.1", "17.1", "18.1", "19.2"],
     papers: [["SWIM", "sections 3 and 4"]],
@@ -147,8 +158,8 @@ const tenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Term project, and testing",
     lectures: [
-      "Timestamp oracles, and exactly-once transactions across groups",
-      "Testing: oracles, workloads and fault injection",
+      ["19 Timestamps, and transactions across groups", "19 Exactly-once transactions"],
+      ["20 Testing distributed systems"],
     ],
     work: ["19.5", "20.4"],
     papers: [spanner],
@@ -161,8 +172,8 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Foundations",
     lectures: [
-      "A tour of the simulator; timeouts, retries, idempotence and linearizability",
-      "Why distribute: latency, scalability and availability",
+      ["01 Timeouts, retries and idempotence"],
+      ["02 Scaling up and scaling out", "02 Latency, load and availability"],
     ],
     work: ["01.5", "02.6"],
     papers: [rifl],
@@ -172,8 +183,8 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Single-leader replication",
     lectures: [
-      "The write-ahead log, synchronous and asynchronous replication, and replication lag",
-      "Failover, split brain, epochs and fencing",
+      ["03 The replicated log", "03 Replication in practice"],
+      ["03 Failover and fencing", "03 When failover itself fails"],
     ],
     work: ["03.8"],
     papers: [["Chain Replication", "sections 1 to 3"]],
@@ -182,10 +193,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   },
   {
     theme: "Leaderless replication",
-    lectures: [
-      "Quorum intersection, and quorum reads and writes",
-      "Read repair, tombstones, hinted handoff and anti-entropy",
-    ],
+    lectures: [["04 Quorum reads and writes", "04 Read repair"], ["04 Deletes, handoff and anti-entropy"]],
     work: ["04.4"],
     papers: [["Dynamo:", "sections 4.4 to 4.7"]],
     problem: ["04", 3],
@@ -194,8 +202,8 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Partitioning",
     lectures: [
-      "Hash partitioning, consistent hashing, range partitioning, hot spots and request routing",
-      "Shard pruning, scatter-gather and partial aggregation",
+      ["05 Hash partitioning", "05 Ranges and routing"],
+      ["06 Scatter-gather", "06 Indexes and joins across shards"],
     ],
     work: ["05.4", "06.3"],
     papers: [
@@ -207,7 +215,10 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   },
   {
     theme: "CAP and causality",
-    lectures: ["The CAP theorem, CRDTs and PACELC", "Happens-before, and Lamport and vector clocks"],
+    lectures: [
+      ["07 The CAP theorem", "07 CRDTs"],
+      ["07 CP and AP registers, and PACELC", "08 Clocks and causality"],
+    ],
     work: ["07.6", "08.2"],
     papers: [cap],
     problem: ["07", 3],
@@ -215,10 +226,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   },
   {
     theme: "Clocks and session guarantees",
-    lectures: [
-      "Version vectors, hybrid logical clocks and TrueTime",
-      "Consistency models, their anomalies, and session guarantees",
-    ],
+    lectures: [["08 Clocks in databases"], ["09 Consistency models", "09 Session guarantees"]],
     work: ["08.5", "09.2"],
     papers: [["Time, Clocks", "all of it"]],
     problem: ["08", 1],
@@ -226,7 +234,7 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   },
   {
     theme: "Causal broadcast and locking",
-    lectures: ["Midterm exam", "Causal broadcast; serializability and two-phase locking"],
+    lectures: [[], ["09 Causal broadcast and checking histories", "10 Serializability and locking"]],
     work: ["09.6", "10.2"],
     papers: [["Session Guarantees", "the sections that define the guarantees and provide them"]],
     problem: ["09", 3],
@@ -235,7 +243,10 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   },
   {
     theme: "Atomic commit and Paxos",
-    lectures: ["The coordinator, recovery, and why two-phase commit blocks", "Consensus, FLP and Paxos"],
+    lectures: [
+      ["10 Two-phase commit", "10 Living with two-phase commit"],
+      ["11 Consensus and Paxos", "11 The proposer and Multi-Paxos"],
+    ],
     work: ["10.6", "11.3"],
     papers: [presumedAbort, ["Paxos Made Simple", "section 2"]],
     problem: ["11", 3],
@@ -244,8 +255,8 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Raft: elections and the log",
     lectures: [
-      "Terms and leader election",
-      "Log replication, the commit rule, persistence and the safety argument",
+      ["12 Terms and leader election", "12 Log replication"],
+      ["12 The commit rule", "12 Restarts", "12 Elections in practice"],
     ],
     work: ["12.3"],
     papers: [raftBasics],
@@ -255,8 +266,8 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Raft in practice",
     lectures: [
-      "Log compaction, batching and model checking",
-      "Membership changes; deterministic state machines",
+      ["12 Snapshots", "12 Batching and model checking", "12 Finding bugs in Raft"],
+      ["12 Membership changes", "13 Deterministic state machines"],
     ],
     work: ["12.6", "13.1"],
     papers: [raftInPractice],
@@ -266,8 +277,8 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   {
     theme: "A service on Raft, and MVCC",
     lectures: [
-      "Replicated state machines, client sessions, ReadIndex and leases",
-      "SQL over a key-value store, MVCC and snapshot isolation",
+      ["13 Sessions and linearizable reads", "13 Leases and watches"],
+      ["14 SQL, MVCC and snapshot isolation"],
     ],
     work: ["13.9", "14.3"],
     papers: [raftClients, isolationLevels],
@@ -277,8 +288,8 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Distributed transactions",
     lectures: [
-      "Percolator's two-phase commit, abandoned locks and deadlock prevention",
-      "Isolation levels; distributed SQL, HTAP and NoSQL",
+      ["14 Percolator's two-phase commit"],
+      ["14 Isolation levels and distributed SQL", "15 Column stores", "16 Choosing keys for a workload"],
     ],
     work: ["14.7", "15.1", "16.1"],
     papers: [percolator],
@@ -288,8 +299,8 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Term project: assembling your database",
     lectures: [
-      "Failure detection, rebalancing and live migration",
-      "Multi-Raft, timestamp oracles, and transactions across groups",
+      ["17 Failure detection and rebalancing", "18 Operations and live migration"],
+      ["19 The architecture of your database", "19 Timestamps, and transactions across groups"],
     ],
     work: ["17.1", "18.1", "19.4"],
     papers: [spanner, ["Large-scale Incremental Processing", "section 2.3"]],
@@ -299,8 +310,8 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   {
     theme: "Term project, and testing",
     lectures: [
-      "Exactly-once transactions, moving replicas, and where a commit spends its time",
-      "Testing: oracles, workloads and fault injection",
+      ["19 Exactly-once transactions", "19 Moving replicas, and faster commits"],
+      ["20 Testing distributed systems"],
     ],
     work: ["19.6", "20.4"],
     papers: [],

@@ -6,6 +6,7 @@ import { getOptionalFile } from "#engine/course/chapter-text.ts";
 import { formatPartRange } from "#engine/course/learning-path.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import { createAuthoringError } from "#engine/variants/authoring-error.ts";
+import { formatTopics, sumMinutes } from "../lectures/topics.ts";
 import { learningOutcomes, termPlans } from "./plans.ts";
 import {
   buildSchedule,
@@ -14,6 +15,7 @@ import {
   getChapterWeight,
   listCoreParts,
   listDueChapters,
+  type ScheduledLecture,
   type ScheduledProblem,
   type ScheduledWeek,
   sumChapterHours,
@@ -121,15 +123,11 @@ function renderWeek(week: ScheduledWeek, weekCount: number): string {
       isFirst || !isLast ? "" : ` Submit ${formatPartRange(soFar.parts.map((part) => ({ part })))}.`;
     return `- **${isLast ? "Due" : "Checkpoint"}:** ${formatParts(parts)}.${note}`;
   });
-  const slides = assignments
-    .filter(({ chapter }) => chapter.hasSlides)
-    .map(({ chapter }) => `[${chapter.number}](../chapters/lectures/${chapter.slug}.md)`);
   const { chapter, title, isInCore } = recitation.puzzle;
   const puzzleLink = linkChapter(chapter, `"${title}"`, `#${slugifyHeading(`Puzzle: ${title}`)}`, isInCore);
   return [
     `### Week ${week.number} of ${weekCount}: ${week.theme}\n`,
-    `- **Lectures:** (1) ${week.lectures[0]}. (2) ${week.lectures[1]}.`,
-    ...(slides.length > 0 ? [`- **Slides:** ${slides.join(", ")}.`] : []),
+    ...week.lectures.map(formatLecture),
     `- **Recitation:** ${formatProblem(recitation.problem)}, and the puzzle ${puzzleLink} from chapter ${chapter.number}.`,
     `- **Reading:** ${reading.join("; ")}.`,
     ...week.papers.map(({ citation, sections }) => `- **Paper:** ${citation}. Read ${sections}.`),
@@ -140,6 +138,13 @@ function renderWeek(week: ScheduledWeek, weekCount: number): string {
     `- **Written problem:** ${formatProblem(problem)}.`,
     `- **Workload:** about ${Math.round(sumWeeklyHours(week))} hours, ${Math.round(sumChapterHours(week))} of them in the workbook.`,
   ].join("\n");
+}
+
+/** The link works while `npm start` is running. */
+function formatLecture({ number, page, topics }: ScheduledLecture): string {
+  if (topics.length === 0) return `- **Lecture ${number}:** the midterm exam.`;
+  const link = `[${formatTopics(topics)}](http://127.0.0.1:4040/${page}.html)`;
+  return `- **Lecture ${number}:** ${link}, ${sumMinutes(topics)} minutes.`;
 }
 
 function formatProblem({ chapter, number, kind }: ScheduledProblem): string {

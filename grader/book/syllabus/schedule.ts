@@ -1,13 +1,13 @@
 /* Resolves a plan against the chapters, and rejects one that they no longer support. */
 
-import { existsSync } from "node:fs";
 import { readChapterText } from "#engine/course/chapter-text.ts";
 import { loadRubrics } from "#engine/course/chapters.ts";
 import { type CoreSection, listCoreSections, readCoreText } from "#engine/course/core.ts";
-import { lecturePath } from "#engine/course/paths.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
 import { createAuthoringError } from "#engine/variants/authoring-error.ts";
+import { type LectureTopic, readTopics } from "../lectures/topics.ts";
 import { listCitations } from "../text/bibliography.ts";
+import { findTopics, listPlannedLectures, type PlannedLecture } from "./lectures.ts";
 import type { PlannedWeek } from "./plans.ts";
 
 /** The facts about a chapter that a syllabus is made from. */
@@ -28,7 +28,7 @@ export interface ChapterOutline {
     readonly nextPart: string | undefined;
     readonly isInCore: boolean;
   }[];
-  readonly hasSlides: boolean;
+  readonly topics: readonly LectureTopic[];
 }
 
 /** A written problem that a week uses. */
@@ -53,9 +53,15 @@ export interface WeeklyAssignment {
   readonly challenge?: { readonly part: string; readonly title: string; readonly hours: number };
 }
 
+/** A lecture, with the topics that its plan names. */
+export interface ScheduledLecture extends PlannedLecture {
+  readonly topics: readonly LectureTopic[];
+}
+
 /** A week of a plan, with its details filled in from the chapters. */
-export interface ScheduledWeek extends Pick<PlannedWeek, "theme" | "lectures" | "hasMidterm"> {
+export interface ScheduledWeek extends Pick<PlannedWeek, "theme" | "hasMidterm"> {
   readonly number: number;
+  readonly lectures: readonly ScheduledLecture[];
   readonly assignments: readonly WeeklyAssignment[];
   readonly papers: readonly { readonly citation: string; readonly sections: string }[];
   readonly problem: ScheduledProblem;
@@ -71,7 +77,6 @@ export async function readOutlines(root: string): Promise<ChapterOutline[]> {
   return rubrics.map(({ chapter: slug, title, parts, prerequisites = [] }) => {
     const text = readChapterText(root, slug);
     const core = listCoreSections(text, { parts });
-    const hasSlides = existsSync(lecturePath(root, slug));
     return {
       slug,
       number: slug.slice(0, 2),
@@ -79,7 +84,7 @@ export async function readOutlines(root: string): Promise<ChapterOutline[]> {
       parts,
       core,
       prerequisites,
-      hasSlides,
+      topics: readTopics(root, slug),
       ...parseChapter(slug, text),
     };
   });
@@ -157,6 +162,7 @@ export function buildSchedule(
     return {
       ...week,
       number: i + 1,
+      lectures: scheduleLectures(plan, i + 1, outlines),
       assignments: addChallenge(assignments, week.challenge, fail),
       papers,
       problem,
@@ -166,6 +172,13 @@ export function buildSchedule(
       },
     };
   });
+}
+
+function scheduleLectures(plan: readonly PlannedWeek[], week: number, outlines: readonly ChapterOutline[]) {
+  const topics = outlines.flatMap((outline) => outline.topics);
+  return listPlannedLectures(plan)
+    .filter((lecture) => lecture.week === week)
+    .map((lecture) => ({ ...lecture, topics: findTopics(lecture, topics) }));
 }
 
 function findRecitationPuzzle(

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
+import { sumMinutes } from "../lectures/topics.ts";
 import { type PlannedWeek, termPlans } from "./plans.ts";
 import { renderSyllabusDocuments } from "./render.ts";
 import { buildSchedule, listCoreParts, listDueChapters, readOutlines, sumWeeklyHours } from "./schedule.ts";
@@ -35,6 +36,29 @@ test.each([...termPlans])(
   },
 );
 
+test.each([...termPlans])(
+  "the lectures for %i weeks fill their slots, and keep up with the work",
+  (_, plan) => {
+    const taught: string[] = [];
+    for (const week of buildSchedule(plan, outlines)) {
+      const lectures = week.lectures.filter(({ topics }) => topics.length > 0);
+      expect(lectures, `the lectures of week ${week.number}`).toHaveLength(week.hasMidterm ? 1 : 2);
+      for (const { name, topics } of lectures) {
+        expect(sumMinutes(topics), `the minutes of ${name}`).toBeGreaterThanOrEqual(65);
+        expect(sumMinutes(topics), `the minutes of ${name}`).toBeLessThanOrEqual(75);
+      }
+      const topics = lectures.flatMap((lecture) => lecture.topics);
+      for (const { chapter } of week.assignments)
+        expect(
+          topics.map(({ slug }) => slug),
+          `the topics of week ${week.number}`,
+        ).toContain(chapter.slug);
+      taught.push(...topics.map(({ slug, title }) => `${slug} ${title}`));
+    }
+    expect(taught).toEqual([...new Set(taught)]);
+  },
+);
+
 test("the ten-week course is the main path", () => {
   const due = listDueChapters(buildSchedule(termPlans.get(10) ?? [], outlines));
   const parts = due.flatMap(({ soFar, challenge }) => soFar.parts.concat(challenge?.part ?? []));
@@ -53,6 +77,7 @@ test.each<[Partial<PlannedWeek>, string]>([
   [{ work: ["12.7"] }, "names 12.7, which isn't required work"],
   [{ work: ["01.2"] }, "ends chapter 01 before 01.3, which is in its core"],
   [{ papers: [["Paxos Made Simple", "all of it"]] }, "which its chapters don't cite"],
+  [{ lectures: [["01 Retries"], []] }, 'Chapter 01 has "01 Timeouts, retries and idempotence"'],
   [{ challenge: "03.9" }, "requires 03.9, which isn't a challenge of a chapter that is due"],
   [{ challenge: "01.2" }, "requires 01.2, which isn't a challenge"],
   [{ problem: ["01", 4] }, "has problem 4 of chapter 01"],
@@ -74,7 +99,7 @@ test.each<[Partial<PlannedWeek>, string]>([
 ])("a week with %j is rejected", (change, message) => {
   const week: PlannedWeek = {
     theme: "",
-    lectures: ["", ""],
+    lectures: [[], []],
     work: ["01.4"],
     papers: [],
     problem: ["01", 1],
