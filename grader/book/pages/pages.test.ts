@@ -130,16 +130,25 @@ test("line numbers link to the trace, and only linked terms get a popup", () => 
 
 test("the front matter comes before the chapters, and the cover starts the reader at chapter 01", () => {
   const names = pages.listNames();
-  expect(names.slice(0, 7)).toEqual([
+  expect(names.slice(0, 8)).toEqual([
     "index",
     "lectures",
     "puzzles",
     "preface",
+    "guide",
     "typescript",
     "how-a-node-works",
     "01-first-node",
   ]);
-  expect(names.slice(-5)).toEqual(["summary", "debugging", "testing", "bibliography", "glossary"]);
+  expect(names.slice(-7)).toEqual([
+    "summary",
+    "debugging",
+    "testing",
+    "cluster",
+    "reference",
+    "bibliography",
+    "glossary",
+  ]);
   expect(html.get("index")).toContain(
     'href="./01-first-node.html?editor#011-a-durable-rpc-server">Write your first server<',
   );

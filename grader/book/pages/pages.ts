@@ -21,12 +21,15 @@ const chapterFile = /^(?!further-|stretch-)[a-z0-9-]+\.md$/;
 /** The reading order. "NN" stands for the numbered chapters, and for any page that isn't listed. */
 const pageOrder = [
   "preface",
+  "guide",
   "typescript",
   "how-a-node-works",
   "NN",
   "summary",
   "debugging",
   "testing",
+  "cluster",
+  "reference",
   "bibliography",
   "glossary",
 ];

@@ -54,6 +54,7 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
         "README.md",
         "LICENSE",
         "chapters/glossary.md",
+        "chapters/guide.md",
         "chapters/how-a-node-works.md",
         "chapters/typescript.md",
         "package-lock.json",
@@ -62,7 +63,8 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
         ".devcontainer/devcontainer.json",
       ]),
     );
-    expect(paths().includes(".github/workflows/grade.yml")).toBe(suites !== "none");
+    const workflows = paths().filter((path) => path.startsWith(".github/"));
+    expect(workflows).toEqual(suites === "none" ? [] : [".github/workflows/grade.yml"]);
   });
 
   test("contains no solutions, variants, or files for authors and instructors", () => {
@@ -226,7 +228,8 @@ test("a handout of selected chapters doesn't mention the others", async () => {
   const opener = "chapters/images/stills/05-partitioning.machines.svg";
   expect(String(tree.get("README.md"))).toContain(`](${opener})`);
   expect(tree.has(opener)).toBe(true);
-  expect(String(tree.get("README.md"))).not.toContain("01-first-node");
+  for (const path of ["README.md", "chapters/guide.md"])
+    expect(String(tree.get(path)), path).not.toContain("01-first-node");
   expect(() => selectChapters(projectRoot, "01,77")).toThrow("There is no chapter 77.");
 });
 
