@@ -1,8 +1,12 @@
+# Learners and instructors have copies of this repository, so by default this runs only `npm test`, once, on Linux. To run
+# everything, set the repository variable FULL_CI to true. See "Turning on the workflows" in CONTRIBUTING.md.
 name: CI
 
 on:
   push:
     branches: [main]
+    # A learner's answers would fail the checks of the stubs. A change to a stub also changes its stubs.json, so it is checked.
+    paths-ignore: ["exercises/**"]
   pull_request:
   schedule:
     - cron: "17 3 * * *"
@@ -18,11 +22,12 @@ concurrency:
 jobs:
   # The README's two commands, on the oldest supported Node and on the current LTS release.
   test:
+    if: vars.FULL_CI == 'true' || github.event_name != 'schedule'
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, macos-latest, windows-latest]
-        node: ["20.19", "lts/*"]
+        os: ${{ fromJSON(vars.FULL_CI == 'true' && '["ubuntu-latest", "macos-latest", "windows-latest"]' || '["ubuntu-latest"]') }}
+        node: ${{ fromJSON(vars.FULL_CI == 'true' && '["20.19", "lts/*"]' || '["lts/*"]') }}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 20
     steps:
@@ -39,6 +44,7 @@ jobs:
   # Adds browsers, real databases and the sandbox. .ci/run installs Debian packages. At night, or when it is started by
   # hand, it runs every check with a new base seed, which takes about an hour, or two on a slow machine.
   debian:
+    if: vars.FULL_CI == 'true'
     runs-on: ubuntu-latest
     timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 240 || 90 }}
     container:
@@ -72,6 +78,7 @@ jobs:
 
   # The commands of docs/class-reference.md for macOS and Windows.
   docker:
+    if: vars.FULL_CI == 'true'
     runs-on: ubuntu-latest
     timeout-minutes: 15
     steps:

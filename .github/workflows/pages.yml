@@ -1,4 +1,5 @@
-# Publishes the book, with the API reference under api/. In the repository's settings, set Pages > Source to "GitHub Actions".
+# Publishes the book, with the API reference under api/. It is off by default, so that a copy of the repository publishes nothing.
+# To turn it on, set the repository variable PUBLISH_BOOK to true, and in the settings, set Pages > Source to "GitHub Actions".
 name: Pages
 
 on:
@@ -16,6 +17,7 @@ concurrency:
 
 jobs:
   build:
+    if: vars.PUBLISH_BOOK == 'true'
     runs-on: ubuntu-latest
     timeout-minutes: 20
     steps:
