@@ -6,8 +6,10 @@ import "./slides.css";
 const slideWidth = 1120;
 const slideHeight = 630;
 /** At this scale, a drawing's smallest type, of 13 pixels, has 16 points on a slide that is 7.5 inches tall. */
-const minDrawingScale = 1.44;
+const minDrawingScale = 1.436;
 const maxDrawingScale = 1.9;
+/** The classes of the layouts that a figure tries, in order. slides.css has their rules. */
+const figureLayouts = ["", "is-beside", "is-beside is-tall"];
 /** How long a key waits for a figure to load, before it moves on without it. */
 const figureWaitMs = 4000;
 
@@ -92,9 +94,7 @@ function keepScaled(body: HTMLElement): void {
     // Once the lecturer is stepping through a figure, it doesn't grow back, or it would twitch with each caption.
     const isStarted = slide.matches(".is-started");
     height = Math.max(body.offsetHeight, isStarted ? height : 0);
-    body.style.scale = String(
-      Math.min(maxScale, area.clientWidth / body.offsetWidth, area.clientHeight / height),
-    );
+    body.style.scale = String(Math.min(maxScale, getFittingScale(body, height)));
   };
   // Changing the layout from within the observer's callback would be reported as a loop.
   const observer = new ResizeObserver(() => requestAnimationFrame(fit));
@@ -102,19 +102,33 @@ function keepScaled(body: HTMLElement): void {
   observer.observe(area);
 }
 
-/** Gives a tall figure the slide's whole height, with the text beside it, if that makes its type larger. */
+/** Moves more and more of a tall figure's text beside it, until its type is large enough, or else keeps the best layout. */
 async function chooseLayout(slide: HTMLElement): Promise<void> {
-  const measureScale = async () => {
-    // A figure is drawn for its new width in one frame, and the body is scaled in the next.
-    for (let i = 0; i < 3; i++) await new Promise(requestAnimationFrame);
-    return Number(slide.querySelector<HTMLElement>(".slide-body")?.style.scale);
-  };
-  const scale = await measureScale();
-  if (scale < minDrawingScale && slide.matches(".is-figure")) {
-    slide.classList.add("is-beside");
-    slide.classList.toggle("is-beside", (await measureScale()) > scale);
+  const base = slide.className;
+  let best = { className: base, scale: 0 };
+  for (const layout of slide.matches(".is-figure") ? figureLayouts : []) {
+    slide.className = `${base} ${layout}`;
+    const scale = await measureSettledScale(slide.querySelector(".slide-body") as HTMLElement);
+    if (scale > best.scale) best = { className: slide.className, scale };
+    if (scale >= minDrawingScale) break;
   }
-  slide.classList.add("is-loaded");
+  slide.className = `${best.className} is-loaded`;
+}
+
+/** Waits until a figure has been redrawn for its width, which takes a few frames, and returns the scale at which it fits. */
+async function measureSettledScale(body: HTMLElement): Promise<number> {
+  let height = 0;
+  for (let steadyFrames = 0, frames = 0; steadyFrames < 3 && frames < 30; frames++) {
+    await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
+    steadyFrames = body.offsetHeight === height ? steadyFrames + 1 : 0;
+    height = body.offsetHeight;
+  }
+  return getFittingScale(body, height);
+}
+
+function getFittingScale(body: HTMLElement, height: number): number {
+  const area = body.parentElement as HTMLElement;
+  return Math.min(area.clientWidth / body.offsetWidth, area.clientHeight / height);
 }
 
 /** Runs a presentation. The URL's hash has the number of the current slide. */

@@ -98,12 +98,12 @@ function listStops(figure: HTMLElement): (() => void)[] {
   return findPlay() ? [stay, () => findPlay()?.click(), ...settings] : [stay, ...settings];
 }
 
-/** Lists a control's current setting, and then the others. */
+/** Lists a slider's values from the current one, or a set of choices in their order, and chooses the first. */
 function listSettings(control: Element): (() => void)[] {
   if (control instanceof HTMLInputElement) return listValues(control, maxSliderStops);
-  const chosen = control.querySelector<HTMLElement>("[aria-pressed=true]");
-  const others = control.querySelectorAll<HTMLElement>("[aria-pressed=false]");
-  return [chosen, ...others].map((button) => () => button?.click());
+  const buttons = [...control.querySelectorAll<HTMLElement>("[aria-pressed]")];
+  buttons[0]?.click();
+  return buttons.map((button) => () => button.click());
 }
 
 /** Lists a slider's current value, and then evenly spaced ones up to its maximum, or down to its minimum if it is there. */

@@ -137,12 +137,12 @@ describe.skipIf(missingBrowserReason !== undefined)("the lectures", () => {
     async (name) => {
       const page = await openLecture(name, "?print");
       await page.getByRole("button", { name: "Print, or save" }).waitFor(slowly);
-      expect(await page.evaluate('[...document.querySelectorAll(".slide")].flatMap(findProblems)')).toEqual(
-        [],
-      );
+      await expect
+        .poll(() => page.evaluate('[...document.querySelectorAll(".slide")].flatMap(findProblems)'))
+        .toEqual([]);
       const pairs = page.locator(".slide .alternative-switch");
       const seconds = pairs.locator("button:nth-child(2)[aria-pressed=true]");
-      expect(await pairs.count()).toBe(2 * (await seconds.count()));
+      await expect.poll(async () => 2 * (await seconds.count())).toBe(await pairs.count());
       const pdf = await page.pdf({ preferCSSPageSize: true });
       expect(pdf.toString("latin1").match(/\/Type \/Page\b/g)).toHaveLength(
         await page.locator(".slide").count(),

@@ -114,14 +114,17 @@ function showAccount(participant: ActorState): Chip[][] {
 
 function place(width: number): SceneLayout {
   if (width >= 700) {
-    const [inset, serverWidth] = width >= 900 ? [140, 196] : [98, 160];
+    const isRoomy = width >= 900;
+    const inset = isRoomy ? 140 : 98;
+    const y = isRoomy ? 240 : 208;
     const at = {
-      p1: [inset, 240],
-      c: [width / 2, 240],
-      p2: [width - inset, 240],
-      "c's app": [width / 2 - 240, 36],
+      p1: [inset, y],
+      c: [width / 2, y],
+      p2: [width - inset, y],
+      "c's app": [width / 2 - (isRoomy ? 240 : 170), 36],
     } as const;
-    return { height: 372, size: { width: serverWidth, memory: 86, disk: 98 }, at };
+    const size = isRoomy ? { width: 196, memory: 86, disk: 98 } : { width: 160, memory: 82, disk: 88 };
+    return { height: isRoomy ? 372 : 326, size, at };
   }
   const margin = Math.max(90, width * 0.19);
   const isPhone = width < 480;

@@ -13,11 +13,11 @@ const five = ["n1", "n2", "n3", "n4", "n5"];
 function placeAroundTear(width: number, ids: readonly string[]): SceneLayout | undefined {
   const keep = (at: { readonly [id: string]: Point }) =>
     Object.fromEntries(Object.entries(at).filter(([id]) => ids.includes(id)));
-  if (width >= 900) {
+  if (width >= 760) {
     const left = width * 0.25;
     const right = width * 0.61;
     const top = 88;
-    const bottom = 296;
+    const bottom = width >= 900 ? 296 : 276;
     const at = keep({
       n3: [left, top],
       n4: [left, bottom],
@@ -28,9 +28,9 @@ function placeAroundTear(width: number, ids: readonly string[]): SceneLayout | u
       "n4's app": [width * 0.06, bottom],
       "n1's app": [width * 0.82, 36],
       "n2's app": [width - 52, 116],
-      "n5's app": [width - 52, 296],
+      "n5's app": [width - 52, bottom],
     });
-    return { height: 368, size: { width: 128, memory: 62, disk: 46 }, at };
+    return { height: bottom + 72, size: { width: 128, memory: 62, disk: 46 }, at };
   }
   if (width >= 520) return undefined;
   const at = keep({

@@ -66,7 +66,7 @@ function OutageRow({ outage, name, y, width }: { outage: Outage; name: string; y
 const measureNames = ["latency", "outage", "lost"];
 
 function getColumns(width: number) {
-  const isWide = width >= 800;
+  const isWide = width >= 760;
   return { isWide, left: isWide ? 204 : 16, right: width - (isWide ? 294 : 16) };
 }
 
