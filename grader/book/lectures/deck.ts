@@ -9,7 +9,7 @@ const slideHeight = 630;
 const minDrawingScale = 1.436;
 const maxDrawingScale = 1.9;
 /** The classes of the layouts that a figure tries, in order. slides.css has their rules. */
-const figureLayouts = ["", "is-beside", "is-beside is-tall"];
+const figureLayouts = [[], ["is-beside"], ["is-beside", "is-tall"]];
 /** How long a key waits for a figure to load, before it moves on without it. */
 const figureWaitMs = 4000;
 
@@ -92,7 +92,7 @@ function keepScaled(body: HTMLElement): void {
   let height = 0;
   const fit = () => {
     // Once the lecturer is stepping through a figure, it doesn't grow back, or it would twitch with each caption.
-    const isStarted = slide.matches(".is-started");
+    const isStarted = slide.matches(".is-started.is-loaded");
     height = Math.max(body.offsetHeight, isStarted ? height : 0);
     body.style.scale = String(Math.min(maxScale, getFittingScale(body, height)));
   };
@@ -104,15 +104,18 @@ function keepScaled(body: HTMLElement): void {
 
 /** Moves more and more of a tall figure's text beside it, until its type is large enough, or else keeps the best layout. */
 async function chooseLayout(slide: HTMLElement): Promise<void> {
-  const base = slide.className;
-  let best = { className: base, scale: 0 };
+  let best = { layout: [] as string[], scale: 0 };
+  const apply = (layout: readonly string[]) => {
+    for (const name of figureLayouts.flat()) slide.classList.toggle(name, layout.includes(name));
+  };
   for (const layout of slide.matches(".is-figure") ? figureLayouts : []) {
-    slide.className = `${base} ${layout}`;
+    apply(layout);
     const scale = await measureSettledScale(slide.querySelector(".slide-body") as HTMLElement);
-    if (scale > best.scale) best = { className: slide.className, scale };
+    if (scale > best.scale) best = { layout, scale };
     if (scale >= minDrawingScale) break;
   }
-  slide.className = `${best.className} is-loaded`;
+  if (best.scale > 0) apply(best.layout);
+  slide.classList.add("is-loaded");
 }
 
 /** Waits until a figure has been redrawn for its width, which takes a few frames, and returns the scale at which it fits. */
@@ -223,8 +226,8 @@ class Presentation {
     this.#index = Math.max(0, Math.min(wanted, this.#slides.length - 1));
     for (const [i, element] of this.#slides.entries()) element.inert = i !== this.#index;
     history.replaceState(null, "", `#${this.#index + 1}`);
-    // The next figure is loaded and rewound before anyone sees it.
-    for (const i of [this.#index, this.#index + 1]) {
+    // The neighboring figures are loaded and rewound before anyone sees them.
+    for (const i of [this.#index, this.#index + 1, this.#index - 1]) {
       const slide = this.#slides[i];
       if (slide && !this.#steppers.has(i)) this.#steppers.set(i, startSlide(slide));
     }
@@ -261,7 +264,8 @@ async function startSlide(slide: HTMLElement): Promise<SlideStep | undefined> {
   if (!figure) return undefined;
   // If a figure fails to load, its still remains.
   const step = await startFigure(figure).catch((error) => void console.error(error));
-  await chooseLayout(slide);
+  // Keys don't wait for this, since a window that is covered draws no frames.
+  void chooseLayout(slide);
   return step;
 }
 

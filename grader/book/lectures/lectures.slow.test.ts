@@ -150,7 +150,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the lectures", () => {
     },
   );
 
-  test("a clicker steps through a figure, even after a click on one of its buttons, and blanks the screen", async () => {
+  test("a clicker steps through a figure, and blanks the screen", async () => {
     const page = await openLecture(sample);
     const number = (await listSlides(page, ".is-figure")).at(-1) as number;
     await goToSlide(page, number);
@@ -158,7 +158,6 @@ describe.skipIf(missingBrowserReason !== undefined)("the lectures", () => {
     const expectStep = (step: number) =>
       expect.poll(() => timeline.getAttribute("aria-valuetext"), slowly).toMatch(`Step ${step} of`);
     await expectStep(1);
-    await page.locator(`${current} .is-live`).getByRole("button", { name: "Crash the coordinator" }).focus();
     for (const [key, step] of Object.entries({
       PageDown: 2,
       ArrowDown: 3,
@@ -178,6 +177,28 @@ describe.skipIf(missingBrowserReason !== undefined)("the lectures", () => {
     await page.waitForFunction("document.fullscreenElement !== null");
     await page.keyboard.press("Shift+PageDown");
     expect(new URL(page.url()).hash).toBe(`#${number + 1}`);
+  });
+
+  test("a clicker goes through a figure's alternatives and back, even after a click on its slider", async () => {
+    const page = await openLecture("week-1-of-10-lecture-1.slides");
+    await goToSlide(page, (await listSlides(page, ":has([data-figure='01/backoff'])"))[0]);
+    const figure = page.locator(`${current} .is-live`);
+    const slider = figure.getByRole("slider");
+    const readState = async () => [
+      await figure.locator(".alternative-switch [aria-pressed=true]").innerText(),
+      await slider.inputValue(),
+    ];
+    const first = await slider.inputValue();
+    const last = await slider.getAttribute("max");
+    await slider.focus();
+    for (const [key, ...state] of [
+      ["PageDown", "No backoff", last],
+      ["PageDown", "Exponential backoff", first],
+      ["PageUp", "No backoff", last],
+    ]) {
+      await page.keyboard.press(String(key));
+      await expect.poll(readState).toEqual(state);
+    }
   });
 
   test("the notes have a window of their own, and showing a puzzle's moves is not a win", async () => {

@@ -4,6 +4,8 @@ import { listChapters, listCoreChapters } from "#engine/course/chapters.ts";
 import { lecturePath, projectRoot } from "#engine/course/paths.ts";
 import { listLectures } from "../pages/generated-pages.ts";
 import { BookPages } from "../pages/pages.ts";
+import { findTopics, listPlannedLectures } from "../syllabus/lectures.ts";
+import { termPlans } from "../syllabus/plans.ts";
 import { renderDeck } from "./render-slides.tsx";
 import { readTopics, sumMinutes } from "./topics.ts";
 
@@ -25,6 +27,21 @@ test.each(coreChapters)("every slide of %s belongs to a topic, and has a time", 
   expect(notes.filter((note) => !/^\d+ minutes?\./.test(note))).toEqual([]);
   const times = notes.map((note) => ({ minutes: Number.parseInt(note, 10) }));
   expect(sumMinutes(readTopics(projectRoot, slug))).toBe(sumMinutes(times));
+});
+
+test.each(coreChapters)("the lectures have exactly the topics of %s", (slug) => {
+  const number = slug.slice(0, 2);
+  const planned = [...termPlans.values()].flat().flatMap(({ lectures }) => lectures.flat());
+  expect(
+    new Set(readTopics(projectRoot, slug).map(({ title }) => `${number} ${title}`)),
+    'Each "#" heading starts a topic, which grader/book/syllabus/plans.ts must name',
+  ).toEqual(new Set(planned.filter((topic) => topic.startsWith(number))));
+});
+
+test("a lecture with an unknown topic is rejected, with the topics that its chapter has", () => {
+  const [lecture] = listPlannedLectures(termPlans.get(10) ?? []);
+  const topics = [{ slug: "01-first-node", title: "Retries", minutes: 70 }];
+  expect(() => findTopics(lecture!, topics)).toThrow(/Week 1, lecture 1 .* Chapter 01 has "01 Retries"/);
 });
 
 test("a lecture has a title slide, and then the slides and notes of just its topics", async () => {
@@ -69,6 +86,7 @@ test("figures and diagrams are embedded by name, sequences are drawn, and commen
 test.each([
   ["![](figure:10/crush)", /:3: The chapter has no "figure:10\/crush".*figure:10\/crash/],
   ["![](puzzle:10/crash)", /has no .*puzzle:10\/closing-day/],
+  ["# One\n\n# Two", /:5: A slide can have one "#" heading/],
   ["![](trace:10/lost-prepare)", /has no/],
   ["~~~mermaid\nflowchart LR\n~~~", /:4: Expected "sequenceDiagram"/],
   [drawSequence("Ann->>p1: Pay"), /:7: Add "actor p1" or "participant p1"/],

@@ -128,11 +128,17 @@ function embedExhibits(md: MarkdownIt, root: string, slug: string): void {
   md.core.ruler.push("exhibits", ({ tokens }) => {
     let line = 0;
     let hasImage = false;
+    let hasTitle = false;
     const reject = (message: string, offset = 0) =>
       createAuthoringError(`${displayPath(lecturePath(root, slug))}:${line + offset + 1}`, message);
     mapCollectingErrors(tokens, (token, i) => {
       line = token.map?.[0] ?? line;
       if (token.type === "hr") hasImage = false;
+      // Topics are found by these headings, so a slide can't have two.
+      const isTitle = token.type === "heading_open" && token.tag === "h1";
+      if (isTitle && hasTitle)
+        throw reject('A slide can have one "#" heading. Put "---" before this one, or use "##".');
+      hasTitle = token.type !== "hr" && (hasTitle || isTitle);
       if (token.type === "fence" && token.info === "mermaid") {
         if (hasImage) throw reject("A slide can have one image or diagram. Split the slide.");
         hasImage = true;

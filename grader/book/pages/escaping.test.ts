@@ -61,7 +61,7 @@ test("a chapter shows authors' text literally", () => {
 });
 
 test("the list of lectures shows authors' text literally", () => {
-  const html = renderLectureList(course.map((each) => ({ ...each, topics: [] })));
+  const html = renderLectureList(course.map((each) => ({ ...each, name: `50-${each.name}`, topics: [] })));
   expectEscaped(html, contentsFields);
 });
 

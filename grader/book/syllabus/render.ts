@@ -18,6 +18,7 @@ import {
   type ScheduledLecture,
   type ScheduledProblem,
   type ScheduledWeek,
+  scheduleLectures,
   sumChapterHours,
   sumHours,
   sumWeeklyHours,
@@ -45,7 +46,7 @@ export function renderSyllabusDocuments(
         (_, marker: string, weekCount: string) => {
           const plan = termPlans.get(Number(weekCount));
           if (!plan) throw createAuthoringError(path, `${marker} names no known plan.`);
-          return `${marker}\n\n${renderSyllabus(buildSchedule(plan, outlines))}\n\n<!-- end -->`;
+          return `${marker}\n\n${renderSyllabus(buildSchedule(plan, outlines), scheduleLectures(plan, outlines))}\n\n<!-- end -->`;
         },
       );
   return new Map(documents.map((path) => [path, render(path)]));
@@ -71,7 +72,7 @@ function renderMainPath(outlines: readonly ChapterOutline[]): string {
 The ${optional.length} optional parts would take another ${roundToFive(optionalHours)}.`;
 }
 
-function renderSyllabus(weeks: readonly ScheduledWeek[]): string {
+function renderSyllabus(weeks: readonly ScheduledWeek[], lectures: readonly ScheduledLecture[]): string {
   const rows = weeks.map((week) => [
     week.number,
     `${week.theme}${week.hasMidterm ? ", and the **midterm**" : ""}`,
@@ -104,11 +105,11 @@ function renderSyllabus(weeks: readonly ScheduledWeek[]): string {
       exam(`--name=midterm --chapters="${midterm.join(",")}" --questions=20`),
       exam("--name=final --avoid=midterm --questions=36"),
     ].join("\n"),
-    ...weeks.map((week) => renderWeek(week, weeks.length)),
+    ...weeks.map((week) => renderWeek(week, weeks.length, lectures)),
   ].join("\n\n");
 }
 
-function renderWeek(week: ScheduledWeek, weekCount: number): string {
+function renderWeek(week: ScheduledWeek, weekCount: number, lectures: readonly ScheduledLecture[]): string {
   const { assignments, problem, recitation } = week;
   const formatParts = (parts: readonly { part: string; title: string }[]) =>
     parts.map(({ part, title }) => `${part} ${title}`).join("; ");
@@ -127,7 +128,7 @@ function renderWeek(week: ScheduledWeek, weekCount: number): string {
   const puzzleLink = linkChapter(chapter, `"${title}"`, `#${slugifyHeading(`Puzzle: ${title}`)}`, isInCore);
   return [
     `### Week ${week.number} of ${weekCount}: ${week.theme}\n`,
-    ...week.lectures.map(formatLecture),
+    ...lectures.filter((lecture) => lecture.week === week.number).map(formatLecture),
     `- **Recitation:** ${formatProblem(recitation.problem)}, and the puzzle ${puzzleLink} from chapter ${chapter.number}.`,
     `- **Reading:** ${reading.join("; ")}.`,
     ...week.papers.map(({ citation, sections }) => `- **Paper:** ${citation}. Read ${sections}.`),
@@ -140,7 +141,7 @@ function renderWeek(week: ScheduledWeek, weekCount: number): string {
   ].join("\n");
 }
 
-/** The link works while `npm start` is running. */
+/** The link works while `npm start` is running on its usual port. */
 function formatLecture({ number, page, topics }: ScheduledLecture): string {
   if (topics.length === 0) return `- **Lecture ${number}:** the midterm exam.`;
   const link = `[${formatTopics(topics)}](http://127.0.0.1:4040/${page}.html)`;

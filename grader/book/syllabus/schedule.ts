@@ -61,7 +61,6 @@ export interface ScheduledLecture extends PlannedLecture {
 /** A week of a plan, with its details filled in from the chapters. */
 export interface ScheduledWeek extends Pick<PlannedWeek, "theme" | "hasMidterm"> {
   readonly number: number;
-  readonly lectures: readonly ScheduledLecture[];
   readonly assignments: readonly WeeklyAssignment[];
   readonly papers: readonly { readonly citation: string; readonly sections: string }[];
   readonly problem: ScheduledProblem;
@@ -162,7 +161,6 @@ export function buildSchedule(
     return {
       ...week,
       number: i + 1,
-      lectures: scheduleLectures(plan, i + 1, outlines),
       assignments: addChallenge(assignments, week.challenge, fail),
       papers,
       problem,
@@ -174,11 +172,17 @@ export function buildSchedule(
   });
 }
 
-function scheduleLectures(plan: readonly PlannedWeek[], week: number, outlines: readonly ChapterOutline[]) {
+/**
+ * Fills in a plan's lectures. This is separate from its weeks, so that setting deadlines doesn't depend on the slides.
+ *
+ * @throws AuthoringError if the plan names a topic that doesn't exist.
+ */
+export function scheduleLectures(
+  plan: readonly PlannedWeek[],
+  outlines: readonly ChapterOutline[],
+): ScheduledLecture[] {
   const topics = outlines.flatMap((outline) => outline.topics);
-  return listPlannedLectures(plan)
-    .filter((lecture) => lecture.week === week)
-    .map((lecture) => ({ ...lecture, topics: findTopics(lecture, topics) }));
+  return listPlannedLectures(plan).map((lecture) => ({ ...lecture, topics: findTopics(lecture, topics) }));
 }
 
 function findRecitationPuzzle(

@@ -5,7 +5,14 @@ import { projectRoot } from "#engine/course/paths.ts";
 import { sumMinutes } from "../lectures/topics.ts";
 import { type PlannedWeek, termPlans } from "./plans.ts";
 import { renderSyllabusDocuments } from "./render.ts";
-import { buildSchedule, listCoreParts, listDueChapters, readOutlines, sumWeeklyHours } from "./schedule.ts";
+import {
+  buildSchedule,
+  listCoreParts,
+  listDueChapters,
+  readOutlines,
+  scheduleLectures,
+  sumWeeklyHours,
+} from "./schedule.ts";
 
 const outlines = await readOutlines(projectRoot);
 
@@ -41,7 +48,9 @@ test.each([...termPlans])(
   (_, plan) => {
     const taught: string[] = [];
     for (const week of buildSchedule(plan, outlines)) {
-      const lectures = week.lectures.filter(({ topics }) => topics.length > 0);
+      const lectures = scheduleLectures(plan, outlines).filter(
+        (lecture) => lecture.week === week.number && lecture.topics.length > 0,
+      );
       expect(lectures, `the lectures of week ${week.number}`).toHaveLength(week.hasMidterm ? 1 : 2);
       for (const { name, topics } of lectures) {
         expect(sumMinutes(topics), `the minutes of ${name}`).toBeGreaterThanOrEqual(65);
@@ -77,7 +86,6 @@ test.each<[Partial<PlannedWeek>, string]>([
   [{ work: ["12.7"] }, "names 12.7, which isn't required work"],
   [{ work: ["01.2"] }, "ends chapter 01 before 01.3, which is in its core"],
   [{ papers: [["Paxos Made Simple", "all of it"]] }, "which its chapters don't cite"],
-  [{ lectures: [["01 Retries"], []] }, 'Chapter 01 has "01 Timeouts, retries and idempotence"'],
   [{ challenge: "03.9" }, "requires 03.9, which isn't a challenge of a chapter that is due"],
   [{ challenge: "01.2" }, "requires 01.2, which isn't a challenge"],
   [{ problem: ["01", 4] }, "has problem 4 of chapter 01"],
