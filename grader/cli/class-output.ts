@@ -10,7 +10,7 @@ import {
 } from "#classroom/gradebook/format-marks.ts";
 import type { Submitter } from "#classroom/gradebook/roster.ts";
 import { type BatchProgress, describeOutdatedResults } from "#classroom/grading/batch.ts";
-import { explainWithheldColumns } from "#classroom/reports/csv-exports.ts";
+import { explainOmittedRows } from "#classroom/reports/csv-exports.ts";
 import { writeReports } from "#classroom/reports/write-reports.ts";
 import { formatCommand } from "#engine/course/format-command.ts";
 import { pluralize } from "#lib/text";
@@ -71,8 +71,8 @@ export async function publishMarks(
   printSection("Warnings:", warnings);
   printSection("Not graded. Grade a corrected submission, or set the mark with an override:", problems);
   printSection(
-    "Not exported yet, because importing an empty cell would erase a grade:",
-    explainWithheldColumns(gradebook),
+    "The files for Canvas and Moodle have no row for a student without a mark:",
+    explainOmittedRows(gradebook, 10),
   );
   const { classPage } = writeReports(gradebook);
   console.log(`\nClass page, feedback and exports: ${displayPath(classPage)}`);

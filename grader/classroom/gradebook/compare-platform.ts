@@ -52,7 +52,7 @@ function* compareMaximum({ moodle, chapterCount }: PlatformFacts, { maxPoints }:
   else if (maxGrade === undefined)
     yield `The worksheet has no maximum grade. Check that the assignment is graded in points, out of ${maxPoints}.`;
   else if (maxGrade !== maxPoints)
-    yield `Moodle's maximum grade is ${maxGrade}, but the chapter is worth ${maxPoints}, so moodle.csv ` +
+    yield `Moodle's maximum grade is ${maxGrade}, but the chapter is worth ${maxPoints}, so its file for Moodle ` +
       `is scaled to ${maxGrade}. If you change the maximum in Moodle, pass a new worksheet before you import.`;
 }
 
@@ -78,8 +78,8 @@ function* compareWorksheet(
   for (const student of submitter.members) {
     const row = findParticipant(facts, student);
     if (!row) {
-      yield `The worksheet lists only students, and ${student.login} isn't in it. Unless another one has them, moodle.csv ` +
-        'leaves them out. Correct their email address in roster.csv, or set their status to "dropped".';
+      yield `The worksheet lists only students, and ${student.login} isn't in it. Unless another one has them, the files ` +
+        'for Moodle leave them out. Correct their email address in roster.csv, or set their status to "dropped".';
       continue;
     }
     yield* compareGroup(facts, roster.students, submitter, student, row);

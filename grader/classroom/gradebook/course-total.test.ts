@@ -7,7 +7,7 @@ import { projectRoot } from "#engine/course/paths.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { writeFiles } from "../intake/test-exports.ts";
 import type { MoodleParticipant } from "../intake/times.ts";
-import { explainWithheldColumns, toCanvasCsv, toMoodleCsv } from "../reports/csv-exports.ts";
+import { explainOmittedRows, toPlatformFiles } from "../reports/csv-exports.ts";
 import { samplePart, sampleSecret } from "../reports/sample-gradebook.ts";
 import { writeReports } from "../reports/write-reports.ts";
 import { listWarnings, updateGradebook } from "./build-gradebook.ts";
@@ -99,18 +99,19 @@ test("every report agrees with the totals that were computed by hand", async () 
   expect(readColumn("gradebook.csv", -3)).toEqual(["course %", "79.5", "60", ""]);
   expect(readColumn("gradebook.csv", -4)).toEqual(["supervised %", "80", "", "50"]);
   expect(readReport("course/feedback/ada.html")).toContain("The supervised work alone earns 80%.");
-  expect(parse(readReport("canvas.csv")).map((row) => row.slice(6).join())).toEqual([
-    "05 Partitioning and sharding,written-1,written-3,exam",
-    "60,10,10,50",
-    "42,4,7.5,40",
-    "EX,10,6,EX",
-    "60,10,8,25",
+  expect(
+    [second, "written-1", "written-2", "exam", "total"].map((name) => readColumn(`canvas/${name}.csv`, 5)),
+  ).toEqual([
+    ["05 Partitioning and sharding", "60", "42", "EX", "60"],
+    ["written-1", "10", "4", "10", "10"],
+    ["written-2", "10", "9", "0"],
+    ["exam", "50", "40", "EX", "25"],
+    ["total", "100", "79.5", "60"],
   ]);
-  expect(parse(readReport("moodle.csv"))[0]?.slice(7)).toEqual(["written-1", "written-3", "exam"]);
-  expect(readReport("index.html")).toMatch(
-    /written-2\S* is left out of canvas.csv and moodle.csv. No mark for cy. Fill in scores.csv/,
+  expect(readReport("index.html")).toContain(
+    "written-2.csv leaves out cy. Their cell in scores.csv is empty.",
   );
-  expect(readColumn("moodle.csv", 5).slice(1)).toEqual(["42", "", "60"]);
+  expect(readColumn(`moodle/${second}.csv`, 3).slice(1)).toEqual(["42", "", "60"]);
   expect(readReport("index.html")).toMatch(/ada\.html">79\.5<.*bob\.html">60<.*cy\.html">≥ 68</s);
   expect(readReport("course/feedback/bob.html")).toContain(
     "The course total is 60%: 20 + 16 = 36 out of 60.",
@@ -122,38 +123,37 @@ test("every report agrees with the totals that were computed by hand", async () 
     expect(readReport(file)).toMatch(/^(?!.*hospital).*excused/s);
 
   writeReports((await update({ excused }, scores.replace("10;;8", "10;0;8"))).gradebook);
-  expect(readColumn("canvas.csv", -2)).toEqual(["total", "100", "79.5", "60", "68"]);
-  expect(readColumn("moodle.csv", -2)).toEqual(["total", "79.5", "60", "68"]);
+  expect(readColumn("canvas/total.csv", -1)).toEqual(["total", "100", "79.5", "60", "68"]);
+  expect(readColumn("moodle/total.csv", -2)).toEqual(["total", "79.5", "60", "68"]);
 });
 
-test.each([
-  ["a deadline", { chapters: policy.chapters }, ""],
-  ["an override", { overrides: [{ for: "bob", chapter: "05", points: 0, reason: "Absent." }] }, ""],
-  ["an excusal", { excused: [{ for: "bob", from: "05" }] }, ""],
-  ["an excusal from everything", { excused: [{ for: "bob", from: ["01", "05"] }] }, ""],
-  ["dropping them", {}, "dropped"],
-])("a column that waits for a student who never submits is released by %s", async (_, remedy, status) => {
-  for (const chapter of [first, second]) submit("ada", chapter, 10, 0);
-  const open = { chapters: { "01": { due }, "05": {} }, components: { programming: { weight: 100 } } };
-  const roster = "login,name,status\nada,Ada,\nbob,Bob,";
-  const before = (await update(open, "login", roster)).gradebook;
-  expect(explainWithheldColumns(before)[0]).toMatch(/^"05 .* No mark for bob. Give the chapter a "due" date/);
-  const after = (await update({ ...open, ...remedy }, "login", roster + status)).gradebook;
-  expect(explainWithheldColumns(after)).toEqual([]);
-  for (const toCsv of [toCanvasCsv, toMoodleCsv]) {
-    expect(toCsv(before)).not.toMatch(/05 Partitioning|,total/);
-    expect(toCsv(after)).toMatch(/05 Partitioning.*,total/);
-  }
-});
-
-test("someone who isn't in Moodle's worksheet withholds a column only from Canvas", async () => {
+test("one student's extension keeps nobody else's mark from the platform, and erases no grade", async () => {
   submit("ada", first, 10, 0);
-  const { gradebook } = await update({}, "login,exam\nada,7\nbob,7");
+  const scores = "login,exam\nada,9\ncy,8";
+  const roster = "login,name\nada,Ada\ncy,Cy";
+  const extensions = [{ for: "cy", chapter: "01", days: 40 }];
+  const { gradebook } = await update({ extensions }, scores, roster);
+  writeReports(gradebook);
+  expect(parse(readReport(`canvas/${first}.csv`)).slice(2)).toEqual([["Ada", "", "", "ada", "", "20"]]);
+  expect(readColumn(`moodle/${first}.csv`, 0)).toEqual(["username", "ada"]);
+  expect(readColumn("moodle/exam.csv", 3)).toEqual(["exam", "9", "8"]);
+  expect(explainOmittedRows(gradebook)).toEqual([
+    `${first}.csv leaves out cy. Their deadline is still ahead. Grade again after it.`,
+  ]);
+  await update({}, scores, roster);
+  expect(explainOmittedRows((await update({ extensions }, scores, roster)).gradebook)[0]).toContain(
+    "If you imported an earlier mark for cy, the platform still shows it.",
+  );
+});
+
+test("someone who isn't in Moodle's worksheet is only in the files for Canvas", async () => {
+  submit("ada", first, 10, 0);
+  const { gradebook } = await update({}, "login,exam\nada,7\nbob,7\ncy,5");
   const moodle = ["ada", "bob"].map((login) => ({ login }) as MoodleParticipant);
   const platformFacts = new Map([[first, { moodle, canvas: [], chapterCount: 1 }]]);
-  const onMoodle = { ...gradebook, folder: { ...gradebook.folder, platformFacts } };
-  expect(explainWithheldColumns(onMoodle)[0]).toContain('"exam" is left out of canvas.csv. No mark for cy.');
-  expect(parse(toMoodleCsv(onMoodle)).map((row) => row[5])).toEqual(["exam", "7", "7"]);
+  const files = toPlatformFiles({ ...gradebook, folder: { ...gradebook.folder, platformFacts } });
+  expect(parse(files.get("moodle/exam.csv") ?? "").map((row) => row[3])).toEqual(["exam", "7", "7"]);
+  expect(files.get("canvas/exam.csv")).toContain("cy,,5");
 });
 
 test("less than half of the supervised points is flagged next to the total in every report", async () => {
@@ -172,22 +172,29 @@ test("less than half of the supervised points is flagged next to the total in ev
   expect(readReport("index.html").match(/(?<=class="badge alert">)fails[^<]*/g)).toEqual([flag]);
   const pages = ["ada", "bob", "cy"].map((login) => readReport(`course/feedback/${login}.html`));
   expect(findIn(pages, "below the minimum")).toEqual(onlyAda);
-  expect(findIn(readColumn("moodle.csv", -1).slice(1), "fails the course")).toEqual(onlyAda);
-  expect(readColumn("canvas.csv", -2)).toEqual(["total", "100", "79.6", "80", "100"]);
-  expect(readColumn("canvas.csv", -1)).toEqual(["supervised minimum met", "1", "0", "1", "EX"]);
+  expect(findIn(readColumn("moodle/total.csv", -1).slice(1), "fails the course")).toEqual(onlyAda);
+  expect(readColumn("canvas/total.csv", -1)).toEqual(["total", "100", "79.6", "80", "100"]);
+  expect(readColumn("canvas/supervised-minimum-met.csv", -1)).toEqual([
+    "supervised minimum met",
+    "1",
+    "0",
+    "1",
+    "EX",
+  ]);
 });
 
-test("the exports omit the columns without marks", async () => {
+test("a column without marks has no file, even if an earlier run wrote one", async () => {
   submit("ada", first, 10, 0);
   const reports = join(path, "reports");
+  writeFiles(reports, { "canvas.csv": "", "moodle.csv": "" });
+  writeReports((await update({}, "login,exam\nada,7")).gradebook);
   writeReports((await update({ excused: [{ for: "bob", from: "exam" }] })).gradebook);
   const files = readdirSync(reports, { recursive: true, encoding: "utf8" });
   expect(files.filter((file) => file.endsWith(".csv")).sort()).toEqual([
-    "canvas.csv",
+    join("canvas", `${first}.csv`),
     "gradebook.csv",
-    "moodle.csv",
+    join("moodle", `${first}.csv`),
   ]);
-  expect(parse(readReport("canvas.csv"))[0]?.slice(5)).toEqual(["01 RPC, retries and idempotence"]);
 });
 
 test("weights decide the course total and where a free late day goes, but don't scale a mark", async () => {

@@ -397,8 +397,8 @@ test("the members of a team spend their own late days", async () => {
   expect(points).toEqual([20, 18, 0, 20]);
   expect(gradebook.rows.map(({ marks }) => marks[1]?.lateDays?.left)).toEqual([0, 1]);
   writeReports(gradebook);
-  const grades = readFileSync(join(folder.path, "reports", "canvas.csv"), "utf8");
-  expect(grades).toMatch(/,ada,,20,18\s.*,bob,,0,20\s/s);
+  const grades = readFileSync(join(folder.path, "reports", "canvas", `${second}.csv`), "utf8");
+  expect(grades).toMatch(/,ada,,18\s.*,bob,,20\s/s);
 });
 
 test("the solution is released exactly when nobody can earn points any more, under any policy", () => {

@@ -41,7 +41,7 @@ describeConfined("a class on Moodle", () => {
     };
     const readMarks = (file: string, column: number) => {
       const rows = parse(readFileSync(join(folder, "reports", file)), { fromLine: 2 });
-      if (file === "moodle.csv") expect(rows.map((row) => row[column] ?? "")).not.toContain("");
+      if (file.startsWith("moodle/")) expect(rows.map((row) => row[column] ?? "")).not.toContain("");
       return Object.fromEntries(rows.map((row) => [row[0]?.split("@")[0], Number(row[column] || 0)]));
     };
     return { folder, intake, grade, readMarks };
@@ -65,11 +65,11 @@ describeConfined("a class on Moodle", () => {
       wei2: withoutSync,
     };
     expect(readMarks("gradebook.csv", 5)).toEqual({ ...marks, prof: 0 });
-    expect(readMarks("moodle.csv", 3)).toEqual(
+    expect(readMarks("moodle/01-first-node.csv", 3)).toEqual(
       Object.fromEntries(Object.entries(marks).map(([login, points]) => [login, 2 * points])),
     );
 
-    // The teacher never gets a score, but isn't in the worksheet, and so mustn't hold the column back.
+    // The teacher never gets a score, and neither does one student at first.
     const components = { programming: { weight: 50 }, exam: { weight: 50, points: 10 } };
     const scores = Object.keys(marks).map((login) => `${login}@example.edu,7`);
     const overrides = [{ for: "prof@example.edu", chapter: "01", points: 0, reason: "Teaches the class." }];
@@ -77,11 +77,11 @@ describeConfined("a class on Moodle", () => {
       "class.json": JSON.stringify({ ...policy, components, overrides }),
       "scores.csv": ["login,exam", ...scores.slice(1)].join("\n"),
     });
-    expect(await grade([])).toContain('"exam" is left out of canvas.csv and moodle.csv. No mark for draft@');
-    expect(parse(readFileSync(join(folder, "reports/moodle.csv")))[0]).not.toContain("exam");
+    expect(await grade([])).toMatch(/exam.csv leaves out .*draft@/);
+    expect(Object.values(readMarks("moodle/exam.csv", 3))).toEqual(scores.slice(1).map(() => 7));
     writeFiles(folder, { "scores.csv": ["login,exam", ...scores].join("\n") });
-    expect(await grade([])).toContain('"exam" is left out of canvas.csv. No mark for prof@');
-    expect(Object.values(readMarks("moodle.csv", 5))).toEqual(scores.map(() => 7));
+    expect(await grade([])).toContain("exam.csv leaves out prof@");
+    expect(Object.values(readMarks("moodle/exam.csv", 3))).toEqual(scores.map(() => 7));
 
     writeFiles(folder, {
       "scores.csv": "login",

@@ -34,7 +34,7 @@ function createClass() {
     const folder = join(course.path, "class/reports", chapter, "feedback/ada");
     return readdirSync(folder)
       .map((file) => readFileSync(join(folder, file), "utf8"))
-      .concat(course.read("class/reports/moodle.csv"))
+      .concat(course.read("class/reports/moodle/91-counter.csv"))
       .join();
   };
   const readPoints = async () => (await readGradebook(course.folder)).rows.map(({ points }) => points);

@@ -106,7 +106,7 @@ cy            10      7.5       10   27.5  92: missing, override
   expect(table).toMatch(
     /^ada,Ada Lovelace,,,55,30,.*\r\nbob,Bob Taylor,,,35,20,.*\r\ncy,Cy Young,,,27.5,10,/m,
   );
-  expect(term.read("class/reports/canvas.csv")).toContain("Cy Young,,,cy,,10,7.5,10");
+  expect(term.read("class/reports/canvas/92-counter.csv")).toContain("Cy Young,,,cy,,7.5");
 
   term.setPolicy({ chapters: { 91: { due: "2024-09-01T23:59:00+02:00" } } });
   expect((await term.run("class grade --class=class")).output).toContain(

@@ -54,7 +54,7 @@ export function renderChapterPage({ site, chapter, marks, variants, downloads }:
         <li>To upload:</li>
         {downloads.map((path) => (
           <li>
-            <a href={path}>{path.split("/").at(-1)}</a>
+            <a href={path}>{path.replace("../", "")}</a>
           </li>
         ))}
       </ul>

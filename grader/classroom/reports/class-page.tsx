@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { pluralize } from "#lib/text";
 import type { Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
 import { CourseTable } from "./course-page.tsx";
-import { explainWithheldColumns } from "./csv-exports.ts";
+import { explainOmittedRows, platformFolders } from "./csv-exports.ts";
 import { BarChart, binMarks, ChangeTable, countFlags, getFeedbackHref, getMedian } from "./mark-views.tsx";
 import {
   formatTime,
@@ -29,13 +29,18 @@ const symbols: { readonly [flag in MarkFlag]: string } = {
 
 const counted = ["missing", "rejected", "ungraded", "late", "extended", "overridden", "changed"] as const;
 
-/** Renders the instructor's overview of the term: the chapters, every student's marks, and the marks that changed. */
-export function renderClassPage(gradebook: Gradebook): string {
+/**
+ * Renders the instructor's overview of the term: the chapters, every student's marks, and the marks that changed.
+ *
+ * @param imports The paths of the files for Canvas and Moodle.
+ */
+export function renderClassPage(gradebook: Gradebook, imports: readonly string[]): string {
   const { chapters, rows } = gradebook;
   const site = getClassTitle(gradebook);
   const links = [
     ["Chapters", "#chapters"],
     ["Marks", "#marks"],
+    ["Exports", "#exports"],
     ["Changes", "#changes"],
   ] as const;
   return renderPage(
@@ -64,20 +69,41 @@ export function renderClassPage(gradebook: Gradebook): string {
           </tbody>
         </table>
       </div>
-      <p>
-        <a href="gradebook.csv">gradebook.csv</a> has the marks for each part. Importing{" "}
-        <a href="canvas.csv">canvas.csv</a> or <a href="moodle.csv">moodle.csv</a> replaces the platform's
-        grades in all of its columns. An empty cell would erase a grade, so they leave out incomplete columns.
-      </p>
-      {explainWithheldColumns(gradebook).map((line) => (
-        <p>{line}</p>
-      ))}
       <h2 id="marks">Marks</h2>
       <MarkTable gradebook={gradebook} />
       <CourseTable gradebook={gradebook} />
+      <ExportList gradebook={gradebook} imports={imports} />
       <h2 id="changes">Changed marks</h2>
       <ChangeTable marks={chapters.flatMap(({ slug }) => listChapterMarks(gradebook, slug))} base="" />
     </>,
+  );
+}
+
+function ExportList({ gradebook, imports }: { gradebook: Gradebook; imports: readonly string[] }): VNode {
+  return (
+    <>
+      <h2 id="exports">Exports</h2>
+      <p>
+        <a href="gradebook.csv">gradebook.csv</a> has the marks for each part. Each file below has one column
+        to import into your platform. A student without a mark has no row in it, so their grade there stays as
+        it is.
+      </p>
+      {platformFolders.map((platform) => (
+        <ul class="legend">
+          <li>{platform}/</li>
+          {imports
+            .filter((path) => path.startsWith(`${platform}/`))
+            .map((path) => (
+              <li>
+                <a href={path}>{path.slice(platform.length + 1)}</a>
+              </li>
+            ))}
+        </ul>
+      ))}
+      {explainOmittedRows(gradebook).map((line) => (
+        <p>{line}</p>
+      ))}
+    </>
   );
 }
 

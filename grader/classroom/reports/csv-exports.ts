@@ -1,6 +1,6 @@
 /*
- * The CSV exports. Canvas and Moodle both erase an existing grade when they import an empty cell, and have no way to skip
- * one. Their files therefore leave out the students who have no mark at all, and every column in which anyone else lacks one.
+ * The CSV exports. Canvas and Moodle both erase a grade when they import an empty cell, but leave alone a student who has
+ * no row. Each column therefore gets a file of its own, without the students who have no mark in it.
  */
 import { stringify } from "csv-stringify/sync";
 import { listLayers } from "#engine/course/layers.ts";
@@ -88,6 +88,8 @@ function listCourseCells(
 
 /** A column to import into a learning platform: a chapter, a column of scores.csv, or the course total. */
 interface ExportedColumn {
+  /** The name of its file, without the folder and the extension. */
+  readonly file: string;
   readonly name: string;
   readonly maxPoints: number;
   /** The maximum grade of its assignment in Moodle, if a worksheet has stated one. */
@@ -101,20 +103,25 @@ interface ExportedCell {
   readonly isExcused?: boolean | undefined;
   /** The sentences that explain the mark to the student. */
   readonly feedback?: readonly string[] | undefined;
-  /** What the instructor can do if there is no mark. */
-  readonly remedy?: string;
+  /** If there is no mark: why, and what the instructor can do. */
+  readonly reason?: string;
+  /** Whether the student has had a mark before, which the platform may still show. */
+  readonly wasMarked?: boolean;
 }
 
-const isMarked = ({ points, isExcused }: ExportedCell = {}) => points !== undefined || isExcused;
+const isMarked = ({ points, isExcused }: ExportedCell) => points !== undefined || isExcused;
 
 /** An excusal ahead of an exam isn't enough to export its column, which would be empty for everyone else. */
 const hasMarks = ({ cells }: ExportedColumn) =>
   cells.some(({ points }) => points !== undefined) || cells.every(({ isExcused }) => isExcused);
 
+const awaitsOtherMarks = "One of their other marks isn't in yet.";
+
 /** Returns the chapters, the columns of scores.csv and the course total, leaving out any without marks. */
 function listColumns(gradebook: Gradebook): ExportedColumn[] {
   const { folder, rows } = gradebook;
   const chapters = gradebook.chapters.map(({ slug, title, maxPoints }) => ({
+    file: slug,
     name: `${slug.slice(0, 2)} ${title}`,
     maxPoints,
     moodleMaximum: getMoodleMaximum(folder.platformFacts.get(slug)),
@@ -123,7 +130,8 @@ function listColumns(gradebook: Gradebook): ExportedColumn[] {
       isExcused: mark.isExcused,
       // The reasons why work is ungraded may quote the grader's errors, which students mustn't see.
       feedback: explainMark(toStudentView(mark)),
-      remedy: suggestRemedy(mark),
+      reason: explainNoMark(mark),
+      wasMarked: mark.history.some(({ points }) => points !== undefined),
     })),
   }));
   const scores = listScoreColumns(folder.policy).map(({ name, maxPoints }) => {
@@ -132,97 +140,87 @@ function listColumns(gradebook: Gradebook): ExportedColumn[] {
       return {
         points: item?.points,
         isExcused: item?.status === "excused",
-        remedy: "Fill in scores.csv, with 0 for work that wasn't done.",
+        reason: "Their cell in scores.csv is empty. Fill it in, with 0 for work that wasn't done.",
       };
     });
-    return { name, maxPoints, cells };
+    return { file: name, name, maxPoints, cells };
   });
   const totals = rows.map(({ course }) => ({
     points: course?.percent,
     isExcused: course?.weight === 0,
-    remedy: "A total needs all of the student's other marks.",
+    reason: awaitsOtherMarks,
     feedback: course && explainCourseTotal(course),
   }));
-  return [...chapters, ...scores, { name: "total", maxPoints: 100, cells: totals }].filter(hasMarks);
+  return [...chapters, ...scores, { file: "total", name: "total", maxPoints: 100, cells: totals }].filter(
+    hasMarks,
+  );
 }
 
-function suggestRemedy({ status, due }: ChapterMark): string {
-  if (status === "ungraded") return "Grade a corrected submission, or set the mark with an override.";
+function explainNoMark({ status, due }: ChapterMark): string {
+  if (status === "ungraded")
+    return "Their work isn't graded. Grade a corrected submission, or set the mark with an override.";
   return due === undefined
-    ? 'Give the chapter a "due" date in class.json, after which missing work earns 0.'
-    : "Grade again after their deadline, when missing work earns 0.";
+    ? 'They have handed in nothing. Give the chapter a "due" date in class.json, after which missing work earns 0.'
+    : "Their deadline is still ahead. Grade again after it.";
 }
 
-/** Decides which students and columns a platform's file has. Someone whom it doesn't list can't hold a column back. */
-function planExport(
-  { rows }: Gradebook,
-  candidates: readonly ExportedColumn[],
-  isOnPlatform: (student: Student) => boolean = () => true,
-) {
-  const listed = rows
-    .map(({ student }, index) => ({ student, index }))
-    .filter(
-      ({ student, index }) => isOnPlatform(student) && candidates.some(({ cells }) => isMarked(cells[index])),
-    );
-  const gaps = candidates.flatMap((column) =>
-    listed
-      .filter(({ index }) => !isMarked(column.cells[index]))
-      .map(({ student, index }) => ({ column, student, remedy: column.cells[index]?.remedy })),
-  );
-  const columns = candidates.filter((column) => !gaps.some((gap) => gap.column === column));
-  const records = listed.map(({ student, index }) => ({
-    student,
-    cells: columns.map((column): ExportedCell => column.cells[index] ?? {}),
-  }));
-  return { columns, records, gaps };
+/** A student's row in the file of one column. */
+interface ExportedRow extends ExportedCell {
+  readonly student: Student;
 }
 
-function planCanvasExport(gradebook: Gradebook) {
-  return planExport(gradebook, [...listColumns(gradebook), ...listSupervisedColumn(gradebook)]);
+function listRows({ rows }: Gradebook, { cells }: ExportedColumn): ExportedRow[] {
+  return rows.map(({ student }, index) => ({ ...cells[index], student }));
 }
 
-function planMoodleExport(gradebook: Gradebook) {
+/** The subfolders of the reports that hold the files to import. */
+export const platformFolders = ["canvas", "moodle"] as const;
+
+/** Returns the files to import, by a path such as "canvas/05-partitioning.csv". A column without marks has none. */
+export function toPlatformFiles(gradebook: Gradebook): Map<string, string> {
+  const columns = listColumns(gradebook);
   const worksheets = [...gradebook.folder.platformFacts.values()].filter(({ moodle }) => moodle.length > 0);
-  return planExport(
-    gradebook,
-    listColumns(gradebook),
-    (student) => worksheets.length === 0 || worksheets.some((facts) => findParticipant(facts, student)),
-  );
+  const isOnMoodle = ({ student }: ExportedRow) =>
+    worksheets.length === 0 || worksheets.some((facts) => findParticipant(facts, student));
+  const files = new Map<string, string>();
+  for (const column of [...columns, ...listSupervisedColumn(gradebook)]) {
+    const rows = listRows(gradebook, column).filter(isMarked);
+    files.set(`canvas/${column.file}.csv`, toCanvasCsv(column, rows));
+    if (columns.includes(column) && rows.some(isOnMoodle))
+      files.set(`moodle/${column.file}.csv`, toMoodleCsv(column, rows.filter(isOnMoodle)));
+  }
+  return files;
 }
 
-const maxNamedStudents = 10;
-
-/** Says which columns the platforms' files leave out, whose marks they lack, and what to do. It is empty if there are none. */
-export function explainWithheldColumns(gradebook: Gradebook): string[] {
-  // Canvas's file is made from every student and column that Moodle's is, so it has all the gaps.
-  const { gaps } = planCanvasExport(gradebook);
-  if (gaps.length === 0) return [];
-  const withheldFromMoodle = new Set(planMoodleExport(gradebook).gaps.map(({ column }) => column.name));
-  const lines = [...new Set(gaps.map(({ column }) => column))].map((column) => {
-    const own = gaps.filter((gap) => gap.column === column);
-    const advice = [...new Set(own.map(({ remedy }) => remedy))].map((remedy) => {
-      const logins = own.filter((gap) => gap.remedy === remedy).map(({ student }) => student.login);
-      const rest = logins.length > maxNamedStudents ? [`${logins.length - maxNamedStudents} more`] : [];
-      return `No mark for ${joinWords([...logins.slice(0, maxNamedStudents), ...rest])}. ${remedy}`;
+/** Says who has no row in which of those files, and why. Each sentence names at most `maxNames` students. */
+export function explainOmittedRows(gradebook: Gradebook, maxNames = Infinity): string[] {
+  const formatNames = (rows: readonly ExportedRow[]) => {
+    const rest = rows.length > maxNames ? [`${rows.length - maxNames} more`] : [];
+    return joinWords([...rows.slice(0, maxNames).map(({ student }) => student.login), ...rest]);
+  };
+  return [...listColumns(gradebook), ...listSupervisedColumn(gradebook)].flatMap((column) => {
+    const omitted = listRows(gradebook, column).filter((row) => !isMarked(row));
+    return [...new Set(omitted.map(({ reason }) => reason))].map((reason) => {
+      const rows = omitted.filter((row) => row.reason === reason);
+      const stale = rows.filter(({ wasMarked }) => wasMarked);
+      const warning =
+        stale.length > 0
+          ? ` If you imported an earlier mark for ${formatNames(stale)}, the platform still shows it.`
+          : "";
+      return `${column.file}.csv leaves out ${formatNames(rows)}. ${reason}${warning}`;
     });
-    const files = withheldFromMoodle.has(column.name) ? "canvas.csv and moodle.csv" : "canvas.csv";
-    return `"${column.name}" is left out of ${files}. ${advice.join(" ")}`;
   });
-  return [
-    ...lines,
-    'You can also list the work under "excused" in class.json, or give a student who has left the status "dropped" in roster.csv.',
-  ];
 }
 
 /** Returns a column with 1 or 0 for each student with a total, unless the class has no such students with supervised work. */
 function listSupervisedColumn({ rows }: Gradebook): ExportedColumn[] {
   const cells = rows.map(({ course }): ExportedCell => {
-    if (!course || course.awaited.length > 0) return { remedy: "It is exported with the total." };
+    if (!course || course.awaited.length > 0) return { reason: awaitsOtherMarks };
     if (course.supervisedPercent === undefined) return { isExcused: true };
     return { points: flagSupervisedWork(course) ? 0 : 1 };
   });
   return cells.some(({ points }) => points !== undefined)
-    ? [{ name: "supervised minimum met", maxPoints: 1, cells }]
+    ? [{ file: "supervised-minimum-met", name: "supervised minimum met", maxPoints: 1, cells }]
     : [];
 }
 
@@ -232,17 +230,16 @@ function listSupervisedColumn({ rows }: Gradebook): ExportedColumn[] {
  * (lib/gradebook_importer.rb in instructure/canvas-lms). The grade "EX" excuses a student. It imports no feedback, so
  * the rule on supervised work gets a column of its own.
  */
-export function toCanvasCsv(gradebook: Gradebook): string {
-  const { columns, records } = planCanvasExport(gradebook);
+function toCanvasCsv({ name, maxPoints }: ExportedColumn, rows: readonly ExportedRow[]): string {
   return toCsv([
-    ["Student", "ID", "SIS User ID", "SIS Login ID", "Section", ...columns.map(({ name }) => name)],
-    ["Points Possible", "", "", "", "", ...columns.map(({ maxPoints }) => maxPoints)],
-    ...records.map(({ student, cells }) => [
+    ["Student", "ID", "SIS User ID", "SIS Login ID", "Section", name],
+    ["Points Possible", "", "", "", "", maxPoints],
+    ...rows.map(({ student, points, isExcused }) => [
       student.name,
       // Canvas reads an ID with Ruby's `to_i`, so "123abc" would give the mark to user 123.
       /^\d+$/.test(student.id ?? "") ? student.id : "",
       ...["", student.login, ""],
-      ...cells.map(({ points, isExcused }) => (isExcused ? "EX" : points)),
+      isExcused ? "EX" : points,
     ]),
   ]);
 }
@@ -253,24 +250,21 @@ export function toCanvasCsv(gradebook: Gradebook): string {
  * worksheets, it has only the people whom one of them lists. A chapter's marks are scaled to its worksheet's maximum grade.
  * An excused student gets an empty cell, which erases any grade from an earlier import.
  */
-export function toMoodleCsv(gradebook: Gradebook): string {
-  const { columns, records } = planMoodleExport(gradebook);
-  const headings = columns.flatMap(({ name, cells }) =>
-    cells[0]?.feedback ? [name, `${name} feedback`] : name,
-  );
+function toMoodleCsv(column: ExportedColumn, rows: readonly ExportedRow[]): string {
+  const { name, cells } = column;
   return toCsv([
-    ["username", "email", "id", ...headings],
-    ...records.map(({ student, cells }) => [
+    ["username", "email", "id", name, ...(cells[0]?.feedback ? [`${name} feedback`] : [])],
+    ...rows.map(({ student, ...cell }) => [
       // Moodle's user names are always lowercase.
       ...[student.login.toLowerCase(), student.email, student.id],
-      ...columns.flatMap((column, index) => toMoodleCells(column, cells[index])),
+      ...toMoodleCells(column, cell),
     ]),
   ]);
 }
 
 function toMoodleCells(
   { maxPoints, moodleMaximum = maxPoints }: ExportedColumn,
-  { points, feedback }: ExportedCell = {},
+  { points, feedback }: ExportedCell,
 ) {
   if (!feedback) return [points];
   const isScaled = points !== undefined && moodleMaximum !== maxPoints;

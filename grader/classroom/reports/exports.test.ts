@@ -1,8 +1,8 @@
 import { parse } from "csv-parse/sync";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { GradebookChapter } from "../gradebook/gradebook.ts";
-import { explainWithheldColumns, toCanvasCsv, toGradebookCsv, toMoodleCsv } from "./csv-exports.ts";
+import type { Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
+import { explainOmittedRows, toGradebookCsv, toPlatformFiles } from "./csv-exports.ts";
 import { toJUnitXml } from "./junit.ts";
 import { listChapterMarks } from "./marks.ts";
 import { sampleGradebook, samplePart, sampleSubmission } from "./sample-gradebook.ts";
@@ -26,6 +26,8 @@ const gradebook = sampleGradebook("", [
 ]);
 const chapter = gradebook.chapters[0] as GradebookChapter;
 const marks = listChapterMarks(gradebook, chapter.slug);
+const toCanvasCsv = (source: Gradebook) => toPlatformFiles(source).get("canvas/90-counter.csv") ?? "";
+const toMoodleCsv = (source: Gradebook) => toPlatformFiles(source).get("moodle/90-counter.csv") ?? "";
 
 test("the gradebook has final, raw and per-part points, and tells no mark from 0", () => {
   expect(toGradebookCsv(gradebook).split("\r\n")).toEqual([
@@ -58,7 +60,7 @@ test("the Canvas and Moodle files have no empty mark, which would erase an exist
   expect(rows[1]?.[4]).toContain("It was 2 days late, which costs 20% and leaves 4.");
 });
 
-test("whichever marks are missing, a column is either exported without an empty mark or reported", () => {
+test("whichever marks are missing, every other mark is exported, and no cell is empty", () => {
   const chapters = [chapter, { ...chapter, slug: "91-queue", title: "Queue" }];
   const cell = fc.constantFrom(undefined, 0, 7);
   fc.assert(
@@ -70,14 +72,19 @@ test("whichever marks are missing, a column is either exported without an empty 
         ),
       }));
       const sparse = { ...gradebook, chapters, rows };
-      const canvas = parse(toCanvasCsv(sparse)).flatMap((row) => row.slice(5));
-      const moodle = parse(toMoodleCsv(sparse)).flatMap((row) => row.slice(3));
-      for (const cells of [canvas, moodle]) {
-        expect(cells).not.toContain("");
-        for (const [j, name] of ["90 Counter", "91 Queue"].entries()) {
-          const isReported = explainWithheldColumns(sparse).join().includes(name);
-          expect(cells.includes(name)).toBe(table.some((row) => row[j] !== undefined) && !isReported);
-        }
+      const files = toPlatformFiles(sparse);
+      for (const [j, { slug }] of chapters.entries()) {
+        const marked = rows.filter(({ marks }) => marks[j]?.points !== undefined);
+        const expected = marked.map(
+          ({ student, marks }) => `${student.login.toLowerCase()} ${marks[j]?.points}`,
+        );
+        const canvas = parse(files.get(`canvas/${slug}.csv`) ?? "").slice(2);
+        const moodle = parse(files.get(`moodle/${slug}.csv`) ?? "").slice(1);
+        expect(canvas.map((row) => `${row[3]?.toLowerCase()} ${row[5]}`)).toEqual(expected);
+        expect(moodle.map((row) => `${row[0]} ${row[3]}`)).toEqual(expected);
+        const notes = explainOmittedRows(sparse).filter((line) => line.startsWith(slug));
+        const named = rows.filter(({ student }) => notes.join().match(`\\b${student.login}\\b`));
+        expect(named).toEqual(marked.length > 0 ? rows.filter((row) => !marked.includes(row)) : []);
       }
     }),
   );

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { listOverlayFiles } from "#engine/compiler/overlay.ts";
 import { listChapters } from "#engine/course/chapters.ts";
@@ -11,7 +11,7 @@ import { findOverrides } from "../gradebook/policy.ts";
 import { renderChapterPage, renderCodePage } from "./chapter-page.tsx";
 import { renderClassPage } from "./class-page.tsx";
 import { getCoursePagePath, renderCoursePage } from "./course-page.tsx";
-import { toCanvasCsv, toGradebookCsv, toMoodleCsv } from "./csv-exports.ts";
+import { platformFolders, toGradebookCsv, toPlatformFiles } from "./csv-exports.ts";
 import { type FeedbackInput, renderFeedback } from "./feedback.tsx";
 import { type PackedFeedback, writeFeedbackArchives } from "./feedback-archives.ts";
 import { toJUnitXml } from "./junit.ts";
@@ -38,12 +38,17 @@ export function writeReports(gradebook: Gradebook): WrittenReports {
   const out = new OutputFolder(path);
   // The marks come first, so that they are available even if a page fails to render.
   out.write("gradebook.csv", toGradebookCsv(gradebook));
-  out.write("canvas.csv", toCanvasCsv(gradebook));
-  out.write("moodle.csv", toMoodleCsv(gradebook));
+  const imports = toPlatformFiles(gradebook);
+  for (const [file, text] of imports) out.write(file, text);
+  // Importing a file from an earlier run would bring back old marks. Release 1.3 wrote one for each platform.
+  for (const platform of platformFolders) {
+    out.removeStale(platform);
+    rmSync(join(path, `${platform}.csv`), { force: true });
+  }
   writeCourse(out, gradebook);
-  for (const chapter of gradebook.chapters) writeChapter(out, gradebook, chapter);
+  for (const chapter of gradebook.chapters) writeChapter(out, gradebook, chapter, [...imports.keys()]);
   writeAssets(out);
-  out.write("index.html", renderClassPage(gradebook));
+  out.write("index.html", renderClassPage(gradebook, [...imports.keys()]));
   for (const folder of ["course", ...listChapters(gradebook.folder.root)]) out.removeStale(folder);
   return { classPage: join(path, "index.html"), changed: out.changed };
 }
@@ -54,7 +59,12 @@ function writeCourse(out: OutputFolder, gradebook: Gradebook): void {
       out.write(getCoursePagePath(student), renderCoursePage(getClassTitle(gradebook), student, course));
 }
 
-function writeChapter(out: OutputFolder, gradebook: Gradebook, chapter: GradebookChapter): void {
+function writeChapter(
+  out: OutputFolder,
+  gradebook: Gradebook,
+  chapter: GradebookChapter,
+  imports: readonly string[],
+): void {
   const { slug } = chapter;
   const { root } = gradebook.folder;
   const marks = listChapterMarks(gradebook, slug);
@@ -78,7 +88,10 @@ function writeChapter(out: OutputFolder, gradebook: Gradebook, chapter: Gradeboo
     if (submitter.isTeam) packed.push(render(submitter.name, toTeamMark(gradebook, chapter, entry.mark)));
   }
   const archives = writeFeedbackArchives(out, chapter, packed);
-  const downloads = ["../canvas.csv", "../moodle.csv", ...archives];
+  const downloads = [
+    ...imports.filter((file) => file.endsWith(`/${slug}.csv`)).map((file) => `../${file}`),
+    ...archives,
+  ];
   const variants = listVariants(root, slug);
   out.write(`${slug}/index.html`, renderChapterPage({ site, chapter, marks, variants, downloads }));
 }
