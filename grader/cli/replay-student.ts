@@ -28,11 +28,12 @@ export async function readStudentCode(
   classFolder: string,
   login: string,
   chapter: string,
+  name: string,
 ): Promise<StudentCode> {
   if (!isCommandAvailable("class grade"))
     throw new UsageError("--class isn't included in handouts. Use it in a full clone of the course.");
   const { findSubmission } = await import(pathToFileURL(await bundleProgram("find-submission")).href);
-  return await findSubmission(root, classFolder, login, chapter);
+  return await findSubmission(root, classFolder, login, chapter, name);
 }
 
 /** Copies a submission over the stubs, as class grading does, in a folder that exists until `use` is done. */

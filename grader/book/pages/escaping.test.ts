@@ -32,7 +32,7 @@ const chapter: CourseChapter = {
   ],
   path: {
     ...readPathDefinition(projectRoot)!,
-    deadlines: { "01": { due: "2027-02-01", text: mark("deadline") } },
+    deadlines: [{ parts: ["01.1"], due: "2027-02-01", text: mark("deadline") }],
   },
 };
 const course = [chapter, { name: "guide", title: mark("guide"), manifest: {}, hasQuiz: false, parts: [] }];

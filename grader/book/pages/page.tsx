@@ -1,4 +1,5 @@
 import { goingFurtherHeading, recapHeading } from "#engine/course/core.ts";
+import { formatPartRange, listChapterDeadlines } from "#engine/course/learning-path.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import type { CourseChapter, CoursePart } from "./course.ts";
 import { formatChapterTitle, LinkList, renderDocument } from "./document.tsx";
@@ -80,7 +81,7 @@ function Article({ course, chapter, pages, page, title }: ArticleProps) {
   const part = chapter.parts.find((candidate) => candidate.part === page.part);
   const following = pages[index + 1];
   const isCoreEnd = following?.title === goingFurtherHeading && isOptional(course, chapter, following);
-  const deadline = course[0]?.path?.deadlines?.[chapter.name.slice(0, 2)];
+  const deadlines = listChapterDeadlines(course[0]?.path, chapter.name);
   return (
     <article
       class="page"
@@ -103,11 +104,14 @@ function Article({ course, chapter, pages, page, title }: ArticleProps) {
       <RawHtml html={page.html} />
       {isFirst && chapter.parts.length > 0 && (
         <>
-          {deadline && (
+          {deadlines.map(({ parts, text }) => (
             <p>
-              <strong>Due on {deadline.text}</strong>, unless you have an extension.
+              <strong>
+                Hand in {formatPartRange(parts)} by {text}
+              </strong>
+              , unless you have an extension.
             </p>
-          )}
+          ))}
           <h3>In this chapter</h3>
           <PageList course={course} chapter={chapter} pages={pages.slice(1)} />
         </>

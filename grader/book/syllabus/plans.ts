@@ -18,9 +18,9 @@ export interface PlannedWeek {
   readonly theme: string;
   /** The topics of both lectures. The midterm takes the place of one that has none. */
   readonly lectures: readonly [readonly PlannedTopic[], readonly PlannedTopic[]];
-  /** For each chapter, the last part to do. A chapter is due in the last week that names it, and its later parts are optional. */
+  /** For each chapter, the last part that is due this week. The parts that no week reaches are optional. */
   readonly work: readonly string[];
-  /** The design challenge that the plan requires. Its chapter must be due this week. */
+  /** The design challenge that the plan requires. Its chapter must end this week. */
   readonly challenge?: string;
   readonly papers: readonly PlannedPaper[];
   /** The written homework, from one of the week's chapters. */
@@ -32,7 +32,7 @@ export interface PlannedWeek {
     /** The last part that the problem builds on, which must have been assigned by this week. */
     readonly needs: string;
   };
-  /** Marks the week of the midterm, which covers the chapters that were due in earlier weeks. */
+  /** Marks the week of the midterm, which covers the chapters that ended in earlier weeks. */
   readonly hasMidterm?: true;
 }
 

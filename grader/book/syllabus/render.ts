@@ -11,8 +11,9 @@ import { learningOutcomes, termPlans } from "./plans.ts";
 import {
   buildSchedule,
   type ChapterOutline,
-  getChapterPoints,
-  getChapterWeight,
+  getAssignmentKey,
+  getAssignmentPoints,
+  getAssignmentWeight,
   listCoreParts,
   listDueChapters,
   type ScheduledLecture,
@@ -77,11 +78,12 @@ function renderSyllabus(weeks: readonly ScheduledWeek[], lectures: readonly Sche
     week.number,
     `${week.theme}${week.hasMidterm ? ", and the **midterm**" : ""}`,
     week.assignments.map(formatRange).join(", "),
-    listDueChapters([week])
+    week.assignments
       .map(
-        (due) => `${due.chapter.number} (${getChapterPoints(due)} points, weight ${getChapterWeight(due)})`,
+        (due) =>
+          `${getAssignmentKey(due)} (${getAssignmentPoints(due)} points, weight ${getAssignmentWeight(due)})`,
       )
-      .join(", ") || "none",
+      .join(", "),
     Math.round(sumWeeklyHours(week)),
   ]);
   const listNumbers = (some: readonly ScheduledWeek[]) =>
@@ -96,7 +98,7 @@ function renderSyllabus(weeks: readonly ScheduledWeek[], lectures: readonly Sche
   );
   const exam = (flags: string) => `    npm run class exam -- --class=../class ${flags} --version-count=2`;
   return [
-    formatTable(["Week", "Topic", "Work", "Chapters due", "Hours"], rows),
+    formatTable(["Week", "Topic", "Parts due", "Marked as", "Hours"], rows),
     `The midterm covers the assigned parts and readings of chapters ${list.format(midterm)}, and the final ` +
       "covers the whole term.",
     "For the instructor, these commands set up the deadlines and weights, and write both exams:",
@@ -113,17 +115,13 @@ function renderWeek(week: ScheduledWeek, weekCount: number, lectures: readonly S
   const { assignments, problem, recitation } = week;
   const formatParts = (parts: readonly { part: string; title: string }[]) =>
     parts.map(({ part, title }) => `${part} ${title}`).join("; ");
-  const reading = assignments.map(({ chapter, parts, isFirst, isLast, soFar }) => {
-    const start = isFirst ? "" : ` from ${parts[0]?.part}`;
+  const reading = assignments.map(({ chapter, parts, index, isLast, soFar }) => {
+    const start = index === 0 ? "" : ` from ${parts[0]?.part}`;
     const endsWithCore = isLast && soFar.parts.length === listCoreParts(chapter).length;
     const end = endsWithCore ? "the recap" : soFar.parts.at(-1);
     return `${linkChapter(chapter, `${chapter.number} ${chapter.title}`)},${start} through ${end}`;
   });
-  const due = assignments.map(({ parts, isFirst, isLast, soFar }) => {
-    const note =
-      isFirst || !isLast ? "" : ` Submit ${formatPartRange(soFar.parts.map((part) => ({ part })))}.`;
-    return `- **${isLast ? "Due" : "Checkpoint"}:** ${formatParts(parts)}.${note}`;
-  });
+  const due = assignments.map(({ parts }) => `- **Due:** ${formatParts(parts)}.`);
   const { chapter, title, isInCore } = recitation.puzzle;
   const puzzleLink = linkChapter(chapter, `"${title}"`, `#${slugifyHeading(`Puzzle: ${title}`)}`, isInCore);
   return [
@@ -136,6 +134,7 @@ function renderWeek(week: ScheduledWeek, weekCount: number, lectures: readonly S
     ...assignments.flatMap(({ challenge }) =>
       challenge ? [`- **Also required:** ${formatParts([challenge])}.`] : [],
     ),
+    `- **To hand in:** \`npm run pack ${assignments.map(({ chapter }) => chapter.number).join(" ")}\`.`,
     `- **Written problem:** ${formatProblem(problem)}.`,
     `- **Workload:** about ${Math.round(sumWeeklyHours(week))} hours, ${Math.round(sumChapterHours(week))} of them in the workbook.`,
   ].join("\n");

@@ -38,17 +38,18 @@ export interface ScheduledProblem {
   readonly kind: string;
 }
 
-/** The share of a chapter that falls in one week. */
+/** The share of a chapter that falls in one week, and is due at its end. */
 export interface WeeklyAssignment {
   readonly chapter: ChapterOutline;
   readonly parts: ChapterOutline["parts"];
   /** The time for those parts, and in the chapter's last week also for its readings. */
   readonly hours: number;
-  readonly isFirst: boolean;
-  /** Whether the chapter ends in this week, and is therefore due. */
+  /** The number of earlier weeks that have a share of the chapter. */
+  readonly index: number;
+  /** Whether the chapter ends in this week. */
   readonly isLast: boolean;
-  /** The IDs and hours of its assigned parts in this week and the earlier ones. */
-  readonly soFar: { readonly parts: readonly string[]; readonly hours: number };
+  /** The IDs of its assigned parts in this week and the earlier ones. */
+  readonly soFar: { readonly parts: readonly string[] };
   /** The design challenge that is due with the chapter. It isn't included in `parts` or `hours`. */
   readonly challenge?: { readonly part: string; readonly title: string; readonly hours: number };
 }
@@ -241,9 +242,9 @@ function assignWork(
     chapter,
     parts,
     hours: sumHours([...parts.flatMap(({ effort }) => effort ?? []), ...readings]),
-    isFirst: earlier.length === 0,
+    index: earlier.length,
     isLast,
-    soFar: { parts: all.map(({ part }) => part), hours: sumHours(all.flatMap(({ effort }) => effort ?? [])) },
+    soFar: { parts: all.map(({ part }) => part) },
   };
 }
 
@@ -260,22 +261,30 @@ function addChallenge(
   return assignments.map((assignment) => (assignment === owner ? { ...assignment, challenge } : assignment));
 }
 
-/** Returns the chapters whose exercises are due in these weeks, each with the number of its week. */
+/** Returns the chapters whose last parts are due in these weeks, each with the number of its week. */
 export function listDueChapters(weeks: readonly ScheduledWeek[]): (WeeklyAssignment & { week: number })[] {
   return weeks.flatMap(({ assignments, number }) =>
     assignments.filter(({ isLast }) => isLast).map((assignment) => ({ ...assignment, week: number })),
   );
 }
 
-/** Returns the points of a chapter's assigned parts. */
-export const getChapterPoints = ({ chapter, soFar, challenge }: WeeklyAssignment) =>
+/** Returns an assignment's key in class.json: the chapter's number, with a letter if it spans several weeks, as in "12a". */
+export const getAssignmentKey = ({ chapter, index, isLast }: WeeklyAssignment) =>
+  index === 0 && isLast ? chapter.number : chapter.number + String.fromCharCode(97 + index);
+
+/** Returns the points of an assignment's parts. */
+export const getAssignmentPoints = ({ chapter, parts, challenge }: WeeklyAssignment) =>
   chapter.parts
-    .filter(({ part }) => soFar.parts.includes(part) || part === challenge?.part)
+    .filter((part) => parts.includes(part) || part.part === challenge?.part)
     .reduce((sum, { points }) => sum + points, 0);
 
-/** Returns a chapter's weight among the chapters, which is ten per assigned hour, rounded to five. */
-export const getChapterWeight = ({ soFar, challenge }: WeeklyAssignment) =>
-  5 * Math.round(2 * (soFar.hours + (challenge?.hours ?? 0)));
+/** Returns an assignment's weight in the course, which is ten per hour of its parts, rounded to five. */
+export const getAssignmentWeight = ({ parts, challenge }: WeeklyAssignment) =>
+  5 *
+  Math.max(
+    1,
+    Math.round(2 * (sumHours(parts.flatMap(({ effort }) => effort ?? [])) + (challenge?.hours ?? 0))),
+  );
 
 /** Returns the hours that a week's chapters take. */
 export const sumChapterHours = ({ assignments }: ScheduledWeek) =>

@@ -4,7 +4,7 @@ import { ChapterImplementations, loadExamTemplates } from "#quiz/chapter-variant
 import { readFlawedPuzzles } from "#quiz/puzzle-flaws.ts";
 import { readQuestionBank } from "#quiz/question-bank.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { type AssignedWork, isAssigned } from "../gradebook/policy.ts";
+import { type AssignedWork, isAssignedInClass } from "../gradebook/policy.ts";
 import type { OwnQuestion } from "./own-questions.ts";
 import { type ExamHistory, ExamPlanner, type ExamRow } from "./plan-exam.ts";
 import { createExamSeeds, type ExamChapter, type ExamPart, type ExamQuestion } from "./question-pool.ts";
@@ -45,7 +45,7 @@ const defaultMinutes = 60;
 export async function loadExamChapters(
   root: string,
   targets: readonly ChapterTarget[],
-  { chapters: assigned }: AssignedWork,
+  assigned: AssignedWork,
 ): Promise<ExamChapter[]> {
   const chapters: ExamChapter[] = [];
   // A puzzle may have a flaw that a later chapter explains.
@@ -53,8 +53,7 @@ export async function loadExamChapters(
   for (const slug of [...new Set(targets.map((target) => target.slug))].sort()) {
     const rubric = await loadRubric(root, slug);
     const number = slug.slice(0, 2);
-    const assignment = assigned?.[number] ?? {};
-    const required = rubric.parts.filter((part) => isAssigned(assignment, part)).map(({ part }) => part);
+    const required = rubric.parts.filter((part) => isAssignedInClass(assigned, part)).map(({ part }) => part);
     const own = targets.filter((target) => target.slug === slug);
     const named = own.flatMap((target) => target.parts ?? required);
     const parts: ExamPart[] = [...new Set(named)]

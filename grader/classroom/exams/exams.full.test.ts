@@ -56,7 +56,9 @@ async function buildTerms(weeks: string): Promise<void> {
       const command = commands.find((line) => line.includes(`--name=${name}`)) ?? "";
       const readFlag = (flag: string) => new RegExp(`--${flag}="?([\\w,]+)`).exec(command)?.[1]?.split(",");
       const chapters = all.filter(({ slug }) =>
-        (readFlag("chapters") ?? Object.keys(plan.chapters)).includes(slug.slice(0, 2)),
+        (readFlag("chapters") ?? Object.keys(plan.chapters).map((key) => key.slice(0, 2))).includes(
+          slug.slice(0, 2),
+        ),
       );
       const exam = await buildExam({
         secret,

@@ -8,11 +8,25 @@ import { UsageError } from "#support/usage-error.ts";
 import type { Intake } from "../intake/types.ts";
 import { listChapterWarnings } from "./chapter-warnings.ts";
 import { type ClassFolder, classFiles } from "./class-folder.ts";
+import {
+  getChapterSlug,
+  getColumnKey,
+  isInstallment,
+  listChapterColumns,
+  listColumnKeys,
+} from "./columns.ts";
 import { computeCourseTotal } from "./course-total.ts";
 import type { ChapterMark, Gradebook, GradebookChapter, GradebookRow } from "./gradebook.ts";
 import { type HistoryEntry, reviseEntry } from "./history.ts";
 import { computeMarks, roundPoints } from "./marks.ts";
-import { getClosingTimeMs, getDeadline, isAssigned, isExcusedFrom, isSolutionReleased } from "./policy.ts";
+import {
+  getClosingTimeMs,
+  getDeadline,
+  isAssigned,
+  isAssignedInClass,
+  isExcusedFrom,
+  isSolutionReleased,
+} from "./policy.ts";
 import { findSubmitter, isSameName, listSubmitters, normalizeName, type Student } from "./roster.ts";
 import { GradebookStore } from "./store.ts";
 
@@ -22,7 +36,11 @@ export interface MarkChange {
   readonly mark: ChapterMark;
 }
 
-/** Adds the result of an intake to the store. Nothing that is already there is lost, and repeating it has no effect. */
+/**
+ * Adds the result of an intake to the store. Nothing that is already there is lost, and repeating it has no effect.
+ *
+ * @param chapters The columns that the work was collected for, with at most one installment of each chapter.
+ */
 export function storeIntake(
   folder: ClassFolder,
   chapters: readonly string[],
@@ -35,12 +53,17 @@ export function storeIntake(
     const facts = folder.platformFacts.get(chapter);
     if (facts) store.writePlatformFacts(chapter, facts);
   }
-  for (const candidate of candidates) store.addSubmission(candidate, now);
+  const getColumn = (slug: string) => chapters.find((column) => getChapterSlug(column) === slug) ?? slug;
+  for (const candidate of candidates) {
+    const key = getColumnKey(getColumn(candidate.chapter));
+    const origin = { ...candidate.origin, ...(isInstallment(key) && { installment: key }) };
+    store.addSubmission({ ...candidate, origin }, now);
+  }
   for (const { chapter, submitter } of [...candidates, ...rejections]) {
     const own = rejections.filter((entry) => entry.chapter === chapter && entry.submitter === submitter);
     const owner = findSubmitter(folder.roster, submitter, chapter);
-    const due = owner && getDeadline(folder.policy, owner, chapter);
-    store.writeReceipt(chapter, submitter, { due, rejections: own.map(({ reason }) => reason) });
+    const due = owner && getDeadline(folder.policy, owner, getColumn(chapter));
+    store.writeReceipt(getColumn(chapter), submitter, { due, rejections: own.map(({ reason }) => reason) });
   }
   // This comes last, or an interrupted intake would make the rest of the class count as missing.
   for (const chapter of chapters) store.addChapter(chapter, rows);
@@ -67,7 +90,8 @@ export async function updateGradebook(
 async function buildGradebook(folder: ClassFolder, now: Date) {
   const { roster } = folder;
   const store = new GradebookStore(folder.path);
-  const assigned = await Promise.all(folder.chapters.map((slug) => describeChapter(folder, slug, now)));
+  const columns = listChapterColumns(folder.policy, folder.chapters);
+  const assigned = await Promise.all(columns.map((slug) => describeChapter(folder, slug, now)));
   const chapters = assigned.filter(({ slug }) => store.hasChapter(slug));
   const time = now.toISOString();
   const marks = new Map(roster.students.map((student) => [student, [] as ChapterMark[]]));
@@ -109,8 +133,12 @@ export async function describeChapter(
   slug: string,
   now: Date,
 ): Promise<GradebookChapter> {
-  const { title, parts: allParts } = await loadRubric(root, slug);
-  const entry = policy.chapters[slug.slice(0, 2)] ?? {};
+  const { title, parts: allParts } = await loadRubric(root, getChapterSlug(slug));
+  const entry = policy.chapters[getColumnKey(slug)] ?? {};
+  const isLast = listColumnKeys(policy, slug).at(-1) === getColumnKey(slug);
+  const otherParts = allParts
+    .filter((part) => !isAssigned(entry, part) && (!isLast || isAssignedInClass(policy, part)))
+    .map(({ part }) => part);
   const { due, points, parts, extraCredit, requiredStretch } = entry;
   const maxPoints = points ?? sum(allParts.map((part) => (isAssigned(entry, part) ? part.points : 0)));
   const intake = new GradebookStore(path).readIntake(slug);
@@ -122,6 +150,7 @@ export async function describeChapter(
       timeZone: policy.timeZone,
       maxPoints,
       parts,
+      otherParts,
       extraCredit,
       requiredStretch,
       intake,
@@ -141,8 +170,9 @@ export async function assertPointsPossible(folder: ClassFolder): Promise<void> {
   const { path, root, policy } = folder;
   const invalid = (problem: string) =>
     new UsageError(`${displayPath(join(path, classFiles.policy))}: ${problem}.`);
-  for (const slug of folder.chapters) {
-    const number = slug.slice(0, 2);
+  for (const column of listChapterColumns(policy, folder.chapters)) {
+    const slug = getChapterSlug(column);
+    const number = getColumnKey(column);
     const entry = policy.chapters[number] ?? {};
     const { extraCredit = 0, requiredStretch } = entry;
     const { parts } = await loadRubric(root, slug);
@@ -152,7 +182,7 @@ export async function assertPointsPossible(folder: ClassFolder): Promise<void> {
       throw invalid(`chapters.${number}.parts: expected some of ${ids.join(", ")}, got "${unknown}"`);
     const needed = listLayers(slug)
       .flatMap((layer) => (layer.substituteExports ? [] : layer.parts))
-      .filter((part) => !isAssigned(policy.chapters[part.slice(0, 2)] ?? {}, { part }));
+      .filter((part) => !isAssignedInClass(policy, { part }));
     if (needed.length > 0)
       throw invalid(
         `chapter ${number} runs on the student's own ${needed.join(", ")}, so "parts" can't leave that out`,
@@ -163,13 +193,13 @@ export async function assertPointsPossible(folder: ClassFolder): Promise<void> {
         `chapters.${number}.requiredStretch: expected one of the chapter's stretch ` +
           `parts (${stretchParts.join(", ") || "it has none"}), got "${requiredStretch}"`,
       );
-    if (extraCredit > 0 && parts.every((part) => isAssigned(entry, part)))
+    if (extraCredit > 0 && parts.every((part) => isAssignedInClass(policy, part)))
       throw invalid(
         `chapters.${number}.extraCredit is set, but the chapter has no stretch parts that are optional. Remove it`,
       );
     for (const [index, override] of (policy.overrides ?? []).entries()) {
       if (override.chapter !== number || override.aboveMaximum) continue;
-      const max = roundPoints((await describeChapter(folder, slug, new Date())).maxPoints + extraCredit);
+      const max = roundPoints((await describeChapter(folder, column, new Date())).maxPoints + extraCredit);
       const [field, points] =
         "points" in override ? ["points", override.points] : ["adjust", override.adjust];
       if (points > max)
@@ -186,14 +216,14 @@ export async function assertPointsPossible(folder: ClassFolder): Promise<void> {
  *
  * @throws UsageError if a student's recorded mark came from a submitter that they no longer belong to.
  */
-export function assertTeamsUnchanged({ path, roster, chapters }: ClassFolder): void {
+export function assertTeamsUnchanged({ path, policy, roster, chapters }: ClassFolder): void {
   const store = new GradebookStore(path);
-  const moves = chapters.flatMap((chapter) =>
+  const moves = listChapterColumns(policy, chapters).flatMap((chapter) =>
     store.readHistory<HistoryEntry>(chapter).flatMap(({ login, basis }) => {
       const { name = basis.submitter } = findSubmitter(roster, login, chapter) ?? {};
       if (basis.counted === undefined || isSameName(name, basis.submitter)) return [];
       return [
-        `  ${login}: chapter ${chapter.slice(0, 2)} was submitted by ${basis.submitter}, not by ${name}`,
+        `  ${login}: chapter ${getColumnKey(chapter)} was submitted by ${basis.submitter}, not by ${name}`,
       ];
     }),
   );
@@ -243,7 +273,7 @@ function* listUncountedWork({ policy, scores }: ClassFolder, { student, marks }:
   const describe = (work: string, points: number) =>
     `${student.login} is excused from ${work}, so their ${pluralize(points, "point")} for it won't count.`;
   for (const { chapter, submitter, submission, isExcused, excessSubmissions } of marks) {
-    const name = `chapter ${chapter.slice(0, 2)}`;
+    const name = `chapter ${getColumnKey(chapter)}`;
     if (isExcused && submission?.points) yield describe(name, submission.points);
     if (excessSubmissions)
       yield `${submitter.name}, ${name}: "maxAttempts" leaves out ${pluralize(excessSubmissions, "later submission")}.`;
@@ -264,7 +294,7 @@ function checkTimeZone({ policy: { timeZone, chapters } }: ClassFolder): string[
 
 /** Returns a warning for each time that the machine interrupted the grading of a submitter's work. */
 function listIncidents(store: GradebookStore, { chapter, submitter }: ChapterMark): string[] {
-  const subject = `${submitter.name}, chapter ${chapter.slice(0, 2)}`;
+  const subject = `${submitter.name}, chapter ${getColumnKey(chapter)}`;
   return store
     .listSubmissions(chapter, submitter.name)
     .flatMap((submission) => store.readResult(submission)?.incidents ?? [])
@@ -276,7 +306,7 @@ function checkDeadlineAtIntake(store: GradebookStore, mark: ChapterMark): string
   const { chapter, submitter, due, submission, otherSubmissions } = mark;
   const receipt = store.readReceipt(chapter, submitter.name);
   if (!submission || !receipt || receipt.due === due) return [];
-  const subject = `${submitter.name}, chapter ${chapter.slice(0, 2)}`;
+  const subject = `${submitter.name}, chapter ${getColumnKey(chapter)}`;
   const all = [submission, ...otherSubmissions];
   if (all.some(({ origin, daysLate }) => origin.platform === "git" && daysLate > 0))
     return [

@@ -1,4 +1,6 @@
+import { joinWords } from "#lib/text";
 import { toLocalTime } from "./class-time.ts";
+import { getColumnKey } from "./columns.ts";
 import { listMismatches } from "./compare-platform.ts";
 import type { ChapterMark, Gradebook, GradebookChapter } from "./gradebook.ts";
 import { getClosingTimeMs } from "./policy.ts";
@@ -8,21 +10,40 @@ import { GradebookStore } from "./store.ts";
 export function listChapterWarnings(gradebook: Gradebook): string[] {
   return gradebook.chapters.flatMap((chapter, index) => {
     const marks = gradebook.rows.flatMap((row) => row.marks[index] ?? []);
-    return [...checkPlatform(gradebook, chapter, marks), ...new Set(checkRelease(gradebook, chapter, marks))];
+    return [
+      ...checkPlatform(gradebook, chapter, marks),
+      ...checkUndatedWork(chapter, marks),
+      ...new Set(checkRelease(gradebook, chapter, marks)),
+    ];
   });
 }
 
 const describeSubject = (slug: string, submitter?: string) =>
-  `${submitter === undefined ? "Chapter" : `${submitter}, chapter`} ${slug.slice(0, 2)}`;
+  `${submitter === undefined ? "Chapter" : `${submitter}, chapter`} ${getColumnKey(slug)}`;
 
 function checkPlatform({ folder }: Gradebook, chapter: GradebookChapter, marks: readonly ChapterMark[]) {
   const store = new GradebookStore(folder.path);
+  // An upload for several chapters may have nothing for this one.
   const hasWork = (name: string) =>
+    chapter.intake.some(({ entry, submitter }) => entry !== "" && submitter === name) ||
     store.readReceipt(chapter.slug, name) !== undefined ||
     marks.some(({ submitter, override }) => submitter.name === name && override);
   return listMismatches(folder, { ...chapter, hasWork }).map(
     ({ submitter, text }) => `${describeSubject(chapter.slug, submitter)}: ${text}`,
   );
+}
+
+function checkUndatedWork({ slug }: GradebookChapter, marks: readonly ChapterMark[]): string[] {
+  const names = marks
+    .filter(
+      ({ hasBetterUndatedWork, override, isExcused }) => hasBetterUndatedWork && !override && !isExcused,
+    )
+    .map(({ submitter }) => submitter.name);
+  if (names.length === 0) return [];
+  return [
+    `${describeSubject(slug)}: the work of ${joinWords([...new Set(names)])} for a later installment might earn more here, ` +
+      "but has no time. To count it as late work, grade its export again with --times.",
+  ];
 }
 
 /** Says why the solution is withheld, and what became possible if the chapter was reopened after its release. */
@@ -36,7 +57,7 @@ function* checkRelease(
   const open = Number.isFinite(closingMs)
     ? `work can earn points until ${toLocalTime(closingMs, { timeZone, due })}`
     : 'work can earn points forever. Give the chapter a "due" time, and "late" a "maxDays"';
-  const { solutions = "" } = policy.chapters[slug.slice(0, 2)] ?? {};
+  const { solutions = "" } = policy.chapters[getColumnKey(slug)] ?? {};
   if (!isClosed && releasedAt)
     yield `${describeSubject(slug)}: feedback has included the reference solution since ${releasedAt}, but now ${open}.`;
   else if (!isClosed && Date.parse(solutions) <= Date.parse(time))

@@ -106,6 +106,8 @@ describe("class.json", () => {
   const due = "2027-02-01T23:59:00+01:00";
   const chapters = { "01": { due }, "05": {} };
   const extension = { for: "ada", chapter: "01", due };
+  const early = { due, parts: ["05.1"] };
+  const later = { due: "2027-02-08T23:59:00+01:00", parts: ["05.2"] };
 
   test("accepts teams, students who dropped, and logins in any case", () => {
     const extensions = ["Ada", "red", "dee"].map((name) => ({ ...extension, for: name }));
@@ -126,6 +128,24 @@ describe("class.json", () => {
     [{ chapters, timeZone: "New York" }, 'timeZone is "New York"'],
     [{ chapters: { "01": { due: "2027-03-28T02:30" } }, timeZone: "Europe/Berlin" }, "which the clocks skip"],
     [{ chapters: { "05.1": {} } }, 'Write "05": { "parts": ["05.1"] }'],
+    [
+      { chapters: { "05a": { due } } },
+      'chapters.05a is an installment of a chapter, so it needs a field "parts"',
+    ],
+    [{ chapters: { "05": early, "05b": later } }, "Give each entry a letter"],
+    [
+      { chapters: { "05a": early, "05b": { ...later, parts: ["05.1"] } } },
+      "repeats 05.1, which is due in 05a",
+    ],
+    [{ chapters: { "05a": later, "05b": early } }, "05b.due must be later than that of 05a"],
+    [
+      { chapters: { "05a": { ...early, solutions: due }, "05b": later } },
+      "Move it to the last installment, 05b",
+    ],
+    [
+      { chapters: { "05a": early, "05b": later }, extensions: [{ ...extension, chapter: "05" }] },
+      "class's chapters: 05a, 05b",
+    ],
     [{ chapters, drafts: "skip" }, 'drafts must be "grade" or "ignore"'],
     [{ chapters, extensions: [{ days: 1 }] }, 'extensions[0] needs a field "for" or "section"'],
     [{ chapters, extensions: [{ for: "ada" }] }, 'extensions[0] needs either "due"'],

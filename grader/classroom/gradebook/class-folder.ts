@@ -10,6 +10,7 @@ import { createFullDiskError, isFullDisk } from "#support/full-disk.mjs";
 import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { isTimeZone } from "./class-time.ts";
+import { getChapterSlug, listColumnKeys } from "./columns.ts";
 import { addGroups, listGrantedExtensions, mergeFacts, type PlatformFacts } from "./platform-facts.ts";
 import { type AssignedWork, type GradingPolicy, listScoreColumns } from "./policy.ts";
 import { parsePolicy, policySchemaPath } from "./read-policy.ts";
@@ -43,7 +44,7 @@ export interface ClassFolder {
   readonly roster: Roster;
   /** The contents of scores.csv, if class.json has columns for it. */
   readonly scores?: EnteredScores | undefined;
-  /** What the learning platform states about each chapter's assignment, by slug. */
+  /** What the learning platform states about the assignment of each column (see columns.ts). */
   readonly platformFacts: ReadonlyMap<string, PlatformFacts>;
   /** The class secret, in hexadecimal. It must never appear in a report or reach a sandbox. */
   readonly secret: string;
@@ -59,7 +60,7 @@ export const classFlag = {
 
 /** The options of {@link readClassFolder}. */
 export interface ClassFolderOptions {
-  /** Facts that aren't in the store yet, by slug. */
+  /** Facts that aren't in the store yet, by column. */
   readonly newFacts?: ReadonlyMap<string, PlatformFacts>;
   readonly allowsEmptyRoster?: boolean;
 }
@@ -100,9 +101,9 @@ export function readClassFolder(
         "and parts have been renumbered since. Finish its term with the release that graded it.",
     );
   const platformFacts = new Map(
-    slugs.flatMap((slug) => {
-      const facts = mergeFacts(store.readPlatformFacts(slug), newFacts?.get(slug));
-      return facts ? [[slug, facts] as const] : [];
+    [...store.listColumns(), ...(newFacts?.keys() ?? [])].sort().flatMap((column) => {
+      const facts = mergeFacts(store.readPlatformFacts(column), newFacts?.get(column));
+      return facts && slugs.includes(getChapterSlug(column)) ? [[column, facts] as const] : [];
     }),
   );
   const roster = addGroups(listed, platformFacts);
@@ -110,7 +111,7 @@ export function readClassFolder(
   assertCurrentNumbers(written, policyFile[1]);
   const extensions = [...(written.extensions ?? []), ...listGrantedExtensions(roster, platformFacts)];
   const secret = parseSecret(...read(classFiles.secret));
-  const chapters = slugs.filter((slug) => slug.slice(0, 2) in written.chapters);
+  const chapters = slugs.filter((slug) => listColumnKeys(written, slug).length > 0);
   const hasScores = listScoreColumns(written).length > 0 && existsSync(join(path, classFiles.scores));
   const scores = hasScores ? parseScores(...read(classFiles.scores), written, roster) : undefined;
   return { path, root, policy: { ...written, extensions }, roster, scores, platformFacts, secret, chapters };

@@ -4,6 +4,7 @@ import { pluralize } from "#lib/text";
 import type { MoodleParticipant } from "../intake/times.ts";
 import type { ClassFolder } from "./class-folder.ts";
 import { countDaysLate } from "./class-time.ts";
+import { getColumnKey } from "./columns.ts";
 import { findParticipant, getGroup, isParticipant, type PlatformFacts } from "./platform-facts.ts";
 import { getDeadline, isExcusedFrom } from "./policy.ts";
 import { listSubmitters, type Student, type Submitter } from "./roster.ts";
@@ -28,7 +29,7 @@ const toleranceMs = 120_000;
 export function listMismatches(folder: ClassFolder, chapter: ComparedChapter): PlatformMismatch[] {
   const facts = folder.platformFacts.get(chapter.slug);
   if (!facts) return [];
-  const isExcused = (student: Student) => isExcusedFrom(folder.policy, student, chapter.slug.slice(0, 2));
+  const isExcused = (student: Student) => isExcusedFrom(folder.policy, student, getColumnKey(chapter.slug));
   const general = [...compareMaximum(facts, chapter), ...listStrangers(facts, folder)];
   return [
     ...general.map((text) => ({ submitter: undefined, text })),
@@ -45,11 +46,10 @@ export function listMismatches(folder: ClassFolder, chapter: ComparedChapter): P
 
 function* compareMaximum({ moodle, chapterCount }: PlatformFacts, { maxPoints }: ComparedChapter) {
   const [first] = moodle;
-  if (!first) return;
+  // An assignment for several chapters only collects the files, and each chapter has a grade item of its own.
+  if (!first || chapterCount > 1) return;
   const { maxGrade } = first;
-  if (chapterCount > 1)
-    yield `Moodle has one grade for ${chapterCount} chapters. Import each chapter's marks into a grade item of its own.`;
-  else if (maxGrade === undefined)
+  if (maxGrade === undefined)
     yield `The worksheet has no maximum grade. Check that the assignment is graded in points, out of ${maxPoints}.`;
   else if (maxGrade !== maxPoints)
     yield `Moodle's maximum grade is ${maxGrade}, but the chapter is worth ${maxPoints}, so its file for Moodle ` +

@@ -199,9 +199,12 @@ test("a column without marks has no file, even if an earlier run wrote one", asy
 
 test("weights decide the course total and where a free late day goes, but don't scale a mark", async () => {
   submit("ada", first, 10, 1);
-  submit("ada", second, 10, 1);
+  submit("ada", second, 10, 8);
   const { gradebook } = await update({
-    chapters: { "01": { due, points: 20, weight: 30 }, "05": { due, points: 60, weight: 10 } },
+    chapters: {
+      "01": { due, points: 20, weight: 30 },
+      "05": { due: "2027-02-08T23:59:00Z", points: 60, weight: 10 },
+    },
     late: { percentPerDay: 50, graceDays: 1 },
     components: undefined,
   });

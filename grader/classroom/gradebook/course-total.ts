@@ -2,9 +2,11 @@
  * Weighs a student's chapters and the columns of scores.csv into one percentage. Work without a mark is neither taken for
  * 0 nor left out: until every mark is in, there is only a lower bound.
  */
+
 import { sum } from "#engine/runner/score.ts";
 import { joinWords } from "#lib/text";
 import type { ClassFolder } from "./class-folder.ts";
+import { getColumnKey } from "./columns.ts";
 import type { ChapterMark, ComponentTotal, CourseItem, CourseTotal, GradebookChapter } from "./gradebook.ts";
 import { roundPoints, weighPoints } from "./marks.ts";
 import { type ComponentPolicy, isExcusedFrom, listScoreColumns, programming } from "./policy.ts";
@@ -31,8 +33,8 @@ export function computeCourseTotal(
   };
   const chapterItems = chapters.map(({ slug, maxPoints }): CourseItem => {
     const mark = marks.find(({ chapter }) => chapter === slug);
-    const number = slug.slice(0, 2);
-    const item = { ...createItem(number, maxPoints, mark?.points), weight: policy.chapters[number]?.weight };
+    const key = getColumnKey(slug);
+    const item = { ...createItem(key, maxPoints, mark?.points), weight: policy.chapters[key]?.weight };
     const isMissing =
       item.status === "counted" && mark?.status === "missing" && !mark.override && mark.points === 0;
     return isMissing ? { ...item, status: "missing" } : item;

@@ -1,20 +1,34 @@
 /* Looks up a student's code for `npm run replay --class`. Handouts don't have this file, so the command loads it by path. */
+
 import { UsageError } from "#support/usage-error.ts";
 import { readGradebook } from "./build-gradebook.ts";
 import { readClassFolder } from "./class-folder.ts";
+import { getChapterSlug } from "./columns.ts";
 import { isSameName } from "./roster.ts";
 import { GradebookStore, isPracticeRun } from "./store.ts";
 
 /**
  * Returns the submission that counts for a student's mark or, if none could be graded, the one that arrived last.
  *
+ * @param name What is to be replayed. If it starts with a part, that selects the installment. The default is the latest.
  * @throws UsageError if there is no such class, student or submission.
  */
-export async function findSubmission(root: string, classFolder: string, login: string, chapter: string) {
+export async function findSubmission(
+  root: string,
+  classFolder: string,
+  login: string,
+  chapter: string,
+  name = "",
+) {
   const folder = readClassFolder(classFolder, root);
   const row = (await readGradebook(folder)).rows.find(({ student }) => isSameName(student.login, login));
   if (!row) throw new UsageError(`--student=${login}: the roster has no enrolled student with this login.`);
-  const mark = row.marks.find((candidate) => candidate.chapter === chapter);
+  const marks = row.marks.filter((candidate) => getChapterSlug(candidate.chapter) === chapter);
+  const [wanted] = /^\d\d\.\d+/.exec(name) ?? [];
+  const mark =
+    marks.find(({ submission }) => submission?.report.parts.some(({ part }) => part === wanted)) ??
+    marks.findLast(({ submission }) => submission) ??
+    marks[0];
   const store = new GradebookStore(folder.path);
   const stored = (mark ? store.listSubmissions(chapter, mark.submitter.name) : []).sort((a, b) =>
     a.receivedAt < b.receivedAt ? -1 : 1,

@@ -1,5 +1,6 @@
 import { pluralize } from "#lib/text";
 import type { MarkChange } from "./build-gradebook.ts";
+import { getColumnKey } from "./columns.ts";
 import { flagSupervisedWork, formatCourseTotal } from "./course-total.ts";
 import type { ChapterMark, Gradebook, GradebookRow, MarkRevision } from "./gradebook.ts";
 
@@ -8,14 +9,14 @@ export function formatMarksTable({ chapters, rows }: Gradebook, noted: readonly 
   const describe = ({ marks }: GradebookRow) =>
     marks
       .filter(({ chapter }) => noted.includes(chapter))
-      .map((mark) => [noted.length > 1 ? `${mark.chapter.slice(0, 2)}: ` : "", listNotes(mark).join(", ")])
+      .map((mark) => [noted.length > 1 ? `${getColumnKey(mark.chapter)}: ` : "", listNotes(mark).join(", ")])
       .flatMap(([prefix, notes]) => (notes ? `${prefix}${notes}` : []))
       .join("; ");
   const course = rows[0]?.course;
   const table = [
     [
       "Student",
-      ...chapters.map(({ slug, maxPoints }) => `${slug.slice(0, 2)} (${maxPoints})`),
+      ...chapters.map(({ slug, maxPoints }) => `${getColumnKey(slug)} (${maxPoints})`),
       "Total",
       ...(course ? ["Course %"] : []),
       "",
@@ -82,7 +83,7 @@ export function formatChange({ student, mark: { chapter, history } }: MarkChange
   const [before, after] = history.slice(-2) as [MarkRevision, MarkRevision];
   const format = ({ status, points }: MarkRevision) =>
     status === "missing" && points === 0 ? status : (points ?? status);
-  return `${student.login}, chapter ${chapter.slice(0, 2)}: ${format(before)} → ${format(after)} (${after.reasons.join("; ")})`;
+  return `${student.login}, chapter ${getColumnKey(chapter)}: ${format(before)} → ${format(after)} (${after.reasons.join("; ")})`;
 }
 
 /** Lists the submissions that couldn't be read or graded, by default in all chapters. An override or an excusal resolves them. */
@@ -95,7 +96,7 @@ export function listProblems({ rows }: Gradebook, chapters?: readonly string[]):
       ),
     )
     .flatMap(({ submitter, chapter, problems }) =>
-      problems.map((problem) => `${submitter.name}, chapter ${chapter.slice(0, 2)}: ${problem}`),
+      problems.map((problem) => `${submitter.name}, chapter ${getColumnKey(chapter)}: ${problem}`),
     );
   return [...new Set(lines)];
 }

@@ -22,9 +22,9 @@ export interface Gradebook {
   readonly rows: readonly GradebookRow[];
 }
 
-/** A column of the gradebook. */
+/** A column of the gradebook: a chapter, or one of its installments (see columns.ts). */
 export interface GradebookChapter extends ClassClock {
-  /** The chapter's slug, such as "05-partitioning". */
+  /** The column's slug, such as "05-partitioning" or "12a-raft". */
   readonly slug: string;
   readonly title: string;
   /** The deadline for students without an extension. */
@@ -33,6 +33,8 @@ export interface GradebookChapter extends ClassClock {
   readonly maxPoints: number;
   /** The IDs of the assigned parts, or undefined for all but the stretch parts. */
   readonly parts?: readonly string[] | undefined;
+  /** The IDs of the parts that belong to the chapter's other installments. The optional parts belong to the last. */
+  readonly otherParts?: readonly string[];
   /** The gradebook value of all optional parts together, or undefined if they don't count. */
   readonly extraCredit: number | undefined;
   /** The ID of a stretch part that this class treats as required. */
@@ -87,7 +89,7 @@ export interface ComponentTotal {
 
 /** One student's mark for a chapter or a column of scores.csv, as the course total treats it. */
 export interface CourseItem {
-  /** The chapter's number, or the column's name. */
+  /** The chapter's key in class.json, or the column's name in scores.csv. */
   readonly name: string;
   readonly status: "counted" | "missing" | "dropped" | "excused" | "awaited";
   /** This is undefined if the item is excused or awaited. */
@@ -109,7 +111,7 @@ export type MarkStatus = "graded" | "missing" | "pending" | "ungraded";
 
 /** One student's mark for one chapter. Points are on the gradebook's scale, rounded to hundredths. */
 export interface ChapterMark extends ClassClock {
-  /** The chapter's slug. */
+  /** The column's slug. */
   readonly chapter: string;
   readonly submitter: Submitter;
   readonly status: MarkStatus;
@@ -119,7 +121,7 @@ export interface ChapterMark extends ClassClock {
   /** The student's free late days over the whole term, or undefined if the class has no budget. */
   readonly lateDays?:
     | {
-        readonly spent: readonly { readonly chapter: string; readonly days: number }[];
+        readonly spent: readonly { readonly chapters: readonly string[]; readonly days: number }[];
         readonly left: number;
       }
     | undefined;
@@ -137,6 +139,8 @@ export interface ChapterMark extends ClassClock {
   readonly isExcused?: boolean;
   /** The number of submissions that don't count, because they came after the last attempt. */
   readonly excessSubmissions?: number;
+  /** Whether work for a later installment might earn more here, but doesn't count because its time is unknown. */
+  readonly hasBetterUndatedWork?: boolean;
   /** The submission that counts. It is defined exactly when the status is `graded`. */
   readonly submission: MarkedSubmission | undefined;
   /** The other graded submissions, which earn no more than the one that counts. */
@@ -178,6 +182,8 @@ export interface MarkedSubmission {
   readonly points: number;
   /** The grader's report. Its points are on the rubric's scale, as under `npm run grade`. */
   readonly report: ChapterReport;
+  /** The reports on the parts of the chapter's other installments, which don't affect these points. */
+  readonly otherReports?: readonly PartReport[];
   /** The reports on the parts that also ran with the practice seeds. They never affect the points. */
   readonly practiceReports: readonly PartReport[];
   /** Reads the submitted files from the store, keyed by a name such as "ring.ts". Stubs aren't filled in. */

@@ -57,7 +57,9 @@ const submission = fc.record({ ...owner, timeMs: distance(-1, 3), points: betwee
 const extension = fc.record({ ...owner, dueMs: distance(-1, 2), days: between(0, 2) });
 const term = fc.record({
   zone: clockChange,
-  chapters: three(fc.record({ dueMs: distance(-2, 0), maxPoints: between(1, 110) })),
+  chapters: three(
+    fc.record({ dueMs: fc.oneof(fc.constant(0), distance(-2, 0)), maxPoints: between(1, 110) }),
+  ),
   teams: three(three(fc.constantFrom(undefined, "red", "blue"))),
   late: fc.record({
     percentPerDay: fc.constantFrom(0, 10, 35, 100),
@@ -131,20 +133,37 @@ test("adding a submission or an extension never lowers anybody's total", () => {
 test("each total is the best that any choice of submissions and late days gives", () => {
   const property = fc.property(term, (generated) => {
     const { percentPerDay, maxDays, graceDays } = generated.late;
-    const search = ([mark, ...rest]: ReturnType<typeof markTerm>[number], left: number): number => {
-      let best = mark ? search(rest, left) : 0;
-      for (const { rawPoints, daysLate } of mark?.submission
-        ? [mark.submission, ...mark.otherSubmissions]
-        : [])
-        for (let days = 0; days <= Math.min(left, daysLate) && daysLate <= maxDays; days++) {
-          const points = roundPoints(rawPoints * (1 - ((daysLate - days) * percentPerDay) / 100));
-          best = Math.max(best, points + search(rest, left - days));
-        }
-      return best;
-    };
+    const deadlines = generated.chapters.map(({ dueMs }) => dueMs);
+    const getBest = (mark: ReturnType<typeof markTerm>[number][number], days: number) =>
+      Math.max(
+        0,
+        ...[mark.submission ?? [], mark.otherSubmissions]
+          .flat()
+          .filter(({ daysLate }) => daysLate <= maxDays)
+          .map(({ rawPoints, daysLate }) =>
+            roundPoints(rawPoints * (1 - (Math.max(0, daysLate - days) * percentPerDay) / 100)),
+          ),
+      );
     for (const marks of markTerm(generated)) {
-      expect(getTotal(marks)).toBe(roundPoints(search(marks, graceDays)));
-      const spent = sum(marks.map((mark) => mark.submission?.graceDays ?? 0));
+      const search = ([dueMs, ...rest]: number[], left: number): number => {
+        if (dueMs === undefined) return 0;
+        const due = marks.filter(({ chapter }) => deadlines[numbers.indexOf(chapter)] === dueMs);
+        const totals = Array.from(
+          { length: left + 1 },
+          (_, days) => sum(due.map((mark) => getBest(mark, days))) + search(rest, left - days),
+        );
+        return Math.max(...totals);
+      };
+      expect(getTotal(marks)).toBe(roundPoints(search([...new Set(deadlines)], graceDays)));
+      const spent = sum(
+        [...new Set(deadlines)].map((dueMs) =>
+          Math.max(
+            ...marks.map(({ chapter, submission }) =>
+              deadlines[numbers.indexOf(chapter)] === dueMs ? (submission?.graceDays ?? 0) : 0,
+            ),
+          ),
+        ),
+      );
       expect(spent + (marks[0]?.lateDays?.left ?? 0)).toBe(graceDays);
     }
   });

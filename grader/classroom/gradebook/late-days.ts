@@ -1,15 +1,15 @@
 /**
- * Divides a student's free late days among the chapters so that the total is highest. This is a multiple-choice knapsack
+ * Divides a student's free late days among the deadlines so that the total is highest. This is a multiple-choice knapsack
  * problem, solved by dynamic programming over the days spent. A greedy choice would fail, because a better submission
- * may need several days before it overtakes an earlier one. A tie goes to fewer days, and then to the earlier chapters.
+ * may need several days before it overtakes an earlier one. A tie goes to fewer days, and then to the earlier deadlines.
  *
- * @param chapters For each chapter, its weighted points with 0, 1, 2, … free days.
- * @returns The number of days for each chapter.
+ * @param deadlines For each deadline, the weighted points of its chapters with 0, 1, 2, … free days.
+ * @returns The number of days for each deadline.
  */
-export function allocateLateDays(chapters: readonly (readonly number[])[], budget: number): number[] {
+export function allocateLateDays(deadlines: readonly (readonly number[])[], budget: number): number[] {
   // Entry N is the best way to spend exactly N days. Whole hundredths keep rounding errors from breaking ties.
   let best = [{ hundredths: 0, days: [] as number[] }];
-  for (const pointsByDays of chapters) {
+  for (const pointsByDays of deadlines) {
     const next: typeof best = [];
     for (const [spent, plan] of best.entries())
       for (const [days, points] of pointsByDays.slice(0, budget - spent + 1).entries()) {

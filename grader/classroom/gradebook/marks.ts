@@ -2,6 +2,7 @@ import { partNumbering } from "#engine/course/releases/renumbering.ts";
 import type { ChapterReport, PartReport } from "#engine/report/json.ts";
 import { sum } from "#engine/runner/score.ts";
 import { countDaysLate } from "./class-time.ts";
+import { getColumnKey, isInstallment } from "./columns.ts";
 import type { ChapterMark, CourseItem, GradebookChapter, MarkedSubmission, MarkStatus } from "./gradebook.ts";
 import type { MarkBasis, SubmissionBasis } from "./history.ts";
 import { allocateLateDays } from "./late-days.ts";
@@ -37,6 +38,7 @@ export type MarkSource = Pick<
 /**
  * Applies the policy to the stored work, and returns each student's mark for each chapter.
  *
+ * A free late day postpones a deadline, so it covers all the chapters that are due then, which arrive in one upload.
  * The members of a team spend their own late days. If they had to spend alike, one member's work on another chapter
  * could lower the total of the rest.
  */
@@ -56,24 +58,28 @@ export function computeMarks(
       ),
     );
   const weigh = ({ mark }: ComputedMark) =>
-    weighPoints({ ...mark, weight: policy.chapters[mark.chapter.slice(0, 2)]?.weight });
+    weighPoints({ ...mark, weight: policy.chapters[getColumnKey(mark.chapter)]?.weight });
+  const deadlinesMs = [...new Set(all.map(({ chapter }) => getDueMs(chapter)))];
   return roster.students.flatMap((student) => {
-    const choices = all
-      .filter(({ submitter }) => submitter.members.includes(student))
-      .map((work) => {
-        const maxDays = Math.min(budget, Math.max(0, ...work.submissions.map(({ daysLate }) => daysLate)));
-        return Array.from({ length: maxDays + 1 }, (_, days) =>
-          computeMark(store, policy, work, student, days),
-        );
-      });
+    const own = all.filter(({ submitter }) => submitter.members.includes(student));
+    // For each deadline, this has the marks of its chapters with 0, 1, 2, … free days.
+    const choices = deadlinesMs.map((dueMs) => {
+      const works = own.filter(({ chapter }) => getDueMs(chapter) === dueMs);
+      const lateness = works.flatMap(({ submissions }) => submissions.map(({ daysLate }) => daysLate));
+      return Array.from({ length: Math.min(budget, Math.max(0, ...lateness)) + 1 }, (_, days) =>
+        works.map((work) => computeMark(store, policy, work, student, days)),
+      );
+    });
     const days = allocateLateDays(
-      choices.map((marks) => marks.map(weigh)),
+      choices.map((options) => options.map((marks) => sum(marks.map(weigh)))),
       budget,
     );
-    const chosen = choices.map((marks, i) => marks[days[i] ?? 0] as ComputedMark);
-    const spent = chosen.flatMap(({ mark: { chapter } }, i) => (days[i] ? [{ chapter, days: days[i] }] : []));
+    const chosen = choices.map((options, i) => options[days[i] ?? 0] ?? []);
+    const spent = chosen.flatMap((marks, i) =>
+      days[i] ? [{ chapters: marks.map(({ mark }) => mark.chapter), days: days[i] }] : [],
+    );
     const lateDays = budget > 0 ? { spent, left: budget - sum(days) } : undefined;
-    return chosen.map((entry) => ({ ...entry, mark: { ...entry.mark, lateDays } }));
+    return chosen.flat().map((entry) => ({ ...entry, mark: { ...entry.mark, lateDays } }));
   });
 }
 
@@ -88,17 +94,33 @@ function readWork(
   const clock = { timeZone: policy.timeZone, due: getDeadline(policy, submitter, chapter.slug) };
   const all = store.listSubmissions(chapter.slug, submitter.name);
   const handedIn = all.filter(({ origin }) => !(origin.isDraft && policy.drafts === "ignore"));
-  const submissions = limitAttempts(store, handedIn, policy.maxAttempts).map((stored) => ({
+  const key = getColumnKey(chapter.slug);
+  const getInstallment = ({ origin }: StoredSubmission) =>
+    isInstallment(key) ? (origin.installment ?? key) : key;
+  // Each installment has its own attempts, or an early week could use up those of a later one.
+  const allowed = [...new Set(handedIn.map(getInstallment))].flatMap((installment) =>
+    limitAttempts(
+      store,
+      handedIn.filter((stored) => getInstallment(stored) === installment),
+      policy.maxAttempts,
+    ),
+  );
+  const entries = allowed.map((stored) => ({
     stored,
     result: store.readResult(stored),
     daysLate: countDaysLate(stored.submittedAt, clock),
+    isForOtherInstallment: getInstallment(stored) !== key,
   }));
+  // Work that is only known to have met a later deadline may have missed this one by any number of days.
+  const undated = entries.filter(({ stored }) => !stored.submittedAt && getInstallment(stored) > key);
+  const own = handedIn.filter((stored) => getInstallment(stored) === key);
   return {
-    ...{ chapter, submitter, clock, submissions },
+    ...{ chapter, submitter, clock, undated },
+    submissions: entries.filter((entry) => !undated.includes(entry)),
     extension: findExtension(policy, submitter, chapter.slug),
     rejections: store.readReceipt(chapter.slug, submitter.name)?.rejections ?? [],
     hasIgnoredDraft: handedIn.length < all.length,
-    excessSubmissions: handedIn.length - submissions.length,
+    excessSubmissions: own.filter((stored) => !allowed.includes(stored)).length,
     isOverdue: countDaysLate(now.toISOString(), clock) > 0,
   };
 }
@@ -123,20 +145,12 @@ function limitAttempts(store: MarkSource, all: readonly StoredSubmission[], maxA
 function computeMark(
   store: MarkSource,
   policy: GradingPolicy,
-  {
-    chapter,
-    submitter,
-    clock,
-    submissions,
-    extension,
-    rejections,
-    hasIgnoredDraft,
-    excessSubmissions,
-    isOverdue,
-  }: ReturnType<typeof readWork>,
+  handedIn: ReturnType<typeof readWork>,
   student: Student,
   graceDays: number,
 ): ComputedMark {
+  const { chapter, submitter, clock, submissions, extension, rejections } = handedIn;
+  const { undated, hasIgnoredDraft, excessSubmissions, isOverdue } = handedIn;
   const { slug, maxPoints, parts, extraCredit, requiredStretch } = chapter;
   const work = submissions.map((entry) => ({
     ...entry,
@@ -145,11 +159,12 @@ function computeMark(
   const graded = work
     .filter(({ result }) => result?.parts.length)
     .map((entry) => ({ ...entry, marked: markSubmission(store, entry, chapter) }))
+    .filter(({ marked, isForOtherInstallment }) => isAttempt(marked, isForOtherInstallment, slug))
     .sort(compareSubmissions);
   const [submission, ...otherSubmissions] = graded.map(({ marked }) => marked);
   const problems = [...rejections, ...work.flatMap(listGradingProblems)];
   const status = submission ? "graded" : getStatusWithoutSubmission(problems, isOverdue);
-  const isExcused = isExcusedFrom(policy, student, slug.slice(0, 2));
+  const isExcused = isExcusedFrom(policy, student, getColumnKey(slug));
   const overrides = findOverrides(policy, isExcused ? [] : [submitter.name, student.login], slug);
   const { override, adjustments } = overrides;
   const points = computeFinalPoints({ status, submission, ...overrides }, chapter);
@@ -165,6 +180,11 @@ function computeMark(
       ...{ chapter: slug, submitter, status, maxPoints, ...clock, extension, ...overrides, isExcused },
       ...{ submission, otherSubmissions, problems, rejections, ignored, hasIgnoredDraft, excessSubmissions },
       points: isExcused ? undefined : points,
+      hasBetterUndatedWork: undated.some(
+        (entry) =>
+          markSubmission(store, { ...entry, graceDays: 0, penaltyPercent: 0 }, chapter).points >
+          (submission?.points ?? 0),
+      ),
     },
     basis: {
       submitter: submitter.name,
@@ -180,6 +200,20 @@ function computeMark(
     },
     isProvisional: work.some(({ result }) => !result),
   };
+}
+
+/**
+ * Returns whether a submission is an attempt at a column. One that has only another installment's parts mustn't turn this
+ * one's pending, missing or rejected work into a graded 0. A commit isn't made for any installment in particular.
+ */
+function isAttempt(
+  { rawPoints, origin, report }: MarkedSubmission,
+  isForOtherInstallment: boolean,
+  column: string,
+): boolean {
+  if (!isInstallment(column) || rawPoints > 0) return true;
+  if (isForOtherInstallment) return false;
+  return origin.platform !== "git" || report.parts.some(({ status }) => status !== "not-started");
 }
 
 /** Applies a mark's overrides to what its submission earns. Returns undefined if there is no mark. */
@@ -227,8 +261,12 @@ function markSubmission(
   chapter: GradebookChapter,
 ): MarkedSubmission {
   const { maxPoints, extraCredit = 0 } = chapter;
-  const parts = result?.parts.map(({ report }) => ({ ...report, stretch: !isAssigned(chapter, report) }));
-  const report = joinParts(stored.chapter, parts ?? []);
+  const reports = result?.parts.map(({ report }) => report) ?? [];
+  const isOwn = (part: string) => !chapter.otherParts?.includes(part);
+  const parts = reports
+    .filter(({ part }) => isOwn(part))
+    .map((part) => ({ ...part, stretch: !isAssigned(chapter, part) }));
+  const report = joinParts(stored.chapter, parts);
   const stretch = report.parts.filter((part) => part.stretch);
   const extraPoints =
     (extraCredit * sum(stretch.map((part) => part.points))) /
@@ -248,9 +286,11 @@ function markSubmission(
     rawPoints: roundPoints(rawPoints),
     points: roundPoints((rawPoints * (100 - penaltyPercent)) / 100),
     report,
+    otherReports: reports.filter(({ part }) => !isOwn(part)),
     practiceReports: result?.parts.flatMap(({ practice }) => practice ?? []) ?? [],
     readFiles: () => store.readFiles(stored),
-    readExplanations: () => Object.values(store.readExplanations(stored)).flat(),
+    readExplanations: () =>
+      Object.entries(store.readExplanations(stored)).flatMap(([part, runs]) => (isOwn(part) ? runs : [])),
   };
 }
 
@@ -284,7 +324,8 @@ function getBasis(
   { result, graceDays, penaltyPercent }: SubmittedWork,
   chapter: GradebookChapter,
 ): SubmissionBasis {
-  const parts = (result?.parts ?? []).map(({ inputs, report: { part, points, maxPoints, stretch } }) => [
+  const own = (result?.parts ?? []).filter(({ report }) => !chapter.otherParts?.includes(report.part));
+  const parts = own.map(({ inputs, report: { part, points, maxPoints, stretch } }) => [
     part,
     {
       ...inputs,

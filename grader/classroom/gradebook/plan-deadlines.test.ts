@@ -8,6 +8,7 @@ import { createTestFolder } from "#support/test-folder.ts";
 import { selectWork } from "../handout/select-work.ts";
 import { describeChapter } from "./build-gradebook.ts";
 import { initClassFolder, readClassFolder } from "./class-folder.ts";
+import { listChapterColumns } from "./columns.ts";
 import { planDeadlines } from "./plan-deadlines.ts";
 
 test("a new class gets the syllabus's deadlines in local time, across a change to daylight saving time", async () => {
@@ -22,7 +23,9 @@ test("a new class gets the syllabus's deadlines in local time, across a change t
   expect(readClassFolder(folder, projectRoot).policy.chapters).toMatchObject({
     "01": { due: "2027-01-17T23:59:00-03:30", weight: 45 },
     "08": { weight: 15, parts: ["08.1", "08.2"] },
-    19: { due: "2027-03-21T23:59:00-02:30", weight: 80 },
+    "12a": { due: "2027-02-14T23:59:00-03:30", parts: ["12.1", "12.2"] },
+    "12b": { due: "2027-02-21T23:59:00-03:30", parts: ["12.3", "12.4", "12.5"] },
+    "19b": { due: "2027-03-21T23:59:00-02:30" },
   });
   expect(() => initClassFolder(folder, projectRoot, deadlines)).toThrow("no deadlines were filled in");
 });
@@ -71,20 +74,29 @@ test.each([10, 14])(
     expect(syllabus).toContain(`| Final | ${final?.weight}% | ${final?.points} questions`);
     expect(written).toMatchObject({ count: weeks, dropLowest: 1 });
 
-    const assigned = (await selectWork(projectRoot, { class: path })).assignment?.flat();
+    const { assignment, deadlines = [] } = await selectWork(projectRoot, { class: path });
+    const assigned = assignment?.flat();
+    expect(deadlines).toHaveLength(weeks);
+    expect(deadlines.flatMap(({ parts }) => parts)).toEqual(assigned);
     for (const slug of folder.chapters) {
       const parts = (await loadRubric(projectRoot, slug)).parts.filter(({ part }) =>
         assigned?.includes(part),
       );
-      const { maxPoints } = await describeChapter(folder, slug, new Date());
-      expect(maxPoints, slug).toBe(sum(parts.map(({ points }) => points)));
+      const columns = await Promise.all(
+        listChapterColumns(folder.policy, [slug]).map((column) =>
+          describeChapter(folder, column, new Date()),
+        ),
+      );
+      expect(sum(columns.map(({ maxPoints }) => maxPoints)), slug).toBe(
+        sum(parts.map(({ points }) => points)),
+      );
     }
   },
 );
 
 test("the fourteen-week course requires a design challenge", async () => {
   const { chapters } = await planDeadlines(projectRoot, "14", "2027-01-11");
-  expect(chapters[19]).toMatchObject({ weight: 130, requiredStretch: "19.7" });
+  expect(chapters["19b"]).toMatchObject({ requiredStretch: "19.7" });
 });
 
 test.each([

@@ -1,11 +1,16 @@
 import { termPlans } from "#book/syllabus/plans.ts";
-import { buildSchedule, getChapterWeight, listDueChapters, readOutlines } from "#book/syllabus/schedule.ts";
+import {
+  buildSchedule,
+  getAssignmentKey,
+  getAssignmentWeight,
+  readOutlines,
+} from "#book/syllabus/schedule.ts";
 import { UsageError } from "#support/usage-error.ts";
 import type { AssignedWork } from "./policy.ts";
 
 /**
- * Returns the chapters and weights of a plan in the syllabus, each chapter due at 23:59 local time on the last day of its
- * week. The arguments are the values of `--weeks` and `--start`.
+ * Returns the chapters and weights of a plan in the syllabus, with whatever a week assigns due at 23:59 local time on
+ * its last day. The arguments are the values of `--weeks` and `--start`.
  */
 export async function planDeadlines(root: string, weeks = "", start = ""): Promise<AssignedWork> {
   const plan = termPlans.get(Number(weeks));
@@ -15,15 +20,17 @@ export async function planDeadlines(root: string, weeks = "", start = ""): Promi
     throw new UsageError(`--start: expected the first day of week 1, such as 2027-01-11, got "${start}".`);
   const schedule = buildSchedule(plan, await readOutlines(root));
   const chapters = Object.fromEntries(
-    listDueChapters(schedule).map((assignment) => [
-      assignment.chapter.number,
-      {
-        due: formatEndOfDay(start, 7 * assignment.week - 1),
-        weight: getChapterWeight(assignment),
-        parts: assignment.soFar.parts,
-        ...(assignment.challenge && { requiredStretch: assignment.challenge.part }),
-      },
-    ]),
+    schedule.flatMap(({ number, assignments }) =>
+      assignments.map((assignment) => [
+        getAssignmentKey(assignment),
+        {
+          due: formatEndOfDay(start, 7 * number - 1),
+          weight: getAssignmentWeight(assignment),
+          parts: assignment.parts.map(({ part }) => part),
+          ...(assignment.challenge && { requiredStretch: assignment.challenge.part }),
+        },
+      ]),
+    ),
   );
   // A test compares these with the table under "Grading" in docs/syllabus.md.
   const components = {

@@ -3,7 +3,9 @@
  * class.json and the roster on every run, so that editing either needs no new export. compare-platform.ts reports
  * where they disagree.
  */
+
 import type { CanvasSubmission, MoodleParticipant } from "../intake/times.ts";
+import { getColumnKey } from "./columns.ts";
 import type { ExtensionRule } from "./policy.ts";
 import { getTeam, isSameName, normalizeName, type Roster, type Student, validName } from "./roster.ts";
 
@@ -62,7 +64,7 @@ export function listGrantedExtensions(
   platformFacts: ReadonlyMap<string, PlatformFacts>,
 ): ExtensionRule[] {
   return [...platformFacts].flatMap(([slug, { moodle, canvas }]) => {
-    const chapter = slug.slice(0, 2);
+    const chapter = getColumnKey(slug);
     const fromMoodle = moodle.flatMap((row) => {
       if (!row.extension || dropped.some((student) => isParticipant(student, row))) return [];
       const student = students.find((candidate) => isParticipant(candidate, row));

@@ -1,4 +1,5 @@
 import { addDays, getDeadlineEndMs, toLocalTime } from "./class-time.ts";
+import { getColumnKey, listColumnKeys } from "./columns.ts";
 import { answersTo, isInSection, isSameName, type Student, type Submitter } from "./roster.ts";
 
 /** The fields of class.json that say what students do, and how much it counts. */
@@ -9,7 +10,8 @@ export interface GradingPolicy {
   readonly partNumbering?: number;
   readonly title?: string;
   readonly timeZone?: string;
-  readonly chapters: { readonly [number: string]: ChapterPolicy };
+  /** The entries by a key such as "11" or "12a" (see columns.ts). */
+  readonly chapters: { readonly [key: string]: ChapterPolicy };
   readonly readings?: readonly string[];
   readonly late?: {
     readonly percentPerDay: number;
@@ -49,7 +51,7 @@ export interface ComponentPolicy {
 /** An entry of `excused`. Its reason may be confidential, so it must not appear in feedback. */
 export interface Excusal {
   readonly for: string | readonly string[];
-  /** Chapter numbers, such as "05", and columns of scores.csv. */
+  /** Keys of `chapters`, such as "05", and columns of scores.csv. */
   readonly from: string | readonly string[];
   readonly reason?: string;
 }
@@ -66,7 +68,7 @@ export function listScoreColumns({ components = {} }: GradingPolicy) {
   });
 }
 
-/** Returns whether a student is excused from a chapter, which is given by its number, or from a column of scores.csv. */
+/** Returns whether a student is excused from a chapter, which is given by its key, or from a column of scores.csv. */
 export function isExcusedFrom({ excused = [] }: GradingPolicy, { login }: Student, work: string): boolean {
   return excused.some(
     (entry) =>
@@ -81,7 +83,7 @@ export function isExcusedFrom({ excused = [] }: GradingPolicy, { login }: Studen
 export interface ExtensionRule {
   readonly for?: string | readonly string[];
   readonly section?: string;
-  /** Chapter numbers, such as "05". The default is every chapter that has a deadline. */
+  /** Keys of `chapters`, such as "05". The default is every chapter that has a deadline. */
   readonly chapter?: string | readonly string[];
   readonly due?: string;
   readonly days?: number;
@@ -98,7 +100,7 @@ export interface DeadlineExtension {
 /** A mark that the instructor set by hand. */
 export interface MarkOverride {
   readonly for: string;
-  /** The chapter's number, such as "05". */
+  /** A key of `chapters`, such as "05". */
   readonly chapter: string;
   readonly points: number;
   readonly reason: string;
@@ -121,6 +123,12 @@ export function isAssigned(
   return part === requiredStretch || (parts?.includes(part) ?? !stretch);
 }
 
+/** Returns whether a part counts in any installment of its chapter. A chapter that isn't listed has the defaults. */
+export function isAssignedInClass(policy: AssignedWork, part: Parameters<typeof isAssigned>[1]): boolean {
+  const entries = listColumnKeys(policy, part.part).map((key) => policy.chapters[key] ?? {});
+  return (entries.length > 0 ? entries : [{}]).some((entry) => isAssigned(entry, part));
+}
+
 /** Returns the names in a field that may hold one name or several. */
 export const listNames = (field: string | readonly string[] = []): string[] => [field].flat();
 
@@ -130,19 +138,19 @@ function findLongest(
   rules: readonly ExtensionRule[],
   chapter: string,
 ): DeadlineExtension | undefined {
-  const number = chapter.slice(0, 2);
-  const classDue = policy.chapters[number]?.due;
+  const key = getColumnKey(chapter);
+  const classDue = policy.chapters[key]?.due;
   if (classDue === undefined) return undefined;
   const clock = { timeZone: policy.timeZone, due: classDue };
   const postpone = (days: number) => toLocalTime(addDays(Date.parse(classDue), days, clock), clock);
   return rules
-    .filter((rule) => listNames(rule.chapter ?? number).includes(number))
+    .filter((rule) => listNames(rule.chapter ?? key).includes(key))
     .map(({ due, days = 0, reason }) => ({ due: due ?? postpone(days), reason }))
     .filter(({ due }) => getDeadlineEndMs(due) > getDeadlineEndMs(classDue))
     .sort((a, b) => getDeadlineEndMs(b.due) - getDeadlineEndMs(a.due))[0];
 }
 
-/** Returns the longest extension for a submitter or any of its members. `chapter` is a slug or a number. */
+/** Returns the longest extension for a submitter or any of its members. `chapter` is a column or its key. */
 export function findExtension(
   policy: GradingPolicy,
   submitter: Submitter,
@@ -162,7 +170,7 @@ export function getDeadline(
   submitter: Submitter,
   chapter: string,
 ): string | undefined {
-  return findExtension(policy, submitter, chapter)?.due ?? policy.chapters[chapter.slice(0, 2)]?.due;
+  return findExtension(policy, submitter, chapter)?.due ?? policy.chapters[getColumnKey(chapter)]?.due;
 }
 
 /**
@@ -176,7 +184,7 @@ export function findOverrides(
   chapter: string,
 ): { override: MarkOverride | undefined; adjustments: MarkAdjustment[] } {
   const entries = [...new Set(names)].flatMap((name) =>
-    overrides.filter((entry) => entry.chapter === chapter.slice(0, 2) && isSameName(entry.for, name)),
+    overrides.filter((entry) => entry.chapter === getColumnKey(chapter) && isSameName(entry.for, name)),
   );
   const override = entries.findLast((entry) => "points" in entry);
   const later = override ? entries.slice(entries.indexOf(override)) : entries;
@@ -209,11 +217,13 @@ export function getLatePenalty(
 /**
  * Returns the last time at which anyone's submission can earn points, in milliseconds since the epoch: the end of the
  * longest extension, plus the late days of a student with a full budget. It is Infinity if late work always counts.
+ * The installments of a chapter close together, since they have one solution.
  */
 export function getClosingTimeMs(policy: GradingPolicy, chapter: string): number {
-  const due =
-    findLongest(policy, policy.extensions ?? [], chapter)?.due ?? policy.chapters[chapter.slice(0, 2)]?.due;
-  return addLateWindow(policy, due);
+  const deadlines = listColumnKeys(policy, chapter).map(
+    (key) => findLongest(policy, policy.extensions ?? [], key)?.due ?? policy.chapters[key]?.due,
+  );
+  return Math.max(...deadlines.map((due) => addLateWindow(policy, due)));
 }
 
 /** Returns the last time at which one submitter can earn points if they have a full budget, like `getClosingTimeMs`. */
@@ -235,7 +245,7 @@ function addLateWindow({ late, timeZone }: GradingPolicy, due: string | undefine
 
 /** Returns true once the chapter's `solutions` time has passed, and no submission can earn points any more. */
 export function isSolutionReleased(policy: GradingPolicy, chapter: string, now: Date): boolean {
-  const { solutions } = policy.chapters[chapter.slice(0, 2)] ?? {};
+  const { solutions } = policy.chapters[getColumnKey(chapter)] ?? {};
   if (solutions === undefined) return false;
   return Date.parse(solutions) <= now.getTime() && getClosingTimeMs(policy, chapter) < now.getTime();
 }

@@ -4,6 +4,7 @@ import { Ajv, type ErrorObject, type ValidateFunction } from "ajv";
 import { sum } from "#engine/runner/score.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { isTimeZone, resolveTime } from "./class-time.ts";
+import { getChapterSlug, isInstallment, listColumnKeys } from "./columns.ts";
 import {
   type ExtensionRule,
   type GradingPolicy,
@@ -46,6 +47,7 @@ export function parsePolicy(
   const problems = isValid
     ? [
         ...checkChapters(policy, slugs),
+        ...checkInstallments(policy),
         ...checkExceptions(policy, roster),
         ...checkComponents(policy),
         ...checkExcusals(policy, roster),
@@ -128,7 +130,7 @@ function* checkChapters(
         "chapters",
         `has "${number}". Name a chapter by its number, and list exams and other work under "components"`,
       ];
-    else if (!numbers.includes(number))
+    else if (!numbers.includes(getChapterSlug(number)))
       yield ["chapters", `has an unknown chapter "${number}". The chapters are ${numbers.join(", ")}`];
     for (const field of ["due", "solutions"] as const) {
       const problem = chapter[field] === undefined ? undefined : checkTime(chapter[field], timeZone);
@@ -142,6 +144,39 @@ function* checkChapters(
       "chapters",
       `has no "weight" for ${unweighted.sort().join(", ")}. Give a weight to every chapter, or to none`,
     ];
+}
+
+function* checkInstallments(policy: GradingPolicy): Generator<Problem> {
+  const { chapters, timeZone } = policy;
+  const getDueMs = (key: string) => {
+    const { due } = chapters[key] ?? {};
+    return due === undefined || checkTime(due, timeZone)
+      ? Number.NaN
+      : Date.parse(resolveTime(due, timeZone));
+  };
+  const listParts = (key: string) =>
+    [chapters[key]?.parts ?? [], chapters[key]?.requiredStretch ?? []].flat();
+  for (const [key, entry] of Object.entries(chapters).filter(([name]) => isInstallment(name))) {
+    const where = `chapters.${key}`;
+    const keys = listColumnKeys(policy, key);
+    for (const field of ["due", "parts"] as const)
+      if (entry[field] === undefined)
+        yield [where, `is an installment of a chapter, so it needs a field "${field}"`];
+    for (const field of ["extraCredit", "solutions"] as const)
+      if (entry[field] !== undefined && key !== keys.at(-1))
+        yield [
+          `${where}.${field}`,
+          `concerns the whole chapter. Move it to the last installment, ${keys.at(-1)}`,
+        ];
+    for (const earlier of keys.slice(0, keys.indexOf(key))) {
+      const repeated = listParts(key).find((part) => listParts(earlier).includes(part));
+      if (!isInstallment(earlier))
+        yield [where, `is an installment, but "${earlier}" is the whole chapter. Give each entry a letter`];
+      else if (repeated) yield [where, `repeats ${repeated}, which is due in ${earlier}. Keep only one`];
+      else if (getDueMs(key) <= getDueMs(earlier))
+        yield [`${where}.due`, `must be later than that of ${earlier}`];
+    }
+  }
 }
 
 function* checkComponents(policy: GradingPolicy): Generator<Problem> {

@@ -14,9 +14,13 @@
  *                 explanations.json.gz
  *                 result.json              its report, part by part, written after the explanations
  *
+ * Each installment of a chapter has a folder of its own, such as gradebook/12a-raft/, with everything but the submissions.
+ * Those are in the chapter's folder, since they count toward all of its installments.
+ *
  * Every file is replaced atomically, and one that refers to others is written last. The grader can therefore be killed
  * at any moment, and a rerun repeats only the submissions that were in progress.
  */
+
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join, sep } from "node:path";
@@ -26,6 +30,7 @@ import { displayPath, writeFileAtomic } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
 import type { FailureExplanation } from "../grading/explain-submission.ts";
 import type { Candidate, IntakeRow } from "../intake/types.ts";
+import { getChapterSlug } from "./columns.ts";
 import type { PlatformFacts } from "./platform-facts.ts";
 import { normalizeName } from "./roster.ts";
 
@@ -118,6 +123,11 @@ export class GradebookStore {
     this.#path = join(classFolder, storeFolder);
   }
 
+  /** Lists the chapters and installments that have a folder. */
+  listColumns(): string[] {
+    return listFolders(this.#path);
+  }
+
   /** Returns true if submissions have ever been collected for the chapter, which makes it part of the gradebook. */
   hasChapter(chapter: string): boolean {
     return existsSync(this.#getHistoryPath(chapter));
@@ -156,13 +166,13 @@ export class GradebookStore {
     return listFolders(join(this.#path, chapter, "submissions"));
   }
 
-  /** Returns a submitter's submissions of a chapter. */
+  /** Returns a submitter's submissions of a chapter, whichever of its installments is named. */
   listSubmissions(chapter: string, submitter: string): StoredSubmission[] {
-    const folder = this.#getSubmitterPath(chapter, submitter);
+    const folder = this.#getSubmitterPath(getChapterSlug(chapter), submitter);
     return listFolders(folder).flatMap((id) => {
       const path = join(folder, id);
       const details = readJson<StoredSubmission>(join(path, "submission.json"));
-      return details ? [{ ...details, chapter, submitter, id, path }] : [];
+      return details ? [{ ...details, chapter: getChapterSlug(chapter), submitter, id, path }] : [];
     });
   }
 
@@ -171,7 +181,10 @@ export class GradebookStore {
     const time = submittedAt && new Date(submittedAt).toISOString();
     const getId = (time: string | undefined) => {
       const identity = [hashFiles(files), time, origin.platform, origin.entries, origin.commit];
-      const hash = hashJson(time && origin.isDraft ? [...identity, "draft"] : identity);
+      if (time && origin.isDraft) identity.push("draft");
+      // Without a time, only the installment says which deadline the work has met.
+      if (!time && origin.installment) identity.push(origin.installment);
+      const hash = hashJson(identity);
       return `${time ? `${time.slice(0, 16).replace(":", "")}Z` : "undated"}-${hash.slice(0, 16)}`;
     };
     const folder = this.#getSubmitterPath(chapter, submitter);

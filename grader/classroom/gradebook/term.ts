@@ -2,12 +2,14 @@
  * Keeps a secret from serving two terms, in which one class could tell the next what it has learned about the graded
  * runs. The first use notes the term's first deadline in secret.txt, so the note travels with every copy of that file.
  */
+
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { type ClassFolder, classFiles } from "./class-folder.ts";
+import { listChapterColumns } from "./columns.ts";
 import { GradebookStore } from "./store.ts";
 
 /** A first deadline may slip by this many days. Even consecutive summer sessions start further apart. */
@@ -26,10 +28,10 @@ const findFirstDeadline = ({ policy }: ClassFolder) =>
   findFirstDate(Object.values(policy.chapters).map(({ due }) => due));
 
 /** Returns the first deadline under which work was collected, which dates a folder whose secret has no note. */
-function findFirstCollection({ path, chapters }: ClassFolder): string | undefined {
+function findFirstCollection({ path, policy, chapters }: ClassFolder): string | undefined {
   const store = new GradebookStore(path);
   return findFirstDate(
-    chapters.flatMap((chapter) =>
+    listChapterColumns(policy, chapters).flatMap((chapter) =>
       store.listSubmitters(chapter).map((name) => store.readReceipt(chapter, name)?.due),
     ),
   );

@@ -1,6 +1,7 @@
 import { displayPath } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { type ClassFolder, readClassFolder } from "../gradebook/class-folder.ts";
+import { getChapterSlug, listChapterColumns } from "../gradebook/columns.ts";
 import { mergeFacts } from "../gradebook/platform-facts.ts";
 import { GradebookStore } from "../gradebook/store.ts";
 import { isUpToDate, listTargets } from "./batch.ts";
@@ -14,7 +15,9 @@ import { isUpToDate, listTargets } from "./batch.ts";
 export async function mergeShards(folder: ClassFolder, shardFolders: readonly string[]): Promise<number[]> {
   const shards = shardFolders.map((path) => {
     const shard = new GradebookStore(path);
-    const chapters = folder.chapters.filter((chapter) => shard.hasChapter(chapter));
+    const chapters = listChapterColumns(folder.policy, folder.chapters).filter((chapter) =>
+      shard.hasChapter(chapter),
+    );
     if (chapters.length > 0) return { shard, chapters };
     throw new UsageError(
       `${displayPath(path)} has no results for this class. Pass the class folders of the machines that ran --shard.`,
@@ -31,10 +34,14 @@ export async function mergeShards(folder: ClassFolder, shardFolders: readonly st
   const counts: number[] = [];
   for (const { shard, chapters } of shards) {
     let count = 0;
-    for (const target of await listTargets({ ...folder, roster }, chapters)) {
+    for (const target of await listTargets({ ...folder, roster }, [
+      ...new Set(chapters.map(getChapterSlug)),
+    ])) {
       const { chapter, submitter } = target;
-      const receipt = shard.readReceipt(chapter, submitter.name);
-      if (receipt) store.writeReceipt(chapter, submitter.name, receipt);
+      for (const column of listChapterColumns(folder.policy, [chapter])) {
+        const receipt = shard.readReceipt(column, submitter.name);
+        if (receipt) store.writeReceipt(column, submitter.name, receipt);
+      }
       for (const original of shard.listSubmissions(chapter, submitter.name)) {
         const files = shard.readFiles(original);
         const copy = store.addSubmission({ ...original, files }, new Date(original.receivedAt));

@@ -28,7 +28,7 @@ export class TestClass {
 
   /** Creates a course with a copy of the fixture's chapter for each chapter of the policy, such as "91-counter". */
   constructor(policy: GradingPolicy, roster: string) {
-    for (const number of Object.keys(policy.chapters))
+    for (const number of new Set(Object.keys(policy.chapters).map((key) => key.slice(0, 2))))
       for (const folder of [folders.exercises, folders.solutions, folders.suites])
         for (const name of readdirSync(join(fixture, folder, "90-counter"))) {
           const from = join(fixture, folder, "90-counter", name);

@@ -208,8 +208,8 @@ test("a class's path is in the order of its deadlines, and a handout of the whol
     );
     const work = await selectWork(projectRoot, { class: folder });
     expect(work.assignment?.map(([first]) => first)).toEqual(["05.1", "03.1", "02.1"]);
-    expect(await renderReadme(projectRoot, { ...work, suites: "none" })).toContain(
-      "| 05 | Jan 10, 2027, 18:59 UTC-05:00 |\n| 03 | Jan 20, 2027, 18:59 UTC-05:00 |\n\nLate work loses 10%",
+    expect(await renderReadme(projectRoot, { ...work, suites: "none" })).toMatch(
+      /Jan 10, 2027, 18:59 UTC-05:00 \| 05\.1.*\n.*Jan 20, 2027, 18:59 UTC-05:00 \| 03\.1.*Late work loses 10%/s,
     );
     expect(trees.get("sealed")?.has("grader/suites/path.json")).toBe(false);
   }));

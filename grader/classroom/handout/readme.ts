@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadRubric } from "#engine/course/chapters.ts";
+import { formatPartRange, getChapterNumber } from "#engine/course/learning-path.ts";
 import { stillsFolder } from "#engine/course/live-figures.ts";
 import type { HandoutOptions } from "./options.ts";
 
@@ -35,7 +36,7 @@ export async function renderReadme(
     assignedParts,
     assignment = [],
     readings = [],
-    deadlines = {},
+    deadlines = [],
     latePolicy = "",
   }: HandoutOptions,
 ): Promise<string> {
@@ -60,12 +61,15 @@ export async function renderReadme(
     exceptions.length > 0
       ? ["Your instructor has chosen these parts, whatever the text says:", exceptions.join("\n")]
       : [];
-  const dueRows = Object.entries(deadlines)
-    .sort(([, a], [, b]) => Date.parse(a.due) - Date.parse(b.due))
-    .map(([number, { text }]) => `| ${number} | ${text} |`);
-  const dueTable = ["| Chapter | Due, unless you have an extension |", "| --- | --- |", ...dueRows].join(
-    "\n",
+  const dueRows = deadlines.map(
+    ({ parts, text }) =>
+      `| ${text} | ${formatPartRange(parts)} | \`npm run pack ${[...new Set(parts.map(getChapterNumber))].join(" ")}\` |`,
   );
+  const dueTable = [
+    "| Due, unless you have an extension | Parts | To pack them |",
+    "| --- | --- | --- |",
+    ...dueRows,
+  ].join("\n");
   const placeholders: { readonly [name: string]: string } = {
     first: chapters[0]!.slice(0, 2),
     firstText,

@@ -4,6 +4,7 @@ import { pluralize } from "#lib/text";
 import { UsageError } from "#support/usage-error.ts";
 import { assertPointsPossible } from "../gradebook/build-gradebook.ts";
 import { classFiles, readClassFolder } from "../gradebook/class-folder.ts";
+import { listColumnKeys } from "../gradebook/columns.ts";
 import { type GradingPolicy, isAssigned } from "../gradebook/policy.ts";
 import { formatTime } from "../reports/marks.ts";
 import type { HandoutOptions } from "./options.ts";
@@ -40,13 +41,21 @@ export async function selectWork(
   const chapters = available.filter((slug) => targets.some((target) => target.slug === slug));
   const assignedParts = new Map<string, string[]>();
   const work: { parts: string[]; dueMs: number }[] = [];
+  const dueParts: { part: string; due: string }[] = [];
   for (const slug of chapters.filter(isGraded)) {
     const rubric = await loadRubric(root, slug);
     const own = targets.filter((target) => target.slug === slug);
     for (const part of own.flatMap(({ parts = [] }) => parts)) findPart(rubric, part);
-    const rules = folder ? [folder.policy.chapters[slug.slice(0, 2)] ?? {}] : own;
+    const entries = folder
+      ? listColumnKeys(folder.policy, slug).map((key) => folder.policy.chapters[key] ?? {})
+      : [];
+    const rules = folder ? entries : own;
     const assigned = rubric.parts.filter((part) => rules.some((rule) => isAssigned(rule, part)));
-    const due = folder?.policy.chapters[slug.slice(0, 2)]?.due;
+    for (const part of assigned) {
+      const due = entries.find((entry) => isAssigned(entry, part))?.due;
+      if (due) dueParts.push({ part: part.part, due });
+    }
+    const due = entries[0]?.due;
     work.push({ parts: assigned.map(({ part }) => part), dueMs: due ? Date.parse(due) : Number.MAX_VALUE });
     if (rubric.parts.some((part) => assigned.includes(part) !== !part.stretch))
       assignedParts.set(
@@ -60,21 +69,25 @@ export async function selectWork(
     assignedParts,
     assignment: work.sort((a, b) => a.dueMs - b.dueMs).map(({ parts }) => parts),
     readings: chapters.filter(isRead).map((slug) => slug.slice(0, 2)),
-    ...(folder && describeDeadlines(folder.policy, chapters)),
+    ...(folder && describeDeadlines(folder.policy, dueParts)),
   };
 }
 
 function describeDeadlines(
   policy: GradingPolicy,
-  slugs: readonly string[],
+  dueParts: readonly { part: string; due: string }[],
 ): Pick<HandoutOptions, "deadlines" | "latePolicy"> {
-  const entries = slugs.flatMap((slug) => {
-    const due = policy.chapters[slug.slice(0, 2)]?.due;
-    return due
-      ? [[slug.slice(0, 2), { due, text: formatTime(due, { timeZone: policy.timeZone, due }) }]]
-      : [];
+  if (dueParts.length === 0) return {};
+  const timesMs = [...new Set(dueParts.map(({ due }) => Date.parse(due)))].sort((a, b) => a - b);
+  const deadlines = timesMs.map((timeMs) => {
+    const own = dueParts.filter(({ due }) => Date.parse(due) === timeMs);
+    const due = own[0]?.due as string;
+    return {
+      parts: own.map(({ part }) => part),
+      due,
+      text: formatTime(due, { timeZone: policy.timeZone, due }),
+    };
   });
-  if (entries.length === 0) return {};
   const { percentPerDay = 0, maxPercent = 100, maxDays, graceDays } = policy.late ?? {};
   const cap = maxPercent < 100 ? `, up to ${maxPercent}%` : "";
   const sentences = [
@@ -83,7 +96,8 @@ function describeDeadlines(
     maxDays !== undefined &&
       `Work that is ${maxDays > 0 ? `more than ${pluralize(maxDays, "day")} ` : ""}late earns nothing.`,
     graceDays && `You have ${pluralize(graceDays, "free late day")} for the term.`,
-    policy.maxAttempts && `You have ${pluralize(policy.maxAttempts, "graded attempt")} at each chapter.`,
+    policy.maxAttempts &&
+      `You have ${pluralize(policy.maxAttempts, "graded attempt")} at each chapter for each of its deadlines.`,
   ];
-  return { deadlines: Object.fromEntries(entries), latePolicy: sentences.filter(Boolean).join(" ") };
+  return { deadlines, latePolicy: sentences.filter(Boolean).join(" ") };
 }

@@ -195,7 +195,9 @@ describeConfined("git checkouts", () => {
       root,
       chapters: ["90-counter"],
       getDeadline: (submitter) => day(submitter === "extension" ? 15 : 10),
-      getClosingTimeMs: () => Date.parse(day(16)),
+      listDeadlines: (submitter) => [
+        { due: day(submitter === "extension" ? 15 : 10), closingMs: Date.parse(day(16)) },
+      ],
       timesFile: join(writeFiles(scratch, { "times.csv": times.join("\n") }), "times.csv"),
     });
   });

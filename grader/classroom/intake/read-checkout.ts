@@ -27,13 +27,13 @@ type Git = (args: string[], input?: string) => Buffer;
 /**
  * Returns the versions of each chapter that may count: the last before each of its cutoffs, and the newest.
  *
- * @param cutoffsMs For each chapter, its deadline and then the end of each late day.
+ * @param cutoffsMs For each chapter, a list for each of its deadlines, with that time and then the end of each late day.
  * @param pushes The pushes that the server recorded, oldest first. Without any, commit dates are used.
  */
 export async function readCheckout(
   folder: string,
   catalog: ChapterCatalog,
-  cutoffsMs: { readonly [chapter: string]: readonly number[] },
+  cutoffsMs: { readonly [chapter: string]: readonly (readonly number[])[] },
   pushes: readonly BranchVersion[],
 ): Promise<ReaderResult> {
   const git = openRepository(folder);
@@ -43,7 +43,8 @@ export async function readCheckout(
   const tip = history.at(-1) as BranchVersion;
   const newest = await selectFiles([listCommit(git, tip.commit)], catalog);
   for (const chapter of catalog.chapters) {
-    const [deadlineMs = Infinity, ...lateDaysMs] = cutoffsMs[chapter] ?? [];
+    const windows = cutoffsMs[chapter] ?? [];
+    const [deadlineMs = Infinity, ...laterMs] = windows.flat().sort((a, b) => a - b);
     const last = dateWork(git, history, newest.works, chapter);
     if (last && last.timeMs <= deadlineMs) {
       works.push(last);
@@ -59,7 +60,7 @@ export async function readCheckout(
       );
     const versions = last ? [last] : [];
     let unchangedSinceMs = (last ?? tip).timeMs;
-    for (const cutoffMs of [deadlineMs, ...lateDaysMs].reverse()) {
+    for (const cutoffMs of [deadlineMs, ...laterMs].reverse()) {
       const earlier = history.filter(({ timeMs }) => timeMs <= cutoffMs);
       const version = earlier.at(-1);
       if (!version || unchangedSinceMs <= cutoffMs) continue;
@@ -71,7 +72,8 @@ export async function readCheckout(
       unchangedSinceMs = (work ?? version).timeMs;
     }
     works.push(...versions);
-    if (last && pushes.length === 0 && wasWrittenBefore(git, last.commit, deadlineMs))
+    const missedMs = Math.max(...windows.map(([ms = 0]) => ms).filter((ms) => ms < (last?.timeMs ?? 0)));
+    if (last && pushes.length === 0 && wasWrittenBefore(git, last.commit, missedMs))
       notes.push(
         `Commit ${last.commit.slice(0, 7)} has changes from before the deadline, but was merged, ` +
           "rebased or amended after it. Push times would show whether they were submitted in time.",

@@ -221,12 +221,14 @@ function getMountablePath(folder: string, { name }: ExportEntry): string {
 /** Each version has to be read and graded, and some classes accept late work forever. */
 const maxLateDays = 30;
 
-/** Returns a deadline and the end of each late day that can earn points, in milliseconds since the epoch. */
-function listCutoffs(options: IntakeOptions, submitter: string, chapter: string): number[] {
-  const due = options.getDeadline(submitter, chapter);
-  if (due === undefined) return [];
-  const closingMs = options.getClosingTimeMs?.(submitter, chapter) ?? Infinity;
-  return Array.from({ length: 1 + maxLateDays }, (_, days) =>
-    addDays(getDeadlineEndMs(due), days, { timeZone: options.classTimeZone, due }),
-  ).filter((timeMs) => timeMs <= closingMs);
+/** Returns a list for each deadline: its end, and that of each late day that can earn points, in milliseconds since the epoch. */
+function listCutoffs(options: IntakeOptions, submitter: string, chapter: string): number[][] {
+  const own = options.getDeadline(submitter, chapter);
+  if (own === undefined) return [];
+  const deadlines = options.listDeadlines?.(submitter, chapter) ?? [{ due: own, closingMs: Infinity }];
+  return deadlines.map(({ due, closingMs }) =>
+    Array.from({ length: 1 + maxLateDays }, (_, days) =>
+      addDays(getDeadlineEndMs(due), days, { timeZone: options.classTimeZone, due }),
+    ).filter((timeMs) => timeMs <= closingMs),
+  );
 }

@@ -46,7 +46,7 @@ export type ReaderRequest =
   | {
       readonly type: "checkout";
       readonly catalog: ChapterCatalog;
-      readonly cutoffsMs: { readonly [chapter: string]: readonly number[] };
+      readonly cutoffsMs: { readonly [chapter: string]: readonly (readonly number[])[] };
       readonly pushes: readonly { readonly commit: string; readonly timeMs: number }[];
     };
 

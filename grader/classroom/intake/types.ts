@@ -10,8 +10,14 @@ export interface IntakeOptions {
   readonly roster: Roster;
   /** Returns a submitter's deadline in ISO 8601, including any extension, or undefined if the chapter has none. */
   getDeadline(submitter: string, chapter: string): string | undefined;
-  /** Returns the last time at which a submitter's late work can earn points, in milliseconds since the epoch. */
-  getClosingTimeMs?(submitter: string, chapter: string): number | undefined;
+  /**
+   * Lists the deadlines for which a checkout's versions are taken, one for each installment of the chapter. `closingMs` is
+   * the last time at which late work can earn points. The default is `getDeadline`, with no such limit.
+   */
+  listDeadlines?(
+    submitter: string,
+    chapter: string,
+  ): readonly { readonly due: string; readonly closingMs: number }[];
   /** The class's IANA time zone, in which the table shows times. */
   readonly classTimeZone?: string | undefined;
   /** The value of `--times`: our own CSV format, Moodle's grading worksheet, or JSON from Canvas's Submissions API. */
@@ -47,6 +53,8 @@ export interface CandidateOrigin {
   /** The exact names of the export's top-level entries. They are untrusted, and feedback archives need them. */
   readonly entries: readonly string[];
   readonly commit?: string;
+  /** The key of the installment that the work was collected for, such as "12a". The gradebook adds it. */
+  readonly installment?: string;
   /** This is set if the platform says that the student saved the work, but never submitted it. */
   readonly isDraft?: true;
   /** Sentences for the student that name the files that were left out. They contain no control characters. */

@@ -4,6 +4,7 @@ import type { PartReport } from "#engine/report/json.ts";
 import { sum } from "#engine/runner/score.ts";
 import type { Variant } from "#engine/variants/variants.ts";
 import { pluralize } from "#lib/text";
+import { getChapterSlug, getColumnKey, isInstallment } from "../gradebook/columns.ts";
 import type { GradebookChapter } from "../gradebook/gradebook.ts";
 import { type FailureGroup, groupFailures, groupKnownMistakes } from "./failure-groups.ts";
 import { BarChart, binMarks, ChangeTable, getFeedbackHref, getMedian, StudentLinks } from "./mark-views.tsx";
@@ -34,7 +35,7 @@ export function renderChapterPage({ site, chapter, marks, variants, downloads }:
   return renderPage(
     { title: `${title}: class results`, site, base: "../", links },
     <>
-      <Heading number={slug.slice(0, 2)} title={title}>
+      <Heading number={getColumnKey(slug)} title={title}>
         {marks.filter(({ mark }) => mark.submission || mark.override).length} of{" "}
         {pluralize(marks.length, "student")} graded.
         {median !== undefined && ` The median is ${median} of ${maxPoints}.`}
@@ -69,8 +70,9 @@ export function renderChapterPage({ site, chapter, marks, variants, downloads }:
       <GroupList groups={groupFailures(marks)} empty="No test failed." />
       <h3>Likely mistakes</h3>
       <p>
-        Each failing part is matched to the wrong answer in <code>grader/suites/{slug}/wrong</code> with the
-        most similar failure message. The same symptom can have another cause.
+        Each failing part is matched to the wrong answer in{" "}
+        <code>grader/suites/{getChapterSlug(slug)}/wrong</code> with the most similar failure message. The
+        same symptom can have another cause.
       </p>
       <GroupList groups={groupKnownMistakes(marks, variants)} empty="No failure resembles a known mistake." />
       <h2 id="students">Students</h2>
@@ -203,6 +205,9 @@ function Group({ group: { part, titles, failures } }: { group: FailureGroup }): 
 export function renderCodePage(site: string, chapter: GradebookChapter, entry: StudentMark): string {
   const { submitter, submission } = entry.mark;
   const names = submitter.members.map(({ name }) => name).join(", ");
+  // A chapter's number would select the work that counts for its latest installment.
+  const part = submission?.report.parts.find(({ status }) => status === "failed")?.part ?? chapter.parts?.[0];
+  const target = isInstallment(chapter.slug) && part ? part : chapter.slug.slice(0, 2);
   const links = [
     [chapter.title, "../index.html"],
     ["Feedback", getFeedbackHref(entry, "../../")],
@@ -210,19 +215,15 @@ export function renderCodePage(site: string, chapter: GradebookChapter, entry: S
   return renderPage(
     { title: `${chapter.title}: code of ${names}`, site, base: "../../", links },
     <>
-      <Heading number={chapter.slug.slice(0, 2)} title={names}>
+      <Heading number={getColumnKey(chapter.slug)} title={names}>
         {submission?.source}
       </Heading>
       <p>
         To replay a failure in the sandbox, run{" "}
         <code class="command">
-          {formatCommand("replay", [
-            chapter.slug.slice(0, 2),
-            "--class=DIR",
-            `--student=${entry.student.login}`,
-          ])}
+          {formatCommand("replay", [target, "--class=DIR", `--student=${entry.student.login}`])}
         </code>
-        , or name a part or a test instead of the chapter.
+        , or name another part or a test.
       </p>
       {Object.entries(submission?.readFiles() ?? {}).map(([file, text]) => (
         <>

@@ -1,5 +1,7 @@
 import type { VNode } from "preact";
+import { formatPartRange } from "#engine/course/learning-path.ts";
 import { pluralize } from "#lib/text";
+import { getColumnKey, isInstallment } from "../gradebook/columns.ts";
 import type { Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
 import { CourseTable } from "./course-page.tsx";
 import { explainOmittedRows, platformFolders } from "./csv-exports.ts";
@@ -47,7 +49,8 @@ export function renderClassPage(gradebook: Gradebook, imports: readonly string[]
     { title: `${site}: class results`, site, base: "", links },
     <>
       <Heading title="Class results">
-        {pluralize(rows.length, "student")} and {pluralize(chapters.length, "chapter")}, as of{" "}
+        {pluralize(rows.length, "student")} and{" "}
+        {pluralize(new Set(chapters.map(({ slug }) => slug.slice(0, 2))).size, "chapter")}, as of{" "}
         {formatTime(gradebook.time, chapters.at(-1))}.
       </Heading>
       <div class="card scroll whole" id="chapters">
@@ -115,8 +118,9 @@ function ChapterRow({ chapter, marks }: { chapter: GradebookChapter; marks: read
   return (
     <tr>
       <th scope="row">
-        <span class="muted">{chapter.slug.slice(0, 2)}</span>{" "}
+        <span class="muted">{getColumnKey(chapter.slug)}</span>{" "}
         <a href={`${chapter.slug}/index.html`}>{chapter.title}</a>{" "}
+        {isInstallment(chapter.slug) && <small>{formatPartRange(chapter.parts ?? [])} </small>}
         {unmatched > 0 && (
           <a class="badge alert" href={`${chapter.slug}/index.html#intake`}>
             {unmatched} without an owner
@@ -163,7 +167,7 @@ function MarkTable({ gradebook: { chapters, rows } }: { gradebook: Gradebook }):
               <th>Student</th>
               <th>Total</th>
               {chapters.map(({ slug, title, maxPoints }) => (
-                <th title={`${title}, ${maxPoints} points`}>{slug.slice(0, 2)}</th>
+                <th title={`${title}, ${maxPoints} points`}>{getColumnKey(slug)}</th>
               ))}
             </tr>
           </thead>

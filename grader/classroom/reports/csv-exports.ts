@@ -2,9 +2,11 @@
  * The CSV exports. Canvas and Moodle both erase a grade when they import an empty cell, but leave alone a student who has
  * no row. Each column therefore gets a file of its own, without the students who have no mark in it.
  */
+
 import { stringify } from "csv-stringify/sync";
 import { listLayers } from "#engine/course/layers.ts";
 import { joinWords } from "#lib/text";
+import { getChapterSlug, getColumnKey } from "../gradebook/columns.ts";
 import { explainCourseTotal, flagSupervisedWork } from "../gradebook/course-total.ts";
 import type { ChapterMark, CourseTotal, Gradebook } from "../gradebook/gradebook.ts";
 import { roundPoints } from "../gradebook/marks.ts";
@@ -32,8 +34,8 @@ export function toGradebookCsv({ chapters, rows }: Gradebook): string {
   // The columns come from the stored results, because an earlier grader may have had other parts or points.
   const partColumns = [...new Set(partPoints.flatMap((points) => [...points.keys()]))].sort();
   const columns = chapters.flatMap(({ slug, maxPoints }) => {
-    const number = slug.slice(0, 2);
-    const stack = listLayers(slug).length > 0 ? [`${number} stack`] : [];
+    const number = getColumnKey(slug);
+    const stack = listLayers(getChapterSlug(slug)).length > 0 ? [`${number} stack`] : [];
     return [`${slug} (${maxPoints})`, `${number} raw`, `${number} days late`, `${number} status`, ...stack];
   });
   const records = rows.map(({ student: { login, name, email, id }, marks, points, course }, index) => [
@@ -43,7 +45,7 @@ export function toGradebookCsv({ chapters, rows }: Gradebook): string {
       mark.submission?.rawPoints,
       mark.submission?.daysLate,
       [...(mark.submission ? ["graded"] : []), ...listFlags(mark)].join(" "),
-      ...(listLayers(mark.chapter).length > 0 ? [describeStack(mark.submission)] : []),
+      ...(listLayers(getChapterSlug(mark.chapter)).length > 0 ? [describeStack(mark.submission)] : []),
     ]),
     ...partColumns.map((heading) => partPoints[index]?.get(heading)),
     ...listCourseCells(course).map(([, value]) => value),
@@ -122,7 +124,7 @@ function listColumns(gradebook: Gradebook): ExportedColumn[] {
   const { folder, rows } = gradebook;
   const chapters = gradebook.chapters.map(({ slug, title, maxPoints }) => ({
     file: slug,
-    name: `${slug.slice(0, 2)} ${title}`,
+    name: `${getColumnKey(slug)} ${title}`,
     maxPoints,
     moodleMaximum: getMoodleMaximum(folder.platformFacts.get(slug)),
     cells: listChapterMarks(gradebook, slug).map(({ mark }) => ({

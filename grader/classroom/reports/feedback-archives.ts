@@ -2,8 +2,10 @@
  * Packs feedback for upload to Canvas and Moodle. Both find the recipient through IDs that appear only in the names of
  * downloaded submissions, so a student who handed in nothing there can't be reached this way.
  */
+
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
+import { getColumnKey, isInstallment } from "../gradebook/columns.ts";
 import type { ChapterMark, GradebookChapter } from "../gradebook/gradebook.ts";
 import { isSameName } from "../gradebook/roster.ts";
 import { createTar, createZip } from "../write-archives.ts";
@@ -60,7 +62,7 @@ export function writeFeedbackArchives(
  * even if an earlier one counts, so the latest intake comes first. It also covers work that was rejected.
  */
 function findEntry(
-  { intake }: GradebookChapter,
+  { slug, intake }: GradebookChapter,
   mark: ChapterMark,
   pattern: RegExp,
   platform: string,
@@ -77,6 +79,8 @@ function findEntry(
   const earlier = [mark.submission ?? [], mark.otherSubmissions]
     .flat()
     .filter(({ origin }) => origin.platform === platform)
+    // Another installment is another assignment on the platform, with other IDs.
+    .filter(({ origin }) => !isInstallment(slug) || origin.installment === getColumnKey(slug))
     .sort((a, b) => Date.parse(b.submittedAt ?? "") - Date.parse(a.submittedAt ?? "") || 0)
     .map(({ origin }) => origin.entries);
   const entries = [select("taken", "merged"), isContested ? [] : select("rejected"), ...earlier]

@@ -2,6 +2,7 @@
  * A student's feedback on one chapter. It is built from that student's mark alone, so it can't mention a classmate or
  * the class secret.
  */
+
 import type { VNode } from "preact";
 import { TradeoffChart } from "#drawing/tradeoff-chart.tsx";
 import { toVisibleText } from "#drawing/visible-text.ts";
@@ -10,6 +11,7 @@ import type { PartReport } from "#engine/report/json.ts";
 import { formatLayerAdvice, formatLayerNotices, formatSubstitutions } from "#engine/runner/layer-findings.ts";
 import { formatReduction } from "#engine/runner/score.ts";
 import { pluralize } from "#lib/text";
+import { getColumnKey } from "../gradebook/columns.ts";
 import type { ChapterMark, GradebookChapter } from "../gradebook/gradebook.ts";
 import { isPracticeRun } from "../gradebook/store.ts";
 import type { FailureExplanation } from "../grading/explain-submission.ts";
@@ -48,7 +50,7 @@ export interface FeedbackInput {
 const maxViewers = 3;
 
 /** Returns the name of the feedback page, which stays unambiguous in a student's download folder. */
-export const getFeedbackFile = (slug: string) => `${slug.slice(0, 2)}-feedback.html`;
+export const getFeedbackFile = (slug: string) => `${getColumnKey(slug)}-feedback.html`;
 
 const getViewerFile = ({ id }: FailureExplanation) => `${id.replace(/[^\w.]/g, "-")}-trace.html`;
 
@@ -71,7 +73,7 @@ export function renderFeedback({
   const page = renderPage(
     { title: `${chapter.title}: feedback for ${recipient}`, site },
     <>
-      <Heading number={chapter.slug.slice(0, 2)} title={chapter.title}>
+      <Heading number={getColumnKey(chapter.slug)} title={chapter.title}>
         Feedback for {recipient}
       </Heading>
       <Summary mark={mark} />

@@ -2,6 +2,7 @@
 
 import type { VNode } from "preact";
 import { pluralize } from "#lib/text";
+import { getColumnKey } from "../gradebook/columns.ts";
 import { getFeedbackFile } from "./feedback.tsx";
 import { formatTime, listChanges, listFlags, type MarkFlag, type StudentMark } from "./marks.ts";
 import { toHref } from "./page.tsx";
@@ -104,7 +105,7 @@ export function ChangeTable({ marks, base }: { marks: readonly StudentMark[]; ba
                 <a href={getFeedbackHref(entry, base)}>{entry.student.name}</a>{" "}
                 <small>{entry.student.login}</small>
               </td>
-              <td>{entry.mark.chapter.slice(0, 2)}</td>
+              <td>{getColumnKey(entry.mark.chapter)}</td>
               <td class="numeric" data-value={from}>
                 {from}
               </td>

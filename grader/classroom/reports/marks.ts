@@ -1,8 +1,9 @@
 /* Queries and wording that several reports share. */
 
 import { formatReplacements } from "#engine/runner/layer-findings.ts";
-import { pluralize } from "#lib/text";
+import { joinWords, pluralize } from "#lib/text";
 import { type ClassClock, toLocalTime } from "../gradebook/class-time.ts";
+import { getColumnKey } from "../gradebook/columns.ts";
 import { describeStatus } from "../gradebook/format-marks.ts";
 import type { ChapterMark, Gradebook, MarkedSubmission, MarkStatus } from "../gradebook/gradebook.ts";
 import { formatAdjustment, roundPoints } from "../gradebook/marks.ts";
@@ -137,6 +138,10 @@ export function explainMark(mark: ChapterMark): string[] {
     if (!override && !mark.isExcused)
       sentences.push("Your work has no mark yet, which is not the same as 0.");
   } else sentences.push("We have no submission from you.", ...mark.ignored, ...(deadline ? [deadline] : []));
+  if (mark.hasBetterUndatedWork && !override)
+    sentences.push(
+      "Your work for a later deadline doesn't count here, because we don't know when you handed it in.",
+    );
   if (mark.hasIgnoredDraft) sentences.push("A draft that you saved but didn't submit doesn't count.");
   if (mark.excessSubmissions)
     sentences.push(
@@ -173,8 +178,11 @@ function explainLateDays({ lateDays, variesByMember }: ChapterMark): string[] {
     ];
   if (!lateDays) return [];
   const uses = lateDays.spent
-    .map(({ chapter, days }) => `${days} on chapter ${chapter.slice(0, 2)}`)
-    .join(", ");
+    .map(
+      ({ chapters, days }) =>
+        `${days} on ${chapters.length > 1 ? "chapters" : "chapter"} ${joinWords(chapters.map(getColumnKey))}`,
+    )
+    .join("; ");
   return [
     ...(uses
       ? [`Your free late days are spent where they raise your total most, which for now is ${uses}.`]

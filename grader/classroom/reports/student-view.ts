@@ -42,6 +42,7 @@ function viewSubmission(submission: MarkedSubmission): MarkedSubmission {
   return {
     ...submission,
     report: { ...submission.report, parts },
+    otherReports: [],
     readExplanations: () => submission.readExplanations().filter(isPracticeRun),
   };
 }

@@ -1,10 +1,11 @@
-import { readFileSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { listOverlayFiles } from "#engine/compiler/overlay.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { solutionPath } from "#engine/course/paths.ts";
 import { listVariants } from "#engine/variants/variants.ts";
 import { classFiles } from "../gradebook/class-folder.ts";
+import { getChapterSlug } from "../gradebook/columns.ts";
 import type { ChapterMark, Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
 import { computeFinalPoints } from "../gradebook/marks.ts";
 import { findOverrides } from "../gradebook/policy.ts";
@@ -49,7 +50,9 @@ export function writeReports(gradebook: Gradebook): WrittenReports {
   for (const chapter of gradebook.chapters) writeChapter(out, gradebook, chapter, [...imports.keys()]);
   writeAssets(out);
   out.write("index.html", renderClassPage(gradebook, [...imports.keys()]));
-  for (const folder of ["course", ...listChapters(gradebook.folder.root)]) out.removeStale(folder);
+  const slugs = listChapters(gradebook.folder.root);
+  const columns = readdirSync(path).filter((name) => slugs.includes(getChapterSlug(name)));
+  for (const folder of ["course", ...columns]) out.removeStale(folder);
   return { classPage: join(path, "index.html"), changed: out.changed };
 }
 
@@ -71,7 +74,7 @@ function writeChapter(
   out.write(`${slug}/junit.xml`, toJUnitXml(marks));
 
   const site = getClassTitle(gradebook);
-  const solution = chapter.isSolutionReleased ? readSolution(root, slug) : {};
+  const solution = chapter.isSolutionReleased ? readSolution(root, getChapterSlug(slug)) : {};
   const render = (recipient: string, mark: ChapterMark): PackedFeedback => {
     const input: FeedbackInput = { site, chapter, recipient, mark: toStudentView(mark), solution };
     return { input, files: renderFeedback(input) };
@@ -92,7 +95,7 @@ function writeChapter(
     ...imports.filter((file) => file.endsWith(`/${slug}.csv`)).map((file) => `../${file}`),
     ...archives,
   ];
-  const variants = listVariants(root, slug);
+  const variants = listVariants(root, getChapterSlug(slug));
   out.write(`${slug}/index.html`, renderChapterPage({ site, chapter, marks, variants, downloads }));
 }
 

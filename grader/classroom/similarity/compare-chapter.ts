@@ -7,6 +7,7 @@ import { selectLayerFiles } from "#engine/course/layers.ts";
 import { listFiles } from "#engine/course/list-files.ts";
 import { folders, solutionPath } from "#engine/course/paths.ts";
 import { buildVariantOverlay, listVariants } from "#engine/variants/variants.ts";
+import { getChapterSlug } from "../gradebook/columns.ts";
 import type { Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
 import { classifySuiteFile } from "../handout/leak-scan.ts";
 import { keepOnePerSubmitter, listChapterMarks } from "../reports/marks.ts";
@@ -33,6 +34,7 @@ export async function compareChapter(
   { slug, title }: GradebookChapter,
 ): Promise<ChapterSimilarity> {
   const { root } = gradebook.folder;
+  const chapter = getChapterSlug(slug);
   // A layer is compared in its own chapter, against that chapter's stubs and solutions.
   const sources = keepOnePerSubmitter(listChapterMarks(gradebook, slug)).flatMap(
     ({ mark: { submitter, submission } }) =>
@@ -57,8 +59,8 @@ export async function compareChapter(
       });
     return { id: submitter.name, name, files: kept };
   });
-  const stubs = Object.values(readPristineStubs(root, slug)).map(tokenize);
-  const solutions = [...readPublicSolutions(root, slug), ...(await readSuites(root, slug))];
+  const stubs = Object.values(readPristineStubs(root, chapter)).map(tokenize);
+  const solutions = [...readPublicSolutions(root, chapter), ...(await readSuites(root, chapter))];
   const leads = findLeads({ submissions, solutions, stubs });
   return { slug, title, submissions: submissions.length, leads, skipped };
 }

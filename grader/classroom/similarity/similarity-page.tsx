@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
 import { pluralize } from "#lib/text";
+import { getColumnKey } from "../gradebook/columns.ts";
 import type { OutputFolder } from "../reports/output-folder.ts";
 import { formatPercent, Heading, Listing, renderPage } from "../reports/page.tsx";
 import type { ChapterSimilarity } from "./compare-chapter.ts";
@@ -42,7 +43,7 @@ function renderLeadsPage(site: string, chapter: ChapterSimilarity): string {
   return renderPage(
     { title: `Similarity: ${title}`, site, base: "../../" },
     <>
-      <Heading number={slug.slice(0, 2)} title={`${title}: similarity`}>
+      <Heading number={getColumnKey(slug)} title={`${title}: similarity`}>
         {pluralize(leads.length, "lead")} to examine among {pluralize(submissions, "submission")}.
       </Heading>
       <Caution />
@@ -110,7 +111,7 @@ function renderLeadPage(site: string, { slug }: ChapterSimilarity, lead: Similar
   return renderPage(
     { title: `${left.name} and ${right.name}`, site, base: "../../", links: [["All leads", "index.html"]] },
     <>
-      <Heading number={slug.slice(0, 2)} title="Matching fragments">
+      <Heading number={getColumnKey(slug)} title="Matching fragments">
         {formatPercent(share)} of the code that counts for {left.name} also appears in{" "}
         {lead.kind === "classmate" ? `the submission of ${right.name}` : right.name}.
       </Heading>

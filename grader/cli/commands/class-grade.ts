@@ -12,6 +12,12 @@ import {
   lockClassFolder,
   readClassFolder,
 } from "#classroom/gradebook/class-folder.ts";
+import {
+  getChapterSlug,
+  getColumnKey,
+  listChapterColumns,
+  selectColumns,
+} from "#classroom/gradebook/columns.ts";
 import { listMismatches } from "#classroom/gradebook/compare-platform.ts";
 import { getDeadline, getSubmitterClosingTimeMs } from "#classroom/gradebook/policy.ts";
 import {
@@ -36,7 +42,7 @@ import { readTimes } from "#classroom/intake/times.ts";
 import type { Intake, IntakeRow } from "#classroom/intake/types.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
 import type { SandboxCommand } from "#engine/runner/worker/sandbox-client/sandbox-pool.ts";
-import { pluralize } from "#lib/text";
+import { joinWords, pluralize } from "#lib/text";
 import { UsageError } from "#support/usage-error.ts";
 import { type ParsedArguments, parseArguments, parseInteger } from "../args.ts";
 import { createProgressPrinter, printLine, publishMarks } from "../class-output.ts";
@@ -44,7 +50,7 @@ import { createProgressPrinter, printLine, publishMarks } from "../class-output.
 const flags = {
   class: classFlag,
   chapters: {
-    placeholder: "01,05",
+    placeholder: "11,12a",
     description: "the chapters in the export; without an export, the chapters to update (default: all)",
   },
   "dry-run": { description: "print the intake table, and change nothing" },
@@ -90,7 +96,8 @@ export async function command(args: string[]): Promise<number> {
   const stored = readClassFolder(values.class, chaptersRoot);
   const chapters = chooseChapters(stored, exports, values);
   const folder = addPlatformFacts(stored, exports, chapters, values);
-  assertProtocolsAreRecorded(chaptersRoot, chapters);
+  const slugs = [...new Set(chapters.map(getChapterSlug))];
+  assertProtocolsAreRecorded(chaptersRoot, slugs);
   await assertPointsPossible(folder);
   const includes = chooseSubmitters(folder, chapters, values);
   assertSameTerm(folder);
@@ -102,7 +109,13 @@ export async function command(args: string[]): Promise<number> {
   let failures = 0;
   const printProgress = createProgressPrinter();
   await gradeSubmissions(folder, queue, {
-    ...{ chapters, jobs, includes, isRegrade: values.regrade ?? false, isFresh: values.fresh ?? false },
+    ...{
+      chapters: slugs,
+      jobs,
+      includes,
+      isRegrade: values.regrade ?? false,
+      isFresh: values.fresh ?? false,
+    },
     onProgress(progress) {
       if (progress.problem !== undefined && progress.gradedParts.length === 0) failures++;
       printProgress(progress);
@@ -116,19 +129,24 @@ export async function command(args: string[]): Promise<number> {
   return failures === 0 ? 0 : 2;
 }
 
-/** Returns the slugs of the chapters to collect or regrade. */
+/** Returns the columns to collect or regrade. */
 function chooseChapters(
-  { root, path, chapters: listed }: ClassFolder,
+  { root, path, policy, chapters: slugs }: ClassFolder,
   exports: readonly string[],
   values: Flags,
 ): string[] {
-  const named = values.chapters === undefined ? undefined : selectChapters(root, values.chapters);
-  const unlisted = named?.find((slug) => !listed.includes(slug));
-  if (unlisted)
-    throw new UsageError(`--chapters: ${unlisted} isn't in ${classFiles.policy}. Add it there first.`);
+  const listed = listChapterColumns(policy, slugs);
+  const named =
+    values.chapters === undefined
+      ? undefined
+      : selectColumns(policy, values.chapters, (name) => selectChapters(root, name));
   if (exports.length > 0) {
-    if (named || listed.length === 1) return named ?? [...listed];
-    throw new UsageError(`Say which chapters the export is for, as in --chapters=${listed[0]?.slice(0, 2)}.`);
+    if (!named && listed.length > 1)
+      throw new UsageError(
+        `Say which chapters the export is for, as in --chapters=${getColumnKey(listed[0] ?? "")}.`,
+      );
+    assertOneInstallmentEach(named ?? listed);
+    return named ?? listed;
   }
   const needless = (["dry-run", "times", "time-zone", "on-time"] as const).find(
     (name) => values[name] !== undefined,
@@ -136,14 +154,27 @@ function chooseChapters(
   if (needless) throw new UsageError(`--${needless} applies to the intake of an export, but none was given.`);
   const store = new GradebookStore(path);
   const collected = listed.filter((slug) => store.hasChapter(slug));
+  const chosen = collected.filter((slug) => named?.includes(slug) ?? true);
   const absent = named
-    ? named.find((slug) => !collected.includes(slug))
+    ? named.find((slug) => !chosen.map(getChapterSlug).includes(getChapterSlug(slug)))
     : collected.length === 0 && listed[0];
-  if (!absent) return named ?? collected;
+  if (!absent) return chosen;
   throw new UsageError(
     `There are no submissions of ${absent} to regrade. ` +
-      `Add them with: npm run class grade EXPORT -- --class=DIR --chapters=${absent.slice(0, 2)}`,
+      `Add them with: npm run class grade EXPORT -- --class=DIR --chapters=${getColumnKey(absent)}`,
   );
+}
+
+/** An export has one deadline, by which its undated work, its extensions and its feedback go. */
+function assertOneInstallmentEach(columns: readonly string[]): void {
+  for (const slug of columns.map(getChapterSlug)) {
+    const keys = columns.filter((column) => getChapterSlug(column) === slug).map(getColumnKey);
+    if (keys.length > 1)
+      throw new UsageError(
+        `Chapter ${slug.slice(0, 2)} is due in installments: ${joinWords(keys)}. Name the one that the export is for, ` +
+          `as in --chapters=${keys[0]}. Its work counts toward the others too, by the time at which it was handed in.`,
+      );
+  }
 }
 
 /** Returns the class as it is with the extensions and groups in the file behind `--times`. This stores nothing. */
@@ -153,12 +184,17 @@ function addPlatformFacts(
   chapters: readonly string[],
   { times: timesFile, "time-zone": timeZone }: Flags,
 ): ClassFolder {
-  const { path, root, roster } = folder;
+  const { path, root, policy, roster } = folder;
   const submitters = chapters.flatMap((chapter) => listSubmitters(roster, chapter));
   const { moodle, canvas } = readTimes({ root, exports, chapters, roster, timesFile, timeZone }, submitters);
   if (moodle.length + canvas.length === 0) return folder;
-  const facts = { moodle, canvas, chapterCount: chapters.length };
-  return readClassFolder(path, root, { newFacts: new Map(chapters.map((chapter) => [chapter, facts])) });
+  // An assignment has one due date, so its extensions say nothing about late work on a chapter that was due before.
+  const getDueMs = (chapter: string) => Date.parse(policy.chapters[getColumnKey(chapter)]?.due ?? "");
+  const current = chapters.filter(
+    (chapter) => !chapters.some((other) => getDueMs(other) > getDueMs(chapter)),
+  );
+  const facts = { moodle, canvas, chapterCount: current.length };
+  return readClassFolder(path, root, { newFacts: new Map(current.map((chapter) => [chapter, facts])) });
 }
 
 /** Returns the predicate that `--only` and `--shard` describe. */
@@ -190,14 +226,19 @@ async function collectSubmissions(
 ): Promise<void> {
   const { root, roster, policy } = folder;
   const read = await readSubmissions({
-    ...{ root, exports, chapters, roster },
-    getDeadline(name, chapter) {
-      const submitter = findSubmitter(roster, name, chapter);
-      return submitter && getDeadline(policy, submitter, chapter);
+    ...{ root, exports, roster },
+    chapters: chapters.map(getChapterSlug),
+    getDeadline(name, slug) {
+      const submitter = findSubmitter(roster, name, slug);
+      const column = chapters.find((candidate) => getChapterSlug(candidate) === slug) ?? slug;
+      return submitter && getDeadline(policy, submitter, column);
     },
-    getClosingTimeMs(name, chapter) {
-      const submitter = findSubmitter(roster, name, chapter);
-      return submitter && getSubmitterClosingTimeMs(policy, submitter, chapter);
+    listDeadlines(name, slug) {
+      const submitter = findSubmitter(roster, name, slug);
+      return listChapterColumns(policy, [slug]).flatMap((column) => {
+        const due = submitter && getDeadline(policy, submitter, column);
+        return due ? [{ due, closingMs: getSubmitterClosingTimeMs(policy, submitter, column) }] : [];
+      });
     },
     classTimeZone: policy.timeZone,
     timesFile: values.times,
@@ -206,8 +247,10 @@ async function collectSubmissions(
   });
   const store = new GradebookStore(folder.path);
   const hasWork = (name: string, chapter: string) =>
-    store.listSubmissions(chapter, name).length > 0 ||
-    read.candidates.some((candidate) => candidate.submitter === name && candidate.chapter === chapter);
+    (store.listSubmissions(chapter, name).length > 0 && store.readReceipt(chapter, name) !== undefined) ||
+    read.candidates.some(
+      (candidate) => candidate.submitter === name && candidate.chapter === getChapterSlug(chapter),
+    );
   // An export with only the late students lacks everyone else, but their work isn't missing.
   const rows = read.rows.filter(
     ({ outcome, submitter = "" }) =>
@@ -215,7 +258,7 @@ async function collectSubmissions(
   );
   const intake = { ...read, rows: [...rows, ...(await listMismatchRows(folder, chapters, read))] };
   console.log(`${formatIntakeTable(intake)}\n`);
-  for (const number of chapters.map((slug) => slug.slice(0, 2)))
+  for (const number of chapters.map(getColumnKey))
     if (policy.chapters[number]?.due === undefined)
       console.log(
         `Chapter ${number} has no "due" time in ${classFiles.policy}, so nothing is late or missing.\n`,

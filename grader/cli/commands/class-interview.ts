@@ -2,6 +2,7 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { readGradebook } from "#classroom/gradebook/build-gradebook.ts";
 import { classFiles, classFlag, readClassFolder } from "#classroom/gradebook/class-folder.ts";
+import { getChapterSlug, selectColumns } from "#classroom/gradebook/columns.ts";
 import type { Gradebook, GradebookChapter } from "#classroom/gradebook/gradebook.ts";
 import { isSameName } from "#classroom/gradebook/roster.ts";
 import { createVerifiedSandboxCommand } from "#classroom/grading/run-job.ts";
@@ -9,7 +10,7 @@ import { selectChapters } from "#classroom/handout/build.ts";
 import type { InterviewPlan } from "#classroom/interviews/build-interview.ts";
 import { createInterviewRequest, prepareInterview } from "#classroom/interviews/prepare-interview.ts";
 import { renderInterviews, type StudentInterview } from "#classroom/interviews/sheets.tsx";
-import { getClassTitle, listChapterMarks, type StudentMark } from "#classroom/reports/marks.ts";
+import { getClassTitle, type StudentMark } from "#classroom/reports/marks.ts";
 import { OutputFolder } from "#classroom/reports/output-folder.ts";
 import { writeAssets } from "#classroom/reports/page.tsx";
 import { chaptersRoot } from "#engine/course/paths.ts";
@@ -51,7 +52,7 @@ export async function command(args: string[]): Promise<number> {
   writeAssets(out);
   let failures = 0;
   for (const chapter of chapters) {
-    const marks = listChapterMarks(gradebook, chapter.slug).filter(
+    const marks = listLatestMarks(gradebook, chapter).filter(
       ({ student }) => logins?.some((login) => isSameName(student.login, login)) ?? true,
     );
     // Teammates share one search, even if their turns overlap, so that they get the same sheet.
@@ -74,7 +75,7 @@ export async function command(args: string[]): Promise<number> {
     };
     console.log();
     for (const kind of ["sheets", "keys"] as const) {
-      const page = `interviews/${chapter.slug}/${kind}.html`;
+      const page = `interviews/${getChapterSlug(chapter.slug)}/${kind}.html`;
       out.write(page, renderInterviews(kind, titles, interviews));
       console.log(`Print the ${kind} from ${displayPath(join(path, page))}`);
     }
@@ -85,15 +86,29 @@ export async function command(args: string[]): Promise<number> {
   return failures === 0 ? 0 : 2;
 }
 
-function chooseChapters({ chapters }: Gradebook, list: string | undefined): GradebookChapter[] {
+/** Returns a column for each chapter: the latest of its installments that the list names, and that has been graded. */
+function chooseChapters({ folder, chapters }: Gradebook, list: string | undefined): GradebookChapter[] {
   if (list === undefined)
     throw new UsageError("Say which chapter the interview is about, as in --chapters=12.");
-  return selectChapters(chaptersRoot, list).map((slug) => {
-    const chapter = chapters.find((candidate) => candidate.slug === slug);
+  const named = selectColumns(folder.policy, list, (name) => selectChapters(chaptersRoot, name));
+  return [...new Set(named.map(getChapterSlug))].map((slug) => {
+    const own = named.filter((column) => getChapterSlug(column) === slug);
+    const chapter = chapters.findLast((candidate) => own.includes(candidate.slug));
     if (chapter) return chapter;
     throw new UsageError(
-      `The class has no submissions of ${slug}. Grade them first, with \`npm run class grade\`.`,
+      `The class has no submissions of ${own[0]}. Grade them first, with \`npm run class grade\`.`,
     );
+  });
+}
+
+/** Returns each student's mark in a column or, if they didn't hand that in, in the latest installment that they did. */
+function listLatestMarks({ rows }: Gradebook, { slug }: GradebookChapter): StudentMark[] {
+  return rows.flatMap(({ student, marks }) => {
+    const own = marks.filter(
+      ({ chapter }) => getChapterSlug(chapter) === getChapterSlug(slug) && chapter <= slug,
+    );
+    const mark = own.findLast(({ submission }) => submission) ?? own.at(-1);
+    return mark ? [{ student, mark }] : [];
   });
 }
 

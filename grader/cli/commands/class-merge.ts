@@ -1,5 +1,6 @@
 import { assertTeamsUnchanged } from "#classroom/gradebook/build-gradebook.ts";
 import { classFlag, lockClassFolder, readClassFolder } from "#classroom/gradebook/class-folder.ts";
+import { listChapterColumns } from "#classroom/gradebook/columns.ts";
 import { assertSameTerm, recordTerm } from "#classroom/gradebook/term.ts";
 import { mergeShards } from "#classroom/grading/merge.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
@@ -25,5 +26,8 @@ export async function command(args: string[]): Promise<number> {
   }
   console.log();
   // The shards may have brought extensions and groups from the learning platform.
-  return await publishMarks(readClassFolder(folder.path, folder.root), folder.chapters);
+  return await publishMarks(
+    readClassFolder(folder.path, folder.root),
+    listChapterColumns(folder.policy, folder.chapters),
+  );
 }

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { readGradebook } from "#classroom/gradebook/build-gradebook.ts";
 import { classFiles, classFlag, readClassFolder } from "#classroom/gradebook/class-folder.ts";
+import { getChapterSlug, selectColumns } from "#classroom/gradebook/columns.ts";
 import { selectChapters } from "#classroom/handout/build.ts";
 import { getClassTitle } from "#classroom/reports/marks.ts";
 import { OutputFolder } from "#classroom/reports/output-folder.ts";
@@ -25,8 +26,12 @@ export async function command(args: string[]): Promise<number> {
   const folder = readClassFolder(values.class, chaptersRoot);
   const gradebook = await readGradebook(folder);
   const collected = gradebook.chapters.map(({ slug }) => slug);
-  const slugs = values.chapters === undefined ? collected : selectChapters(chaptersRoot, values.chapters);
-  const absent = slugs.find((slug) => !collected.includes(slug));
+  const named =
+    values.chapters === undefined
+      ? collected
+      : selectColumns(folder.policy, values.chapters, (name) => selectChapters(chaptersRoot, name));
+  const slugs = named.filter((slug) => collected.includes(slug));
+  const absent = named.find((slug) => !slugs.map(getChapterSlug).includes(getChapterSlug(slug)));
   if (absent !== undefined || slugs.length === 0)
     throw new UsageError(
       `The class has no submissions${absent ? ` of ${absent}` : ""} to compare. Grade them first, with \`npm run class grade\`.`,

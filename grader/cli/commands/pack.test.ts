@@ -43,18 +43,43 @@ test("packs the changed and added files, and names those that aren't graded", as
   );
 });
 
+const wasDue =
+  "The deadline for 90.1 was Feb 1, so any new work on that is late unless you have an extension. It costs 10%.";
+
 test.each([
-  ["2027-02-01T22:59:59Z", "Chapter 90 is due on Feb 1."],
+  ["2027-02-01T22:59:59Z", ["The deadline for 90.1 is Feb 1."]],
   [
     "2027-02-01T23:00:00Z",
-    "Chapter 90 was due on Feb 1, so this is late unless you have an extension. It costs 10%.",
+    [
+      wasDue,
+      "The deadline for 90.2 is Feb 8. It also covers 91.3, which this archive lacks. To pack all that is due then: npm run pack 90 91",
+    ],
   ],
-])("at %s, it says whether the work is late, and packs it either way", async (now, line) => {
-  const deadlines = { 90: { due: "2027-02-01T23:59:00+01:00", text: "Feb 1" } };
-  writeFiles(root, { "grader/suites/path.json": JSON.stringify({ deadlines, latePolicy: "It costs 10%." }) });
+])(
+  "at %s, it says what is late and what is due next, and packs the work either way",
+  async (now, expected) => {
+    const deadlines = [
+      { parts: ["90.1"], due: "2027-02-01T23:59:00+01:00", text: "Feb 1" },
+      { parts: ["90.2", "91.3"], due: "2027-02-08T23:59:00+01:00", text: "Feb 8" },
+    ];
+    writeFiles(root, {
+      "grader/suites/path.json": JSON.stringify({ deadlines, latePolicy: "It costs 10%." }),
+    });
+    writeFiles(folder, { "add.ts": "export const add = 1;" });
+    const { lines, hasErrors } = await packChapters(root, ["90-counter"], new Date(now));
+    expect(lines.filter((line) => line.includes("deadline"))).toEqual(expected);
+    expect([hasErrors, existsSync(archive)]).toEqual([false, true]);
+  },
+);
+
+test("a chapter that isn't started doesn't keep the week's other work from being packed", async () => {
+  for (const parent of ["exercises", "grader/suites"])
+    cpSync(join(root, parent, "90-counter"), join(root, parent, "91-queue"), { recursive: true });
   writeFiles(folder, { "add.ts": "export const add = 1;" });
-  const { lines, hasErrors } = await packChapters(root, ["90-counter"], new Date(now));
-  expect([lines.at(-1), hasErrors, existsSync(archive)]).toEqual([line, false, true]);
+  const { lines } = await packChapters(root, ["90-counter", "91-queue"]);
+  expect(lines.join("\n")).toContain("you haven't changed any file in exercises/91-queue/");
+  const files = await listArchive(readFileSync(join(root, "submission-90-91.zip")));
+  expect(files.map(({ path }) => path)).toContain("exercises/90-counter/add.ts");
 });
 
 test("reports a file that the compiler rejects, and still writes the archive", async () => {

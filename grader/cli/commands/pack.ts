@@ -20,6 +20,7 @@ import type { SubmissionSource } from "#engine/compiler/submission.ts";
 import { findTarget } from "#engine/compiler/targets.ts";
 import { readAssignment, readSubmissionStubs } from "#engine/course/chapters.ts";
 import { listLayerSlugs, selectLayerFiles, toExercisePath } from "#engine/course/layers.ts";
+import { formatPartRange, getChapterNumber, listChapterDeadlines } from "#engine/course/learning-path.ts";
 import { chaptersRoot, exercisePath, folders } from "#engine/course/paths.ts";
 import { formatArchiveName, packWork } from "#engine/course/work-archive.ts";
 import { formatLayerNotices } from "#engine/runner/layer-findings.ts";
@@ -78,18 +79,24 @@ export async function packChapters(
   const packed = new Map<string, string>();
   const errors: string[] = [];
   const notices: string[] = [];
+  const untouched: string[] = [];
   for (const slug of slugs) {
     const work = works.find(({ chapter }) => chapter === slug);
     if (work?.problem) throw new UsageError(`No archive was written. ${work.problem}`);
-    if (!work || Object.keys(work.files).length === 0)
-      throw new UsageError(
-        `No archive was written, because you haven't changed any file in ${toExercisePath(slug, "")}. Save your work there first.`,
-      );
+    if (!work || Object.keys(work.files).length === 0) {
+      untouched.push(toExercisePath(slug, ""));
+      continue;
+    }
     for (const [name, text] of Object.entries(work.files)) packed.set(toExercisePath(slug, name), text);
     const compiled = compileFiles(rejectUnparsable(toPackedSource(root, work)));
     errors.push(...compiled.files.flatMap(({ error }) => error ?? []));
     notices.push(...formatLayerNotices(compiled));
   }
+  // Someone who didn't get to one of a week's chapters must still be able to hand in the others.
+  const unchanged = `you haven't changed any file in ${untouched.join(" or ")}`;
+  if (packed.size === 0)
+    throw new UsageError(`No archive was written, because ${unchanged}. Save your work there first.`);
+  if (untouched.length > 0) notices.push(`The archive lacks some of what you named, because ${unchanged}.`);
   const skipped = addUngradedFiles(root, included, catalog, packed);
   // Quizzes and reading are no business of whoever collects the archive.
   const scores = readWorkProgress(root).scores.filter(({ part }) =>
@@ -145,16 +152,24 @@ function addUngradedFiles(
   return skipped;
 }
 
-/** Says when the chapters are due in a class's handout, and what that costs if it has passed. */
+/** Says when the chapters' parts were due in a class's handout, when the next are, and what else is due then. */
 function describeDeadlines(root: string, slugs: readonly string[], now: Date): string[] {
-  const { deadlines = {}, latePolicy = "" } = readAssignment(root) ?? {};
-  return slugs.flatMap((slug) => {
-    const number = slug.slice(0, 2);
-    const deadline = deadlines[number];
-    if (!deadline) return [];
-    if (now.getTime() <= getDeadlineEndMs(deadline.due))
-      return `Chapter ${number} is due on ${deadline.text}.`;
-    return `Chapter ${number} was due on ${deadline.text}, so this is late unless you have an extension. ${latePolicy}`.trimEnd();
+  const assignment = readAssignment(root);
+  const { deadlines = [], latePolicy = "" } = assignment ?? {};
+  const isPast = ({ due }: { due: string }) => getDeadlineEndMs(due) < now.getTime();
+  const next = slugs.map((slug) => listChapterDeadlines(assignment, slug).find((one) => !isPast(one))?.due);
+  const isPacked = (part: string) => slugs.map(getChapterNumber).includes(getChapterNumber(part));
+  return deadlines.flatMap(({ parts, due, text }) => {
+    const packed = formatPartRange(parts.filter(isPacked));
+    if (packed !== "" && isPast({ due }))
+      return `The deadline for ${packed} was ${text}, so any new work on that is late unless you have an extension. ${latePolicy}`.trimEnd();
+    if (!next.includes(due)) return [];
+    const others = formatPartRange(parts.filter((part) => !isPacked(part)));
+    const command = `npm run pack ${[...new Set(parts.map(getChapterNumber))].join(" ")}`;
+    const reminder =
+      others &&
+      ` It also covers ${others}, which this archive lacks. To pack all that is due then: ${command}`;
+    return `The deadline for ${packed} is ${text}.${reminder}`;
   });
 }
 

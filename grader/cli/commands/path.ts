@@ -1,5 +1,5 @@
 import { getSuiteMode, listChapters, readAssignment, readPathDefinition } from "#engine/course/chapters.ts";
-import { pathChoices } from "#engine/course/learning-path.ts";
+import { formatPartRange, listChapterDeadlines, pathChoices } from "#engine/course/learning-path.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
 import {
   type LearnerProgress,
@@ -54,13 +54,15 @@ const marks = { passed: "✓", changed: "?", started: "◐", untouched: "·" } a
 function formatChapters({ path, getPartState }: LearnerProgress): string[] {
   const getSlug = (chapter: string) => (path.findCore(chapter) ?? path.list({ chapter })[0])?.chapter ?? "";
   const width = Math.max(...path.chapters.map((chapter) => getSlug(chapter).length));
-  const { deadlines = {} } = readAssignment(chaptersRoot) ?? {};
+  const assignment = readAssignment(chaptersRoot);
   return path.chapters.flatMap((chapter) => {
     const items = path.list({ chapter }).map(({ part }) => marks[getPartState(part)] + part);
     const readings = path.findCore(chapter)?.sections.filter((section) => "heading" in section) ?? [];
     if (readings.length > 0)
       items.push(`${items.length > 0 ? "and " : ""}${pluralize(readings.length, "reading")}`);
-    if (deadlines[chapter]) items.push(`(due ${deadlines[chapter].text})`);
+    const deadlines = listChapterDeadlines(assignment, chapter);
+    for (const { parts, text } of deadlines)
+      items.push(`(${deadlines.length > 1 ? `${formatPartRange(parts)} ` : ""}due ${text})`);
     return wrapHanging(`${getSlug(chapter).padEnd(width)}  `, items.join(" "));
   });
 }

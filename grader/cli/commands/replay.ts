@@ -130,7 +130,7 @@ async function replayStudent(argument: string | undefined, flags: ReplayFlags): 
   const name = argument.trim();
   const isRun = runPattern.test(name);
   const { slug, parts } = findTarget(chaptersRoot, isRun ? name.slice(0, 2) : name);
-  const code = await readStudentCode(chaptersRoot, flags.class, flags.student, slug);
+  const code = await readStudentCode(chaptersRoot, flags.class, flags.student, slug, parts?.[0] ?? name);
   const isWanted = (id: string) =>
     isRun ? id === name : (parts?.some((part) => id.startsWith(`${part}/`)) ?? true);
   const failures = code.failures.filter(({ isPractice }) => !(flags.graded && isPractice));

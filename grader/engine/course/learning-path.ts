@@ -14,8 +14,8 @@ export interface PathDefinition {
   readonly readings?: readonly string[] | undefined;
   /** The core of each chapter that has one, in numerical order. It comes from the text, and never from the file. */
   readonly cores?: readonly ChapterCore[];
-  /** The class's deadlines, by chapter number. Extensions are confidential, so they are left out. */
-  readonly deadlines?: { readonly [chapter: string]: ChapterDeadline } | undefined;
+  /** The class's deadlines, in order. Extensions are confidential, so they are left out. */
+  readonly deadlines?: readonly ClassDeadline[] | undefined;
   /** The cost of late work, in sentences for the student. */
   readonly latePolicy?: string | undefined;
 }
@@ -37,12 +37,27 @@ export interface PathReading {
 
 type PathStop = PathReading | { readonly part: string };
 
-/** The time at which a class's chapter is due. */
-export interface ChapterDeadline {
+/** A time at which some of a class's work is due. */
+export interface ClassDeadline {
+  /** The IDs of the parts, which may come from several chapters. */
+  readonly parts: readonly string[];
   /** The time in ISO 8601. */
   readonly due: string;
   /** The time as the class's clock shows it, such as "Feb 1, 2027, 23:59 UTC+01:00". */
   readonly text: string;
+}
+
+/** Returns the deadlines that a chapter has, each with only that chapter's parts. `chapter` is a number or a slug. */
+export function listChapterDeadlines(
+  definition: PathDefinition | undefined,
+  chapter: string,
+): ClassDeadline[] {
+  return (definition?.deadlines ?? [])
+    .map((deadline) => ({
+      ...deadline,
+      parts: deadline.parts.filter((part) => getChapterNumber(part) === getChapterNumber(chapter)),
+    }))
+    .filter(({ parts }) => parts.length > 0);
 }
 
 /** The paths that a learner can choose. An assignment leaves no choice. */
@@ -294,12 +309,12 @@ export function findLatestPart(
   return (latest ?? (isOneChapter ? started.at(-1) : undefined))?.part;
 }
 
-/** Formats some parts of a chapter, with a range for those that are consecutive, as in "13.1–13.5, 13.9". */
-export function formatPartRange(parts: readonly Pick<PathPart, "part">[]): string {
+/** Formats some parts or their IDs, with a range for those that are consecutive, as in "13.1–13.5, 13.9". */
+export function formatPartRange(parts: readonly (string | Pick<PathPart, "part">)[]): string {
   const runs: string[][] = [];
-  for (const { part } of parts) {
+  for (const part of parts.map((entry) => (typeof entry === "string" ? entry : entry.part))) {
     const run = runs.at(-1);
-    if (run && Number(run.at(-1)?.slice(3)) + 1 === Number(part.slice(3))) run.push(part);
+    if (run?.at(-1) === `${getChapterNumber(part)}.${Number(part.slice(3)) - 1}`) run.push(part);
     else runs.push([part]);
   }
   return runs.map((run) => [...new Set([run[0], run.at(-1)])].join("–")).join(", ");

@@ -1,0 +1,54 @@
+/*
+ * The columns of the gradebook. Each entry of `chapters` in class.json is one, and has one deadline. A chapter that spans
+ * several weeks has an entry for each, such as "12a" and "12b", which we call installments. They share the chapter's
+ * submissions and results, and are otherwise marked like separate chapters. A column is named by a slug with its key,
+ * such as "11-paxos" or "12a-raft".
+ */
+import { joinWords } from "#lib/text";
+import { UsageError } from "#support/usage-error.ts";
+import type { AssignedWork } from "./policy.ts";
+
+/** Returns a column's key in class.json, such as "11" or "12a". */
+export const getColumnKey = (column: string) => column.split("-")[0] as string;
+
+/** Returns whether a column, or a key, is an installment of a chapter. */
+export const isInstallment = (column: string) => /^\d\d[a-z](-|$)/.test(column);
+
+/** Returns the slug of a column's chapter, such as "12-raft" for "12a-raft". */
+export const getChapterSlug = (column: string) => column.replace(/(?<=^\d\d)[a-z]/, "");
+
+/** Lists the keys of a chapter's entries in order. `chapter` is anything that starts with its number, such as a part. */
+export function listColumnKeys({ chapters }: AssignedWork, chapter: string): string[] {
+  return Object.keys(chapters)
+    .filter((key) => key.startsWith(chapter.slice(0, 2)))
+    .sort();
+}
+
+/** Lists the columns of the chapters with these slugs. */
+export function listChapterColumns(policy: AssignedWork, slugs: readonly string[]): string[] {
+  return slugs.flatMap((slug) => listColumnKeys(policy, slug).map((key) => key + slug.slice(2)));
+}
+
+/**
+ * Returns the columns that `--chapters` names, in order. A chapter stands for all of its installments.
+ *
+ * @param selectChapters Returns the slugs of the chapters that any other name stands for.
+ * @throws UsageError if class.json has no such entry.
+ */
+export function selectColumns(
+  policy: AssignedWork,
+  list: string,
+  selectChapters: (name: string) => string[],
+): string[] {
+  const columns = list.split(",").flatMap((typed) => {
+    const name = typed.trim().replace(/^\d[a-z]$/, "0$&");
+    const slugs = selectChapters(getChapterSlug(name));
+    const all = listChapterColumns(policy, slugs);
+    if (all.length === 0)
+      throw new UsageError(`--chapters: ${slugs[0]} isn't in class.json. Add it there first.`);
+    const named = all.filter((column) => !isInstallment(name) || getColumnKey(column) === getColumnKey(name));
+    if (named.length > 0) return named;
+    throw new UsageError(`--chapters: class.json has ${joinWords(all.map(getColumnKey))}, but not ${name}.`);
+  });
+  return [...new Set(columns)].sort();
+}

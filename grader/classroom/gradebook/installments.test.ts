@@ -1,0 +1,222 @@
+/* Marks two weeks of Raft from stored results. grading/weeks.slow.test.ts covers the way there from uploads and commits. */
+
+import { readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { beforeEach, expect, test } from "vitest";
+import { projectRoot } from "#engine/course/paths.ts";
+import { createTestFolder } from "#support/test-folder.ts";
+import { writeFiles } from "../intake/test-exports.ts";
+import type { MoodleParticipant } from "../intake/times.ts";
+import type { SubmissionPlatform } from "../intake/types.ts";
+import { createInterviewRequest } from "../interviews/prepare-interview.ts";
+import { samplePart, sampleSecret } from "../reports/sample-gradebook.ts";
+import { writeReports } from "../reports/write-reports.ts";
+import { assertPointsPossible, listWarnings, readGradebook, storeIntake } from "./build-gradebook.ts";
+import { readClassFolder } from "./class-folder.ts";
+import { getChapterSlug } from "./columns.ts";
+import { findSubmission } from "./find-submission.ts";
+import { GradebookStore } from "./store.ts";
+
+const path = createTestFolder();
+/** Week 5 ends on day 0, and week 6 on day 7. */
+const day = (number: number) => new Date(Date.parse("2027-02-14T23:59:00Z") + number * 86_400_000);
+const at = (number: number) => day(number).toISOString().replace(".000", "");
+const chapters = {
+  11: { due: at(0), parts: ["11.1"], points: 10 },
+  "12a": { due: at(0), parts: ["12.1"], points: 10 },
+  "12b": { due: at(7), parts: ["12.3"], points: 10, solutions: at(7) },
+};
+const late = { percentPerDay: 10, maxDays: 5 };
+const [paxos, week5, week6] = ["11-paxos", "12a-raft", "12b-raft"] as const;
+
+function configure(changes: object = {}, roster = "login,name\nada,Ada") {
+  const policy = JSON.stringify({ partNumbering: 2, chapters, late, ...changes });
+  writeFiles(path, { "class.json": policy, "roster.csv": roster, "secret.txt": sampleSecret });
+  return readClassFolder(path, projectRoot);
+}
+
+beforeEach(() => {
+  rmSync(path, { recursive: true, force: true });
+  storeIntake(configure(), [week5, week6], { candidates: [], rejections: [], rows: [] });
+});
+
+/** Collects work for a column. It earns `points` of 10 in 12.1 and 12.3, or in 11.1, and hasn't started the other parts. */
+function handIn(
+  column: string,
+  days: number | undefined,
+  points: readonly number[],
+  platform: SubmissionPlatform = "folder",
+  submitter = "ada",
+) {
+  const chapter = getChapterSlug(column);
+  const submittedAt = days === undefined ? undefined : at(days);
+  const candidate = {
+    submitter,
+    chapter,
+    submittedAt,
+    files: { "a.ts": `${points}` },
+    origin: { platform, entries: ["work.zip"] },
+  };
+  storeIntake(
+    readClassFolder(path, projectRoot),
+    [column],
+    { candidates: [candidate], rejections: [], rows: [] },
+    day(days ?? 0),
+  );
+  const inputs = { grader: "", suite: "", seedKey: "", runs: 1 };
+  const parts = (column === paxos ? ["11.1"] : ["12.1", "12.3"]).map((part, i) => {
+    const report = {
+      ...samplePart(part, [""]),
+      points: points[i] ?? 0,
+      ...(i >= points.length && { status: "not-started" as const }),
+    };
+    return { report, inputs, usedExports: [], codeHash: "" };
+  });
+  const store = new GradebookStore(path);
+  for (const stored of store.listSubmissions(chapter, submitter))
+    if (!store.readResult(stored)) store.writeResult(stored, { filesHash: "", parts });
+}
+
+const read = (changes: object = {}, today = 30, roster?: string) =>
+  readGradebook(configure(changes, roster), day(today));
+
+/** Returns each mark, or its status if no submission counts. */
+async function listMarks(...args: Parameters<typeof read>) {
+  const { rows } = await read(...args);
+  return rows.flatMap(({ marks }) =>
+    marks.map(({ points, status }) => (status === "graded" ? points : status)),
+  );
+}
+
+test.each<[string, Parameters<typeof handIn>[], (number | string)[]]>([
+  [
+    "breaks 12.1 while writing 12.3",
+    [
+      [week5, 0, [10]],
+      [week6, 7, [2, 10]],
+    ],
+    [10, 10],
+  ],
+  ["hands in week 5 three days late, together with week 6", [[week6, 3, [10, 10]]], [7, 10]],
+  ["hands in only week 6, on its last day", [[week6, 7, [10, 10]]], [0, 10]],
+  ["hands in only week 5", [[week5, 0, [10]]], [10, "missing"]],
+  ["does both weeks in week 5", [[week5, 0, [10, 10]]], [10, 10]],
+  ["does both weeks in week 5, at an unknown time", [[week5, undefined, [10, 10]]], [10, 10]],
+  [
+    "repairs 12.1 two days into week 6",
+    [
+      [week5, 0, [4]],
+      [week6, 2, [10, 3]],
+      [week6, 8, [10, 10]],
+    ],
+    [8, 9],
+  ],
+  [
+    "hands in the same file twice, at unknown times",
+    [
+      [week6, undefined, [10, 10]],
+      [week5, undefined, [10, 10]],
+    ],
+    [10, 10],
+  ],
+  ["commits nothing for week 6", [[week6, 0, [10], "git"]], [10, "missing"]],
+])("the marks of a student who %s", async (_, submissions, expected) => {
+  for (const submission of submissions) handIn(...submission);
+  expect(await listMarks()).toEqual(expected);
+});
+
+test("work that is only known to have met week 6's deadline counts for week 5 once it has a time", async () => {
+  handIn(week6, undefined, [10, 10]);
+  expect(await listMarks()).toEqual(["missing", 10]);
+  expect(listWarnings(await read())).toEqual([
+    expect.stringMatching(/^Chapter 12a: the work of ada .* --times/),
+  ]);
+  handIn(week6, 1, [10, 10]);
+  expect([await listMarks(), listWarnings(await read())]).toEqual([[9, 10], []]);
+});
+
+test("week 5's work doesn't give a 0 to a week 6 that is extended or rejected", async () => {
+  handIn(week5, 0, [10]);
+  expect(await listMarks({ extensions: [{ for: "ada", chapter: "12b", days: 3 }] }, 8)).toEqual([
+    10,
+    "pending",
+  ]);
+  const rejections = [{ submitter: "ada", chapter: "12-raft", reason: "It is damaged." }];
+  storeIntake(configure(), [week6], { candidates: [], rejections, rows: [] });
+  expect(await listMarks()).toEqual([10, "ungraded"]);
+});
+
+test("an extension, an override, an excusal and an attempt each concern one installment", async () => {
+  handIn(week5, 1, [10]);
+  handIn(week6, 8, [10, 10]);
+  expect(await listMarks({ maxAttempts: 1 })).toEqual([9, 9]);
+  expect(await listMarks({ extensions: [{ for: "ada", chapter: "12a", days: 1 }] })).toEqual([10, 9]);
+  expect(
+    await listMarks({ overrides: [{ for: "ada", chapter: "12b", adjust: -4, reason: "Copied." }] }),
+  ).toEqual([9, 5]);
+  expect(await listMarks({ excused: [{ for: "ada", from: "12a" }] })).toEqual([undefined, 9]);
+  const moodle = [{ login: "ada", email: "", group: "", extension: at(8) } as MoodleParticipant];
+  new GradebookStore(path).writePlatformFacts(week6, { moodle, canvas: [], chapterCount: 1 });
+  expect(await listMarks()).toEqual([9, 10]);
+});
+
+test("one free late day covers a whole week's upload, and each member of a team has the installments' marks", async () => {
+  const roster = "login,name,team\nada,Ada,red\nbob,Bob,red";
+  configure({}, roster);
+  handIn(paxos, 1, [10], "folder", "red");
+  handIn(week5, 1, [10], "folder", "red");
+  handIn(week6, 8, [10, 10], "folder", "red");
+  expect(await listMarks({ late: { ...late, graceDays: 1 } }, 30, roster)).toEqual([10, 10, 9, 10, 10, 9]);
+});
+
+test("the solution waits until every installment has closed", async () => {
+  const listReleased = async (...args: Parameters<typeof read>) =>
+    (await read(...args)).chapters.map(({ isSolutionReleased }) => isSolutionReleased);
+  expect(await listReleased({}, 13)).toEqual([false, true]);
+  expect(await listReleased({ extensions: [{ for: "ada", chapter: "12a", days: 10 }] }, 13)).toEqual([
+    false,
+    false,
+  ]);
+});
+
+test("feedback, exports, the total, replays and interviews use the work that counts for each installment", async () => {
+  handIn(week5, 0, [10]);
+  handIn(week6, 7, [2, 6]);
+  const weighted = { "12a": { ...chapters["12a"], weight: 30 }, "12b": { ...chapters["12b"], weight: 10 } };
+  const gradebook = await read({ chapters: weighted }, 8);
+  writeReports(gradebook);
+  const readReport = (file: string) => readFileSync(join(path, "reports", file), "utf8");
+  expect(readReport(`${week5}/feedback/ada/12a-feedback.html`)).toMatch(/^(?!.*12\.3 Add).*12\.1 Add/s);
+  expect(readReport(`${week6}/feedback/ada/12b-feedback.html`)).toMatch(/^(?!.*12\.1 Add).*12\.3 Add/s);
+  expect(readReport(`canvas/${week6}.csv`)).toMatch(/,12b .*ada,,6\s/s);
+  expect(readReport("canvas/total.csv")).toContain("ada,,90");
+  const findCode = async (name: string) =>
+    (await findSubmission(projectRoot, path, "ada", "12-raft", name)).files["a.ts"];
+  expect([await findCode("12.1/test2"), await findCode("12.3"), await findCode("12")]).toEqual([
+    "10",
+    "2,6",
+    "2,6",
+  ]);
+  const requests = gradebook.chapters.map((chapter, i) =>
+    createInterviewRequest(gradebook.folder, chapter, gradebook.rows[0]!.marks[i]!.submission!),
+  );
+  expect(requests.map(({ chapter, parts }) => `${chapter} ${parts.map(({ part }) => part)}`)).toEqual([
+    "12-raft 12.1",
+    "12-raft 12.1,12.3",
+  ]);
+});
+
+test("the parts that the term project runs on may be due in any installment", async () => {
+  const check = (parts: string[]) =>
+    assertPointsPossible(
+      configure({
+        chapters: {
+          "14a": { due: at(0), parts: ["14.1", "14.2", "14.3"] },
+          "14b": { due: at(7), parts },
+          19: {},
+        },
+      }),
+    );
+  await check(["14.4", "14.5", "14.6", "14.7"]);
+  await expect(check(["14.5", "14.6", "14.7"])).rejects.toThrow("runs on the student's own 14.4");
+});
