@@ -1,9 +1,13 @@
 /* What `class grade` and `class merge` print. */
 
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { listWarnings, updateGradebook } from "#classroom/gradebook/build-gradebook.ts";
-import type { ClassFolder } from "#classroom/gradebook/class-folder.ts";
+import { type ClassFolder, classFiles } from "#classroom/gradebook/class-folder.ts";
 import {
   formatChange,
+  formatGains,
   formatMarksTable,
   listAwaitedMarks,
   listProblems,
@@ -15,6 +19,7 @@ import { writeReports } from "#classroom/reports/write-reports.ts";
 import { formatCommand } from "#engine/course/format-command.ts";
 import { pluralize } from "#lib/text";
 import { displayPath } from "#support/files.ts";
+import { onTerminationSignal } from "#support/on-signal.ts";
 import { toTerminalText } from "#support/terminal-text.ts";
 
 /** Prints one line, parts of which can come from a submission. */
@@ -79,6 +84,36 @@ export async function publishMarks(
   return problems.length === 0 ? 0 : 2;
 }
 
+/**
+ * Prints how `grade` would change the marks, and returns the exit status. It works on a temporary copy of the store, so
+ * that a preview takes exactly the steps of a real run.
+ */
+export async function previewMarks(
+  folder: ClassFolder,
+  chapters: readonly string[],
+  grade: (copy: ClassFolder) => Promise<void>,
+): Promise<number> {
+  const copy = { ...folder, path: mkdtempSync(join(tmpdir(), "workbook-preview-")) };
+  // This also runs if the command is interrupted.
+  process.once("exit", () => rmSync(copy.path, { recursive: true, force: true }));
+  const release = onTerminationSignal(() => {});
+  cpSync(join(folder.path, classFiles.store), join(copy.path, classFiles.store), {
+    recursive: true,
+    // The traces are most of the store, and affect no mark.
+    filter: (path) => !path.endsWith(".gz"),
+  });
+  await grade(copy).finally(release);
+  const { gradebook, changes } = await updateGradebook(copy);
+  const problems = listProblems(gradebook, chapters);
+  console.log(
+    changes.length === 0 ? "No mark would change." : `${pluralize(changes.length, "mark")} would change:`,
+  );
+  formatGains(changes).forEach(printLine);
+  printSection("Not graded:", problems);
+  console.log("\nNothing was stored. To go ahead, run the command without --dry-run.");
+  return problems.length === 0 ? 0 : 2;
+}
+
 async function printOutdatedResults(folder: ClassFolder): Promise<void> {
   const outdated = await describeOutdatedResults(folder);
   if (outdated.length === 0) return;
@@ -86,7 +121,7 @@ async function printOutdatedResults(folder: ClassFolder): Promise<void> {
   printSection("Stored results were kept, and not regraded:", [
     ...outdated,
     "New submissions get the current grader and runs, so equal code may have different marks until you regrade.",
-    "A regrade can raise or lower marks, and lists every change. Add --chapters to limit it:",
+    "A regrade can raise or lower marks. Add --dry-run to preview it, or --chapters to limit it:",
     `  ${regrade}`,
   ]);
 }

@@ -245,6 +245,44 @@ test.each([
   expect(gradebook.rows.map(({ points }) => points)).toEqual(expected);
 });
 
+test.each<[object[], number[]]>([
+  [[{ for: ["ada", "cy"], points: 15 }], [15, 10, 15]],
+  [[{ for: ["red", "ada"], adjust: 2 }], [12, 12, 0]],
+  [[{ section: "lab 1", adjust: 2 }], [10, 12, 2]],
+  [
+    [
+      { for: "ada", adjust: -5 },
+      { for: ["ada", "bob"], adjust: 1 },
+      { for: "*", adjust: 2 },
+    ],
+    [8, 13, 2],
+  ],
+  [
+    [
+      { for: "ada", points: 3 },
+      { for: "bob", adjust: -1 },
+      { for: "*", points: 20 },
+    ],
+    [3, 19, 20],
+  ],
+])("the overrides %j turn 10, 10 and 0 into %j", async (entries, expected) => {
+  submit("red", first, 5, 0);
+  const overrides = entries.map((entry) => ({ ...entry, chapter: "01", reason: "A test was wrong." }));
+  const roster = "login,name,team,section\nada,Ada,red,\nbob,Bob,red,Lab 1\ncy,Cy,,Lab 1";
+  const { gradebook } = await update({ overrides }, "login", roster);
+  expect(gradebook.rows.map(({ points }) => points)).toEqual(expected);
+});
+
+test("an override or an extension for everyone leaves an excusal alone", async () => {
+  submit("ada", first, 5, 1);
+  const { gradebook } = await update({
+    overrides: [createOverride("*", { adjust: 2 })],
+    extensions: [{ for: "*", days: 1 }],
+    excused: [{ for: "bob", from: "01" }],
+  });
+  expect(gradebook.rows.map(({ marks }) => marks[0]?.points)).toEqual([12, undefined, 2]);
+});
+
 test("a relative override doesn't give rejected work a mark", async () => {
   submit("bob", first, 5, 0);
   new GradebookStore(path).writeReceipt(first, "ada", { due, rejections: ["It is a link."] });
@@ -353,6 +391,21 @@ test.each([
   [{ overrides: [createOverride("ada", { points: 1, adjust: 1 })] }, "login", "but not both"],
   [{ overrides: [createOverride("ada", { points: -5 })] }, "login", 'write "adjust": -5'],
   [{ chapters: { "01": { weight: 2 }, "05": {} } }, "login", 'has no "weight" for 05'],
+  [
+    { overrides: [{ chapter: "01", points: 1, reason: "Why not." }] },
+    "login",
+    'needs a field "for" or "section"',
+  ],
+  [
+    {
+      overrides: [
+        createOverride("ada", { points: 1 }),
+        createOverride("", { for: ["bob", "ada"], points: 2 }),
+      ],
+    },
+    "login",
+    "second one for ada",
+  ],
   [{ chapters: { midterm: {} } }, "login", 'under "components"'],
   [{ excused: [{ for: "eve", from: "01" }] }, "login", 'excused[0].for is "eve"'],
   [{ excused: [{ for: "ada", from: "written" }] }, "login", 'excused[0].from is "written"'],

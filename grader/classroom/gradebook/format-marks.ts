@@ -3,6 +3,7 @@ import type { MarkChange } from "./build-gradebook.ts";
 import { getColumnKey } from "./columns.ts";
 import { flagSupervisedWork, formatCourseTotal } from "./course-total.ts";
 import type { ChapterMark, Gradebook, GradebookRow, MarkRevision } from "./gradebook.ts";
+import { roundPoints } from "./marks.ts";
 
 /** Formats the final marks for the terminal, with a row per student. Only the chapters in `noted` get notes. */
 export function formatMarksTable({ chapters, rows }: Gradebook, noted: readonly string[]): string[] {
@@ -84,6 +85,23 @@ export function formatChange({ student, mark: { chapter, history } }: MarkChange
   const format = ({ status, points }: MarkRevision) =>
     status === "missing" && points === 0 ? status : (points ?? status);
   return `${student.login}, chapter ${getColumnKey(chapter)}: ${format(before)} → ${format(after)} (${after.reasons.join("; ")})`;
+}
+
+/** Formats changes with the points that each gains or loses, the greatest loss first. */
+export function formatGains(changes: readonly MarkChange[]): string[] {
+  const rows = changes.map((change) => {
+    const [before, after] = change.mark.history.slice(-2).map(({ points }) => points);
+    return {
+      change,
+      gain: before === undefined || after === undefined ? undefined : roundPoints(after - before),
+    };
+  });
+  return rows
+    .sort((a, b) => (a.gain ?? 0) - (b.gain ?? 0))
+    .map(
+      ({ change, gain }) =>
+        `${`${gain && gain > 0 ? "+" : ""}${gain ?? ""}`.padStart(7)}  ${formatChange(change)}`,
+    );
 }
 
 /** Lists the submissions that couldn't be read or graded, by default in all chapters. An override or an excusal resolves them. */

@@ -165,7 +165,12 @@ function computeMark(
   const problems = [...rejections, ...work.flatMap(listGradingProblems)];
   const status = submission ? "graded" : getStatusWithoutSubmission(problems, isOverdue);
   const isExcused = isExcusedFrom(policy, student, getColumnKey(slug));
-  const overrides = findOverrides(policy, isExcused ? [] : [submitter.name, student.login], slug);
+  const overrides = findOverrides(
+    isExcused ? { ...policy, overrides: [] } : policy,
+    submitter,
+    student,
+    slug,
+  );
   const { override, adjustments } = overrides;
   const points = computeFinalPoints({ status, submission, ...overrides }, chapter);
   // A checkout whose only work is in an ignored file yields no submission, so only the intake table knows about it.

@@ -76,13 +76,21 @@ export function isExcusedFrom({ excused = [] }: GradingPolicy, { login }: Studen
   );
 }
 
+/** The value of `for` that names the whole class. No login or team can have this name. */
+export const everyone = "*";
+
+/** The fields by which an extension or an override names students. */
+export interface Recipients {
+  /** Logins, teams or {@link everyone}. */
+  readonly for?: string | readonly string[];
+  readonly section?: string;
+}
+
 /**
  * An entry of `extensions`. It has either `due` or `days`. In class.json it also has `for`, `section` or both. A rule
  * from a platform may have neither, in which case it only keeps the chapter open.
  */
-export interface ExtensionRule {
-  readonly for?: string | readonly string[];
-  readonly section?: string;
+export interface ExtensionRule extends Recipients {
   /** Keys of `chapters`, such as "05". The default is every chapter that has a deadline. */
   readonly chapter?: string | readonly string[];
   readonly due?: string;
@@ -98,8 +106,7 @@ export interface DeadlineExtension {
 }
 
 /** A mark that the instructor set by hand. */
-export interface MarkOverride {
-  readonly for: string;
+export interface MarkOverride extends Recipients {
   /** A key of `chapters`, such as "05". */
   readonly chapter: string;
   readonly points: number;
@@ -158,7 +165,7 @@ export function findExtension(
 ): DeadlineExtension | undefined {
   const rules = (policy.extensions ?? []).filter(
     ({ for: names, section }) =>
-      listNames(names).some((name) => answersTo(submitter, name)) ||
+      listNames(names).some((name) => name === everyone || answersTo(submitter, name)) ||
       (section !== undefined && submitter.members.some((student) => isInSection(student, section))),
   );
   return findLongest(policy, rules, chapter);
@@ -174,18 +181,30 @@ export function getDeadline(
 }
 
 /**
- * Returns the override that sets a mark, if any, and the relative ones that apply after it.
+ * Returns the override that sets a mark, if any, and the relative ones that apply after it. They apply from the general
+ * to the particular: those for everyone, for the student's sections, for their team, and for the student.
  *
- * @param names The team and then the student, which is the order in which their overrides apply.
+ * @param student This is undefined for the mark that a team's members share.
  */
 export function findOverrides(
   { overrides = [] }: GradingPolicy,
-  names: readonly string[],
+  submitter: Submitter,
+  student: Student | undefined,
   chapter: string,
 ): { override: MarkOverride | undefined; adjustments: MarkAdjustment[] } {
-  const entries = [...new Set(names)].flatMap((name) =>
-    overrides.filter((entry) => entry.chapter === getColumnKey(chapter) && isSameName(entry.for, name)),
-  );
+  const getRank = ({ for: names, section }: Recipients) => {
+    const isNamed = (name: string) => listNames(names).some((other) => isSameName(other, name));
+    const members = student ? [student] : submitter.members;
+    return [
+      isNamed(everyone),
+      section !== undefined && members.every((member) => isInSection(member, section)),
+      isNamed(submitter.name),
+      student !== undefined && isNamed(student.login),
+    ].lastIndexOf(true);
+  };
+  const entries = overrides
+    .filter((entry) => entry.chapter === getColumnKey(chapter) && getRank(entry) >= 0)
+    .sort((a, b) => getRank(a) - getRank(b));
   const override = entries.findLast((entry) => "points" in entry);
   const later = override ? entries.slice(entries.indexOf(override)) : entries;
   return { override, adjustments: later.filter((entry) => "adjust" in entry) };

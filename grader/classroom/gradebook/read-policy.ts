@@ -7,6 +7,7 @@ import { isTimeZone, resolveTime } from "./class-time.ts";
 import { getChapterSlug, isInstallment, listColumnKeys } from "./columns.ts";
 import {
   type ExtensionRule,
+  everyone,
   type GradingPolicy,
   listNames,
   listScoreColumns,
@@ -220,7 +221,8 @@ function* checkExcusals(policy: GradingPolicy, { students, dropped }: Roster): G
           `is "${name}", which isn't a login in roster.csv. For a team, list its members`,
         ];
       const override = policy.overrides?.find(
-        (other) => isSameName(other.for, name) && works.includes(other.chapter),
+        (other) =>
+          typeof other.for === "string" && isSameName(other.for, name) && works.includes(other.chapter),
       );
       if (override)
         yield [where, `contradicts the override for ${name} in chapter ${override.chapter}. Keep only one`];
@@ -230,22 +232,23 @@ function* checkExcusals(policy: GradingPolicy, { students, dropped }: Roster): G
 
 function* checkExceptions(policy: GradingPolicy, { students, dropped }: Roster): Generator<Problem> {
   // An entry stays valid when its student drops the class.
-  const everyone = { students: [...students, ...dropped], dropped: [] };
+  const roster = { students: [...students, ...dropped], dropped: [] };
   for (const list of ["extensions", "overrides"] as const) {
     const seen = new Set<string>();
     for (const [index, entry] of (policy[list] ?? []).entries()) {
       const where = `${list}[${index}]`;
-      for (const chapter of listNames(entry.chapter))
+      // An adjustment for several students adds to whatever else each of them has.
+      const isShared = "adjust" in entry && (listNames(entry.for).length > 1 || entry.for === everyone);
+      for (const chapter of isShared ? [] : listNames(entry.chapter))
         for (const name of listNames(entry.for)) {
           const key = `${chapter} ${normalizeName(name)}`;
           if (seen.has(key))
             yield [where, `is the second one for ${name} in chapter ${chapter}. Keep only one`];
           seen.add(key);
         }
-      const isExtension = list === "extensions";
       const problems = [
-        ...checkNames(entry, policy, everyone, isExtension),
-        ...(isExtension ? checkExtension(entry, policy) : checkOverride(entry)),
+        ...checkNames(entry, policy, roster),
+        ...(list === "extensions" ? checkExtension(entry, policy) : checkOverride(entry)),
       ];
       for (const [field, problem] of problems) yield [where + field, problem];
     }
@@ -253,12 +256,8 @@ function* checkExceptions(policy: GradingPolicy, { students, dropped }: Roster):
 }
 
 /** Checks that the chapters, students, teams and section of an extension or an override exist. */
-function* checkNames(
-  entry: ExtensionRule,
-  { chapters }: GradingPolicy,
-  roster: Roster,
-  allowsSection: boolean,
-): Generator<Problem> {
+function* checkNames(entry: ExtensionRule, { chapters }: GradingPolicy, roster: Roster): Generator<Problem> {
+  if (entry.for === undefined && entry.section === undefined) yield ["", 'needs a field "for" or "section"'];
   const listed = Object.keys(chapters).sort();
   const numbers = listNames(entry.chapter ?? listed);
   const unknown = numbers.find((number) => !listed.includes(number));
@@ -268,14 +267,14 @@ function* checkNames(
       `is "${unknown}", which isn't one of the class's chapters: ${listed.join(", ")}`,
     ];
   for (const name of listNames(entry.for)) {
-    if (numbers.some((number) => findSubmitter(roster, name, number))) continue;
+    if (name === everyone || numbers.some((number) => findSubmitter(roster, name, number))) continue;
     const { login } = roster.students.find((student) => isSameName(student.name, name)) ?? {};
-    const isSection = allowsSection && roster.students.some((student) => isInSection(student, name));
+    const isSection = roster.students.some((student) => isInSection(student, name));
     const advice = login
       ? `Use the login "${login}"`
       : isSection
         ? `For a section, write "section": "${name}"`
-        : "Check the spelling in roster.csv";
+        : `Check the spelling in roster.csv, or write "${everyone}" for the whole class`;
     yield [
       ".for",
       `is "${name}", which is neither a login nor a team in chapter ${numbers.join(", ")}. ${advice}`,
@@ -307,7 +306,6 @@ function* checkOverride({
 }
 
 function* checkExtension(rule: ExtensionRule, { chapters, timeZone }: GradingPolicy): Generator<Problem> {
-  if (rule.for === undefined && rule.section === undefined) yield ["", 'needs a field "for" or "section"'];
   if ((rule.due === undefined) === (rule.days === undefined))
     yield ["", 'needs either "due", which is the new deadline, or a number of "days", but not both'];
   const problem = rule.due === undefined ? undefined : checkTime(rule.due, timeZone);

@@ -1,4 +1,4 @@
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { describeMissingGroup } from "#engine/course/optional-packages.ts";
@@ -81,6 +81,18 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
     extensions: [{ for: "bob", chapter: "91", due: "2024-02-04T12:00:00Z" }],
     overrides: [{ for: "cy", chapter: "92", points: 7.5, reason: "Oral exam." }],
   });
+  const listFiles = () =>
+    readdirSync(join(term.path, "class"), { recursive: true, encoding: "utf8" }).map(
+      (name) => `${name} ${statSync(join(term.path, "class", name)).mtimeMs}`,
+    );
+  const before = listFiles();
+  expect(await gradeClass("--regrade --dry-run")).toContain(`
+3 marks would change:
+     +4  bob, chapter 91: 16 → 20 (extension until 2024-02-04T12:00:00Z)
+  +6.66  ada, chapter 91: 23.34 → 30 (suite of 91.1 changed)
+   +7.5  cy, chapter 92: missing → 7.5 (override: Oral exam.)
+`);
+  expect(listFiles()).toEqual(before);
   output = await gradeClass("--regrade");
   expect(output.match(/(?<=^\d\/5 ).*?(?=$| \(about)/gm)?.sort()).toEqual([
     "ada, chapter 91: graded 91.1",

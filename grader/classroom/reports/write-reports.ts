@@ -101,7 +101,10 @@ function writeChapter(
 
 /** Canvas and Moodle show a team's feedback to all of its members, so it must leave out what concerns only one. */
 function toTeamMark(gradebook: Gradebook, chapter: GradebookChapter, mark: ChapterMark): ChapterMark {
-  const shared = { ...mark, ...findOverrides(gradebook.folder.policy, [mark.submitter.name], mark.chapter) };
+  const shared = {
+    ...mark,
+    ...findOverrides(gradebook.folder.policy, mark.submitter, undefined, mark.chapter),
+  };
   const variesByMember = listChapterMarks(gradebook, mark.chapter).some(
     ({ mark: other }) =>
       other.submitter.name === mark.submitter.name &&

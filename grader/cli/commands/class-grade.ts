@@ -45,7 +45,7 @@ import type { SandboxCommand } from "#engine/runner/worker/sandbox-client/sandbo
 import { joinWords, pluralize } from "#lib/text";
 import { UsageError } from "#support/usage-error.ts";
 import { type ParsedArguments, parseArguments, parseInteger } from "../args.ts";
-import { createProgressPrinter, printLine, publishMarks } from "../class-output.ts";
+import { createProgressPrinter, previewMarks, printLine, publishMarks } from "../class-output.ts";
 
 const flags = {
   class: classFlag,
@@ -53,7 +53,10 @@ const flags = {
     placeholder: "11,12a",
     description: "the chapters in the export; without an export, the chapters to update (default: all)",
   },
-  "dry-run": { description: "print the intake table, and change nothing" },
+  "dry-run": {
+    description:
+      "store nothing, and print the intake table or, without an export, the marks that would change",
+  },
   times: {
     placeholder: "FILE",
     description: "the submission times: a CSV file, Moodle's grading worksheet, or JSON from Canvas's API",
@@ -93,6 +96,7 @@ export async function command(args: string[]): Promise<number> {
     Object.keys(values).every((name) => /^(queue|jobs)$/.test(name))
   )
     return await runAsWorker(queue, jobs);
+  assertCanPreview(exports, values);
   const stored = readClassFolder(values.class, chaptersRoot);
   const chapters = chooseChapters(stored, exports, values);
   const folder = addPlatformFacts(stored, exports, chapters, values);
@@ -104,29 +108,38 @@ export async function command(args: string[]): Promise<number> {
   if (!values["dry-run"]) await lockClassFolder(folder.path);
   if (!values.reassign) assertTeamsUnchanged(folder);
   if (exports.length > 0) await collectSubmissions(folder, exports, chapters, values);
-  if (values["dry-run"]) return 0;
-  recordTerm(folder);
   let failures = 0;
   const printProgress = createProgressPrinter();
-  await gradeSubmissions(folder, queue, {
-    ...{
-      chapters: slugs,
-      jobs,
-      includes,
-      isRegrade: values.regrade ?? false,
-      isFresh: values.fresh ?? false,
-    },
-    onProgress(progress) {
-      if (progress.problem !== undefined && progress.gradedParts.length === 0) failures++;
-      printProgress(progress);
-    },
-  });
+  const grade = (target: ClassFolder) =>
+    gradeSubmissions(target, queue, {
+      ...{
+        chapters: slugs,
+        jobs,
+        includes,
+        isRegrade: values.regrade ?? false,
+        isFresh: values.fresh ?? false,
+      },
+      onProgress(progress) {
+        if (progress.problem !== undefined && progress.gradedParts.length === 0) failures++;
+        printProgress(progress);
+      },
+    });
+  if (values["dry-run"]) return exports.length > 0 ? 0 : await previewMarks(folder, chapters, grade);
+  recordTerm(folder);
+  await grade(folder);
   if (values.shard === undefined)
     return await publishMarks(folder, chapters, values.only === undefined ? undefined : includes);
   console.log(
     `Shard ${values.shard} is done, with ${pluralize(failures, "failure")}. Pass this class folder to \`npm run class merge\`.`,
   );
   return failures === 0 ? 0 : 2;
+}
+
+function assertCanPreview(exports: readonly string[], values: Flags): void {
+  if (values["dry-run"] && values.regrade && exports.length > 0)
+    throw new UsageError(
+      "With an export, --dry-run prints only the intake table. To preview a regrade, leave the export out.",
+    );
 }
 
 /** Returns the columns to collect or regrade. */
@@ -148,9 +161,7 @@ function chooseChapters(
     assertOneInstallmentEach(named ?? listed);
     return named ?? listed;
   }
-  const needless = (["dry-run", "times", "time-zone", "on-time"] as const).find(
-    (name) => values[name] !== undefined,
-  );
+  const needless = (["times", "time-zone", "on-time"] as const).find((name) => values[name] !== undefined);
   if (needless) throw new UsageError(`--${needless} applies to the intake of an export, but none was given.`);
   const store = new GradebookStore(path);
   const collected = listed.filter((slug) => store.hasChapter(slug));
