@@ -5,6 +5,7 @@ import { listChapters, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { sum } from "#engine/runner/score.ts";
 import { createTestFolder } from "#support/test-folder.ts";
+import { renderReadme } from "../handout/readme.ts";
 import { selectWork } from "../handout/select-work.ts";
 import { describeChapter } from "./build-gradebook.ts";
 import { initClassFolder, readClassFolder } from "./class-folder.ts";
@@ -93,6 +94,21 @@ test.each([10, 14])(
     }
   },
 );
+
+test("a handout's README lists every part that counts, and when it is due", async () => {
+  const path = createTestFolder();
+  initClassFolder(path, projectRoot, await planDeadlines(projectRoot, "10", "2027-01-11"), "UTC");
+  const work = await selectWork(projectRoot, { class: path });
+  const readme = await renderReadme(projectRoot, { ...work, suites: "sealed" });
+  const listed = readme
+    .match(/^- In chapter .*/gm)
+    ?.join()
+    .match(/\d\d\.\d+/g);
+  expect(listed).toEqual(work.assignment?.flat());
+  expect(listed).toContain("14.7");
+  expect(readme).toContain("| Feb 14, 2027, 23:59 UTC+00:00 | 11.1–11.2, 12.1–12.2 | `npm run pack 11 12` |");
+  expect(readme).toContain("| Feb 21, 2027, 23:59 UTC+00:00 | 12.3–12.5 | `npm run pack 12` |");
+});
 
 test("the fourteen-week course requires a design challenge", async () => {
   const { chapters } = await planDeadlines(projectRoot, "14", "2027-01-11");

@@ -28,18 +28,8 @@ const gradingNotes = {
  * Renders a handout's README from learners-readme.md. Template lines that start with `<!-- suites -->` are dropped if
  * the handout has no suites.
  */
-export async function renderReadme(
-  root: string,
-  {
-    chapters,
-    suites,
-    assignedParts,
-    assignment = [],
-    readings = [],
-    deadlines = [],
-    latePolicy = "",
-  }: HandoutOptions,
-): Promise<string> {
+export async function renderReadme(root: string, options: HandoutOptions): Promise<string> {
+  const { chapters, suites } = options;
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   const formatRow = async (slug: string) => {
     const { title, summary = "" } = await loadRubric(root, slug);
@@ -50,37 +40,55 @@ export async function renderReadme(
     read(firstText)
       .split("\n")
       .find((line) => line.includes(stillsFolder)) ?? "";
-  const readOnly = readings.filter((number) => !assignment.flat().some((part) => part.startsWith(number)));
-  const exceptions = [
-    ...[...(assignedParts ?? [])].map(
-      ([slug, parts]) => `- In chapter ${slug.slice(0, 2)}, the parts that count are ${parts.join(", ")}.`,
-    ),
-    ...readOnly.map((number) => `- In chapter ${number}, read through the recap. No part counts.`),
-  ].sort();
-  const assigned =
-    exceptions.length > 0
-      ? ["Your instructor has chosen these parts, whatever the text says:", exceptions.join("\n")]
-      : [];
-  const dueRows = deadlines.map(
-    ({ parts, text }) =>
-      `| ${text} | ${formatPartRange(parts)} | \`npm run pack ${[...new Set(parts.map(getChapterNumber))].join(" ")}\` |`,
-  );
-  const dueTable = [
-    "| Due, unless you have an extension | Parts | To pack them |",
-    "| --- | --- | --- |",
-    ...dueRows,
-  ].join("\n");
   const placeholders: { readonly [name: string]: string } = {
     first: chapters[0]!.slice(0, 2),
     firstText,
     opener: opener.replace(stillsFolder, `chapters/${stillsFolder}`),
     chapters: (await Promise.all(chapters.map(formatRow))).join("\n"),
-    deadlines: dueRows.length > 0 ? `${`${dueTable}\n\n${latePolicy}`.trimEnd()}\n\n` : "",
-    graded: [...assigned, gradingNotes[suites].replace("{{slug}}", chapters[0]!)].join("\n\n"),
+    deadlines: formatDeadlines(options),
+    graded: [...listAssignedWork(options), gradingNotes[suites].replace("{{slug}}", chapters[0]!)].join(
+      "\n\n",
+    ),
   };
   const template = read("grader/classroom/handout/learners-readme.md");
   const text = suites === "none" ? template.replace(/^<!-- suites -->.*\n/gm, "") : template;
   return text
     .replace(/^<!-- suites -->/gm, "")
     .replace(/\{\{(\w+)\}\}/g, (_, name: string) => placeholders[name] ?? "");
+}
+
+/** Returns the paragraphs that say what counts in each chapter. There are none if the instructor hasn't chosen any work. */
+function listAssignedWork({ assignment = [], readings = [] }: HandoutOptions): string[] {
+  const graded = assignment.map((parts) => ({ number: getChapterNumber(parts[0] ?? ""), parts }));
+  const lines = [
+    ...graded.map(
+      ({ number, parts }) =>
+        `- In chapter ${number}, ${parts.length > 1 ? "the parts that count are" : "the part that counts is"} ${parts.join(", ")}.`,
+    ),
+    ...readings
+      .filter((chapter) => !graded.some(({ number }) => number === chapter))
+      .map((number) => `- In chapter ${number}, read through the recap. No part counts.`),
+  ].sort();
+  return lines.length > 0
+    ? ["Your instructor has chosen these parts, whatever the text says:", lines.join("\n")]
+    : [];
+}
+
+/** Returns a table with a row for each deadline, followed by the late policy. It is empty if there are no deadlines. */
+function formatDeadlines({ assignment = [], deadlines = [], latePolicy = "" }: HandoutOptions): string {
+  if (deadlines.length === 0) return "";
+  const undated = assignment.flat().filter((part) => !deadlines.some(({ parts }) => parts.includes(part)));
+  const rows = [
+    ...deadlines,
+    ...(undated.length > 0 ? [{ parts: undated, text: "No deadline yet" }] : []),
+  ].map(({ parts, text }) => {
+    const numbers = [...new Set(parts.map(getChapterNumber))];
+    return `| ${text} | ${formatPartRange(parts)} | \`npm run pack ${numbers.join(" ")}\` |`;
+  });
+  const table = [
+    "| Due, unless you have an extension | Parts | To pack them |",
+    "| --- | --- | --- |",
+    ...rows,
+  ];
+  return `${`${table.join("\n")}\n\n${latePolicy}`.trimEnd()}\n\n`;
 }
