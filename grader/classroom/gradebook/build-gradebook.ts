@@ -135,7 +135,11 @@ export async function describeChapter(
 ): Promise<GradebookChapter> {
   const { title, parts: allParts } = await loadRubric(root, getChapterSlug(slug));
   const entry = policy.chapters[getColumnKey(slug)] ?? {};
-  const isLast = listColumnKeys(policy, slug).at(-1) === getColumnKey(slug);
+  const keys = listColumnKeys(policy, slug);
+  const isLast = keys.at(-1) === getColumnKey(slug);
+  const earlierParts = keys
+    .filter((key) => key < getColumnKey(slug))
+    .flatMap((key) => policy.chapters[key]?.parts ?? []);
   const otherParts = allParts
     .filter((part) => !isAssigned(entry, part) && (!isLast || isAssignedInClass(policy, part)))
     .map(({ part }) => part);
@@ -151,6 +155,7 @@ export async function describeChapter(
       maxPoints,
       parts,
       otherParts,
+      earlierParts,
       extraCredit,
       requiredStretch,
       intake,

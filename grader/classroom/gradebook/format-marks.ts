@@ -7,10 +7,11 @@ import { roundPoints } from "./marks.ts";
 
 /** Formats the final marks for the terminal, with a row per student. Only the chapters in `noted` get notes. */
 export function formatMarksTable({ chapters, rows }: Gradebook, noted: readonly string[]): string[] {
+  const hasPrefix = chapters.filter(({ slug }) => noted.includes(slug)).length > 1;
   const describe = ({ marks }: GradebookRow) =>
     marks
       .filter(({ chapter }) => noted.includes(chapter))
-      .map((mark) => [noted.length > 1 ? `${getColumnKey(mark.chapter)}: ` : "", listNotes(mark).join(", ")])
+      .map((mark) => [hasPrefix ? `${getColumnKey(mark.chapter)}: ` : "", listNotes(mark).join(", ")])
       .flatMap(([prefix, notes]) => (notes ? `${prefix}${notes}` : []))
       .join("; ");
   const course = rows[0]?.course;

@@ -35,6 +35,8 @@ export interface GradebookChapter extends ClassClock {
   readonly parts?: readonly string[] | undefined;
   /** The IDs of the parts that belong to the chapter's other installments. The optional parts belong to the last. */
   readonly otherParts?: readonly string[];
+  /** Those of them that were due earlier. */
+  readonly earlierParts?: readonly string[];
   /** The gradebook value of all optional parts together, or undefined if they don't count. */
   readonly extraCredit: number | undefined;
   /** The ID of a stretch part that this class treats as required. */
@@ -182,8 +184,8 @@ export interface MarkedSubmission {
   readonly points: number;
   /** The grader's report. Its points are on the rubric's scale, as under `npm run grade`. */
   readonly report: ChapterReport;
-  /** The reports on the parts of the chapter's other installments, which don't affect these points. */
-  readonly otherReports?: readonly PartReport[];
+  /** The reports on the parts of the chapter's earlier installments, which don't count toward these points. */
+  readonly earlierReports?: readonly PartReport[];
   /** The reports on the parts that also ran with the practice seeds. They never affect the points. */
   readonly practiceReports: readonly PartReport[];
   /** Reads the submitted files from the store, keyed by a name such as "ring.ts". Stubs aren't filled in. */

@@ -9,7 +9,9 @@ import { writeFiles } from "../intake/test-exports.ts";
 import type { MoodleParticipant } from "../intake/times.ts";
 import type { SubmissionPlatform } from "../intake/types.ts";
 import { createInterviewRequest } from "../interviews/prepare-interview.ts";
+import { explainMark } from "../reports/marks.ts";
 import { samplePart, sampleSecret } from "../reports/sample-gradebook.ts";
+import { toStudentView } from "../reports/student-view.ts";
 import { writeReports } from "../reports/write-reports.ts";
 import { assertPointsPossible, listWarnings, readGradebook, storeIntake } from "./build-gradebook.ts";
 import { readClassFolder } from "./class-folder.ts";
@@ -68,6 +70,7 @@ function handIn(
     const report = {
       ...samplePart(part, [""]),
       points: points[i] ?? 0,
+      ...(points[i] !== 10 && { status: "failed" as const }),
       ...(i >= points.length && { status: "not-started" as const }),
     };
     return { report, inputs, usedExports: [], codeHash: "" };
@@ -204,6 +207,14 @@ test("feedback, exports, the total, replays and interviews use the work that cou
     "12-raft 12.1",
     "12-raft 12.1,12.3",
   ]);
+});
+
+test("feedback points to an earlier week's part if it is unfinished, and this week's part lost points", async () => {
+  const explain = async () => explainMark(toStudentView((await read()).rows[0]!.marks[1]!)).join();
+  handIn(week6, 6, [0, 3]);
+  expect(await explain()).toContain("It also doesn't pass 12.1");
+  handIn(week6, 7, [0, 10]);
+  expect(await explain()).not.toContain("12.1");
 });
 
 test("the parts that the term project runs on may be due in any installment", async () => {

@@ -291,7 +291,7 @@ function markSubmission(
     rawPoints: roundPoints(rawPoints),
     points: roundPoints((rawPoints * (100 - penaltyPercent)) / 100),
     report,
-    otherReports: reports.filter(({ part }) => !isOwn(part)),
+    earlierReports: reports.filter(({ part }) => chapter.earlierParts?.includes(part)),
     practiceReports: result?.parts.flatMap(({ practice }) => practice ?? []) ?? [],
     readFiles: () => store.readFiles(stored),
     readExplanations: () =>

@@ -4,7 +4,8 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { readOutputSync } from "#support/subprocess.ts";
-import { describeConfined } from "../intake/test-exports.ts";
+import { createTestFolder } from "#support/test-folder.ts";
+import { describeConfined, describeRows, readExports, writeFiles } from "../intake/test-exports.ts";
 import { sampleWork, TestClass } from "./test-class.ts";
 
 const { add, counter, offByOne } = sampleWork;
@@ -50,6 +51,15 @@ describeConfined("a chapter in two installments", () => {
     expect([listRecipients("91a"), listRecipients("91b")]).toEqual([["ada_1_11"], ["ada_1_21", "bob_2_23"]]);
   });
 
+  test("an upload's late work on a chapter that isn't being collected is reported", async () => {
+    const folder = writeFiles(createTestFolder(), {
+      "ada/exercises/11-paxos/acceptor.ts": "// Late.",
+      "ada/exercises/08-clocks/lamport.ts": "// Due now.",
+    });
+    const intake = await readExports([folder], ["ada"], { chapters: ["08-clocks"] });
+    expect(describeRows(intake, "ada")).toContain("Ignored the work on chapter 11");
+  });
+
   test("collecting a repository for the second week also finds the first week's late commits", async () => {
     const { course, grade } = createClass("login,name\nada,Ada");
     const commit = (day: number, files: { readonly [name: string]: string }) => {
@@ -79,6 +89,8 @@ describeConfined("a chapter in two installments", () => {
     commit(1, offByOne);
     expect(await grade("repos --chapters=91a")).toMatch(/^ada +6.67 +6.67$/m);
     commit(2, add);
+    commit(3, { "add.ts": `${add["add.ts"]}// Done.\n` });
+    commit(4, offByOne);
     commit(8, { ...offByOne, ...counter });
     expect(await grade("repos --chapters=91b")).toMatch(/^ada +9 +5 +14/m);
   });

@@ -42,6 +42,7 @@ export async function renderReadme(root: string, options: HandoutOptions): Promi
       .find((line) => line.includes(stillsFolder)) ?? "";
   const placeholders: { readonly [name: string]: string } = {
     first: chapters[0]!.slice(0, 2),
+    firstDue: formatChapterNumbers(options.deadlines?.[0]?.parts ?? chapters.slice(0, 1)),
     firstText,
     opener: opener.replace(stillsFolder, `chapters/${stillsFolder}`),
     chapters: (await Promise.all(chapters.map(formatRow))).join("\n"),
@@ -81,10 +82,10 @@ function formatDeadlines({ assignment = [], deadlines = [], latePolicy = "" }: H
   const rows = [
     ...deadlines,
     ...(undated.length > 0 ? [{ parts: undated, text: "No deadline yet" }] : []),
-  ].map(({ parts, text }) => {
-    const numbers = [...new Set(parts.map(getChapterNumber))];
-    return `| ${text} | ${formatPartRange(parts)} | \`npm run pack ${numbers.join(" ")}\` |`;
-  });
+  ].map(
+    ({ parts, text }) =>
+      `| ${text} | ${formatPartRange(parts)} | \`npm run pack ${formatChapterNumbers(parts)}\` |`,
+  );
   const table = [
     "| Due, unless you have an extension | Parts | To pack them |",
     "| --- | --- | --- |",
@@ -92,3 +93,6 @@ function formatDeadlines({ assignment = [], deadlines = [], latePolicy = "" }: H
   ];
   return `${`${table.join("\n")}\n\n${latePolicy}`.trimEnd()}\n\n`;
 }
+
+const formatChapterNumbers = (parts: readonly string[]) =>
+  [...new Set(parts.map(getChapterNumber))].join(" ");

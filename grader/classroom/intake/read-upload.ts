@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { listLayerSlugs } from "#engine/course/layers.ts";
 import {
   type ChapterCatalog,
   type EntryNote,
@@ -77,6 +78,8 @@ export async function readUpload(
   for (const entry of entries.keys()) {
     if (notes.some((note) => note.entry === entry && note.isFailure)) continue;
     notes.push(...noteUnusedFiles(entry, trees.flat(), used));
+    const own = trees.flat().filter((file) => file.entry === entry);
+    if (own.some((file) => used.has(file))) notes.push(...noteOtherChapters(entry, own, catalog));
   }
   return { works: selection.works, notes: [...notes, ...selection.notes] };
 }
@@ -86,6 +89,26 @@ async function readArchive(file: UploadedFile): Promise<Buffer> {
   if (file.size > maxArchiveBytes)
     throw new SubmissionError(`It is larger than ${maxArchiveBytes / 1e6} MB. ${packAdvice}`);
   return await file.read();
+}
+
+/** Names the other chapters that were packed along with the work, which may be late work for an earlier week. */
+function noteOtherChapters(
+  entry: number,
+  files: readonly UploadedFile[],
+  catalog: ChapterCatalog,
+): EntryNote[] {
+  const wanted = catalog.chapters.flatMap((slug) => [slug, ...listLayerSlugs(slug)]);
+  const numbers = Object.keys(catalog.stubs).flatMap((slug) => {
+    const paths = files.map(({ path }) => path).filter((path) => rankLocation(path, slug, catalog) === 0);
+    // `npm run pack` takes only what has changed. A whole folder has the protocol too, and may be nothing but stubs.
+    const isPacked = paths.some(isSourcePath) && !paths.some((path) => path.endsWith("/protocol.ts"));
+    return isPacked && !wanted.includes(slug) ? slug.slice(0, 2) : [];
+  });
+  if (numbers.length === 0) return [];
+  const text =
+    `Ignored the work on chapter ${formatNames(numbers)}, because this upload was collected for other chapters. ` +
+    "For it to count, the instructor has to name it in --chapters.";
+  return [{ entry, text, isIgnored: true }];
 }
 
 /** Says what an entry holds if none of it was used, and otherwise names the source files that were left next to it. */

@@ -127,7 +127,7 @@ export function isPlausible(
       ({ chapter, files, entries, timeMs }) =>
         request.catalog.chapters.includes(chapter) &&
         works.filter((other) => other.chapter === chapter).length <=
-          1 + (isCheckout ? (request.cutoffsMs[chapter]?.length ?? 0) : 0) &&
+          1 + (isCheckout ? (request.cutoffsMs[chapter]?.flat().length ?? 0) : 0) &&
         entries.every(isEntry) &&
         isTimeAllowed(timeMs) &&
         Object.keys(files).every((name) => isSubmittedName(chapter, name)) &&

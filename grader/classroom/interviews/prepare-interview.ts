@@ -5,7 +5,7 @@ import type { SandboxCommand } from "#engine/runner/worker/sandbox-client/sandbo
 import { WorkerPool } from "#engine/runner/worker-pool.ts";
 import { onTerminationSignal } from "#support/on-signal.ts";
 import type { ClassFolder } from "../gradebook/class-folder.ts";
-import { getChapterSlug, getColumnKey } from "../gradebook/columns.ts";
+import { getChapterSlug } from "../gradebook/columns.ts";
 import type { GradebookChapter, MarkedSubmission } from "../gradebook/gradebook.ts";
 import { isAssigned } from "../gradebook/policy.ts";
 import { hashFiles, hashJson } from "../gradebook/store.ts";
@@ -14,19 +14,13 @@ import { buildInterview, type InterviewPlan, type InterviewRequest } from "./bui
 
 /** Describes the interview for a submission. All that it takes from the graded runs is what feedback shows too. */
 export function createInterviewRequest(
-  { secret, policy }: ClassFolder,
+  { secret }: ClassFolder,
   chapter: GradebookChapter,
-  { report, otherReports = [], readFiles }: MarkedSubmission,
+  { report, earlierReports = [], readFiles }: MarkedSubmission,
 ): InterviewRequest {
   const slug = getChapterSlug(chapter.slug);
   // An installment builds on the earlier ones, so their parts can be asked about too.
-  const earlier = Object.entries(policy.chapters).flatMap(([key, { parts = [] }]) =>
-    key < getColumnKey(chapter.slug) ? parts : [],
-  );
-  const parts = [
-    ...otherReports.filter(({ part }) => earlier.includes(part)),
-    ...report.parts.filter((part) => isAssigned(chapter, part)),
-  ]
+  const parts = [...earlierReports, ...report.parts.filter((part) => isAssigned(chapter, part))]
     .filter(({ tests }) => tests.some(({ status }) => status === "passed"))
     .map((part) => ({
       part: part.part,

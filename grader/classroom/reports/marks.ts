@@ -116,6 +116,7 @@ export function explainMark(mark: ChapterMark): string[] {
       ...mark.ignored,
       `It earned ${report.points} of ${report.maxPoints} points in the tests${scaled}.`,
       ...formatReplacements(report.parts),
+      ...explainEarlierParts(submission),
     );
     if (extraPoints)
       sentences.push(`Optional parts add ${extraPoints} as extra credit, which makes ${rawPoints}.`);
@@ -155,6 +156,16 @@ export function explainMark(mark: ChapterMark): string[] {
   for (const adjustment of mark.adjustments)
     sentences.push(`Your instructor ${verb} the mark by ${formatAdjustment(adjustment)}`);
   return sentences;
+}
+
+/** A part often runs on the code of earlier ones, whose failures this installment's feedback doesn't show. */
+function explainEarlierParts({ report, earlierReports = [] }: MarkedSubmission): string[] {
+  const unpassed = earlierReports.filter(({ status }) => status !== "passed").map(({ part }) => part);
+  if (unpassed.length === 0 || report.points === report.maxPoints) return [];
+  return [
+    `It also doesn't pass ${joinWords(unpassed)}, from an earlier deadline. That isn't marked here, but later parts may run on that code, ` +
+      `so start with: npm run grade ${unpassed[0]}`,
+  ];
 }
 
 /** Two submissions may have the same name, so this adds a time. */

@@ -42,7 +42,7 @@ function viewSubmission(submission: MarkedSubmission): MarkedSubmission {
   return {
     ...submission,
     report: { ...submission.report, parts },
-    otherReports: [],
+    earlierReports: submission.earlierReports?.map((part) => viewPart(part, findPractice(part))) ?? [],
     readExplanations: () => submission.readExplanations().filter(isPracticeRun),
   };
 }

@@ -128,7 +128,11 @@ export async function command(args: string[]): Promise<number> {
   recordTerm(folder);
   await grade(folder);
   if (values.shard === undefined)
-    return await publishMarks(folder, chapters, values.only === undefined ? undefined : includes);
+    return await publishMarks(
+      folder,
+      listChapterColumns(folder.policy, slugs),
+      values.only === undefined ? undefined : includes,
+    );
   console.log(
     `Shard ${values.shard} is done, with ${pluralize(failures, "failure")}. Pass this class folder to \`npm run class merge\`.`,
   );

@@ -44,7 +44,7 @@ test("packs the changed and added files, and names those that aren't graded", as
 });
 
 const wasDue =
-  "The deadline for 90.1 was Feb 1, so any new work on that is late unless you have an extension. It costs 10%.";
+  "The deadline for 90.1 was Feb 1, so any new work on that is late unless you have an extension.";
 
 test.each([
   ["2027-02-01T22:59:59Z", ["The deadline for 90.1 is Feb 1."]],
@@ -53,6 +53,7 @@ test.each([
     [
       wasDue,
       "The deadline for 90.2 is Feb 8. It also covers 91.3, which this archive lacks. To pack all that is due then: npm run pack 90 91",
+      "It costs 10%.",
     ],
   ],
 ])(
@@ -67,7 +68,7 @@ test.each([
     });
     writeFiles(folder, { "add.ts": "export const add = 1;" });
     const { lines, hasErrors } = await packChapters(root, ["90-counter"], new Date(now));
-    expect(lines.filter((line) => line.includes("deadline"))).toEqual(expected);
+    expect(lines.filter((line) => /deadline|costs/.test(line))).toEqual(expected);
     expect([hasErrors, existsSync(archive)]).toEqual([false, true]);
   },
 );

@@ -159,10 +159,10 @@ function describeDeadlines(root: string, slugs: readonly string[], now: Date): s
   const isPast = ({ due }: { due: string }) => getDeadlineEndMs(due) < now.getTime();
   const next = slugs.map((slug) => listChapterDeadlines(assignment, slug).find((one) => !isPast(one))?.due);
   const isPacked = (part: string) => slugs.map(getChapterNumber).includes(getChapterNumber(part));
-  return deadlines.flatMap(({ parts, due, text }) => {
+  const lines = deadlines.flatMap(({ parts, due, text }) => {
     const packed = formatPartRange(parts.filter(isPacked));
     if (packed !== "" && isPast({ due }))
-      return `The deadline for ${packed} was ${text}, so any new work on that is late unless you have an extension. ${latePolicy}`.trimEnd();
+      return `The deadline for ${packed} was ${text}, so any new work on that is late unless you have an extension.`;
     if (!next.includes(due)) return [];
     const others = formatPartRange(parts.filter((part) => !isPacked(part)));
     const command = `npm run pack ${[...new Set(parts.map(getChapterNumber))].join(" ")}`;
@@ -171,6 +171,8 @@ function describeDeadlines(root: string, slugs: readonly string[], now: Date): s
       ` It also covers ${others}, which this archive lacks. To pack all that is due then: ${command}`;
     return `The deadline for ${packed} is ${text}.${reminder}`;
   });
+  const isLate = deadlines.some((deadline) => isPast(deadline) && deadline.parts.some(isPacked));
+  return isLate && latePolicy ? [...lines, latePolicy] : lines;
 }
 
 function listExerciseFiles(root: string, slug: string): UploadedFile[] {
