@@ -6,7 +6,11 @@
  */
 import { joinWords } from "#lib/text";
 import { UsageError } from "#support/usage-error.ts";
-import type { AssignedWork } from "./policy.ts";
+
+/** The part of class.json that names the columns. */
+interface ColumnSource {
+  readonly chapters: { readonly [key: string]: unknown };
+}
 
 /** Returns a column's key in class.json, such as "11" or "12a". */
 export const getColumnKey = (column: string) => column.split("-")[0] as string;
@@ -18,14 +22,14 @@ export const isInstallment = (column: string) => /^\d\d[a-z](-|$)/.test(column);
 export const getChapterSlug = (column: string) => column.replace(/(?<=^\d\d)[a-z]/, "");
 
 /** Lists the keys of a chapter's entries in order. `chapter` is anything that starts with its number, such as a part. */
-export function listColumnKeys({ chapters }: AssignedWork, chapter: string): string[] {
+export function listColumnKeys({ chapters }: ColumnSource, chapter: string): string[] {
   return Object.keys(chapters)
     .filter((key) => key.startsWith(chapter.slice(0, 2)))
     .sort();
 }
 
 /** Lists the columns of the chapters with these slugs. */
-export function listChapterColumns(policy: AssignedWork, slugs: readonly string[]): string[] {
+export function listChapterColumns(policy: ColumnSource, slugs: readonly string[]): string[] {
   return slugs.flatMap((slug) => listColumnKeys(policy, slug).map((key) => key + slug.slice(2)));
 }
 
@@ -36,7 +40,7 @@ export function listChapterColumns(policy: AssignedWork, slugs: readonly string[
  * @throws UsageError if class.json has no such entry.
  */
 export function selectColumns(
-  policy: AssignedWork,
+  policy: ColumnSource,
   list: string,
   selectChapters: (name: string) => string[],
 ): string[] {

@@ -29,7 +29,9 @@ const chapters = {
   "12b": { due: at(7), parts: ["12.3"], points: 10, solutions: at(7) },
 };
 const late = { percentPerDay: 10, maxDays: 5 };
-const [paxos, week5, week6] = ["11-paxos", "12a-raft", "12b-raft"] as const;
+const paxos = "11-paxos";
+const week5 = "12a-raft";
+const week6 = "12b-raft";
 
 function configure(changes: object = {}, roster = "login,name\nada,Ada") {
   const policy = JSON.stringify({ partNumbering: 2, chapters, late, ...changes });

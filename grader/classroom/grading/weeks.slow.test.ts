@@ -41,7 +41,7 @@ describeConfined("a chapter in two installments", () => {
     expect(await grade("week1 --chapters=91a")).toMatch(/^ada +10 +10\nbob +0 +0 +missing$/m);
     expect(existsSync(join(course.path, "class/reports/canvas/91b-counter.csv"))).toBe(false);
     expect(await grade("week2 --chapters=91b")).toMatch(
-      /^ada +10 +5 +15\nbob +0 +0 +0$.*Chapter 91a: the work of bob/ms,
+      /^ada +10 +5 +15\nbob +0 +0 +0 +91a: missing$.*Chapter 91a: the work of bob/ms,
     );
     course.write("times.csv", "login,time\nbob,2024-02-03T12:00:00Z");
     expect(await grade("week2 --chapters=91b --times=times.csv")).toContain("bob, chapter 91a: missing → 8");

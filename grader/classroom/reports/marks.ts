@@ -163,8 +163,8 @@ function explainEarlierParts({ report, earlierReports = [] }: MarkedSubmission):
   const unpassed = earlierReports.filter(({ status }) => status !== "passed").map(({ part }) => part);
   if (unpassed.length === 0 || report.points === report.maxPoints) return [];
   return [
-    `It also doesn't pass ${joinWords(unpassed)}, from an earlier deadline. That isn't marked here, but later parts may run on that code, ` +
-      `so start with: npm run grade ${unpassed[0]}`,
+    `It also doesn't pass ${joinWords(unpassed)}, from an earlier deadline. That isn't marked here, ` +
+      `but later parts may run on that code, so start with: npm run grade ${unpassed[0]}`,
   ];
 }
 

@@ -57,9 +57,10 @@ export async function command(args: string[]): Promise<number> {
     );
     // Teammates share one search, even if their turns overlap, so that they get the same sheet.
     const plans = new Map<string, Promise<InterviewPlan>>();
-    const interviews = await prepareAll(marks, jobs, async ({ mark: { submission } }) => {
+    const interviews = await prepareAll(marks, jobs, async ({ mark: { chapter: slug, submission } }) => {
       if (!submission) return { questions: [], shortfall: "There is no graded submission of this chapter." };
-      const request = createInterviewRequest(gradebook.folder, chapter, submission);
+      const column = gradebook.chapters.find((other) => other.slug === slug) ?? chapter;
+      const request = createInterviewRequest(gradebook.folder, column, submission);
       const plan = plans.get(submission.path) ?? prepareInterview(chaptersRoot, out, request, sandbox);
       plans.set(submission.path, plan);
       return await plan.catch((error) => {
