@@ -100,7 +100,7 @@ export async function previewMarks(
   cpSync(join(folder.path, classFiles.store), join(copy.path, classFiles.store), {
     recursive: true,
     // The traces are most of the store, and affect no mark.
-    filter: (path) => !path.endsWith(".gz"),
+    filter: (path) => !path.endsWith("explanations.json.gz"),
   });
   await grade(copy).finally(release);
   const { gradebook, changes } = await updateGradebook(copy);

@@ -41,7 +41,7 @@ function checkUndatedWork({ slug }: GradebookChapter, marks: readonly ChapterMar
     .map(({ submitter }) => submitter.name);
   if (names.length === 0) return [];
   return [
-    `${describeSubject(slug)}: the work of ${joinWords([...new Set(names)])} for a later installment might earn more here, ` +
+    `${describeSubject(slug)}: the work of ${joinWords([...new Set(names)])} for a later deadline might earn more here, ` +
       "but has no time. To count it as late work, grade its export again with --times.",
   ];
 }

@@ -4,13 +4,14 @@ import { join, relative, resolve, sep } from "node:path";
 import { listChapters } from "#engine/course/chapters.ts";
 import { formatCommand } from "#engine/course/format-command.ts";
 import { partNumbering, successorParts } from "#engine/course/releases/renumbering.ts";
+import { joinWords } from "#lib/text";
 import { displayPath } from "#support/files.ts";
 import { lockFolder } from "#support/folder-lock.mjs";
 import { createFullDiskError, isFullDisk } from "#support/full-disk.mjs";
 import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { isTimeZone } from "./class-time.ts";
-import { getChapterSlug, listColumnKeys } from "./columns.ts";
+import { getChapterSlug, getColumnKey, isInstallment, listColumnKeys } from "./columns.ts";
 import { addGroups, listGrantedExtensions, mergeFacts, type PlatformFacts } from "./platform-facts.ts";
 import { type AssignedWork, type GradingPolicy, listScoreColumns } from "./policy.ts";
 import { parsePolicy, policySchemaPath } from "./read-policy.ts";
@@ -109,6 +110,7 @@ export function readClassFolder(
   const roster = addGroups(listed, platformFacts);
   const written = parsePolicy(...policyFile, roster, slugs);
   assertCurrentNumbers(written, policyFile[1]);
+  assertSameSplit(store, written, policyFile[1]);
   const extensions = [...(written.extensions ?? []), ...listGrantedExtensions(roster, platformFacts)];
   const secret = parseSecret(...read(classFiles.secret));
   const chapters = slugs.filter((slug) => listColumnKeys(written, slug).length > 0);
@@ -122,13 +124,27 @@ function isFromOldRelease(store: GradebookStore, slugs: readonly string[]): bool
   return entries.some(({ basis }) => basis.partNumbering === undefined);
 }
 
+/** Splitting or joining a collected chapter would hide its marks, and count its undated work as on time for other deadlines. */
+function assertSameSplit(store: GradebookStore, policy: GradingPolicy, path: string): void {
+  for (const column of store.listColumns().filter((name) => store.hasChapter(name))) {
+    const keys = listColumnKeys(policy, column);
+    if (keys.some((key) => isInstallment(key) !== isInstallment(column)))
+      throw new UsageError(
+        `${path}: work was collected as ${getColumnKey(column)}, so the chapter can't become ${joinWords(keys)}. ` +
+          `Undo the edit. To start the chapter over instead, move its folders out of ${classFiles.store}/, and grade its exports again.`,
+      );
+  }
+}
+
 /** Refuses a policy that would have assigned other work in release 1.3, unless it says that it was written since. */
 function assertCurrentNumbers(policy: GradingPolicy, path: string): void {
   if (policy.partNumbering !== undefined) return;
-  const changes = Object.entries(successorParts).filter(([part]) => {
-    const chapter = policy.chapters[part.slice(0, 2)];
-    return chapter && (!chapter.parts || chapter.parts.includes(part) || chapter.requiredStretch === part);
-  });
+  const changes = Object.entries(successorParts).filter(([part]) =>
+    listColumnKeys(policy, part).some((key) => {
+      const { parts, requiredStretch } = policy.chapters[key] ?? {};
+      return !parts || parts.includes(part) || requiredStretch === part;
+    }),
+  );
   if (changes.length === 0) return;
   throw new UsageError(
     [

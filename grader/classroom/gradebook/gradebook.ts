@@ -141,7 +141,7 @@ export interface ChapterMark extends ClassClock {
   readonly isExcused?: boolean;
   /** The number of submissions that don't count, because they came after the last attempt. */
   readonly excessSubmissions?: number;
-  /** Whether work for a later installment might earn more here, but doesn't count because its time is unknown. */
+  /** Whether work for a later deadline might earn more here, but doesn't count because its time is unknown. */
   readonly hasBetterUndatedWork?: boolean;
   /** The submission that counts. It is defined exactly when the status is `graded`. */
   readonly submission: MarkedSubmission | undefined;

@@ -17,6 +17,7 @@ import { assertPointsPossible, listWarnings, readGradebook, storeIntake } from "
 import { readClassFolder } from "./class-folder.ts";
 import { getChapterSlug } from "./columns.ts";
 import { findSubmission } from "./find-submission.ts";
+import { getMoodleMaximum } from "./platform-facts.ts";
 import { GradebookStore } from "./store.ts";
 
 const path = createTestFolder();
@@ -59,7 +60,7 @@ function handIn(
     chapter,
     submittedAt,
     files: { "a.ts": `${points}` },
-    origin: { platform, entries: ["work.zip"] },
+    origin: { platform, entries: ["work.zip"], ...(platform === "git" && { commit: `${days}` }) },
   };
   storeIntake(
     readClassFolder(path, projectRoot),
@@ -232,4 +233,48 @@ test("the parts that the term project runs on may be due in any installment", as
     );
   await check(["14.4", "14.5", "14.6", "14.7"]);
   await expect(check(["14.5", "14.6", "14.7"])).rejects.toThrow("runs on the student's own 14.4");
+});
+
+test("undated work counts toward the deadlines that it is known to have met, whatever their order", async () => {
+  const extensions = [{ for: "ada", chapter: "12a", days: 10 }];
+  handIn(week5, undefined, [6, 10]);
+  expect(await listMarks({ extensions })).toEqual([6, "missing"]);
+  expect(listWarnings(await read({ extensions })).join()).toMatch(/Chapter 12b: the work of ada .* --times/);
+  handIn(week6, undefined, [10, 3]);
+  expect(await listMarks({ extensions })).toEqual([10, 3]);
+});
+
+test("a commit that came after week 5's last attempt still counts when it is collected for week 6", async () => {
+  handIn(week5, 0, [10], "git");
+  handIn(week5, 4, [10, 10], "git");
+  handIn(week6, 4, [10, 10], "git");
+  expect(await listMarks({ maxAttempts: 1 })).toEqual([10, 10]);
+  expect(listWarnings(await read({ maxAttempts: 1 }))).toEqual([]);
+  expect((await read()).rows[0]?.marks.map((mark) => mark.otherSubmissions.length)).toEqual([1, 0]);
+});
+
+test("week 6's work doesn't give a 0 to a week 5 that was rejected", async () => {
+  const rejections = [{ submitter: "ada", chapter: "12-raft", reason: "It is damaged." }];
+  storeIntake(configure(), [week5], { candidates: [], rejections, rows: [] });
+  handIn(week6, 7, [10, 10]);
+  expect(await listMarks()).toEqual(["ungraded", 10]);
+});
+
+test("a chapter can't be split or joined once it has been collected", () => {
+  handIn(paxos, 0, [10]);
+  expect(() => configure({ chapters: { 12: { due: at(0) } } })).toThrow("collected as 12a");
+  expect(() => configure({ chapters: { "11a": chapters[11] } })).toThrow("collected as 11,");
+});
+
+test("installments that may have release 1.3's part numbers are refused", () => {
+  const split = { ...chapters, "12b": { due: at(7), parts: ["12.5"] } };
+  expect(() => configure({ partNumbering: undefined, chapters: split })).toThrow("12.5 is now 12.6");
+});
+
+test("grading one chapter of a week's upload again doesn't scale it to the assignment's maximum in Moodle", () => {
+  const moodle = [{ login: "ada", email: "", group: "", maxGrade: 100 } as MoodleParticipant];
+  new GradebookStore(path).writePlatformFacts(week5, { moodle, canvas: [], chapterCount: 2 });
+  const newFacts = new Map([[week5, { moodle, canvas: [], chapterCount: 1 }]]);
+  const { platformFacts } = readClassFolder(path, projectRoot, { newFacts });
+  expect(getMoodleMaximum(platformFacts.get(week5))).toBeUndefined();
 });

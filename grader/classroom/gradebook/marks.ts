@@ -105,25 +105,42 @@ function readWork(
       policy.maxAttempts,
     ),
   );
-  const entries = allowed.map((stored) => ({
+  const own = handedIn.filter((stored) => getInstallment(stored) === key);
+  // A commit is stored for each installment that collected it, but is only one submission.
+  const distinct = allowed
+    .toSorted((a, b) => Number(own.includes(b)) - Number(own.includes(a)))
+    .filter((stored, index, sorted) => !sorted.slice(0, index).some((other) => isSameCommit(stored, other)));
+  const entries = distinct.map((stored) => ({
     stored,
     result: store.readResult(stored),
     daysLate: countDaysLate(stored.submittedAt, clock),
     isForOtherInstallment: getInstallment(stored) !== key,
   }));
   // Work that is only known to have met a later deadline may have missed this one by any number of days.
-  const undated = entries.filter(({ stored }) => !stored.submittedAt && getInstallment(stored) > key);
-  const own = handedIn.filter((stored) => getInstallment(stored) === key);
+  // An extension can make any installment the later one.
+  const getDueMs = (installment: string) => Date.parse(getDeadline(policy, submitter, installment) ?? "");
+  const undated = entries.filter(
+    ({ stored, isForOtherInstallment }) =>
+      isForOtherInstallment && !stored.submittedAt && !(getDueMs(getInstallment(stored)) <= getDueMs(key)),
+  );
   return {
     ...{ chapter, submitter, clock, undated },
     submissions: entries.filter((entry) => !undated.includes(entry)),
     extension: findExtension(policy, submitter, chapter.slug),
     rejections: store.readReceipt(chapter.slug, submitter.name)?.rejections ?? [],
     hasIgnoredDraft: handedIn.length < all.length,
-    excessSubmissions: own.filter((stored) => !allowed.includes(stored)).length,
+    excessSubmissions: own.filter(
+      (stored) => !allowed.some((other) => other === stored || isSameCommit(stored, other)),
+    ).length,
     isOverdue: countDaysLate(now.toISOString(), clock) > 0,
   };
 }
+
+const isSameCommit = (a: StoredSubmission, b: StoredSubmission) =>
+  a.origin.installment !== b.origin.installment &&
+  a.origin.commit !== undefined &&
+  a.origin.commit === b.origin.commit &&
+  a.submittedAt === b.submittedAt;
 
 /**
  * Keeps the submissions of the first attempts. An attempt is all the new code that one intake collected, since that is one
@@ -159,7 +176,7 @@ function computeMark(
   const graded = work
     .filter(({ result }) => result?.parts.length)
     .map((entry) => ({ ...entry, marked: markSubmission(store, entry, chapter) }))
-    .filter(({ marked, isForOtherInstallment }) => isAttempt(marked, isForOtherInstallment, slug))
+    .filter(({ marked, isForOtherInstallment }) => isAttempt(marked, isForOtherInstallment, handedIn))
     .sort(compareSubmissions);
   const [submission, ...otherSubmissions] = graded.map(({ marked }) => marked);
   const problems = [...rejections, ...work.flatMap(listGradingProblems)];
@@ -209,15 +226,16 @@ function computeMark(
 
 /**
  * Returns whether a submission is an attempt at a column. One that has only another installment's parts mustn't turn this
- * one's pending, missing or rejected work into a graded 0. A commit isn't made for any installment in particular.
+ * one's pending, missing or rejected work into a graded 0, and nor must one that is too late hide a rejection. A commit
+ * isn't made for any installment in particular.
  */
 function isAttempt(
-  { rawPoints, origin, report }: MarkedSubmission,
+  { rawPoints, points, origin, report }: MarkedSubmission,
   isForOtherInstallment: boolean,
-  column: string,
+  { chapter, rejections }: ReturnType<typeof readWork>,
 ): boolean {
-  if (!isInstallment(column) || rawPoints > 0) return true;
-  if (isForOtherInstallment) return false;
+  if (isForOtherInstallment) return (rejections.length > 0 ? points : rawPoints) > 0;
+  if (!isInstallment(chapter.slug) || rawPoints > 0) return true;
   return origin.platform !== "git" || report.parts.some(({ status }) => status !== "not-started");
 }
 

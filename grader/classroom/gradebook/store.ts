@@ -182,8 +182,8 @@ export class GradebookStore {
     const getId = (time: string | undefined) => {
       const identity = [hashFiles(files), time, origin.platform, origin.entries, origin.commit];
       if (time && origin.isDraft) identity.push("draft");
-      // Without a time, only the installment says which deadline the work has met.
-      if (!time && origin.installment) identity.push(origin.installment);
+      // The installment says whose attempts the work uses and, if it has no time, which deadline it has met.
+      if (origin.installment) identity.push(origin.installment);
       const hash = hashJson(identity);
       return `${time ? `${time.slice(0, 16).replace(":", "")}Z` : "undated"}-${hash.slice(0, 16)}`;
     };
