@@ -107,7 +107,7 @@ function noteOtherChapters(
   if (numbers.length === 0) return [];
   const text =
     `Ignored the work on chapter ${formatNames(numbers)}, because this upload was collected for other chapters. ` +
-    "For it to count, the instructor has to name it in --chapters.";
+    "For it to count, the instructor has to name it in --chapters, and pass --times.";
   return [{ entry, text, isIgnored: true }];
 }
 

@@ -4,6 +4,7 @@ import { parse } from "csv-parse/sync";
 import { listChapters } from "#engine/course/chapters.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
+import { getChapterSlug, isInstallment } from "../gradebook/columns.ts";
 import { answersTo, isSameName, type Submitter } from "../gradebook/roster.ts";
 import type { IntakeOptions } from "./types.ts";
 
@@ -154,6 +155,10 @@ function parseRecords(
     const slug = listChapters(root).find(
       (slug) => slug === chapter || slug.startsWith(`${chapter?.padStart(2, "0")}-`),
     );
+    if (chapter && isInstallment(chapter))
+      throw invalid(
+        `names the installment ${chapter}. Write ${getChapterSlug(chapter)}, and give each week's export its own file of times`,
+      );
     if (chapter && !slug) throw invalid(`has the unknown chapter ${JSON.stringify(chapter)}`);
     const conflicts = (other: TimeRecord) =>
       other.submitter === submitter && other.chapter === slug && !other.commit && other.timeMs !== timeMs;

@@ -11,7 +11,7 @@ on:
   workflow_dispatch:
     inputs:
       chapters:
-        description: The chapters to grade, such as 01,05
+        description: The chapters or installments to grade, such as 11,12a
         required: true
       regrade:
         description: Also replace the results that came from an earlier version of the course
