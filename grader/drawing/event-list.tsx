@@ -89,7 +89,7 @@ const rowHeight = 32;
 const windowSize = 80;
 
 /** Returns the lines that contain every word of the query. A query such as "#12" finds an event by its number. */
-export function searchLines(lines: readonly TraceColumns[], query: string): readonly TraceColumns[] {
+function searchLines(lines: readonly TraceColumns[], query: string): readonly TraceColumns[] {
   const words = query.toLowerCase().split(/\s+/).filter(Boolean);
   if (words.length === 0) return lines;
   return lines.filter(({ number, who, what, note }) => {

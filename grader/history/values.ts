@@ -16,7 +16,7 @@ export function protectToken(token: string): string {
 }
 
 /** Returns the integer that a value stands for, if `protectToken` produced it. */
-export function toBigInteger(value: unknown): bigint | undefined {
+function toBigInteger(value: unknown): bigint | undefined {
   return typeof value === "string" && /^-?\d{16,}n$/.test(value) ? BigInt(value.slice(0, -1)) : undefined;
 }
 

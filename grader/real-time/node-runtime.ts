@@ -202,7 +202,7 @@ export class NodeRuntime {
  * Reorders a batch of effects to need only one sync (group commit). The writes before the last sync come first, then
  * that sync, then everything else, so no message is sent before the writes it depends on are durable.
  */
-export function coalesceSyncs(effects: readonly Effect[]): readonly Effect[] {
+function coalesceSyncs(effects: readonly Effect[]): readonly Effect[] {
   const last = effects.findLastIndex(({ effect }) => effect === "sync");
   if (last < 0) return effects;
   const before = effects.slice(0, last);

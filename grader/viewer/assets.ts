@@ -16,7 +16,7 @@ export const viewerStylesheets = [
 ];
 
 /** Returns the path of a chapter's scene relative to `root`, if it has one. `chapter` is a slug or a two-digit number. */
-export function findScenePath(root: string, chapter: string): string | undefined {
+function findScenePath(root: string, chapter: string): string | undefined {
   const slug = readdirSync(suitePath(root)).find((name) => `${name}-`.startsWith(`${chapter}-`));
   const path = `${folders.suites}/${slug}/${suiteFolders.scene}/index.ts`;
   return existsSync(join(root, path)) ? path : undefined;

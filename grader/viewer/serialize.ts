@@ -37,7 +37,7 @@ export function packViewerData(data: ViewerData, limits: ViewerLimits = viewerLi
 }
 
 /** Escapes JSON so that it can't close an enclosing script element or introduce a line terminator. */
-export function escapeJsonForScript(json: string): string {
+function escapeJsonForScript(json: string): string {
   return json.replace(
     /[<>&\u2028\u2029]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,

@@ -57,7 +57,7 @@ export function label([x, y]: Point, text: string, look = "", width?: number) {
 }
 
 /** Returns the width of a cell that fits its text. */
-export const getCellWidth = (text: string) => Math.max(24, text.length * 7.8 + 16);
+const getCellWidth = (text: string) => Math.max(24, text.length * 7.8 + 16);
 
 /** Draws a chip of any width, centered on a point. The look `pill` makes it a message. */
 export function cell(at: Point, text: string, look = "neutral", width = getCellWidth(text)) {

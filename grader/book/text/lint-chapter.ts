@@ -122,7 +122,7 @@ function checkInvariants({ headings }: MarkdownDocument, { rules }: Rubric): str
   });
 }
 
-/** Requires the text to name the invariants that cap a part's score, since that is a graded rule. */
+/** Requires the text to name the invariants that halve a part's points, since that is a graded rule. */
 function checkSafetyInvariants(text: string, rubric: Rubric): string[] {
   const list = formatSafetyInvariants(rubric);
   const sentence = `A part that violates safety invariant ${list} earns at most half of its points.`;

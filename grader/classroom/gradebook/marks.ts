@@ -372,7 +372,7 @@ function joinParts(chapter: string, parts: readonly PartReport[]): ChapterReport
 }
 
 /** Names a submission by its entries in the export, and by its commit if it has one. */
-export function describeSource({ origin: { entries, commit } }: StoredSubmission): string {
+function describeSource({ origin: { entries, commit } }: StoredSubmission): string {
   const more = entries.length > 1 ? ` and ${entries.length - 1} more` : "";
   return `${entries[0] ?? ""}${more}${commit ? ` at commit ${commit.slice(0, 7)}` : ""}`;
 }

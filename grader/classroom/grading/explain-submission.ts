@@ -20,7 +20,7 @@ export interface FailureExplanation extends Omit<FailureReport, "calls" | "recor
   readonly id: string;
   /** The test's title. */
   readonly test: string;
-  /** Up to three places to look, best first. The results of an older version of the course have none. */
+  /** Up to three places to look, best first. */
   readonly suspects?: readonly Suspect[];
   /** The command that reproduces the failure in a handout. It reveals no other run. */
   readonly replayCommand: string;

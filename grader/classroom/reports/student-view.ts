@@ -1,6 +1,6 @@
 /*
  * Removes from a mark whatever would reveal the runs that grade the whole class. What remains of them is each part's
- * points, its cap and budget credit, its layers, and whether each test passed. SECURITY.md counts those bits.
+ * points, whether they were halved, its budget credit, its layers, and whether each test passed. SECURITY.md counts those bits.
  */
 
 import type { PartReport, TestReport } from "#engine/report/json.ts";
