@@ -5,6 +5,7 @@ import type { QuestionTemplate } from "#engine/course/question.ts";
 import { loadInProcess } from "#engine/runner/load-in-process.ts";
 import { buildVariantOverlay, listVariants } from "#engine/variants/variants.ts";
 import type { ImplementationSet } from "./generate.ts";
+import type { ShortAnswerTemplate } from "./short-answer.ts";
 
 /** The maximum number of wrong answers that each question is run on. More would be slow and add little. */
 const maxWrongAnswers = 24;
@@ -19,16 +20,29 @@ export function loadTemplates(root: string, slug: string): Promise<readonly Ques
   return importTemplates(templatesPath(root, slug));
 }
 
-/** The file in a chapter's suite folder that has the templates that are reserved for exams. No handout has it. */
-export const examTemplatesFile = "questions/exam-only.ts";
+/** The files in a chapter's suite folder that have the templates that are reserved for exams. No handout has them. */
+export const examTemplateFiles = {
+  choices: "questions/exam-only.ts",
+  shortAnswers: "questions/short-answers.ts",
+} as const;
 
-/** Imports the templates of a chapter's quiz, and those that are reserved for exams. */
+/** Imports the multiple-choice templates that an exam may use, whether or not the quiz has them too. */
 export async function loadExamTemplates(root: string, slug: string): Promise<QuestionTemplate<object>[]> {
-  const reserved = await importTemplates(suitePath(root, slug, examTemplatesFile));
-  return [...(await loadTemplates(root, slug)), ...reserved];
+  const reserved = await importTemplates<QuestionTemplate<object>>(
+    suitePath(root, slug, examTemplateFiles.choices),
+  );
+  return [...(await loadTemplates(root, slug)), ...reserved].filter(({ needsCourse }) => needsCourse);
 }
 
-async function importTemplates(path: string): Promise<readonly QuestionTemplate<object>[]> {
+/** Imports the templates of a chapter's short-answer questions. */
+export function loadShortAnswerTemplates(
+  root: string,
+  slug: string,
+): Promise<readonly ShortAnswerTemplate[]> {
+  return importTemplates(suitePath(root, slug, examTemplateFiles.shortAnswers));
+}
+
+async function importTemplates<Template>(path: string): Promise<readonly Template[]> {
   return existsSync(path) ? (await import(/* @vite-ignore */ pathToFileURL(path).href)).templates : [];
 }
 

@@ -9,13 +9,13 @@ const listMessages = (choice: string) =>
   listEvents(choice).map((event) => /\w+ from \w+/.exec(event)?.[0] ?? event);
 
 /** Returns whether a choice has a timer, a crash, or a type of message from some sender, that no other choice has. */
-export const hasOwnMessage: ContinuationCue = (choice, choices) => {
+const hasOwnMessage: ContinuationCue = (choice, choices) => {
   const others = choices.filter((other) => other !== choice).flatMap(listMessages);
   return listMessages(choice).some((message) => !others.includes(message));
 };
 
 /** Returns whether another choice has the same events. */
-export const hasPermutation: ContinuationCue = (choice, choices) => {
+const hasPermutation: ContinuationCue = (choice, choices) => {
   const sortEvents = (text: string) => listEvents(text).sort().join();
   return choices.some((other) => other !== choice && sortEvents(other) === sortEvents(choice));
 };

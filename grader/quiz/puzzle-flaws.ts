@@ -13,7 +13,6 @@ import { listPuzzles, loadPuzzle } from "#puzzles/puzzle-files.ts";
 import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { PuzzleRun } from "./puzzle-run.ts";
-import { commonValueTables, parseValueTable, type ValueTable } from "./puzzle-values.ts";
 
 /** Replaces consecutive lines of the sound code with equally many others. */
 export interface LineEdit {
@@ -24,16 +23,12 @@ export interface LineEdit {
 
 /** An edit that lets the network do the puzzle's harm. */
 export interface PuzzleFlaw extends LineEdit {
-  readonly name: string;
   /** The part that teaches the rule which it breaks. */
   readonly part: string;
   readonly reason: string;
   /** A run that does the harm. A node restarts as soon as it has crashed, so there are no moves for that. */
   readonly moves: readonly Move[];
 }
-
-/** The name of the one flaw that the quiz asks about. All others are reserved for exams. */
-export const quizFlawName = "quiz";
 
 const flawsFile = "flaws.md";
 
@@ -47,11 +42,9 @@ export class FlawedPuzzle {
   /** The puzzle's own code, which students have seen. */
   readonly publicCode: string;
   readonly soundLines: readonly string[];
-  readonly flaws: readonly PuzzleFlaw[];
+  readonly flaw: PuzzleFlaw;
   /** Plausible mistakes that need not do any harm. */
   readonly decoys: readonly LineEdit[];
-  /** The names and values that an exam replaces. */
-  readonly valueTables: readonly ValueTable[];
   readonly loadDefinition: () => Promise<Puzzle>;
   readonly #loaded = new Map<string, Promise<object>>();
 
@@ -62,34 +55,34 @@ export class FlawedPuzzle {
     const text = splitLines(readTextFile(getPath(flawsFile))).join("\n");
     const [preamble = "", ...sections] = text.split(/^## /m);
     const [, setting, rule] = preamble.split("\n\n").map((paragraph) => paragraph.replaceAll("\n", " "));
-    const [sound, ...patches] = parsePatches(text, path);
-    if (!setting || !rule || sound?.name !== "sound")
-      throw createAuthoringError(path, 'Start with a title, the setting, the rule and a section "## sound".');
+    const [sound, quiz, decoys, ...others] = parsePatches(text, path);
+    if (
+      !setting ||
+      !rule ||
+      sound?.name !== "sound" ||
+      quiz?.name !== "quiz" ||
+      decoys?.name !== "decoys" ||
+      others.length > 0
+    )
+      throw createAuthoringError(
+        path,
+        'Write a title, the setting, the rule, and the sections "## sound", "## quiz" and "## decoys", in that order.',
+      );
     this.name = name;
     this.setting = setting;
     this.rule = rule;
-    this.valueTables = [...commonValueTables, ...readValueTables(preamble, path)];
     this.publicCode = readTextFile(getPath(puzzleCodeFile));
     this.loadDefinition = async () => (await loadPuzzle(root, slug, name)).puzzle;
     // An inline comment would either vouch for a flawed line or give it away.
     const uncommented = this.publicCode.replace(/^ *\/\/.*\r?\n/gm, "");
     this.soundLines = splitLines(applyPatch(uncommented, sound.edits[0] as FilePatch, puzzleCodeFile));
-    const flaws: PuzzleFlaw[] = [];
-    const decoys: LineEdit[] = [];
-    for (const [i, { name: flaw, message, location, edits }] of patches.entries()) {
-      const patch = edits[0] as FilePatch;
-      if (flaw === "decoys") {
-        decoys.push(...patch.hunks.map((hunk) => this.#toEdit({ ...patch, hunks: [hunk] })));
-        continue;
-      }
-      const [, part, reason] = /^(\d\d\.\d+): (.+)/.exec(message) ?? [];
-      if (!part || !reason)
-        throw createAuthoringError(location, 'Start the quote with a part, as in "> 12.1: The reason."');
-      const moves = parseMoves(/^Moves: ([^`]*)/m.exec(sections[i + 1] ?? "")?.[1] ?? "");
-      flaws.push({ ...this.#toEdit(patch), name: flaw, part, reason, moves });
-    }
-    this.flaws = flaws;
-    this.decoys = decoys;
+    const [, part, reason] = /^(\d\d\.\d+): (.+)/.exec(quiz.message) ?? [];
+    if (!part || !reason)
+      throw createAuthoringError(quiz.location, 'Start the quote with a part, as in "> 12.1: The reason."');
+    const moves = parseMoves(/^Moves: ([^`]*)/m.exec(sections[1] ?? "")?.[1] ?? "");
+    this.flaw = { ...this.#toEdit(quiz.edits[0] as FilePatch), part, reason, moves };
+    const slips = decoys.edits[0] as FilePatch;
+    this.decoys = slips.hunks.map((hunk) => this.#toEdit({ ...slips, hunks: [hunk] }));
   }
 
   /** Returns the lines of the sound code after some edits, which must not overlap. */
@@ -126,18 +119,6 @@ export class FlawedPuzzle {
     const start = lines.findIndex(isChanged);
     return { start, lines: lines.slice(start, lines.findLastIndex(isChanged) + 1) };
   }
-}
-
-function readValueTables(preamble: string, path: string): ValueTable[] {
-  return [...preamble.matchAll(/^Values: (.*)/gm)].map(([line, text = ""]) => {
-    const table = parseValueTable(text);
-    const isValid = (row: readonly string[]) => row.length === table[0]?.length && /^\w+$/.test(row.join(""));
-    if (table.length > 1 && table.every(isValid)) return table;
-    throw createAuthoringError(
-      path,
-      `"${line}" needs two or more rows of equally many words, as in "Values: 7 8 | 3 4".`,
-    );
-  });
 }
 
 /** Reads those of a chapter's puzzles that have a flaws.md. */

@@ -1,10 +1,8 @@
 /* Answers each question from its printed text, and so checks the generator's keys by another route. */
 
-import { transformSync } from "esbuild";
 import { describe, expect, test } from "vitest";
-import { findImports } from "#engine/compiler/find-imports.ts";
 import { listChapters } from "#engine/course/chapters.ts";
-import { projectRoot, suiteFolders, suitePath } from "#engine/course/paths.ts";
+import { projectRoot } from "#engine/course/paths.ts";
 import { codeQuestionKinds, type QuizQuestion } from "#engine/course/question.ts";
 import { formatMoves, type Move } from "#lib/harness";
 import { attack } from "#puzzles/attack.ts";
@@ -12,12 +10,10 @@ import { compilePuzzleCode } from "#puzzles/compile-puzzle.ts";
 import { loadPuzzleCode } from "#puzzles/play-compiled.ts";
 import type { Puzzle } from "#puzzles/puzzle.ts";
 import { explainUnfinishedWork } from "#puzzles/puzzle-game.ts";
-import { readTextFile } from "#support/text-file.ts";
 import { isSingledOut } from "./continuation-cues.ts";
-import { type FlawedPuzzle, quizFlawName, readFlawedPuzzles } from "./puzzle-flaws.ts";
+import { readFlawedPuzzles } from "./puzzle-flaws.ts";
 import { generateCodeQuestion } from "./puzzle-questions.ts";
 import { PuzzleRun } from "./puzzle-run.ts";
-import { commonValueTables, createRenamer, type Renamer, renameQuestion } from "./puzzle-values.ts";
 
 const eventPattern = /^(\w+)(?: gets (the \w+ )?(\w+) from (\w+)|'s (\w+) timer fires| crashes)/;
 
@@ -44,22 +40,6 @@ function parseEvent(text: string): Move[] {
 interface PuzzleWithCode {
   readonly puzzle: Puzzle;
   readonly publicCode: string;
-}
-
-/** Renames the source of a whole puzzle, including its scripted nodes and its harm, and evaluates the result. */
-async function loadRenamedPuzzle(
-  slug: string,
-  material: FlawedPuzzle,
-  rename: Renamer,
-): Promise<PuzzleWithCode> {
-  const source = readTextFile(suitePath(projectRoot, slug, suiteFolders.puzzles, material.name, "puzzle.ts"));
-  const publicCode = rename(material.publicCode);
-  const imports = new Map([["./code.ts", await loadPuzzleCode(compilePuzzleCode(publicCode))]]);
-  for (const path of findImports(source)) if (!imports.has(path)) imports.set(path, await import(path));
-  const { code } = transformSync(rename(source), { loader: "ts", format: "cjs" });
-  const module = { exports: {} as { puzzle: Puzzle } };
-  new Function("module", "require", code)(module, (path: string) => imports.get(path));
-  return { puzzle: module.exports.puzzle, publicCode };
 }
 
 /** Plays each choice on the printed code, and returns whether the rule is broken. */
@@ -95,24 +75,10 @@ async function playChoices(
 }
 
 const puzzles = listChapters(projectRoot).flatMap((slug) =>
-  readFlawedPuzzles(projectRoot, slug).map((material) => ({ name: material.name, slug, material })),
+  readFlawedPuzzles(projectRoot, slug).map((material) => ({ name: material.name, material })),
 );
 
-describe.each(puzzles)("$name", ({ slug, material }) => {
-  test("no substitute is a word that it already uses, or stands for two words", () => {
-    const { setting, rule, soundLines, flaws, decoys, valueTables } = material;
-    const edited = [...flaws, ...decoys].flatMap(({ lines }) => lines);
-    const text = [setting, rule, ...soundLines, ...edited, ...flaws.map(({ reason }) => reason)].join(" ");
-    const listWords = (words: string): string[] => words.toLowerCase().match(/\w+/g) ?? [];
-    for (const table of valueTables) {
-      const [own = [], ...rows] = table.map((row) => listWords(row.join(" ")));
-      const ofOtherTables = valueTables.filter((other) => other !== table).flat(2);
-      const taken = listWords([text, ...ofOtherTables].join(" ")).filter((word) => !own.includes(word));
-      for (const row of rows)
-        expect(row.filter((word, i) => taken.includes(word) || row.indexOf(word) < i)).toEqual([]);
-    }
-  });
-
+describe.each(puzzles)("$name", ({ material }) => {
   test("its sound code works, and a bounded search finds no harm", async () => {
     const puzzle = await material.loadDefinition();
     const code = await material.loadCode([]);
@@ -120,7 +86,8 @@ describe.each(puzzles)("$name", ({ slug, material }) => {
     expect(formatMoves(attack(puzzle, code, { maxStates: 20_000 }).moves ?? [])).toBe("");
   });
 
-  test.each(material.flaws)("the questions about $name have exactly one correct choice", async (flaw) => {
+  test("its questions have exactly one correct choice", async () => {
+    const { flaw } = material;
     const puzzle = await material.loadDefinition();
     const code = await material.loadCode([flaw]);
     if (!new PuzzleRun(puzzle, code, flaw.moves).isHarmful) {
@@ -129,30 +96,16 @@ describe.each(puzzles)("$name", ({ slug, material }) => {
         `Its run does no harm. Try this one. Moves: ${formatMoves(moves.filter(({ kind }) => kind !== "restart"))}`,
       );
     }
-    const questions: QuizQuestion[] = [];
     for (const [seed, kind] of codeQuestionKinds.entries()) {
-      const question = await generateCodeQuestion(material, flaw, kind, seed);
-      if (!question) continue;
-      questions.push(question);
+      const question =
+        (await generateCodeQuestion(material, kind, seed)) ?? expect.fail(`It yields no "${kind}".`);
       const isHarmful = (_: string, i: number) => (i === question.answer) === (kind === "Break it");
       const expected = question.choices.map(isHarmful);
       expect(await playChoices({ puzzle, publicCode: material.publicCode }, question), kind).toEqual(
         expected,
       );
-      // The puzzle's own tables may have numbers that depend on one another, so each of their rows gets a run.
-      const ownTables = material.valueTables.slice(commonValueTables.length);
-      const rowCount = Math.max(1, ...ownTables.map((table) => table.length - 1));
-      for (let row = 0; row < rowCount; row++) {
-        const rename = createRenamer(material.valueTables, (count) => (row + seed) % count);
-        const renamed = renameQuestion(question, rename);
-        expect(renamed.setting).not.toBe(question.setting);
-        expect(await playChoices(await loadRenamedPuzzle(slug, material, rename), renamed), kind).toEqual(
-          expected,
-        );
-      }
       expect(new Set(question.choices).size).toBe(4);
       expect(isSingledOut(question.choices[question.answer] as string, question.choices)).toBe(false);
     }
-    expect(questions.length).toBeGreaterThanOrEqual(flaw.name === quizFlawName ? 2 : 1);
   });
 });

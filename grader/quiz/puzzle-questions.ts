@@ -5,7 +5,7 @@ import { findHandlingNode, type Move } from "#lib/harness";
 import { type Random, Stream } from "#lib/random";
 import { splitPuzzleCode } from "#puzzles/puzzle.ts";
 import { countContrasts, isSingledOut } from "./continuation-cues.ts";
-import { type FlawedPuzzle, type LineEdit, type PuzzleFlaw, quizFlawName } from "./puzzle-flaws.ts";
+import type { FlawedPuzzle, LineEdit, PuzzleFlaw } from "./puzzle-flaws.ts";
 import { PuzzleRun } from "./puzzle-run.ts";
 
 /** A question whose first choice is the correct one. */
@@ -22,13 +22,13 @@ const lineupAttempts = 300;
 /** The number of lineups that a question draws, of which it takes the one whose choices look most alike. */
 const lineupsPerQuestion = 6;
 
-/** Generates a question about a flaw. Returns undefined if too few incorrect choices pass the checks. */
+/** Generates a question about a puzzle's flaw. Returns undefined if too few incorrect choices pass the checks. */
 export async function generateCodeQuestion(
   material: FlawedPuzzle,
-  flaw: PuzzleFlaw,
   kind: CodeQuestionKind,
   seed: number,
 ): Promise<QuizQuestion | undefined> {
+  const { flaw } = material;
   const random = new Stream(seed, "question", material.name);
   const draft = await (kind === "Find the bug" ? draftFindTheBug : draftBreakIt)(material, flaw, random);
   if (!draft) return undefined;
@@ -70,13 +70,10 @@ async function draftFindTheBug(
   const isSameHarm = (run: PuzzleRun) => run.isHarmful && listEvents(run) === events;
 
   const decoys: LineEdit[] = [];
-  const others = material.flaws.filter(({ name }) => name !== quizFlawName);
   // A line that never runs is too easy to rule out, so those come last.
   const linesRun = await material.listLinesRun(flaw);
   const isIdle = ({ start }: LineEdit) => Number(!linesRun.includes(start));
-  for (const edit of random
-    .shuffle<LineEdit>([...others, ...material.decoys])
-    .sort((a, b) => isIdle(a) - isIdle(b))) {
+  for (const edit of random.shuffle(material.decoys).sort((a, b) => isIdle(a) - isIdle(b))) {
     if (decoys.length === distractorCount || [flaw, ...decoys].some((other) => overlaps(edit, other)))
       continue;
     if (!isSameHarm(await play([flaw, ...decoys, edit]))) continue;

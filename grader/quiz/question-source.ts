@@ -7,7 +7,7 @@ import { isFolder } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { ChapterImplementations, loadTemplates } from "./chapter-variants.ts";
 import { regenerateQuestion } from "./generate.ts";
-import { quizFlawName, readFlawedPuzzles } from "./puzzle-flaws.ts";
+import { readFlawedPuzzles } from "./puzzle-flaws.ts";
 import { generateCodeQuestion } from "./puzzle-questions.ts";
 import { readQuestionBank } from "./question-bank.ts";
 
@@ -43,16 +43,12 @@ export function openQuestionSource(root: string, slug: string, parts?: readonly 
 function openRunSource(root: string, slug: string): QuestionSource {
   const bank = readQuestionBank(root, slug);
   const withCode = readFlawedPuzzles(root, slug).flatMap((puzzle) =>
-    puzzle.flaws
-      .filter(({ name }) => name === quizFlawName)
-      .flatMap((flaw) =>
-        codeQuestionKinds.map((kind, seed) => ({
-          id: `${flaw.part}/${puzzle.name}:${seed}`,
-          missed: 1,
-          kind,
-          generate: () => generateCodeQuestion(puzzle, flaw, kind, seed),
-        })),
-      ),
+    codeQuestionKinds.map((kind, seed) => ({
+      id: `${puzzle.flaw.part}/${puzzle.name}:${seed}`,
+      missed: 1,
+      kind,
+      generate: () => generateCodeQuestion(puzzle, kind, seed),
+    })),
   );
   const impls = new ChapterImplementations(root, slug);
   let templates: readonly QuestionTemplate<object>[] | undefined;

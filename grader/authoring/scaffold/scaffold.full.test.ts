@@ -89,7 +89,7 @@ test("a class grades it, and has no exam on it", () => {
   writeFileSync(join(folder, "class/class.json"), JSON.stringify({ chapters: { 77: {} } }));
   run(course, "class grade ../uploads --class=../class");
   expect(readFileSync(join(folder, "class/reports/gradebook.csv"), "utf8")).toMatch(/^ada,.*,10,10,/m);
-  expect(run(course, "class exam --class=../class --name=final", 2)).toContain("has no quiz questions");
+  expect(run(course, "class exam --class=../class --name=final", 2)).toContain("has no exam questions");
 });
 
 test.skipIf(lacksBrowser)("the book grades it", async () => {

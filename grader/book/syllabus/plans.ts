@@ -355,6 +355,7 @@ export const learningOutcomes: readonly LearningOutcome[] = [
     ability:
       "implement single-leader and quorum replication, and explain how each can lose a write or return a stale one",
     taughtIn: ["03", "04"],
+    leadTemplates: ["03.7/fencing", "03.7/manager", "04.3/inversion", "04.3/purge"],
   },
   {
     name: "Partitioning",
@@ -365,7 +366,7 @@ export const learningOutcomes: readonly LearningOutcome[] = [
     name: "CAP",
     ability: "state the CAP theorem precisely, and say what it costs a store to stay consistent or available",
     taughtIn: ["07"],
-    leadTemplates: ["07.1/properties", "07.1/neither"],
+    leadTemplates: ["07.1/definitions", "07.1/proof"],
   },
   {
     name: "Clocks",
@@ -389,11 +390,13 @@ export const learningOutcomes: readonly LearningOutcome[] = [
     name: "Consensus",
     ability: "define consensus, and build a linearizable service on a replicated log",
     taughtIn: ["11", "13"],
+    leadTemplates: ["11.1/define", "11.1/flp"],
   },
   {
     name: "Raft",
     ability: "implement Raft, and argue that it never loses a committed entry",
     taughtIn: ["12"],
+    leadTemplates: ["12.2/completeness"],
   },
   { name: "Architecture", ability: "combine these layers into a database", taughtIn: ["19"] },
   {
@@ -401,6 +404,7 @@ export const learningOutcomes: readonly LearningOutcome[] = [
     ability:
       "say what it takes to operate a cluster, and judge when a simpler or a different kind of database would do",
     taughtIn: ["02", "15", "16", "17", "18"],
+    leadTemplates: ["02.1/up-or-out", "02.1/headroom", "18.1/choose-stage"],
   },
   {
     name: "Testing",

@@ -1,10 +1,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { projectRoot } from "#engine/course/paths.ts";
 import type { QuestionTemplate } from "#engine/course/question.ts";
 import { draftQuestion } from "#quiz/generate.ts";
-import { readFlawedPuzzles } from "#quiz/puzzle-flaws.ts";
+import type { ShortAnswerTemplate } from "#quiz/short-answer.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { buildExam, type Exam, type ExamRequest } from "./build-exam.ts";
@@ -12,7 +11,7 @@ import { describeCoverage } from "./coverage.ts";
 import { countRepeats, readExamHistory, writeExam } from "./exam-folder.ts";
 import { parseOwnQuestions } from "./own-questions.ts";
 import { renderAnswerSheet, renderKey, renderPaper } from "./pages.tsx";
-import { type ExamChapter, listPools } from "./question-pool.ts";
+import { type ExamChapter, isMultipleChoice, isShortAnswer, sumPoints } from "./question-pool.ts";
 
 const seeds: number[] = [];
 const solution = {};
@@ -58,7 +57,26 @@ function createChapter(slug: string, size: number, minutes = [60, 60]): ExamChap
     loadFor: async () => ({ reference: solution, right: [alternative], wrong: [wrongAnswer] }),
   };
   const parts = minutes.map((each, i) => ({ part: getPart(i), minutes: each }));
-  return { slug, templates, puzzles: [], allPuzzles: [], parts, bank, implementations };
+  return { slug, templates, shortAnswers: [], parts, bank, implementations };
+}
+
+function createShortAnswer(name: string, points: number): ShortAnswerTemplate {
+  const marks = Array<string>(points).fill("A witness.");
+  return {
+    name,
+    points,
+    make: ({ shared, random }) => ({
+      setting: `Flaw ${shared.int(1_000)} in term ${random.int(1_000)}.`,
+      tasks: [{ ask: "Break it.", answer: ["It crashes."], marks }],
+      mistakes: "A longer timeout.",
+    }),
+  };
+}
+
+/** Creates a chapter with one part, which also has short answers that are worth these numbers of points. */
+function createWrittenChapter(slug: string, minutes: number, points: readonly number[]): ExamChapter {
+  const shortAnswers = points.map((each, i) => createShortAnswer(`${slug.slice(0, 2)}.1/argue-${i}`, each));
+  return { ...createChapter(slug, 200, [minutes]), shortAnswers };
 }
 
 const large = createChapter("90-log", 200);
@@ -67,13 +85,13 @@ const request: ExamRequest = {
   secret: "5f1d0c9a7be24e3688a1c47d90b3e6f2",
   name: "midterm",
   chapters: [large, createChapter("92-read", 200)],
-  questionCount: 16,
+  points: 16,
   versionCount: 2,
-  history: { fingerprints: [], parts: [], templates: [] },
+  history: { fingerprints: [], templates: [] },
 };
-const listCases = ({ versions }: Exam) =>
-  versions.flat().map(({ setting, question }) => `${setting} ${question}`);
-const listParts = ({ versions }: Exam) => versions[0]?.map(({ part }) => part).join(" ");
+const listChoices = ({ versions }: Exam) => versions.map((questions) => questions.filter(isMultipleChoice));
+const listCases = (exam: Exam) =>
+  listChoices(exam).flatMap((paper) => paper.map(({ setting, question }) => `${setting} ${question}`));
 
 test("the secret and the name determine the exam", async () => {
   const exam = await buildExam(request);
@@ -82,22 +100,8 @@ test("the secret and the name determine the exam", async () => {
     expect(listCases(await buildExam({ ...request, ...change }))).not.toEqual(listCases(exam));
 });
 
-test("a template is ruled out once an earlier exam has printed a puzzle that spoils it", async () => {
-  const allPuzzles = readFlawedPuzzles(projectRoot, "10-two-phase-commit");
-  const templates = [
-    { ...createTemplate("90.1/restarts", 200), spoiledBy: ["closing-day"] },
-    createTemplate("90.2/votes", 200),
-  ];
-  const [printed] = listPools({ ...large, puzzles: allPuzzles, parts: [{ part: "10.3", minutes: 60 }] });
-  const history = { ...request.history, fingerprints: printed?.spoilers?.slice(-1) ?? [] };
-  const final = { ...request, chapters: [{ ...large, templates, allPuzzles }], questionCount: 2 };
-  expect(listParts(await buildExam(final))).toBe("90.1 90.2");
-  expect(listParts(await buildExam({ ...final, history }))).toBe("90.2 90.2");
-  expect(() => listPools({ ...large, templates })).toThrow('90.1/restarts has "closing-day" in spoiledBy');
-});
-
 test("versions have the same structure, spread evenly over equal parts, with balanced answers", async () => {
-  const { versions } = await buildExam(request);
+  const versions = listChoices(await buildExam(request));
   const [a, b] = versions.map((questions) =>
     questions.map(({ setting, choices }) => [setting, choices.length]),
   );
@@ -122,7 +126,7 @@ test.each([2, 3, 6])(
     const chapters = [90, 91, 92, 93, 94, 95].map((number) =>
       createChapter(`${number}-log${number}`, 200, [60]),
     );
-    const { versions } = await buildExam({ ...request, chapters, questionCount: 6, versionCount });
+    const versions = listChoices(await buildExam({ ...request, chapters, points: 6, versionCount }));
     for (const [version, questions] of versions.entries())
       for (const [i, { answer, part, choices }] of questions.entries()) {
         const earlier = versions.slice(0, version).map((other) => other[i]);
@@ -139,36 +143,68 @@ test("outcomes come before hours, the key names them, and one without a question
     createChapter("12-raft", 200, [600, 600]),
   ];
   const describe = (exam: Exam) => describeCoverage(exam, chapters, request.history).join("\n");
-  const exam = await buildExam({ ...request, chapters, questionCount: 2 });
+  const exam = await buildExam({ ...request, chapters, points: 2 });
   expect(describe(exam)).toContain("Outcomes examined: CAP (1), Raft (1).");
   expect(describe(exam)).toMatch(/can't be examined.*: Clocks\./);
   expect(renderKey(exam, "CS 1")).toContain("Outcome: CAP.");
-  expect(describe(await buildExam({ ...request, chapters, questionCount: 1 }))).toMatch(
-    /not examined.*: CAP\./,
+  expect(describe(await buildExam({ ...request, chapters, points: 1 }))).toMatch(/not examined.*: CAP\./);
+});
+
+test("points follow the hours, even for a chapter whose questions an earlier exam has used up", async () => {
+  const chapters = [
+    createWrittenChapter("90-log", 540, [3, 3, 3]),
+    createWrittenChapter("92-read", 180, [3, 3]),
+  ];
+  const used = [...(chapters[0]?.templates ?? []), ...(chapters[0]?.shortAnswers ?? [])].map(
+    ({ name }) => name,
+  );
+  for (const templates of [[], used]) {
+    const history = { fingerprints: [], templates };
+    const lines = describeCoverage(
+      await buildExam({ ...request, chapters, points: 12, history }),
+      chapters,
+      history,
+    );
+    expect(lines.slice(1, 3)).toEqual(["  90-log     75%     75%  90.1", "  92-read    25%     25%  92.1"]);
+    expect(lines.join().includes("an earlier exam's questions")).toBe(templates === used);
+  }
+});
+
+test("a third of the points go to short answers even if every chapter is light, or else the command says so", async () => {
+  const chapters = [90, 91, 92, 93, 94, 95].map((number) =>
+    createWrittenChapter(`${number}-log${number}`, 60, [2]),
+  );
+  const [paper = []] = (await buildExam({ ...request, chapters, points: 6 })).versions;
+  expect(paper.map((question) => sumPoints([question]))).toEqual([1, 1, 1, 1, 2]);
+  expect(describeCoverage(await buildExam(request), request.chapters, request.history)).toContain(
+    "Short answers are worth 0 points, which is less than a third.",
   );
 });
 
-test("long parts come first, the rest follows the hours, and whatever is left out is named", async () => {
-  const chapters = [
-    createChapter("90-log", 200, [600, 60, 20]),
-    { ...createChapter("92-read", 200, [60, 60]), templates: [createTemplate("92.1/read", 200)] },
-  ];
-  const build = (questionCount: number, history = request.history) =>
-    buildExam({ ...request, chapters, questionCount, history });
-  expect(listParts(await build(3))).toBe("90.1 90.2 92.1");
-  expect(listParts(await build(7))).toBe("90.1 90.1 90.1 90.1 90.2 90.3 92.1");
-  const history = { fingerprints: [], parts: ["90.1", "92.3"], templates: [] };
-  expect(describeCoverage(await build(1, history), chapters, history).slice(-5)).toEqual([
-    'Questions with code: 0 "Find the bug" and 0 "Break it", which is less than a third of the exam.',
-    "Parts left out, but covered by an earlier exam: 90.1.",
-    "Parts left out, and shorter than an hour: 90.3.",
-    "Parts left out, although they take an hour or more (raise --questions, or use --add): 92.1.",
-    "Parts left out, because they have no exam material: 92.2.",
-  ]);
+test("the versions of a short answer share their flaw but not their numbers, and only the key has the answer", async () => {
+  const written = { ...request, chapters: [createWrittenChapter("90-log", 60, [3, 3])], points: 4 };
+  const exam = await buildExam(written);
+  const [a = [], b = []] = exam.versions.map(
+    (paper) => paper.find(isShortAnswer)?.setting.match(/\d+/g) ?? [],
+  );
+  expect(a[0]).toBe(b[0]);
+  expect(a[1]).not.toBe(b[1]);
+  expect(renderPaper(exam, 0, "CS 1")).toContain("[3 points]");
+  expect(renderAnswerSheet(exam, "CS 1").match(/<tr>/g)).toHaveLength(1);
+  for (const giveaway of ["It crashes.", "A witness.", "A longer timeout."]) {
+    expect(renderKey(exam, "CS 1")).toContain(giveaway);
+    expect(renderPaper(exam, 0, "CS 1")).not.toContain(giveaway);
+  }
+
+  const [redrawn = []] = (await buildExam({ ...written, redrawn: [2] })).versions;
+  expect(sumPoints(redrawn)).toBe(4);
+  expect(redrawn[1]?.template).not.toBe(exam.versions[0]?.[1]?.template);
+  const own = parseOwn(`## 90.1 replaces 2\n${ownQuestion}`);
+  await expect(buildExam({ ...written, own })).rejects.toThrow("Question 2 is a short answer");
 });
 
 test("no question is public, repeated, ambiguous or too easy, even if a chapter runs out", async () => {
-  const exam = await buildExam({ ...request, chapters: [large, small], questionCount: 30, versionCount: 1 });
+  const exam = await buildExam({ ...request, chapters: [large, small], points: 30, versionCount: 1 });
   const cases = listCases(exam);
   expect(new Set(cases).size).toBe(30);
   const published = [large, small]
@@ -177,7 +213,7 @@ test("no question is public, repeated, ambiguous or too easy, even if a chapter 
     )
     .map((draft) => `${draft?.setting} ${draft?.question}`);
   expect(cases.filter((text) => published.includes(text) || /[089]\?/.test(text))).toEqual([]);
-  await expect(buildExam({ ...request, chapters: [small] })).rejects.toThrow(/ran out at \d per version/);
+  await expect(buildExam({ ...request, chapters: [small] })).rejects.toThrow(/ran out at \d points/);
 });
 
 const ownQuestion = "A log:\n```\n## 1 2\n```\nWhat is\nnext?\n\n- [ ] 2\n- [x] 3\n> It counts.\n";
@@ -199,7 +235,7 @@ test("an instructor's changes leave the other questions alone", async () => {
     ...original.with(9, "A log: What is next?"),
     "A log: What is next?",
   ]);
-  for (const { choices, answer, run } of exam.versions.flatMap((questions) => questions.slice(-1)))
+  for (const { choices, answer, run } of listChoices(exam).flatMap((questions) => questions.slice(-1)))
     expect([choices[answer], run]).toEqual(["3", ["## 1 2"]]);
   await expect(buildExam({ ...request, redrawn: [17] })).rejects.toThrow("There is no question 17");
 });
@@ -270,7 +306,6 @@ test("an instructor's text is printed literally", () => {
     fingerprint: "",
     answer: 0,
     setting: mark("setting"),
-    code: [mark("code")],
     run: [mark("run")],
     question: mark("question"),
     choices: [mark("choice")],
@@ -279,17 +314,7 @@ test("an instructor's text is printed literally", () => {
   };
   const exam: Exam = { name: mark("name"), versions: [[question]] };
   const key = renderKey(exam, mark("class"));
-  for (const field of [
-    "name",
-    "class",
-    "setting",
-    "code",
-    "run",
-    "question",
-    "choice",
-    "explanation",
-    "next",
-  ])
+  for (const field of ["name", "class", "setting", "run", "question", "choice", "explanation", "next"])
     expect(key).toContain(`${field} Map&lt;K, V> &amp; &quot;x&quot;`);
   for (const page of [key, renderPaper(exam, 0, mark("class")), renderAnswerSheet(exam, mark("class"))])
     expect(page).not.toContain("Map<");

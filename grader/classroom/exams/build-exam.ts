@@ -1,13 +1,23 @@
 import type { ChapterTarget } from "#engine/compiler/targets.ts";
-import { findPart, listChapters, loadRubric } from "#engine/course/chapters.ts";
-import { ChapterImplementations, loadExamTemplates } from "#quiz/chapter-variants.ts";
-import { readFlawedPuzzles } from "#quiz/puzzle-flaws.ts";
+import { findPart, loadRubric } from "#engine/course/chapters.ts";
+import {
+  ChapterImplementations,
+  loadExamTemplates,
+  loadShortAnswerTemplates,
+} from "#quiz/chapter-variants.ts";
 import { readQuestionBank } from "#quiz/question-bank.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { type AssignedWork, isAssignedInClass } from "../gradebook/policy.ts";
 import type { OwnQuestion } from "./own-questions.ts";
 import { type ExamHistory, ExamPlanner, type ExamRow } from "./plan-exam.ts";
-import { createExamSeeds, type ExamChapter, type ExamPart, type ExamQuestion } from "./question-pool.ts";
+import {
+  createExamSeeds,
+  type ExamChapter,
+  type ExamPart,
+  type ExamQuestion,
+  isMultipleChoice,
+  isShortAnswer,
+} from "./question-pool.ts";
 import { pickWithoutCues } from "./surface-cues.ts";
 import { arrangeChoices, rotateQuestions } from "./versions.ts";
 
@@ -16,11 +26,11 @@ export interface ExamRequest {
   readonly secret: string;
   readonly name: string;
   readonly chapters: readonly ExamChapter[];
-  readonly questionCount: number;
+  readonly points: number;
   readonly versionCount: number;
-  /** The earlier exams, whose questions this one must not repeat, and whose parts it need not cover. */
+  /** The earlier exams, whose questions this one must not repeat. */
   readonly history: ExamHistory;
-  /** The numbers in version A of the questions to exchange for others about the same parts. A number may occur more than once. */
+  /** The numbers in version A of the questions to exchange for others about the same chapters. A number may occur more than once. */
   readonly redrawn?: readonly number[];
   readonly own?: readonly OwnQuestion[];
 }
@@ -28,12 +38,18 @@ export interface ExamRequest {
 /** An exam in one or more versions. */
 export interface Exam {
   readonly name: string;
-  /** The questions of each version. All use the same templates and puzzles, in different orders. */
+  /** The questions of each version. All use the same templates, in different orders, with the short answers last. */
   readonly versions: readonly (readonly ExamQuestion[])[];
 }
 
 /** Returns the letter of a version or a choice. */
 export const toLetter = (index: number) => String.fromCharCode(65 + index);
+
+/**
+ * Estimates the minutes that some points take a student who is new to the subject, including reading. Questions are
+ * written to this rate, so a run with its fix, for 3 points, is allowed 8 minutes.
+ */
+export const estimateMinutes = (points: number) => Math.round(2.75 * points);
 
 /** The time that a part counts for if its rubric has no estimate. */
 const defaultMinutes = 60;
@@ -48,8 +64,6 @@ export async function loadExamChapters(
   assigned: AssignedWork,
 ): Promise<ExamChapter[]> {
   const chapters: ExamChapter[] = [];
-  // A puzzle may have a flaw that a later chapter explains.
-  const puzzles = listChapters(root).flatMap((slug) => readFlawedPuzzles(root, slug));
   for (const slug of [...new Set(targets.map((target) => target.slug))].sort()) {
     const rubric = await loadRubric(root, slug);
     const number = slug.slice(0, 2);
@@ -63,8 +77,7 @@ export async function loadExamChapters(
       slug,
       parts,
       templates: await loadExamTemplates(root, slug),
-      puzzles: puzzles.filter(({ flaws }) => flaws.some(({ part }) => part.startsWith(number))),
-      allPuzzles: puzzles,
+      shortAnswers: await loadShortAnswerTemplates(root, slug),
       bank: readQuestionBank(root, slug),
       implementations: new ChapterImplementations(root, slug),
     });
@@ -78,31 +91,26 @@ export async function loadExamChapters(
  * @throws UsageError if the chapters don't have enough questions between them, or if a change is impossible.
  */
 export async function buildExam(request: ExamRequest): Promise<Exam> {
-  const { name, questionCount, versionCount, redrawn = [], own = [] } = request;
-  const replaced = own.flatMap(({ replaces }) => replaces ?? []);
-  for (const number of [...redrawn, ...replaced]) {
-    if (number > questionCount)
-      throw new UsageError(`There is no question ${number} to replace: the last is ${questionCount}.`);
-    if (replaced.filter((other) => other === number).length > 1)
-      throw new UsageError(`Two of your questions replace question ${number}. Change one of their headings.`);
-  }
+  const { name, points, versionCount, redrawn = [], own = [] } = request;
   const seeds = createExamSeeds(request.secret, name);
   const planner = new ExamPlanner(request.chapters, request.history, seeds, versionCount);
-  await planner.fill(questionCount);
-  if (planner.rows.length < questionCount)
+  await planner.fill(points);
+  if (planner.sumPoints() < points)
     throw new UsageError(
-      `The questions ran out at ${planner.rows.length} per version, but the exam needs ${questionCount}. ` +
-        "Ask for fewer questions or versions, or add chapters.",
+      `The questions ran out at ${planner.sumPoints()} points, but the exam needs ${points}. ` +
+        "Ask for fewer points or versions, or add chapters.",
     );
 
+  const getSortKey = ({ pool }: ExamRow) => `${Number(pool.isShortAnswer)} ${pool.name}`;
   const rows = planner.rows.toSorted(
-    (a, b) => Number(a.pool.name > b.pool.name) - Number(a.pool.name < b.pool.name),
+    (a, b) => Number(getSortKey(a) > getSortKey(b)) - Number(getSortKey(a) < getSortKey(b)),
   );
-  // Versions choose among different candidates, so no two of them have the same question.
+  assertChangesPossible(rows, request);
+  // Versions choose among different candidates, so no two of them have the same multiple-choice question.
   const listCandidates = ({ candidates }: ExamRow, version: number) =>
     candidates.filter((_, i) => i % versionCount === version);
   const versions = Array.from({ length: versionCount }, (_, version) =>
-    pickWithoutCues(rows.map((row) => listCandidates(row, version))),
+    pickQuestions(rows.map((row) => listCandidates(row, version))),
   );
   for (const number of redrawn) {
     const old = rows[number - 1] as ExamRow;
@@ -110,19 +118,47 @@ export async function buildExam(request: ExamRequest): Promise<Exam> {
     const row = await planner.redraw(old);
     if (!row)
       throw new UsageError(
-        `Part ${old.pool.part} has no other question to put in place of ${number}. Write one, and pass it with --add.`,
+        `Chapter ${old.pool.part.slice(0, 2)} has no other question to put in place of ${number}. Write one, and pass it with --add.`,
       );
     rows[number - 1] = row;
     for (const [version, questions] of versions.entries())
-      versions[version] = pickWithoutCues(
+      versions[version] = pickQuestions(
         questions.map((question, i) => (i === number - 1 ? listCandidates(row, version) : [question])),
       );
   }
   for (const questions of versions)
-    for (const { question, replaces = questions.length + 1 } of own) questions[replaces - 1] = question;
-  const rotated = versions.map((questions, version) => [
-    ...rotateQuestions(questions.slice(0, questionCount), version, versionCount),
-    ...questions.slice(questionCount),
+    for (const { question, replaces } of own) if (replaces) questions[replaces - 1] = question;
+  const added = own.flatMap(({ question, replaces }) => (replaces ? [] : question));
+  const choices = versions.map((questions, version) => [
+    ...rotateQuestions(questions.filter(isMultipleChoice), version, versionCount),
+    ...added,
   ]);
-  return { name, versions: arrangeChoices(rotated, seeds) };
+  return {
+    name,
+    versions: arrangeChoices(choices, seeds).map((questions, version) => [
+      ...questions,
+      ...rotateQuestions(versions[version]?.filter(isShortAnswer) ?? [], version, versionCount),
+    ]),
+  };
+}
+
+/** Picks one question from each list. The lists of short answers come last, and have only one each. */
+function pickQuestions(lists: readonly (readonly ExamQuestion[])[]): ExamQuestion[] {
+  const choices = lists.map((list) => list.filter(isMultipleChoice)).filter((list) => list.length > 0);
+  return [...pickWithoutCues(choices), ...lists.flat().filter(isShortAnswer)];
+}
+
+function assertChangesPossible(rows: readonly ExamRow[], { redrawn = [], own = [] }: ExamRequest): void {
+  const replaced = own.flatMap(({ replaces }) => replaces ?? []);
+  for (const number of [...redrawn, ...replaced])
+    if (number > rows.length)
+      throw new UsageError(`There is no question ${number} to replace: the last is ${rows.length}.`);
+  for (const number of replaced) {
+    if (replaced.filter((other) => other === number).length > 1)
+      throw new UsageError(`Two of your questions replace question ${number}. Change one of their headings.`);
+    if (rows[number - 1]?.pool.isShortAnswer)
+      throw new UsageError(
+        `Question ${number} is a short answer, so a multiple-choice question can't replace it. Exchange it with --redraw.`,
+      );
+  }
 }

@@ -1,6 +1,6 @@
 /*
  * An exam's files, in reports/exams/NAME/ of the class folder: a paper for each version, the answer sheet, the key, and
- * exam.json, which records the questions' fingerprints, parts and templates for later exams.
+ * exam.json, which records the questions' fingerprints and templates for later exams.
  */
 
 import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
@@ -11,12 +11,12 @@ import { UsageError } from "#support/usage-error.ts";
 import { type Exam, toLetter } from "./build-exam.ts";
 import { getExamCode, renderAnswerSheet, renderKey, renderPaper } from "./pages.tsx";
 import type { ExamHistory } from "./plan-exam.ts";
+import { isMultipleChoice } from "./question-pool.ts";
 
 interface ExamRecord {
   readonly partNumbering?: number;
   readonly code: string;
   readonly fingerprints: readonly string[];
-  readonly parts: readonly string[];
   readonly templates: readonly string[];
 }
 
@@ -42,7 +42,6 @@ export function readExamHistory(examsFolder: string, names: readonly string[]): 
   });
   return {
     fingerprints: records.flatMap(({ fingerprints }) => fingerprints),
-    parts: records.flatMap(({ parts }) => parts),
     templates: records.flatMap(({ templates }) => templates),
   };
 }
@@ -52,8 +51,10 @@ export function countRepeats(examsFolder: string, exam: Exam): Map<string, numbe
   const repeats = new Map<string, number>();
   for (const name of readdirSync(examsFolder).sort()) {
     const used = new Set(name === exam.name ? [] : readRecord(join(examsFolder, name))?.fingerprints);
-    const shared = exam.versions.flat().filter(({ fingerprint }) => used.has(fingerprint));
-    if (shared.length > 0) repeats.set(name, shared.length);
+    const shared = new Set(
+      exam.versions.flat().flatMap(({ fingerprint }) => (used.has(fingerprint) ? fingerprint : [])),
+    );
+    if (shared.size > 0) repeats.set(name, shared.size);
   }
   return repeats;
 }
@@ -77,18 +78,18 @@ export function writeExam(
     );
   const pages = new Map(
     exam.versions.map((_, i) => [`version-${toLetter(i)}.html`, renderPaper(exam, i, classTitle)]),
-  )
-    .set("answer-sheet.html", renderAnswerSheet(exam, classTitle))
-    .set("key.html", renderKey(exam, classTitle));
+  );
+  if (exam.versions[0]?.some(isMultipleChoice))
+    pages.set("answer-sheet.html", renderAnswerSheet(exam, classTitle));
+  pages.set("key.html", renderKey(exam, classTitle));
   for (const [file, html] of pages) writeFileAtomic(join(folder, file), html);
   for (const file of readdirSync(folder))
-    if (/^version-[A-Z]\.html$/.test(file) && !pages.has(file)) rmSync(join(folder, file));
+    if (/^(version-[A-Z]|answer-sheet)\.html$/.test(file) && !pages.has(file)) rmSync(join(folder, file));
   const fingerprints = exam.versions.flat().map(({ fingerprint }) => fingerprint);
-  const parts = (exam.versions[0] ?? []).map(({ part }) => part);
   const templates = (exam.versions[0] ?? []).flatMap(({ template }) => template ?? []);
   writeFileAtomic(
     join(folder, recordFile),
-    `${JSON.stringify({ partNumbering, code, fingerprints, parts, templates } satisfies ExamRecord)}\n`,
+    `${JSON.stringify({ partNumbering, code, fingerprints, templates } satisfies ExamRecord)}\n`,
   );
   return [...pages.keys()].map((file) => join(folder, file));
 }

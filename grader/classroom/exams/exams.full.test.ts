@@ -7,23 +7,20 @@ import { learningOutcomes } from "#book/syllabus/plans.ts";
 import { findTarget } from "#engine/compiler/targets.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
-import { isSingledOut } from "#quiz/continuation-cues.ts";
-import { readFlawedPuzzles } from "#quiz/puzzle-flaws.ts";
 import { openQuestionSource } from "#quiz/question-source.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { planDeadlines } from "../gradebook/plan-deadlines.ts";
 import { collectSecretLines } from "../handout/leak-scan.ts";
-import { buildExam, type Exam, loadExamChapters } from "./build-exam.ts";
+import { buildExam, type Exam, estimateMinutes, loadExamChapters } from "./build-exam.ts";
 import { readExamHistory, writeExam } from "./exam-folder.ts";
 import { findOutcome } from "./outcomes.ts";
 import { renderPaper } from "./pages.tsx";
-import type { ExamChapter } from "./question-pool.ts";
+import { type ExamChapter, isMultipleChoice, isShortAnswer, sumPoints } from "./question-pool.ts";
 import { measureAdvantage, type SurfaceCue, surfaceCues } from "./surface-cues.ts";
 
 /** The exams of one class. */
 interface ExaminedTerm {
-  readonly weeks: string;
   readonly midterm: BuiltExam;
   readonly final: BuiltExam;
 }
@@ -64,14 +61,14 @@ async function buildTerms(weeks: string): Promise<void> {
         secret,
         name,
         chapters,
-        questionCount: Number(readFlag("questions")),
+        points: Number(readFlag("points")),
         versionCount: Number(readFlag("version-count")),
         history: readExamHistory(folder, readFlag("avoid") ?? []),
       });
       writeExam(folder, exam, { classTitle: "CS 1", mayReplace: false });
       return { ...exam, chapters };
     };
-    terms.push({ weeks, midterm: await build("midterm"), final: await build("final") });
+    terms.push({ midterm: await build("midterm"), final: await build("final") });
   }
 }
 
@@ -80,7 +77,7 @@ beforeAll(async () => {
   exams.push(...terms.flatMap(({ midterm, final }) => [midterm, final]));
 }, 1_800_000);
 
-test("each exam examines every outcome of its chapters, and a third of it shows code", () => {
+test("each exam examines every outcome of its chapters, and a third of its points are for short answers", () => {
   for (const { name, versions, chapters } of exams) {
     const taught = chapters.flatMap(({ parts }) => parts.map(({ part }) => findOutcome(part)));
     const expected = new Set(
@@ -94,30 +91,31 @@ test("each exam examines every outcome of its chapters, and a third of it shows 
             paper.filter(({ template = "" }) => outcome.leadTemplates?.includes(template)),
             outcome.name,
           ).not.toEqual([]);
-      expect(3 * paper.filter(({ kind }) => kind).length).toBeGreaterThanOrEqual(paper.length);
+      expect(3 * sumPoints(paper.filter(isShortAnswer))).toBeGreaterThanOrEqual(sumPoints(paper));
     }
   }
 });
 
-test("between them, the exams cover every chapter and, in ten weeks, every part of an hour or more", () => {
-  for (const { weeks, midterm, final } of terms) {
-    const asked = [...midterm.versions, ...final.versions].flat().map(({ part }) => part);
-    expect(new Set(asked.map((part) => part.slice(0, 2))).size).toBe(listChapters(projectRoot).length);
-    const missing = final.chapters
-      .flatMap(({ parts }) => parts)
-      .filter(({ part, minutes }) => minutes >= 60 && !asked.includes(part));
-    if (weeks === "10") expect(missing).toEqual([]);
-    // This is a stretch part, which the longer plan requires.
-    else expect(asked).toContain("19.7");
-  }
+test("each exam fits its time, and no chapter is more than 2 points from its share of the hours", () => {
+  const sumMinutes = (chapters: readonly ExamChapter[]) =>
+    chapters.flatMap(({ parts }) => parts).reduce((sum, { minutes }) => sum + minutes, 0);
+  for (const { name, versions, chapters } of exams)
+    for (const paper of versions) {
+      expect(estimateMinutes(sumPoints(paper))).toBeLessThanOrEqual(name === "final" ? 120 : 75);
+      for (const chapter of chapters) {
+        const points = sumPoints(paper.filter(({ part }) => part.startsWith(chapter.slug.slice(0, 2))));
+        const share = (sumPoints(paper) * sumMinutes([chapter])) / sumMinutes(chapters);
+        expect(Math.abs(points - share), `${name}, ${chapter.slug}`).toBeLessThanOrEqual(2);
+      }
+    }
 });
 
-test("the versions have different letters and different chapters at every number", () => {
-  for (const [a = [], b = []] of exams.map(({ versions }) => versions))
-    for (const [i, { answer, part }] of a.entries()) {
-      expect(b[i]?.answer).not.toBe(answer);
-      expect(b[i]?.part.slice(0, 2)).not.toBe(part.slice(0, 2));
-    }
+test("the versions have the same templates, and different letters at every number", () => {
+  for (const [a = [], b = []] of exams.map(({ versions }) => versions)) {
+    expect(b.map(({ template }) => template).sort()).toEqual(a.map(({ template }) => template).sort());
+    for (const [i, { answer }] of a.filter(isMultipleChoice).entries())
+      expect(b.filter(isMultipleChoice)[i]?.answer).not.toBe(answer);
+  }
 });
 
 /** The generator doesn't know these, so they show whether balancing some cues merely moves the bias to others. */
@@ -135,7 +133,7 @@ const otherCues: { readonly [name: string]: SurfaceCue } = {
 
 test("no surface cue does better than guessing", () => {
   // The limits are for what one class sees.
-  const questions = exams.slice(0, 2).flatMap(({ versions }) => versions.flat());
+  const questions = exams.slice(0, 2).flatMap(({ versions }) => versions.flat().filter(isMultipleChoice));
   // This is the standard deviation of the number of correct guesses.
   const deviation = Math.sqrt(
     questions.reduce((sum, { choices }) => sum + (1 - 1 / choices.length) / choices.length, 0),
@@ -146,53 +144,24 @@ test("no surface cue does better than guessing", () => {
       .filter(({ advantage }) => advantage > limit);
   expect(listAbove(surfaceCues, deviation)).toEqual([]);
   expect(listAbove(Object.entries(otherCues), 2 * deviation)).toEqual([]);
-  expect(questions.filter(({ choices, answer }) => isSingledOut(choices[answer] as string, choices))).toEqual(
-    [],
-  );
 });
 
-test("a question with code has none of its puzzle's names and values", () => {
-  const puzzles = exams.flatMap(({ chapters }) => chapters).flatMap(({ puzzles }) => puzzles);
-  for (const question of exams.flatMap(({ versions }) => versions.flat()).filter(({ kind }) => kind)) {
-    const { setting, code = [], run, choices, next, explanation } = question;
-    const { valueTables } =
-      puzzles.find(({ name }) => name === question.puzzle) ?? expect.fail("It has no puzzle.");
-    // A number may also be that of a line, or the substitute for another.
-    const names = valueTables.flatMap(([words = []]) => words).filter((word) => /\D/.test(word));
-    const text = [setting, ...code, ...run, ...choices, ...next, explanation].join("\n");
-    expect(text).not.toMatch(new RegExp(`\\b(${names.join("|")})\\b`, "i"));
-  }
-});
-
-test("the final uses no puzzle or template of the midterm, and no repair that the midterm offers as a choice", () => {
-  const stripNumbers = (choice = "") => choice.replace(/^Line \d+: /gm, "");
+test("no template is used twice in a term, and the secret decides which are used", () => {
+  const listTemplates = ({ versions }: Exam) => (versions[0] ?? []).map(({ template }) => template);
   for (const { midterm, final } of terms) {
-    const printed = midterm.versions.flat();
-    const sources = printed.map(({ puzzle, template }) => puzzle ?? template);
-    const repairs = printed.flatMap(({ choices }) => choices.map(stripNumbers));
-    for (const { puzzle, template, kind, choices, answer } of final.versions.flat()) {
-      expect(sources).not.toContain(puzzle ?? template);
-      if (kind) expect(repairs).not.toContain(stripNumbers(choices[answer]));
-    }
+    const templates = [midterm, final].flatMap(listTemplates);
+    expect(templates.filter((template, i) => templates.indexOf(template) < i)).toEqual([]);
   }
+  expect(new Set(terms.map(({ final }) => listTemplates(final).join())).size).toBe(terms.length);
 });
 
-test("the quiz's questions with code give away neither a solution nor a question of an exam", async () => {
+test("the quiz's questions with code give away no solution", async () => {
   const secrets = collectSecretLines(projectRoot, "sealed");
-  const slugs = listChapters(projectRoot);
-  const reasons = slugs
-    .flatMap((slug) => readFlawedPuzzles(projectRoot, slug).flatMap(({ flaws }) => flaws))
-    .flatMap(({ name, reason }) => (name === "quiz" ? [] : reason));
-  for (const slug of slugs) {
+  for (const slug of listChapters(projectRoot)) {
     const { all, load } = openQuestionSource(projectRoot, slug);
-    const withCode = all.filter(({ kind }) => kind);
-    expect(withCode).toHaveLength(2 * readFlawedPuzzles(projectRoot, slug).length);
-    for (const { id } of withCode) {
-      const text = Object.values((await load(id)) ?? expect.fail(`${id} is missing`))
-        .flat()
-        .join("\n");
-      expect(secrets.findIn(text), id).toEqual([]);
-      expect(reasons.filter((reason) => text.includes(reason))).toEqual([]);
+    for (const { id } of all.filter(({ kind }) => kind)) {
+      const question = (await load(id)) ?? expect.fail(`${id} is missing`);
+      expect(secrets.findIn(Object.values(question).flat().join("\n")), id).toEqual([]);
     }
   }
 }, 300_000);

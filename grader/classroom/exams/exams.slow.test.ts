@@ -18,8 +18,8 @@ test("class exam writes an exam on real parts", () => {
   const flags = [
     `--class=${folder}`,
     "--name=midterm",
-    "--chapters=03.7,08.2",
-    "--questions=3",
+    "--chapters=03.7,08.1",
+    "--points=5",
     "--version-count=2",
   ];
   const { status, stdout, stderr } = runProcessSync(
@@ -28,11 +28,11 @@ test("class exam writes an exam on real parts", () => {
     { cwd: projectRoot },
   );
   expect(status, stderr).toBe(0);
-  expect(stdout).toMatch(/03-leader-follower +1\.5 h +2 questions on 03\.7\n/);
-  expect(stdout).toMatch(/08-clocks +0\.8 h +1 question on 08\.2\n/);
-  expect(stdout).toMatch(/have no exam material:\s+early-flight\./);
+  expect(stdout).toMatch(/03-leader-follower +75% +80% +03\.7\n/);
+  expect(stdout).toMatch(/08-clocks +25% +20% +08\.1\n/);
+  expect(stdout).toContain("Short answers are worth 4 points.");
   const paper = readFileSync(join(folder, "reports/exams/midterm/version-B.html"), "utf8");
-  expect(paper.match(/<article/g)).toHaveLength(3);
+  expect(paper.match(/<article/g)).toHaveLength(2);
   expect(paper).not.toMatch(/<script|<link|url\(/);
   // A seed has many digits, and a replay string or a template's name has a slash.
   expect(paper.split("</style>")[1]).not.toMatch(/\d{7}|\d\/[a-z]/);
@@ -57,7 +57,7 @@ test("the largest answer grid, the largest answer sheet and the largest question
     choices: Array<string>(4).fill("The write ends with unknown, and the read finds no value."),
     next: Array<string>(10).fill(event),
   };
-  const versions = Array(examLimits.versions).fill(Array(examLimits.questions).fill(question));
+  const versions = Array(examLimits.versions).fill(Array(examLimits.points).fill(question));
   const exam: Exam = { name: "final", versions };
   const browser = await openBrowser();
   onTestFinished(() => browser.close());

@@ -6,11 +6,11 @@ import { splitLines } from "#engine/variants/patch.ts";
 import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { type ExamQuestion, getFingerprint } from "./question-pool.ts";
+import { type ChoiceQuestion, getFingerprint } from "./question-pool.ts";
 
 /** An instructor's question, which is the same in every version. */
 export interface OwnQuestion {
-  readonly question: ExamQuestion;
+  readonly question: ChoiceQuestion;
   /** The number of the question that it replaces. Without one, it goes at the end. */
   readonly replaces?: number;
 }
@@ -68,7 +68,7 @@ function parseQuestion(
   part: string,
   prose: readonly string[],
   run: readonly string[],
-): ExamQuestion | string {
+): ChoiceQuestion | string {
   const items = prose
     .join("\n")
     .split(/\n\s*\n|\n(?=[-*] \[|>)/)

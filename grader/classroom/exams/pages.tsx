@@ -4,18 +4,24 @@ import { join } from "node:path";
 import type { VNode } from "preact";
 import { renderToString } from "preact-render-to-string";
 import { projectRoot } from "#engine/course/paths.ts";
-import { codeQuestionLegend } from "#engine/course/question.ts";
 import { pluralize } from "#lib/text";
 import { splitQuestionText } from "#quiz/question-recording.ts";
-import { type Exam, toLetter } from "./build-exam.ts";
+import { type Exam, estimateMinutes, toLetter } from "./build-exam.ts";
 import { findOutcome } from "./outcomes.ts";
-import type { ExamQuestion } from "./question-pool.ts";
+import {
+  type ChoiceQuestion,
+  type ExamQuestion,
+  isMultipleChoice,
+  isShortAnswer,
+  type ShortAnswerQuestion,
+  sumPoints,
+} from "./question-pool.ts";
 
 const gridRows = 34;
-/** The number of lines of code that leave room on the page for the choices below them. */
-const maxShortListing = 48;
+/** The ruled lines that a task gets for each of its points. */
+const linesPerPoint = 5;
 /** The largest exam whose answer grid fits on one page. */
-export const examLimits = { questions: 100, versions: 6 } as const;
+export const examLimits = { points: 100, versions: 6 } as const;
 
 function StudentFields() {
   return (
@@ -30,14 +36,26 @@ function Instructions() {
   return (
     <section class="instructions">
       <p>
-        Each question has exactly one correct answer. Fill in its circle on the answer sheet. The questions
-        are independent of one another. Unless a question shows code or says otherwise, nodes follow the
-        chapter's protocol correctly, and there are no other faults.
+        <b>Multiple choice.</b> Exactly one choice is correct. Fill in its circle on the answer sheet.
       </p>
       <p>
-        A trace lists a run's events in order, and may omit routine messages and fields. A crash erases a
-        node's memory and its unsynced writes.
+        <b>Short answers.</b> Write on this paper, and continue on the back if you need to. A few sentences
+        are enough for each point. A run is a list of events, such as a message that arrives or a node that
+        crashes, and you may draw it. Unless a question says otherwise, your run may lose, delay and duplicate
+        messages, and crash nodes.
       </p>
+      <p>
+        The questions are independent of one another, and nodes follow the course's protocols except where a
+        question says that they don't. A crash erases a node's memory and its unsynced writes.
+      </p>
+    </section>
+  );
+}
+
+function TraceLegend() {
+  return (
+    <section class="instructions">
+      <p>A trace lists a run's events in order, and may omit routine messages and fields.</p>
       <dl>
         <dt>n1 → n2</dt>
         <dd>A message from n1 reaches n2 at this time. What n2 does to its disk is noted next to it.</dd>
@@ -48,9 +66,6 @@ function Instructions() {
         <dt>✗</dt>
         <dd>A fault.</dd>
       </dl>
-      <p>
-        <b>Questions with code</b> take longer than the others. {codeQuestionLegend}
-      </p>
     </section>
   );
 }
@@ -62,7 +77,11 @@ function Instructions() {
 export function getExamCode({ versions }: Exam): string {
   const printed = versions
     .flat()
-    .map(({ setting, code, run, question, choices }) => [setting, code, run, question, choices]);
+    .map((each) =>
+      isShortAnswer(each)
+        ? [each.setting, each.table, each.items, each.tasks.map(({ ask }) => ask)]
+        : [each.setting, each.run, each.question, each.choices],
+    );
   return createHash("sha256").update(JSON.stringify(printed)).digest("hex").slice(0, 6).toUpperCase();
 }
 
@@ -75,6 +94,9 @@ export function renderPaper(exam: Exam, version: number, classTitle: string): st
       <Header exam={exam} label={label} classTitle={classTitle} />
       <StudentFields />
       <Instructions />
+      {questions.filter(isMultipleChoice).some(({ run }) => splitQuestionText(run).lines.length > 0) && (
+        <TraceLegend />
+      )}
       {questions.map((question, i) => (
         <Question question={question} label={String(i + 1)} isKey={false} />
       ))}
@@ -84,7 +106,7 @@ export function renderPaper(exam: Exam, version: number, classTitle: string): st
   return renderDocument(exam, label, body, `Name: ${"_".repeat(32)}`);
 }
 
-/** Renders the page on which students mark their answers. It serves for every version, so a row may have spare circles. */
+/** Renders the page on which students mark their choices. It serves for every version, so a row may have spare circles. */
 export function renderAnswerSheet(exam: Exam, classTitle: string): string {
   const renderCircles = (items: readonly unknown[]) => (
     <ol>
@@ -97,9 +119,9 @@ export function renderAnswerSheet(exam: Exam, classTitle: string): string {
   );
   const getMostChoices = (i: number) =>
     exam.versions
-      .map((questions) => questions[i]?.choices ?? [])
+      .map((questions) => questions.filter(isMultipleChoice)[i]?.choices ?? [])
       .reduce((a, b) => (b.length > a.length ? b : a));
-  const rows = (exam.versions[0] ?? []).map((_, i) => (
+  const rows = (exam.versions[0] ?? []).filter(isMultipleChoice).map((_, i) => (
     <tr>
       <th>{i + 1}</th>
       <td>{renderCircles(getMostChoices(i))}</td>
@@ -116,7 +138,7 @@ export function renderAnswerSheet(exam: Exam, classTitle: string): string {
   return renderDocument(exam, "Answer sheet", body, "");
 }
 
-/** Renders the key: a page with the answers to all versions, followed by every question with its explanation. */
+/** Renders the key: a page with the answers to all versions, followed by every question with its explanation or marking guide. */
 export function renderKey(exam: Exam, classTitle: string): string {
   const sections = exam.versions.map((questions, version) => {
     const letter = toLetter(version);
@@ -134,6 +156,14 @@ export function renderKey(exam: Exam, classTitle: string): string {
     <>
       <Header exam={exam} label="Answer key" classTitle={classTitle} />
       <AnswerGrid {...exam} />
+      <p class="marking">
+        <b>Marking short answers.</b> Each box is one point. Give half a point for an answer that has a
+        substantial part of what the box asks for. A model answer is one of many: accept any run that the
+        protocol allows and that ends in a violation, and any design that meets the stated requirements. Other
+        words for a term are fine, unless the task asks for its name. Don't charge twice for one slip. The
+        versions have different names and numbers, which can change the answer, so mark each paper by its own
+        version.
+      </p>
       {sections}
     </>
   );
@@ -171,10 +201,13 @@ function toCssString(text: string): string {
 }
 
 function Header({ exam, label, classTitle }: { exam: Exam; label: string; classTitle: string }) {
+  const [questions = []] = exam.versions;
   const details = [
     classTitle,
-    pluralize(exam.versions[0]?.length ?? 0, "question"),
-    `Code ${getExamCode(exam)}`,
+    pluralize(questions.length, "question"),
+    pluralize(sumPoints(questions), "point"),
+    `about ${pluralize(estimateMinutes(sumPoints(questions)), "minute")}`,
+    `Code\u00a0${getExamCode(exam)}`,
   ];
   return (
     <header>
@@ -196,19 +229,23 @@ function AnswerGrid({ versions }: Exam) {
       ))}
     </tr>
   );
-  const rows = (versions[0] ?? []).map((_, i) => (
+  const rows = (versions[0] ?? []).filter(isMultipleChoice).map((_, i) => (
     <tr>
       <th>{i + 1}</th>
       {versions.map((questions) => (
         <td>
-          <b>{toLetter(questions[i]?.answer ?? 0)}</b>
+          <b>{toLetter(questions.filter(isMultipleChoice)[i]?.answer ?? 0)}</b>
         </td>
       ))}
     </tr>
   ));
+  if (rows.length === 0) return null;
   return (
     <>
-      <p>Each lettered column has the answers to one version.</p>
+      <p>
+        Each lettered column has the answers to one version's multiple-choice questions, which are worth a
+        point each.
+      </p>
       <div class="grid">{renderColumns(head, rows, gridRows)}</div>
     </>
   );
@@ -228,64 +265,99 @@ function renderColumns(head: VNode | null, rows: readonly VNode[], rowsPerTable:
 }
 
 function Question({ question, label, isKey }: { question: ExamQuestion; label: string; isKey: boolean }) {
-  const choices = question.choices.map((choice, i) => (
-    <li class={isKey && i === question.answer ? "correct" : undefined}>
-      <b>{toLetter(i)}</b> <span>{choice}</span>
-    </li>
-  ));
-  const Run = question.kind ? CodeRun : TraceRun;
+  const points = sumPoints([question]);
   const outcome = findOutcome(question.part);
-  const topic = [`Chapter ${Number(question.part.slice(0, 2))}`, question.kind ?? []].flat().join(" · ");
+  const facts = [`Chapter ${Number(question.part.slice(0, 2))}`, pluralize(points, "point")];
+  if (isShortAnswer(question)) facts.push(`about ${estimateMinutes(points)} minutes`);
+  const source = `This is filed under part ${question.part}.${outcome ? ` Outcome: ${outcome.name}.` : ""}`;
   return (
-    <article data-kind={question.kind}>
+    <article>
       <h3>{label}</h3>
       <div>
-        <p>
-          <span class="chapter">{topic}</span> {question.setting}
-        </p>
-        {question.code && <Listing lines={question.code} />}
-        <Run text={question.run} />
-        <p class="question">{question.question}</p>
-        <ol>{choices}</ol>
-        {isKey && (
-          <div class="explanation">
-            <p>
-              <b>Answer {toLetter(question.answer)}.</b> {question.explanation} See section {question.part}.
-              {outcome && <b> Outcome: {outcome.name}.</b>}
-            </p>
-            <Run text={question.next} />
-          </div>
+        <p class="chapter">{facts.join(" · ")}</p>
+        <p>{question.setting}</p>
+        {isShortAnswer(question) ? (
+          <Tasks question={question} isKey={isKey} source={source} />
+        ) : (
+          <Choices question={question} isKey={isKey} source={source} />
         )}
       </div>
     </article>
   );
 }
 
-/** Renders a listing. An empty line becomes a small gap without a number, which leaves room for a larger font. */
-function Listing({ lines }: { lines: readonly string[] }) {
-  const blocks = lines.join("\n").split(/\n *\d+\n/);
-  const size = lines.length > maxShortListing ? "long" : "short";
+interface QuestionBodyProps<Question> {
+  readonly question: Question;
+  readonly isKey: boolean;
+  /** The sentences in which the key says where the question comes from. */
+  readonly source: string;
+}
+
+function Choices({ question, isKey, source }: QuestionBodyProps<ChoiceQuestion>) {
+  const choices = question.choices.map((choice, i) => (
+    <li class={isKey && i === question.answer ? "correct" : undefined}>
+      <b>{toLetter(i)}</b> <span>{choice}</span>
+    </li>
+  ));
   return (
-    <div class={`code ${size}`}>
-      {blocks.map((block) => (
-        <pre>{block}</pre>
-      ))}
-    </div>
+    <>
+      <TraceRun text={question.run} />
+      <p class="question">{question.question}</p>
+      <ol>{choices}</ol>
+      {isKey && (
+        <div class="explanation">
+          <p>
+            <b>Answer {toLetter(question.answer)}.</b> {question.explanation} {source}
+          </p>
+          <TraceRun text={question.next} />
+        </div>
+      )}
+    </>
   );
 }
 
-/** Renders the run of a question with code, in lines that can wrap in the narrow column next to it. */
-function CodeRun({ text }: { text: readonly string[] }) {
-  const rows = text.map((line) => {
-    const [, number = "", what = ""] = /^ *(?:(\d+) {2})?(.*)/.exec(line) ?? [];
-    return (
-      <tr class={number ? undefined : "effect"}>
-        <td>{number}</td>
-        <td>{what}</td>
-      </tr>
-    );
-  });
-  return rows.length > 0 ? <table class="steps">{rows}</table> : null;
+function Tasks({ question, isKey, source }: QuestionBodyProps<ShortAnswerQuestion>) {
+  const tasks = question.tasks.map(({ ask, answer, marks }, i) => (
+    <section class="task">
+      <p class="question">
+        ({toLetter(i).toLowerCase()}) {ask} <small>[{pluralize(marks.length, "point")}]</small>
+      </p>
+      {isKey ? (
+        <div class="explanation">
+          {typeof answer === "string" ? (
+            <p>{answer}</p>
+          ) : (
+            answer.map((step, n) => (
+              <p class="step">
+                {n + 1}. {step}
+              </p>
+            ))
+          )}
+          {marks.map((mark) => (
+            <p class="mark">☐ {mark}</p>
+          ))}
+        </div>
+      ) : (
+        Array.from({ length: linesPerPoint * marks.length }, () => <div class="rule" />)
+      )}
+    </section>
+  ));
+  return (
+    <>
+      {question.table && <pre>{question.table.join("\n")}</pre>}
+      {question.items?.map((item, i) => (
+        <p class="step">
+          <b>{i + 1}.</b> {item}
+        </p>
+      ))}
+      {tasks}
+      {isKey && (
+        <p>
+          <b>Common wrong answers.</b> {question.mistakes} {source}
+        </p>
+      )}
+    </>
+  );
 }
 
 /** Renders a trace as a table, whose cells can wrap, and any other text as it is laid out for the terminal. */

@@ -1,4 +1,4 @@
-/* Decides which part each question of an exam is about, and which template or puzzle it comes from. */
+/* Decides which template each question of an exam comes from, so that the chapters' points follow their hours. */
 
 import { Stream } from "#lib/random";
 import { findOutcome } from "./outcomes.ts";
@@ -11,25 +11,20 @@ import {
   type QuestionPool,
 } from "./question-pool.ts";
 
-/** A part that takes at least this long gets a question before any part gets a second one. */
-export const majorPartMinutes = 60;
-/** The share of an exam's questions that should show code. */
-export const codeShare = 1 / 3;
-/** The number of questions to draw for each version of a row, from which the one with the fewest cues is picked. */
-const candidatesPerVersion = 4;
+/** The least share of an exam's points that should go to short answers. */
+export const minShortAnswerShare = 1 / 3;
 
 /** One question number of an exam. */
 export interface ExamRow {
   readonly pool: QuestionPool;
-  /** The questions that its versions can choose from, all with equally many choices. */
+  /** The questions that its versions can choose from. */
   readonly candidates: readonly ExamQuestion[];
 }
 
 /** A record of what the earlier exams of the term have asked. */
 export interface ExamHistory {
   readonly fingerprints: readonly string[];
-  readonly parts: readonly string[];
-  /** The names of the templates used. A part's ID stands for all of its templates. */
+  /** The names of the templates used. */
   readonly templates: readonly string[];
 }
 
@@ -49,7 +44,7 @@ function findLowest<T>(
   return items.toSorted(compare)[0];
 }
 
-/** Adds the rows of an exam one at a time, each for the outcome, chapter or part that needs it most. */
+/** Adds the rows of an exam one at a time, each for the outcome or the chapter that needs it most. */
 export class ExamPlanner {
   readonly rows: ExamRow[] = [];
   readonly #parts: readonly ExamPart[];
@@ -72,30 +67,38 @@ export class ExamPlanner {
     this.#seeds = seeds;
     this.#versionCount = versionCount;
     this.#used = new Set(history.fingerprints);
-    const pools = new Stream(seeds("pools")).shuffle(chapters.flatMap(listPools));
-    this.#pools = new Set(pools.filter(({ spoilers }) => !spoilers?.some((each) => this.#used.has(each))));
+    this.#pools = new Set(new Stream(seeds("pools")).shuffle(chapters.flatMap(listPools)));
   }
 
-  /** Adds rows until there are `count`, or every pool has run out. */
-  async fill(count: number): Promise<void> {
-    while (this.rows.length < count) {
-      const pool = this.#choosePool(count);
-      if (!pool) return;
+  /** Adds up the points of the rows so far, or of some of them. */
+  sumPoints(accepts: (pool: QuestionPool) => boolean = () => true): number {
+    return this.rows.reduce((sum, { pool }) => sum + (accepts(pool) ? pool.points : 0), 0);
+  }
+
+  /** Adds rows until they have `total` points, or no pool that is left fits. */
+  async fill(total: number): Promise<void> {
+    for (let pool = this.#choosePool(total); pool; pool = this.#choosePool(total)) {
       const row = await this.#drawRow(pool);
       if (row) this.rows.push(row);
     }
   }
 
-  /** Draws other questions about a row's part, from another pool of the same sort if there is one. */
+  /** Draws other questions with the same chapter, kind and points as a row, from another template if there is one. */
   async redraw(old: ExamRow): Promise<ExamRow | undefined> {
     this.rows.splice(this.rows.indexOf(old), 1);
     for (;;) {
       const pool = findLowest(
-        this.#listOpenPools().filter(({ part }) => part === old.pool.part),
+        this.#listOpenPools().filter(
+          ({ part, points, isShortAnswer }) =>
+            getChapter(part) === getChapter(old.pool.part) &&
+            points === old.pool.points &&
+            isShortAnswer === old.pool.isShortAnswer,
+        ),
         (each) => [
-          Boolean(each.kind) !== Boolean(old.pool.kind),
           this.#wasUsedEarlier(each),
+          this.#isOnPaper(each),
           each === old.pool,
+          each.part !== old.pool.part,
         ],
       );
       if (!pool) return undefined;
@@ -111,67 +114,57 @@ export class ExamPlanner {
     for (const { fingerprint } of questions) this.#used.add(fingerprint);
   }
 
-  /** A paper shows each puzzle only once, since two listings of the same code would give each other's flaws away. */
   #listOpenPools(): QuestionPool[] {
-    return [...this.#pools].filter(
-      ({ puzzle }) => !puzzle || !this.rows.some(({ pool }) => pool.puzzle === puzzle),
-    );
+    return [...this.#pools].filter((pool) => !(pool.isShortAnswer && this.#isOnPaper(pool)));
   }
 
-  #wasUsedEarlier({ name, part, kind }: QuestionPool): boolean {
-    return !kind && this.#history.templates.some((used) => used === name || used === part);
+  #isOnPaper(pool: QuestionPool): boolean {
+    return this.rows.some((row) => row.pool === pool);
   }
 
-  /** Returns whether a pool is the only template with which a later exam could still open its outcome. */
-  #isLastOfOutcome(pool: QuestionPool): boolean {
-    const unused = [...this.#pools].filter(
-      (other) =>
-        !other.kind &&
-        isLead(other) &&
-        findOutcome(other.part) === findOutcome(pool.part) &&
-        !this.#wasUsedEarlier(other) &&
-        !this.rows.some((row) => row.pool === other),
-    );
-    return findOutcome(pool.part) !== undefined && unused.length === 1 && unused[0] === pool;
+  #wasUsedEarlier({ name }: QuestionPool): boolean {
+    return this.#history.templates.includes(name);
   }
 
-  #choosePool(count: number): QuestionPool | undefined {
-    const open = this.#listOpenPools();
-    const countRows = (accepts: (pool: QuestionPool) => boolean) =>
-      this.rows.filter(({ pool }) => accepts(pool)).length;
-    const missingCode = Math.ceil(count * codeShare) - countRows(({ kind }) => kind !== undefined);
-    const mustShowCode = missingCode >= count - this.rows.length;
-    /** Returns the minutes per question that some parts would have with half a question more, as in Webster's method. */
-    const getClaim = (accepts: (part: string) => boolean) =>
-      this.#parts.reduce((sum, { part, minutes }) => sum + (accepts(part) ? minutes : 0), 0) /
-      (countRows(({ part }) => accepts(part)) + 0.5);
-    const examined = [...this.#history.parts, ...this.rows.map(({ pool }) => pool.part)];
+  /** Returns how many points some parts still lack of their share of the hours. It is negative if they have too many. */
+  #getShortfall(accepts: (part: string) => boolean, total: number): number {
+    const sumMinutes = (parts: readonly ExamPart[]) => parts.reduce((sum, { minutes }) => sum + minutes, 0);
+    const share = sumMinutes(this.#parts.filter(({ part }) => accepts(part))) / sumMinutes(this.#parts);
+    return total * share - this.sumPoints(({ part }) => accepts(part));
+  }
+
+  #choosePool(total: number): QuestionPool | undefined {
+    const room = total - this.sumPoints();
+    const open = this.#listOpenPools().filter(({ points }) => points <= room);
+    const fresh = open.filter((pool) => !this.#wasUsedEarlier(pool) && !this.#isOnPaper(pool));
+    const lacksShortAnswers = this.sumPoints((pool) => pool.isShortAnswer) < total * minShortAnswerShare;
+    const hasOnePointer = open.some(({ points }) => points === 1);
     return findLowest(open, (pool) => {
-      const { part, kind } = pool;
-      const isMajor = this.#parts.some((each) => each.part === part && each.minutes >= majorPartMinutes);
-      const isDue = isMajor && !examined.includes(part);
-      const outcome = findOutcome(part);
-      const opensOutcome =
-        outcome !== undefined && countRows((other) => findOutcome(other.part) === outcome) === 0;
-      const opensChapter = !examined.some((other) => getChapter(other) === getChapter(part));
+      const isInChapter = (part: string) => getChapter(part) === getChapter(pool.part);
+      const shortfall = this.#getShortfall(isInChapter, total);
+      const outcome = findOutcome(pool.part);
+      const sharesOutcome = ({ part }: QuestionPool) =>
+        outcome !== undefined && findOutcome(part) === outcome;
+      const opensOutcome = outcome !== undefined && this.sumPoints(sharesOutcome) === 0;
+      const leads = fresh.filter((other) => sharesOutcome(other) && isLead(other));
+      // A chapter that an earlier exam has exhausted must still get its share.
+      const mayRepeat = shortfall >= 2 && !fresh.some(({ part }) => isInChapter(part));
       return [
+        // Nothing could fill the last point.
+        room - pool.points === 1 && !hasOnePointer,
         !opensOutcome,
         opensOutcome && !isLead(pool),
-        this.#wasUsedEarlier(pool),
-        !opensChapter,
-        mustShowCode && !kind,
-        !isDue,
-        // A part without a template goes first, before another part takes its puzzle.
-        isDue && open.some((other) => other.part === part && !other.kind),
-        // Code in a row that is needed anyway leaves more rows for the long parts.
-        (opensOutcome || opensChapter) && missingCode > 0 && !kind,
-        this.#isLastOfOutcome(pool),
-        // Two questions from one template are much alike.
-        countRows((other) => other === pool) > 0,
-        -getClaim((other) => getChapter(other) === getChapter(part)),
-        -getClaim((other) => other === part),
-        Boolean(kind) !== missingCode > 0,
-        countRows((other) => (kind ? other.kind === kind : other === pool)),
+        !opensOutcome && lacksShortAnswers && !pool.isShortAnswer,
+        !fresh.includes(pool) && !mayRepeat,
+        // This is by how much the question would exceed its chapter's share, beyond rounding.
+        Math.max(0, pool.points - shortfall - 0.5),
+        -shortfall,
+        !fresh.includes(pool),
+        // The next exam needs a question for this outcome too.
+        leads.length === 1 && leads[0] === pool,
+        // A heavy chapter gets a question with a run or a design before small ones. The secret decides the rest.
+        shortfall >= 2.5 && pool.points < 3,
+        this.sumPoints((other) => other === pool),
       ];
     });
   }
@@ -180,19 +173,12 @@ export class ExamPlanner {
   async #drawRow(pool: QuestionPool): Promise<ExamRow | undefined> {
     const number = this.#drawCount++;
     const taken = this.rows.flatMap(({ candidates }) => candidates.map(({ fingerprint }) => fingerprint));
-    const drawn = await pool.draw(
+    const candidates = await pool.draw(
       (attempt) => this.#seeds("question", pool.name, number, attempt),
-      candidatesPerVersion * this.#versionCount,
+      this.#versionCount,
       new Set([...this.#used, ...taken]),
     );
-    const groups = drawn.map(({ choices }) =>
-      drawn.filter((other) => other.choices.length === choices.length),
-    );
-    const candidates = findLowest(
-      groups.filter((group) => group.length >= this.#versionCount),
-      (group) => [-group.length * (group[0]?.choices.length ?? 0)],
-    );
-    if (candidates) return { pool, candidates };
+    if (candidates.length > 0) return { pool, candidates };
     this.#pools.delete(pool);
     return undefined;
   }

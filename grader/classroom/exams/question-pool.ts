@@ -1,33 +1,42 @@
 import { createHash, createHmac } from "node:crypto";
-import {
-  type CodeQuestionKind,
-  codeQuestionKinds,
-  type GeneratedQuestion,
-  type QuestionBankEntry,
-  type QuestionTemplate,
-  type QuizQuestion,
+import type {
+  GeneratedQuestion,
+  QuestionBankEntry,
+  QuestionTemplate,
+  QuizQuestion,
 } from "#engine/course/question.ts";
-import { Stream } from "#lib/random";
 import type { ChapterImplementations } from "#quiz/chapter-variants.ts";
 import { draftQuestion, generateQuestion } from "#quiz/generate.ts";
-import { type FlawedPuzzle, type LineEdit, type PuzzleFlaw, quizFlawName } from "#quiz/puzzle-flaws.ts";
-import { generateCodeQuestion } from "#quiz/puzzle-questions.ts";
-import { createRenamer, renameQuestion } from "#quiz/puzzle-values.ts";
-import { UsageError } from "#support/usage-error.ts";
-import { isPlainAddition } from "./surface-cues.ts";
+import { generateShortAnswer, type ShortAnswer, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
 
-/** A question on an exam. It has no ID, because that would contain its seed. */
-export interface ExamQuestion extends Omit<QuizQuestion, "id" | "missed" | "runRecording" | "nextRecording"> {
+/** Where a question on an exam comes from. It has no ID, because that would contain its seed. */
+interface QuestionOrigin {
+  readonly part: string;
   /** A hash that two questions share if one gives the other away. */
   readonly fingerprint: string;
-  /** The name of the template, if the question comes from one. */
+  /** The name of the template. An instructor's own question has none. */
   readonly template?: string;
-  /** The name of the puzzle, if the question is about one. */
-  readonly puzzle?: string;
-  /** The code of that puzzle as students have seen it, but with the question's names and values. */
-  readonly publicCode?: string;
-  /** The rule that the puzzle's protocol must keep, with the question's names and values. */
-  readonly rule?: string;
+}
+
+/** A multiple-choice question on an exam. */
+export type ChoiceQuestion = QuestionOrigin &
+  Pick<QuizQuestion, "setting" | "run" | "question" | "choices" | "answer" | "next" | "explanation">;
+
+/** A question on an exam that is answered in writing. */
+export type ShortAnswerQuestion = QuestionOrigin & ShortAnswer;
+
+export type ExamQuestion = ChoiceQuestion | ShortAnswerQuestion;
+
+export const isShortAnswer = (question: ExamQuestion) => "tasks" in question;
+export const isMultipleChoice = (question: ExamQuestion) => "choices" in question;
+
+/** Adds up the points of some questions. A multiple-choice question is worth one. */
+export function sumPoints(questions: readonly ExamQuestion[]): number {
+  return questions.reduce(
+    (sum, question) =>
+      sum + (isShortAnswer(question) ? question.tasks.flatMap(({ marks }) => marks).length : 1),
+    0,
+  );
 }
 
 /** A part that an exam may ask about. */
@@ -41,26 +50,25 @@ export interface ExamChapter {
   readonly slug: string;
   readonly parts: readonly ExamPart[];
   readonly templates: readonly QuestionTemplate<object>[];
-  readonly puzzles: readonly FlawedPuzzle[];
-  /** The puzzles of the whole course, any of which an earlier exam may have shown. */
-  readonly allPuzzles: readonly FlawedPuzzle[];
+  readonly shortAnswers: readonly ShortAnswerTemplate[];
   /** The public questions, which students may have seen. */
   readonly bank: readonly Pick<QuestionBankEntry, "id">[];
   readonly implementations: Pick<ChapterImplementations, "loadFor" | "loadSolution">;
 }
 
-/** Generates questions of one kind about one part, from a template or a puzzle. */
+/** Generates the questions of one template. */
 export interface QuestionPool {
   readonly name: string;
   readonly part: string;
-  readonly puzzle?: string;
-  readonly kind?: CodeQuestionKind;
-  /** The fingerprints of the questions whose code has the answers to this pool's. */
-  readonly spoilers?: readonly string[];
-  /** Returns up to `count` different questions, none of which has one of the `used` fingerprints. */
+  readonly points: number;
+  readonly isShortAnswer: boolean;
+  /**
+   * Returns the candidates for one question of an exam, of which version `v` may take those whose index is `v` modulo
+   * `versionCount`. No multiple-choice question has a `used` fingerprint. If the pool has run out, there are none.
+   */
   draw(
     getSeed: (attempt: number) => number,
-    count: number,
+    versionCount: number,
     used: ReadonlySet<string>,
   ): Promise<ExamQuestion[]>;
 }
@@ -84,7 +92,7 @@ function hashTexts(texts: readonly string[]): string {
   return createHash("sha256").update(texts.join("\n")).digest("hex").slice(0, 16);
 }
 
-/** Returns the fingerprint of a question that shows no code. A known case with new values is a new question. */
+/** Returns the fingerprint of a multiple-choice question. A known case with new values is a new question. */
 export function getFingerprint({
   setting,
   run,
@@ -95,51 +103,47 @@ export function getFingerprint({
 
 /** Lists the pools for the parts that the exam may ask about. */
 export function listPools(chapter: ExamChapter): QuestionPool[] {
-  return chapter.parts.flatMap(({ part }) => {
-    const templates = chapter.templates.filter(({ name }) => name.startsWith(`${part}/`));
-    const puzzles = chapter.puzzles.filter(({ flaws }) => flaws.some((flaw) => flaw.part === part));
-    // A listing has the lines that repair all of its puzzle's other flaws, and the incorrect choices point to some of them.
-    // Two puzzles about one part can have the same flaw in different words.
-    const spoilers = puzzles.flatMap(listFingerprints);
-    return [
-      ...puzzles
-        .flatMap((puzzle) => createPuzzlePools(puzzle, part, chapter.allPuzzles))
-        .map((pool) => ({ ...pool, spoilers })),
-      ...templates.map((template) => createTemplatePool(chapter, template)),
-    ];
-  });
+  return [
+    ...chapter.templates.map((template) => createChoicePool(chapter, template)),
+    ...chapter.shortAnswers.map(createShortAnswerPool),
+  ].filter((pool) => chapter.parts.some(({ part }) => part === pool.part));
 }
 
-/** Returns the fingerprint of every question about a flaw. Records of earlier exams depend on both names. */
-function fingerprintFlaw(puzzle: FlawedPuzzle, flaw: PuzzleFlaw): string {
-  return hashTexts([puzzle.name, flaw.name]);
+function createShortAnswerPool(template: ShortAnswerTemplate): QuestionPool {
+  const { name, points } = template;
+  const part = name.split("/")[0] as string;
+  return {
+    name,
+    part,
+    points,
+    isShortAnswer: true,
+    draw: async (getSeed, versionCount) =>
+      Array.from({ length: versionCount }, (_, version) => ({
+        ...generateShortAnswer(template, getSeed(0), getSeed(version + 1)),
+        part,
+        template: name,
+        // Other names and numbers don't make an argument new.
+        fingerprint: hashTexts([name]),
+      })),
+  };
 }
 
-/** Lists the fingerprints of all the questions that print a puzzle's code. */
-function listFingerprints(puzzle: FlawedPuzzle): string[] {
-  return puzzle.flaws.map((flaw) => fingerprintFlaw(puzzle, flaw));
-}
-
+/** The number of questions to draw for each version, from which the one with the fewest cues is picked. */
+const candidatesPerVersion = 4;
 /** The number of seeds that a template gets for each question that is asked of it. */
 const attemptsPerQuestion = 10;
 
-function createTemplatePool(
-  { allPuzzles, bank, implementations }: ExamChapter,
+function createChoicePool(
+  { bank, implementations }: ExamChapter,
   template: QuestionTemplate<object>,
 ): QuestionPool {
-  const { name, spoiledBy = [] } = template;
-  const spoilers = spoiledBy.flatMap((puzzleName) => {
-    const puzzle = allPuzzles.find((each) => each.name === puzzleName);
-    if (puzzle) return listFingerprints(puzzle);
-    throw new UsageError(
-      `The template ${name} has "${puzzleName}" in spoiledBy, but no such puzzle has a flaws.md. Correct or remove the name.`,
-    );
-  });
+  const { name } = template;
   return {
     name,
-    spoilers,
     part: name.split("/")[0] as string,
-    async draw(getSeed, count, used) {
+    points: 1,
+    isShortAnswer: false,
+    async draw(getSeed, versionCount, used) {
       const impls = template.picksHardCases
         ? { reference: await implementations.loadSolution(), right: [], wrong: [] }
         : await implementations.loadFor(template);
@@ -152,80 +156,31 @@ function createTemplatePool(
         ...used,
         ...published.map(({ id }) => fingerprintSeed(Number(id.split(":")[1]))),
       ]);
-      const questions: ExamQuestion[] = [];
+      const count = candidatesPerVersion * versionCount;
+      const questions: ChoiceQuestion[] = [];
       for (let attempt = 0; attempt < attemptsPerQuestion * count && questions.length < count; attempt++) {
         // Validation takes dozens of runs, so the check that needs only one comes first.
         const fingerprint = fingerprintSeed(getSeed(attempt));
         if (fingerprint === undefined || seen.has(fingerprint)) continue;
         seen.add(fingerprint);
         const question = generateQuestion(template, getSeed(attempt), impls);
-        if (typeof question === "string" || isPlainAddition(question)) continue;
+        if (typeof question === "string") continue;
+        const { id: _id, missed, ...printable } = question;
         // If every wrong answer gets a question right, so can a student who has misunderstood the part.
-        if (question.missed === 0 && !template.picksHardCases) continue;
-        questions.push({ ...toExamQuestion(question, fingerprint), template: name });
+        if (missed > 0 || template.picksHardCases)
+          questions.push({ ...printable, fingerprint, template: name });
       }
-      return questions;
+      return keepEqualChoiceCounts(questions, versionCount);
     },
   };
 }
 
-/** Returns the text of the choice that undoes an edit, without its line numbers. */
-function quoteRepair({ soundLines }: FlawedPuzzle, { start, lines }: LineEdit): string {
-  return soundLines
-    .slice(start, start + lines.length)
-    .map((line) => line.trim())
-    .join("\n");
-}
-
-/** Lists the repairs that the questions with the `used` fingerprints may have offered. Unrelated puzzles can share one. */
-function listOfferedRepairs(puzzles: readonly FlawedPuzzle[], used: ReadonlySet<string>): string[] {
-  return puzzles
-    .filter((puzzle) => puzzle.flaws.some((flaw) => used.has(fingerprintFlaw(puzzle, flaw))))
-    .flatMap((puzzle) => [...puzzle.flaws, ...puzzle.decoys].map((edit) => quoteRepair(puzzle, edit)));
-}
-
-function createPuzzlePools(
-  puzzle: FlawedPuzzle,
-  part: string,
-  allPuzzles: readonly FlawedPuzzle[],
-): QuestionPool[] {
-  const flaws = puzzle.flaws.filter((flaw) => flaw.part === part && flaw.name !== quizFlawName);
-  return (flaws.length === 0 ? [] : codeQuestionKinds).map((kind) => ({
-    name: `${part}/${puzzle.name}/${kind}`,
-    part,
-    puzzle: puzzle.name,
-    kind,
-    async draw(getSeed, count, used) {
-      const others = allPuzzles.filter((other) => other !== puzzle);
-      const offered = kind === "Find the bug" ? listOfferedRepairs(others, used) : [];
-      const questions = new Map<string, ExamQuestion>();
-      for (let attempt = 0; attempt < 2 * count && questions.size < count; attempt++) {
-        const flaw = flaws[(getSeed(0) + attempt) % flaws.length] as (typeof flaws)[number];
-        if (offered.includes(quoteRepair(puzzle, flaw))) continue;
-        const fingerprint = fingerprintFlaw(puzzle, flaw);
-        const question = used.has(fingerprint)
-          ? undefined
-          : await generateCodeQuestion(puzzle, flaw, kind, getSeed(attempt));
-        if (!question) continue;
-        // Two questions that differ only in their values count as one, since a neighbor could copy the answer.
-        const text = [flaw.name, ...question.run, ...question.choices.toSorted()].join();
-        const random = new Stream(getSeed(attempt), "values");
-        const rename = createRenamer(puzzle.valueTables, (rowCount) => random.int(rowCount));
-        questions.set(text, {
-          ...toExamQuestion(renameQuestion(question, rename), fingerprint),
-          puzzle: puzzle.name,
-          publicCode: rename(puzzle.publicCode),
-          rule: rename(puzzle.rule),
-        });
-      }
-      return [...questions.values()];
-    },
-  }));
-}
-
-function toExamQuestion(
-  { id: _id, missed: _missed, ...printable }: QuizQuestion,
-  fingerprint: string,
-): ExamQuestion {
-  return { ...printable, fingerprint };
+/** Returns a group of questions with equally many choices, so that a guess is worth the same in every version. */
+function keepEqualChoiceCounts(questions: readonly ChoiceQuestion[], versionCount: number): ChoiceQuestion[] {
+  const countChoices = (group: readonly ChoiceQuestion[]) => group.flatMap(({ choices }) => choices).length;
+  const [best = []] = questions
+    .map(({ choices }) => questions.filter((other) => other.choices.length === choices.length))
+    .filter((group) => group.length >= versionCount)
+    .sort((a, b) => countChoices(b) - countChoices(a));
+  return best;
 }

@@ -1,16 +1,9 @@
 /* Ways to answer a question without knowing the protocol. An exam is put together so that none of them beats guessing. */
 
 import type { QuizQuestion } from "#engine/course/question.ts";
-import { hasOwnMessage, hasPermutation } from "#quiz/continuation-cues.ts";
 
-/** What a student sees of a question, and may remember of its puzzle. */
-export interface CuedQuestion
-  extends Pick<QuizQuestion, "setting" | "run" | "question" | "code" | "choices" | "answer"> {
-  /** The code of the public puzzle, if the question is about one. */
-  readonly publicCode?: string;
-  /** The rule that such a question's setting ends with. */
-  readonly rule?: string;
-}
+/** What a student sees of a multiple-choice question, and its answer. */
+export type CuedQuestion = Pick<QuizQuestion, "setting" | "run" | "question" | "choices" | "answer">;
 
 /** Scores a choice. A student who follows the cue picks one of the choices with the highest score. */
 export type SurfaceCue = (choice: string, question: CuedQuestion) => number;
@@ -19,20 +12,12 @@ const listWords = (text: string): string[] => text.toLowerCase().match(/\w+/g) ?
 const listNumbers = (text: string) => (text.match(/\b\d+\b/g) ?? []).map(Number);
 const getNumber = (choice: string) => listNumbers(choice)[0] ?? 0;
 
-/** Returns the share of two texts' words that both have. The same word on another line of a choice is a different one. */
+/** Returns the share of two texts' words that both have. */
 function measureOverlap(a: string, b: string): number {
-  const [first = [], second = []] = [a, b].map((text) => [
-    ...new Set(text.split("\n").flatMap((line, i) => listWords(line).map((word) => `${i} ${word}`))),
-  ]);
+  const [first = [], second = []] = [a, b].map((text) => [...new Set(listWords(text))]);
   return (
     first.filter((word) => second.includes(word)).length / Math.max(1, new Set([...first, ...second]).size)
   );
-}
-
-/** Returns the line that a choice of "find the bug" replaces, and its replacement. Both are empty for other choices. */
-function readReplacement(choice: string, { code = [] }: CuedQuestion): { before: string; after: string } {
-  const [, number, after = ""] = /^Line (\d+): (.*)/.exec(choice) ?? [];
-  return { before: code[Number(number) - 1]?.replace(/^ *\d+ +/, "") ?? "", after };
 }
 
 /** Returns the last field of a run that is named "value", or else its last number. */
@@ -41,47 +26,22 @@ function getLastValue({ run }: CuedQuestion): number {
   return listNumbers(text.match(/\bvalue = \d+/g)?.at(-1) ?? text).at(-1) ?? Number.NaN;
 }
 
-const scoreAddition: SurfaceCue = (choice, question) =>
-  Number(choice === String(getLastValue(question) + (listNumbers(question.question).at(-1) ?? 0)));
-
-/** Returns whether a question's answer is just its amount added to the last value that it shows. */
-export function isPlainAddition(question: CuedQuestion): boolean {
-  return scoreAddition(question.choices[question.answer] as string, question) > 0;
-}
-
 const scores: { readonly [name: string]: SurfaceCue } = {
   "is longest": (choice) => choice.length,
   "is most like the others": (choice, { choices }) =>
     choices.reduce((sum, other) => sum + measureOverlap(choice, other), 0),
-  "echoes the question": (choice, { question }) => measureOverlap(choice.replaceAll("\n", " "), question),
-  "echoes the end of the run": (choice, { run }) =>
-    measureOverlap(choice.replaceAll("\n", " "), run.slice(-3).join(" ")),
+  "echoes the question": (choice, { question }) => measureOverlap(choice, question),
+  "echoes the end of the run": (choice, { run }) => measureOverlap(choice, run.slice(-3).join(" ")),
   "has the most words of the run": (choice, { run }) => {
     const words = new Set(listWords(run.join(" ")));
     return listWords(choice).filter((word) => words.has(word)).length;
   },
-  "has the most words of the rule": (choice, { rule = "" }) => {
-    const words = new Set(listWords(choice));
-    return new Set(listWords(rule).filter((word) => words.has(word))).size;
-  },
-  "mentions a fault": (choice) => Number(/crash|duplicate|timer|lost/.test(choice)),
-  "has a message that no other has": (choice, { choices }) => Number(hasOwnMessage(choice, choices)),
-  "is a permutation of another": (choice, { choices }) => Number(hasPermutation(choice, choices)),
   "has the highest number": getNumber,
   "has a middling number": (choice, { choices }) => {
     const numbers = choices.map(getNumber);
     return Number(Math.min(...numbers) < getNumber(choice) && getNumber(choice) < Math.max(...numbers));
   },
   "is the last value shown": (choice, question) => Number(getNumber(choice) === getLastValue(question)),
-  "is the last value plus the amount": scoreAddition,
-  "replaces a line that the public puzzle lacks": (choice, question) =>
-    Number(!question.publicCode?.includes(readReplacement(choice, question).before)),
-  "restores a line of the public puzzle": (choice, question) =>
-    Number(question.publicCode?.includes(readReplacement(choice, question).after) ?? false),
-  "adds the most code": (choice, question) => {
-    const { before, after } = readReplacement(choice, question);
-    return after.length - before.length;
-  },
 };
 
 /** The cues by name. Each has an opposite, since a choice that is never correct helps too. */

@@ -1,17 +1,17 @@
 /* Makes an exam's versions differ at every question number, so that copying a neighbor's answer sheet earns nothing. */
 
 import { type Random, Stream } from "#lib/random";
-import type { ExamQuestion, ExamSeeds } from "./question-pool.ts";
+import type { ChoiceQuestion, ExamSeeds } from "./question-pool.ts";
 
 /**
  * Starts a version further into the course, and wraps around. Two versions then never have the same chapter at one
  * number, unless that chapter has more questions than there are between their starting points.
  */
-export function rotateQuestions(
-  questions: readonly ExamQuestion[],
+export function rotateQuestions<Question>(
+  questions: readonly Question[],
   version: number,
   versionCount: number,
-): ExamQuestion[] {
+): Question[] {
   const start = Math.floor((version * questions.length) / versionCount);
   return [...questions.slice(start), ...questions.slice(0, start)];
 }
@@ -21,10 +21,10 @@ export function rotateQuestions(
  * n − 1 previous versions have at its number, and as far as that allows, each letter is correct equally often.
  */
 export function arrangeChoices(
-  versions: readonly (readonly ExamQuestion[])[],
+  versions: readonly (readonly ChoiceQuestion[])[],
   seeds: ExamSeeds,
-): ExamQuestion[][] {
-  const arranged: ExamQuestion[][] = [];
+): ChoiceQuestion[][] {
+  const arranged: ChoiceQuestion[][] = [];
   for (const [version, questions] of versions.entries()) {
     const decks = new Map<number, number[]>();
     for (const size of new Set(questions.map(({ choices }) => choices.length))) {

@@ -71,8 +71,8 @@ test.each([10, 14])(
     expect(syllabus).toContain(`| Programming | ${programming?.weight}% |`);
     expect(syllabus).toContain(`| Written problems | ${written?.weight}% |`);
     expect(syllabus).toContain(`| Interviews | ${interview?.weight}% |`);
-    expect(syllabus).toContain(`| Midterm | ${midterm?.weight}% | ${midterm?.points} questions`);
-    expect(syllabus).toContain(`| Final | ${final?.weight}% | ${final?.points} questions`);
+    expect(syllabus).toContain(`| Midterm | ${midterm?.weight}% | ${midterm?.points} points`);
+    expect(syllabus).toContain(`| Final | ${final?.weight}% | ${final?.points} points`);
     expect(written).toMatchObject({ count: weeks, dropLowest: 1 });
 
     const { assignment, deadlines = [] } = await selectWork(projectRoot, { class: path });

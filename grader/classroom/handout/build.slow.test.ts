@@ -75,6 +75,7 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
       /\/equivalent-mutants\.md$/,
       /\/flaws\.md$/,
       /\/exam-only\.ts$/,
+      /\/short-answers\.ts$/,
       /^grader\/suites\/[^/]+\/(measurements\.ts|questions\/questions\.json)$/,
       /^(?!grader\/suites\/).*\.test\.ts$/,
       /^grader\/authoring\//,

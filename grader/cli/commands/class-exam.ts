@@ -4,16 +4,14 @@ import { describeCoverage } from "#classroom/exams/coverage.ts";
 import { countRepeats, readExamHistory, writeExam } from "#classroom/exams/exam-folder.ts";
 import { readOwnQuestions } from "#classroom/exams/own-questions.ts";
 import { examLimits } from "#classroom/exams/pages.tsx";
-import type { ExamChapter } from "#classroom/exams/question-pool.ts";
 import { assertPointsPossible } from "#classroom/gradebook/build-gradebook.ts";
 import { classFiles, classFlag, readClassFolder } from "#classroom/gradebook/class-folder.ts";
 import { findTarget } from "#engine/compiler/targets.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
 import { pluralize } from "#lib/text";
-import { listPuzzles } from "#puzzles/puzzle-files.ts";
 import { displayPath } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { wrap, wrapOutput } from "#support/wrap.ts";
+import { wrapOutput } from "#support/wrap.ts";
 import { parseArguments } from "../args.ts";
 
 const options = {
@@ -27,12 +25,15 @@ const options = {
     description:
       'chapters or parts, such as "01,03,12.1" (default: all that class.json assigns). Stretch parts must be named',
   },
-  questions: { placeholder: "N", description: "the number of questions in each version (default: 20)" },
+  points: {
+    placeholder: "N",
+    description: "the exam's points, each of which takes nearly three minutes (default: 25)",
+  },
   // npm would take --versions for itself.
   "version-count": { placeholder: "N", description: "the number of versions: A, B and so on (default: 1)" },
   avoid: {
     placeholder: "NAMES",
-    description: "earlier exams, whose puzzles and questions aren't reused and whose parts count as covered",
+    description: "earlier exams, whose questions aren't reused",
   },
   redraw: {
     placeholder: "NUMBERS",
@@ -47,18 +48,18 @@ const options = {
 export async function command(args: string[]): Promise<number> {
   const { values } = parseArguments("class exam", args, options, 0);
   const name = parseName("name", values.name ?? "");
-  const questionCount = parseCount("questions", values.questions ?? "20", examLimits.questions);
+  const points = parseCount("points", values.points ?? "25", examLimits.points);
   const versionCount = parseCount("version-count", values["version-count"] ?? "1", examLimits.versions);
   const earlier = values.avoid === undefined ? [] : splitList(values.avoid);
   if (earlier.includes(name))
     throw new UsageError(`--avoid names this exam, ${name}. List only other exams.`);
   const redrawn = (values.redraw === undefined ? [] : splitList(values.redraw)).map((number) =>
-    parseCount("redraw", number, questionCount),
+    parseCount("redraw", number, examLimits.points),
   );
   const own = values.add === undefined ? [] : await readOwnQuestions(chaptersRoot, values.add);
-  if (questionCount + own.filter(({ replaces }) => replaces === undefined).length > examLimits.questions)
+  if (points + own.filter(({ replaces }) => replaces === undefined).length > examLimits.points)
     throw new UsageError(
-      `An exam has at most ${examLimits.questions} questions, including your own. Lower --questions.`,
+      `An exam has at most ${examLimits.points} points, including those of your own questions. Lower --points.`,
     );
   const folder = readClassFolder(values.class, chaptersRoot, { allowsEmptyRoster: true });
   await assertPointsPossible(folder);
@@ -70,9 +71,9 @@ export async function command(args: string[]): Promise<number> {
   const named = values.chapters === undefined ? folder.chapters : splitList(values.chapters);
   const targets = named.map((target) => findTarget(chaptersRoot, target));
   const loaded = await loadExamChapters(chaptersRoot, targets, folder.policy);
-  const chapters = loaded.filter(({ templates, puzzles }) => templates.length + puzzles.length > 0);
+  const chapters = loaded.filter(({ templates, shortAnswers }) => templates.length + shortAnswers.length > 0);
   for (const { slug } of loaded.filter((chapter) => !chapters.includes(chapter))) {
-    const problem = `${slug} has no quiz questions, so an exam can't cover it.`;
+    const problem = `${slug} has no exam questions, so an exam can't cover it.`;
     if (values.chapters !== undefined || chapters.length === 0)
       throw new UsageError(`${problem} Name other chapters with --chapters.`);
     console.log(problem);
@@ -83,7 +84,7 @@ export async function command(args: string[]): Promise<number> {
     secret: folder.secret,
     name,
     chapters,
-    questionCount,
+    points,
     versionCount,
     history,
     redrawn,
@@ -94,7 +95,6 @@ export async function command(args: string[]): Promise<number> {
     mayReplace: values.replace === true,
   });
   for (const line of describeCoverage(exam, loaded, history)) console.log(wrapOutput([line]).join("\n"));
-  reportUnusedPuzzles(loaded);
   for (const [other, count] of countRepeats(examsFolder, exam))
     console.log(
       `\nThis exam shares ${pluralize(count, "question")} with ${other}. ` +
@@ -104,16 +104,6 @@ export async function command(args: string[]): Promise<number> {
     `\nOpen these in a browser and print them:\n${paths.map((path) => `  ${displayPath(path)}`).join("\n")}`,
   );
   return 0;
-}
-
-function reportUnusedPuzzles(chapters: readonly ExamChapter[]): void {
-  const unused = chapters.flatMap(({ slug, puzzles }) =>
-    listPuzzles(chaptersRoot, slug).filter((puzzle) => !puzzles.some(({ name }) => name === puzzle)),
-  );
-  if (unused.length === 0) return;
-  console.log(
-    wrap(`Left out, because these puzzles have no exam material: ${unused.join(", ")}.`, 0).join("\n"),
-  );
 }
 
 /** PowerShell turns the commas of an unquoted list into spaces. */

@@ -64,10 +64,10 @@ export interface QuestionTemplate<Impl> {
    */
   readonly picksHardCases?: true;
   /**
-   * The names of the puzzles whose code spells out the rule that this template asks students to recall. An exam doesn't use
-   * the template if an earlier one has printed any of them.
+   * Lets exams use the template. Set it only if a good programmer who hasn't taken the course couldn't work out the answer,
+   * because it depends on a rule or a definition that the question doesn't state and that common sense doesn't supply.
    */
-  readonly spoiledBy?: readonly string[];
+  readonly needsCourse?: true;
   /** Generates the question for a seed, or returns undefined if the run produced nothing worth asking. */
   make(impl: Impl, draw: QuestionDraw): GeneratedQuestion | undefined;
 }
@@ -76,7 +76,7 @@ export interface QuestionTemplate<Impl> {
 export const codeQuestionKinds = ["Find the bug", "Break it"] as const;
 export type CodeQuestionKind = (typeof codeQuestionKinds)[number];
 
-/** How to read a question that shows code. Exams print this once, and the quiz with each such question. */
+/** How to read a question that shows code. The quiz prints this with each such question. */
 export const codeQuestionLegend =
   "Messages arrive in any order, and one that a run doesn't deliver is still in flight. If several of one type are in flight " +
   "between two nodes, an event means the oldest, unless it says otherwise. " +

@@ -63,6 +63,7 @@ function drawBars(calls: readonly TimedCall[], hidden?: TimedCall) {
 /** Asks for all the legal results of a read, some of which only the other reads rule out. */
 const possibleValues: QuestionTemplate<Exercise> = {
   name: "01.3/possible-values",
+  needsCourse: true,
   picksHardCases: true,
   make: (_, { random }) =>
     findCase(() => {
@@ -92,6 +93,7 @@ const possibleValues: QuestionTemplate<Exercise> = {
 /** Asks which read keeps a history from being linearizable. */
 const culprit: QuestionTemplate<Exercise> = {
   name: "01.3/culprit",
+  needsCourse: true,
   picksHardCases: true,
   make: (_, { random }) =>
     findCase(() => {
@@ -114,46 +116,4 @@ const culprit: QuestionTemplate<Exercise> = {
     }),
 };
 
-/** Asks what a client can conclude from attempts that timed out, only some of which kept their request's ID. */
-const bounds: QuestionTemplate<Exercise> = {
-  name: "01.4/bounds",
-  picksHardCases: true,
-  make(_, { random }) {
-    let id = random.between(10, 40);
-    const attempts = random.shuffle([1, 10, 100]).flatMap((amount) => {
-      const count = random.between(2, 3);
-      return Array.from({ length: count }, (_, i) => {
-        if (i === 0 || random.chance(0.35)) id++;
-        return { id, amount, isAnswered: i === count - 1 && random.chance(0.6) };
-      });
-    });
-    const sum = (some: typeof attempts) => some.reduce((total, { amount }) => total + amount, 0);
-    const requests = attempts.filter((attempt, i) => attempt.id !== attempts[i + 1]?.id);
-    const min = sum(requests.filter(({ isAnswered }) => isAnswered));
-    const max = sum(requests);
-    const intended = sum(attempts.filter(({ amount }, i) => amount !== attempts[i + 1]?.amount));
-    if (new Set([0, min, intended, max, sum(attempts)]).size < 5) return undefined;
-    const wrongMax = random.pick([intended, sum(attempts)]);
-    const wrongMin = wrongMax === intended ? 0 : intended;
-    return {
-      setting:
-        "A counter starts at 0. Its server deduplicates requests by ID, and never discards a completion record. " +
-        "The network may lose, delay or duplicate any message. The only client, which is careless with IDs, makes these attempts:",
-      run: attempts.map(
-        ({ id, amount, isAnswered }) =>
-          `request ${id}   add ${String(amount).padEnd(5)} ${isAnswered ? "succeeds" : "times out"}`,
-      ),
-      question: "What are the lowest and the highest value that the counter can end up with?",
-      answer: `lowest ${min} and highest ${max}`,
-      distractors: [min, wrongMin].flatMap((low) =>
-        [max, wrongMax].map((high) => `lowest ${low} and highest ${high}`),
-      ),
-      next: [],
-      explanation:
-        "An ID that succeeded was executed exactly once. " +
-        "One that only timed out was executed once or not at all, however often it was sent.",
-    };
-  },
-};
-
-export const templates: readonly QuestionTemplate<Exercise>[] = [possibleValues, culprit, bounds];
+export const templates: readonly QuestionTemplate<Exercise>[] = [possibleValues, culprit];

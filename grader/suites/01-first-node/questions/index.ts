@@ -102,7 +102,6 @@ function restartServer(run: QuestionRun<ServerMessage>): void {
 function createDuplicatesTemplate(part: "01.1" | "01.4"): QuestionTemplate<Exercise> {
   return {
     name: `${part}/repeats`,
-    spoiledBy: part === "01.4" ? ["one-room-two-keys", "who-left-the-oven-on"] : [],
     make(work, draw) {
       const { random } = draw;
       const isIdempotent = part === "01.4";

@@ -165,7 +165,6 @@ function generateRivalLogs(random: Random, ids: readonly string[]): Record<strin
 /** Asks which server a failover should promote. */
 const promotion: QuestionTemplate<Exercise> = {
   name: "03.6/next",
-  spoiledBy: ["the-missing-runner"],
   make(work, { random }) {
     const logs = generateRivalLogs(random, ["n2", "n3", "n4", "n5"].slice(0, random.between(3, 4)));
     const longest = Object.keys(logs).reduce((best, id) =>

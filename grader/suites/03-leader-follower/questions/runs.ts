@@ -79,7 +79,6 @@ export const leaderLoss: QuestionTemplate<Exercise> = {
 /** Asks which server will serve a session's read when the followers lag. */
 export const session: QuestionTemplate<Exercise> = {
   name: "03.5/session",
-  spoiledBy: ["where-is-my-comment"],
   make(work, draw) {
     const { random } = draw;
     const clients = [{ receiver: "w" }, { sender: "r's app" }, { type: "WriteAck", sender: "r" }];

@@ -76,7 +76,6 @@ const possibleReads: QuestionTemplate<Exercise> = {
 /** Asks which replicas a read repairs. */
 const readRepairEffect: QuestionTemplate<Exercise> = {
   name: "04.3/repaired",
-  spoiledBy: ["the-embarrassing-photo"],
   make(work, draw) {
     const { random } = draw;
     const replicas = replicaIds(random.chance(0.5) ? 3 : 5);

@@ -83,7 +83,6 @@ export const missing: QuestionTemplate<Exercise> = {
 /** Two indexers change an email, and either may crash partway through. */
 export const halfSaved: QuestionTemplate<Exercise> = {
   name: "06.3/half-saved",
-  spoiledBy: ["no-such-user"],
   make(work, draw) {
     const { random } = draw;
     const store = new Store();

@@ -49,6 +49,7 @@ function isLinearizable(requests: readonly ServedRequest[]): boolean {
 /** Asks which of the theorem's properties a run violates, where their everyday senses would mislead. */
 const properties: QuestionTemplate<Exercise> = {
   name: "07.1/properties",
+  needsCourse: true,
   picksHardCases: true,
   make(_, { random }) {
     const isConsistent = random.chance(0.5);
@@ -96,6 +97,7 @@ const properties: QuestionTemplate<Exercise> = {
 /** Asks which quorum sizes give up availability without getting consistency in return. */
 const neither: QuestionTemplate<Exercise> = {
   name: "07.1/neither",
+  needsCourse: true,
   picksHardCases: true,
   make(_, { random }) {
     const small = random.between(2, 4);

@@ -27,6 +27,7 @@ function hasDirectMessage(events: readonly StampedEvent[], first: StampedEvent, 
 /** Asks for all the events that are concurrent with one, which is related to another only through a third node. */
 const concurrent: QuestionTemplate<Exercise> = {
   name: "08.2/concurrent",
+  needsCourse: true,
   picksHardCases: true,
   make: (work, { random }) =>
     findCase(() => {
@@ -68,6 +69,7 @@ const concurrent: QuestionTemplate<Exercise> = {
 /** Asks for the vector of an event that knows of one node's events only secondhand, and of neither's latest. */
 const vector: QuestionTemplate<Exercise> = {
   name: "08.2/vector",
+  needsCourse: true,
   picksHardCases: true,
   make: (work, { random }) =>
     findCase(() => {

@@ -8,6 +8,7 @@ import { lastWriter, siblings } from "./runs.ts";
 /** Asks whether the clock condition determines the order of two Lamport timestamps. */
 const lamport: QuestionTemplate<Exercise> = {
   name: "08.1/lamport",
+  needsCourse: true,
   make(work, { random }) {
     const events = generateEvents<readonly [number, Vector]>(random, (id) => {
       const times = work.createLamportClock();
@@ -131,6 +132,7 @@ const hybrid: QuestionTemplate<Exercise> = {
 /** Asks how long commit wait takes. */
 const wait: QuestionTemplate<Exercise> = {
   name: "08.2/wait",
+  needsCourse: true,
   codePart: "08.5",
   make(work, draw) {
     const { random } = draw;

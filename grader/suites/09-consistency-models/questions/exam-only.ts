@@ -73,6 +73,7 @@ function explainLevel(steps: readonly HistoryStep[]): string {
 /** Asks for the strongest model that allows a history. */
 const strongest: QuestionTemplate<Exercise> = {
   name: "09.1/strongest",
+  needsCourse: true,
   picksHardCases: true,
   make(_, { random }) {
     const level = random.pick(levels);
@@ -93,6 +94,7 @@ const strongest: QuestionTemplate<Exercise> = {
 /** Asks which of four histories tells two neighboring models apart. */
 const separates: QuestionTemplate<Exercise> = {
   name: "09.1/separates",
+  needsCourse: true,
   picksHardCases: true,
   make(_, { random }) {
     const order = random.shuffle(levels);

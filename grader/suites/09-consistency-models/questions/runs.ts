@@ -53,6 +53,7 @@ function createSite(work: Exercise, draw: QuestionDraw, enabled: readonly Guaran
 /** Asks whether a partitioned replica can serve a session's next request. */
 export const sessionQuestion: QuestionTemplate<Exercise> = {
   name: "09.2/waits-for",
+  needsCourse: true,
   codePart: "09.6",
   make(work, draw) {
     const { random } = draw;
@@ -117,7 +118,6 @@ export const sessionQuestion: QuestionTemplate<Exercise> = {
 export const deliveryQuestion: QuestionTemplate<Exercise> = {
   name: "09.2/shows",
   codePart: "09.3",
-  spoiledBy: ["team-chat"],
   make(work, draw) {
     const { random } = draw;
     const play = new QuestionRun<ReplicaMessage>(draw, {

@@ -7,6 +7,7 @@ const accounts = ["ann", "bob", "cat", "dan", "eve", "fay"];
 /** Asks what it costs to commit a transfer whose accounts share some participants. */
 const transferCost: QuestionTemplate<Exercise> = {
   name: "10.6/transfer-cost",
+  needsCourse: true,
   make(work, { random }) {
     const placement = Object.fromEntries(accounts.map((account) => [account, `p${random.between(1, 5)}`]));
     const [payer = "", ...payees] = random.shuffle(accounts).slice(0, random.between(3, 5));

@@ -70,7 +70,6 @@ const countDelivered = (simulation: BankRun, type: Message["type"], to?: NodeId)
 /** Asks what happens when the coordinator restarts after receiving some or all of the votes. */
 const coordinatorRestart: QuestionTemplate<Exercise> = {
   name: "10.4/comes-back",
-  spoiledBy: ["closing-day"],
   make(work, draw) {
     const { random } = draw;
     const participants = pickParticipants(random);
@@ -130,7 +129,7 @@ const coordinatorRestart: QuestionTemplate<Exercise> = {
 /** Asks what the participants can work out after losing the coordinator permanently. */
 const coordinatorLoss: QuestionTemplate<Exercise> = {
   name: "10.5/alone",
-  spoiledBy: ["flight-and-hotel"],
+  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const participants = pickParticipants(random);

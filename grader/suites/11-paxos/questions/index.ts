@@ -34,7 +34,6 @@ function mayBeProposed(
 /** Asks which value a history of acceptances has chosen. */
 const chosen: QuestionTemplate<Exercise> = {
   name: "11.1/chosen",
-  spoiledBy: ["june-wedding"],
   make(work, { random }) {
     const ids = createNodeIds(random.chance(0.5) ? 3 : 5);
     const values = { "1.p1": "x", "2.p2": random.pick(["x", "y"]), "3.p1": random.pick(["y", "z"]) };
@@ -80,7 +79,7 @@ const chosen: QuestionTemplate<Exercise> = {
 /** Asks how an acceptor replies, given earlier requests from two proposers. */
 const acceptor: QuestionTemplate<Exercise> = {
   name: "11.2/acceptor",
-  spoiledBy: ["last-kitten"],
+  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const quizRun = new QuestionRun<AcceptorMessage>(draw, {
@@ -152,7 +151,7 @@ const acceptor: QuestionTemplate<Exercise> = {
 /** Asks which value a proposer must propose. */
 const valueSelection: QuestionTemplate<Exercise> = {
   name: "11.1/bound",
-  spoiledBy: ["june-wedding"],
+  needsCourse: true,
   make(work, { random }) {
     const ids = createNodeIds(random.chance(0.5) ? 3 : 5);
     const ballot = { round: 9, proposer: "p3" };
@@ -202,7 +201,6 @@ const valueSelection: QuestionTemplate<Exercise> = {
 const takeover: QuestionTemplate<Exercise> = {
   name: "11.2/second",
   codePart: "11.3",
-  spoiledBy: ["june-wedding"],
   make(work, draw) {
     const { random } = draw;
     const ids = createNodeIds(random.chance(0.4) ? 3 : 5);
@@ -256,6 +254,7 @@ const takeover: QuestionTemplate<Exercise> = {
 /** Asks for the phase 1 quorum size in Flexible Paxos. */
 const quorums: QuestionTemplate<Exercise> = {
   name: "11.6/quorums",
+  needsCourse: true,
   make(work, { random }) {
     const count = random.between(3, 12);
     const phase2 = random.between(1, count);

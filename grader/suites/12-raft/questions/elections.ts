@@ -16,7 +16,6 @@ import {
 export function createVoteQuestion(part: string, crashes: boolean): QuestionTemplate<Exercise> {
   return {
     name: `${part}/vote`,
-    spoiledBy: ["going-going-gone", "parcel-lockers"],
     make(work, draw) {
       const { random } = draw;
       const play = createLoneServer(work, draw, "n2", numberedIds(crashes ? 3 : 5), {
@@ -72,7 +71,7 @@ export function createVoteQuestion(part: string, crashes: boolean): QuestionTemp
 /** Asks which servers the election restriction allows to win. */
 export const whoCanWin: QuestionTemplate<Exercise> = {
   name: "12.2/who-can-win",
-  spoiledBy: ["going-going-gone"],
+  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const ids = numberedIds(random.chance(0.3) ? 3 : 5);
@@ -146,6 +145,7 @@ function runElection(
 /** Asks whether a server that rejoins after a partition disrupts the leader. */
 export const rejoin: QuestionTemplate<Exercise> = {
   name: "12.7/comes-back",
+  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const preVote = random.chance(0.5);

@@ -10,6 +10,7 @@ const members = numberedIds(3);
 /** Asks what a follower keeps when a snapshot is old, matches its log, or conflicts with it. */
 const installs: QuestionTemplate<Exercise> = {
   name: "12.4/installs",
+  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const terms = drawTerms(random, random.between(6, 8), 3);
@@ -59,6 +60,7 @@ const installs: QuestionTemplate<Exercise> = {
 /** Asks which batches a leader sends when acknowledgments are duplicated and reordered. */
 const batches: QuestionTemplate<Exercise> = {
   name: "12.5/batches",
+  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const maxEntries = random.between(2, 5);

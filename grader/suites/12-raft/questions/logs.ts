@@ -111,6 +111,7 @@ function runFailover(
 /** Asks what a follower's log contains after an AppendEntries from a new leader. */
 export const overwritten: QuestionTemplate<Exercise> = {
   name: "12.2/overwritten",
+  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const play = createLoneServer(work, draw, "n2", numberedIds(3), { show: ["none"] });
@@ -162,6 +163,7 @@ export const overwritten: QuestionTemplate<Exercise> = {
 /** Asks which entries a leader commits, given its followers' acknowledgments. */
 export const committed: QuestionTemplate<Exercise> = {
   name: "12.2/committed",
+  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const ids = numberedIds(5);

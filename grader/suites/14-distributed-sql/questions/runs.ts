@@ -107,7 +107,6 @@ export const lateCommands: QuestionTemplate<Exercise> = {
 /** A reader starts at a random point during two deposits, and its Get is delayed. */
 export const snapshot: QuestionTemplate<Exercise> = {
   name: "14.4/snapshot",
-  spoiledBy: ["gold-bars"],
   make(work, draw) {
     const { random } = draw;
     const cluster = startBank(work, draw, {
@@ -220,6 +219,7 @@ export const abandonedLock: QuestionTemplate<Exercise> = {
 /** Two opposite transfers each hold the lock that the other needs. */
 export const deadlock: QuestionTemplate<Exercise> = {
   name: "14.6/circle",
+  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const cluster = startBank(work, draw, {

@@ -28,7 +28,6 @@ function readTotal(run: QuestionRun<Message>): string {
 export const gaps: QuestionTemplate<Exercise> = {
   name: "15.1/gaps",
   codePart: "15.3",
-  spoiledBy: ["telethon"],
   make(work, draw) {
     const { random } = draw;
     const run = new QuestionRun<Message>(draw, {

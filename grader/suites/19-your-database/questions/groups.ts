@@ -35,7 +35,6 @@ const snapshotLessons: { readonly [type in Reply["type"]]: string } = {
 /** Asks for the reply of a shard that has been restored from a snapshot. */
 export const restoredShard: QuestionTemplate<Exercise> = {
   name: "19.1/restored-shard",
-  spoiledBy: ["gold-bars"],
   make(work, draw) {
     const { random } = draw;
     const nodes = [...threeNodes.nodes];

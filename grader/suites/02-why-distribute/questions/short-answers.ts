@@ -1,0 +1,75 @@
+/* Questions for exams, with their model answers. No handout has this file. */
+
+import type { ShortAnswerTemplate } from "#quiz/short-answer.ts";
+
+const upOrOut: ShortAnswerTemplate = {
+  name: "02.1/up-or-out",
+  points: 2,
+  make({ random }) {
+    const count = random.between(10, 12);
+    const alpha = random.pick([0.02, 0.03, 0.05]);
+    const beta = random.pick([0.008, 0.01, 0.012]);
+    const cluster = (1000 * count) / (1 + alpha * (count - 1) + beta * count * (count - 1));
+    const single = 100 * Math.round((cluster * random.pick([0.7, 1.4])) / 100);
+    return {
+      setting: `Load tests of a database on small machines fit the Universal Scalability Law with λ = 1000 requests per
+        second, α = ${alpha} and β = ${beta}. For the same price, you can rent ${count} small machines, or one large one
+        that serves ${single} requests per second. Only throughput matters.`,
+      tasks: [
+        {
+          ask: `Which do you choose? Defend your choice with an estimate.`,
+          answer: `X(n) = λn / (1 + α(n − 1) + βn(n − 1)), which is about ${Math.round(cluster)} for n = ${count}. So
+            choose ${cluster > single ? "the cluster" : "the large machine"}.`,
+          marks: [
+            `The formula, and the choice that follows from the student's estimate. Forgive a slip in the arithmetic.`,
+          ],
+        },
+        {
+          ask: `A colleague says that enough small machines could serve any load. Judge that, and say what α and β each
+            stand for.`,
+          answer: `It is false. α is contention for something that only one node can use at a time, which makes
+            throughput level off. β is the coherency cost of keeping the nodes up to date with one another, which makes
+            it fall after a peak.`,
+          marks: [`Contention and coherency, in any words, and a throughput that peaks and then falls.`],
+        },
+      ],
+      mistakes: `Multiplying λ by ${count}. Saying that throughput only levels off, which is the case β = 0.`,
+    };
+  },
+};
+
+const headroom: ShortAnswerTemplate = {
+  name: "02.1/headroom",
+  points: 2,
+  make({ random }) {
+    const serviceMs = random.pick([2, 4, 5, 10]);
+    const percent = random.pick([75, 80, 90]);
+    const meanMs = (100 * serviceMs) / (100 - percent);
+    const targetMs = Math.round(meanMs * random.pick([0.6, 1.5]));
+    const capacity = 1000 / serviceMs;
+    return {
+      setting: `One server handles one request at a time, in ${serviceMs} ms on average. It gets
+        ${(capacity * percent) / 100} requests per second, and both arrivals and service times are random. The mean
+        latency must stay under ${targetMs} ms.`,
+      tasks: [
+        {
+          ask: `Will this one server do? Defend your answer with an estimate of the mean latency.`,
+          answer: `${meanMs < targetMs ? "Yes" : "No"}. Its utilization is ${percent}%, and the mean latency is about
+            the service time divided by the idle fraction, or ${meanMs} ms.`,
+          marks: [`An estimate of about ${meanMs} ms, and the verdict.`],
+        },
+        {
+          ask: `Clients retry once after a timeout. Define a metastable failure, and say below which load this server
+            would recover from one.`,
+          answer: `It is an overload that sustains itself after its trigger has gone, here because the queue causes
+            timeouts, and their retries feed the queue. Every request is sent twice, so the customers' load has to fall
+            below ${capacity / 2} per second.`,
+          marks: [`An overload that outlasts its cause, and half of the capacity.`],
+        },
+      ],
+      mistakes: `"Yes, because it isn't fully busy", which ignores queueing delay. Recovery at ${capacity} per second.`,
+    };
+  },
+};
+
+export const templates = [upOrOut, headroom];

@@ -1,0 +1,248 @@
+/* Questions for exams, with their model answers. No handout has this file. */
+
+import { askWhichBreaks, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
+
+const manager: ShortAnswerTemplate = {
+  name: "03.7/manager",
+  points: 4,
+  make(draw) {
+    const [a, b, c, d, e] = draw.nodes;
+    const epoch = draw.random.between(3, 9);
+    return askWhichBreaks(
+      draw,
+      `A failover manager looks after the servers ${a} to ${e}. ${a} leads epoch ${epoch}, with syncFollowers = 1.`,
+      [
+        {
+          change: `If a Promote goes unanswered, the manager sends the same message to another fenced server whose log
+            is as up to date.`,
+          run: [
+            `The manager gets epoch ${epoch + 1}, and fences ${b} to ${e}, whose logs are equal.`,
+            `${b} gets the Promote and starts to lead, but its reply is lost.`,
+            `The manager sends the Promote to ${c}, which leads epoch ${epoch + 1} too.`,
+            `That violates one leader per epoch. The two can log different entries with the same epoch and LSN, and no
+              server can tell which to reject.`,
+          ],
+          trigger: "the first server does get its Promote, but the reply is lost or slow",
+          harm: "two leaders in the same epoch",
+          fix: `After a timeout, start over: get a new epoch, fence a quorum with it, and only then promote a server.`,
+          mistakes: `Letting the first server crash before it gets the Promote, which does no harm. Waiting longer, or
+            telling it to step down, isn't a fix.`,
+        },
+        {
+          change: `The manager chooses the new leader once it has three Fenced replies.`,
+          run: [
+            `${a} acknowledges a write that only it and ${b} have, and crashes.`,
+            `${c}, ${d} and ${e} are the first to reply Fenced for epoch ${epoch + 1}, and the manager promotes ${c}.`,
+            `${b} follows ${c}, and truncates the write. That violates the durability of acknowledged writes.`,
+          ],
+          trigger:
+            "the three fenced servers include neither the old leader nor the one follower that acknowledges a write",
+          harm: "an acknowledged write that the new leader lacks",
+          fix: `Wait for n − syncFollowers replies, here four, so that the others are too few to hold or to acknowledge
+            a write by themselves.`,
+          mistakes: `Calling it safe because three is a majority.`,
+        },
+      ],
+      [
+        {
+          change: `The manager sends no Fence to the old leader.`,
+          reason: `The manager still fences a quorum, here all four followers. They reject the old epoch, and the old
+            leader can't acknowledge a write without one of them. Every write that it did acknowledge is on one of them
+            too.`,
+        },
+        {
+          change: `The manager reports the new leader as soon as it has Promoted, before any server has replied Following.`,
+          reason: `A quorum is already fenced, so the old leader can acknowledge nothing, and the new one has every
+            acknowledged write. Until it has a follower, it merely can't acknowledge new ones.`,
+        },
+      ],
+    );
+  },
+};
+
+const choosePolicy: ShortAnswerTemplate = {
+  name: "03.2/choose-policy",
+  points: 3,
+  make({ shared, random, nodes: [leader, ...followers] }) {
+    const count = random.between(2, 3);
+    const trips = random.shuffle([
+      random.between(2, 9),
+      random.between(20, 40),
+      random.between(60, 90),
+      random.between(120, 200),
+    ]);
+    const [threat, stage, reason] = shared.pick([
+      [
+        `, while the others keep running`,
+        "written",
+        "a follower that keeps running doesn't lose what is in its memory",
+      ],
+      [
+        `, while all the others lose power for a moment`,
+        "flushed",
+        "only a synced entry survives a loss of power, and nobody needs it to be applied",
+      ],
+    ] as const);
+    return {
+      setting: `The leader ${leader} has four followers. No acknowledged write may be lost if any ${count} of the five
+        servers are destroyed at once${threat}. Writes should be as fast as that allows, whichever followers happen to
+        be slow.`,
+      table: followers.map((name, i) => `${name}   round trip ${trips[i]} ms`),
+      tasks: [
+        {
+          ask: `Choose a synchronous replication policy, in the notation that the course borrows from PostgreSQL. Why is
+            the other form of policy worse here?`,
+          answer: `ANY ${count} (${followers.join(", ")}). A write is then on ${count + 1} servers, and usually takes
+            ${trips.toSorted((x, y) => x - y)[count - 1]} ms. FIRST ${count} would wait for particular followers as long
+            as they are connected, even when they are slow.`,
+          marks: [`ANY ${count} over all four followers, and a reason against FIRST.`],
+        },
+        {
+          ask: `Name the three stages that an entry goes through on a follower. Which should the leader wait for, and why?`,
+          answer: `Written, flushed and applied. It should wait for ${stage}, because ${reason}.`,
+          marks: [`All three stages, in any words, and "${stage}" with its reason.`],
+        },
+        {
+          ask: `Under your policy, how many servers must a failover fence? Give both things that this number ensures.`,
+          answer: `5 − ${count} = ${5 - count}. One of them has each acknowledged write, and the remaining ${count} are
+            too few to acknowledge a new one.`,
+          marks: [`Five minus the student's own count, and both reasons.`],
+        },
+      ],
+      mistakes: `Forgetting that the leader has the write too. Fencing "a majority" whatever the policy.`,
+    };
+  },
+};
+
+const fencing: ShortAnswerTemplate = {
+  name: "03.7/fencing",
+  points: 3,
+  make({ shared, random, nodes, people: [ann] }) {
+    const [a, b, c] = random.shuffle(nodes.slice(0, 3));
+    const epoch = random.between(3, 9);
+    const [flaw, lapse] = shared.pick([
+      [
+        `a server's epoch changes only on a Promote or a Follow`,
+        `${c} replies Fenced, but stays in epoch ${epoch}.`,
+      ],
+      [
+        `handling a Fence involves no disk write`,
+        `${c} replies Fenced, crashes, and restarts in epoch ${epoch}.`,
+      ],
+    ] as const);
+    return {
+      setting: `${a} leads epoch ${epoch}, with the followers ${b} and ${c}, and syncFollowers = 1. The failover manager
+        is correct, but in this version of the servers, ${flaw}.`,
+      tasks: [
+        {
+          ask: `Say what a correct server does when it gets a Fence, in order, and from then on.`,
+          answer: `It durably records the epoch, steps down if it leads, and only then describes its log. From then on
+            it rejects older epochs.`,
+          marks: [`A durable refusal of older epochs, followed by a reply that describes the log.`],
+        },
+        {
+          ask: `Give a run in which these servers lose an acknowledged write.`,
+          answer: [
+            `The manager can't reach ${a}, and fences the others for epoch ${epoch + 1}. ${b} replies Fenced. ${lapse}`,
+            `${a} sends ${ann}'s write to ${c}, which stores it, so ${a} acknowledges it.`,
+            `The manager promotes ${b}, by the replies that it has. ${c} follows ${b}, and truncates the write.`,
+          ],
+          marks: [
+            `A write that the old leader gets acknowledged by a server that has already replied Fenced, and that the new
+              leader lacks.`,
+          ],
+        },
+        {
+          ask: `With correct servers, the manager needn't reach ${a}. Explain why, and why that is no longer true if
+            syncFollowers is 0.`,
+          answer: `${a} can't acknowledge a write without a follower, so fencing both followers disarms it, and one of
+            them has each acknowledged write. With syncFollowers = 0, it acknowledges by itself, so a write may be on
+            ${a} alone.`,
+          marks: [`Both halves: a leader that depends on fenced followers, and one that doesn't.`],
+        },
+      ],
+      mistakes: `Thinking that fencing works by telling the old leader to stop. A write that was acknowledged before the
+        Fence, which the replies reveal.`,
+    };
+  },
+};
+
+const staleRead: ShortAnswerTemplate = {
+  name: "03.5/stale-read",
+  points: 2,
+  make({ shared, random, nodes: [leader, near, far], people: [ann, bob] }) {
+    const lsn = random.between(12, 70);
+    const [source, run] = shared.pick([
+      [
+        `WriteAck`,
+        `Monotonic reads. ${bob} writes x as entry ${lsn + 1}, which reaches only ${far}. ${ann} reads the new x there,
+          and then, with a minLsn of at most ${lsn}, the old x at ${near}.`,
+      ],
+      [
+        `ReadReply`,
+        `Read-your-writes. ${ann} writes x as entry ${lsn + 1}, which hasn't reached ${near}, and then, with a minLsn of
+          at most ${lsn}, reads the old x there.`,
+      ],
+    ] as const);
+    return {
+      setting: `${ann}'s read router uses the leader ${leader} and its followers ${near} and ${far}, which are all at
+        LSN ${lsn}. It sets minLsn to the highest LSN of any ${source} in the session.`,
+      tasks: [
+        {
+          ask: `Name and define the two session guarantees that chapter 3's router provides.`,
+          answer: `Read-your-writes: each read reflects all of the session's earlier completed writes. Monotonic reads:
+            each read reflects every write that the session's earlier reads reflected.`,
+          marks: [`Both names and both definitions.`],
+        },
+        {
+          ask: `Which of them does this router violate? Explain with a run, and fix it.`,
+          answer: `${run} The router must keep the highest LSN of both its writes and its reads.`,
+          marks: [`The guarantee by name, a run with a lagging follower, and the fix.`],
+        },
+      ],
+      mistakes: `Defining either guarantee as "sees the latest write", whoever made it. Sending every read to the
+        leader, which gives up the followers.`,
+    };
+  },
+};
+
+const divergence: ShortAnswerTemplate = {
+  name: "03.6/divergence",
+  points: 2,
+  make({ random, nodes }) {
+    const [long, recent] = random.shuffle(nodes);
+    const epoch = random.between(2, 6);
+    const common = random.between(2, 4);
+    const repeat = (value: number, count: number) => `${value} `.repeat(count);
+    return {
+      setting: `Replication is synchronous, and every failover was done correctly. Each line shows the epochs of the
+        entries in one server's log.`,
+      table: [
+        `${long}   ${repeat(epoch, common + random.between(3, 4))}`,
+        `${recent}   ${repeat(epoch, common)}${repeat(epoch + 1, random.between(1, 2))}`,
+      ].sort(),
+      tasks: [
+        {
+          ask: `Can an entry that only ${long} has be an acknowledged write? Argue from the way in which a leader is
+            chosen.`,
+          answer: `No. The leader of epoch ${epoch + 1} was the most up to date of a fenced quorum, which overlaps the
+            holders of any acknowledged write, and after which none could be acknowledged. It began with only ${common}
+            entries, so the later ones weren't acknowledged.`,
+          marks: [
+            `No, because fencing a quorum gave the new leader every write that the old epoch ever acknowledged.`,
+          ],
+        },
+        {
+          ask: `Both logs have epoch ${epoch} at LSN ${common}. Which rules of the protocol make them identical up to
+            there?`,
+          answer: `An epoch has one leader, which uses each LSN once. A follower takes an entry only when it has
+            everything that precedes it in that leader's log.`,
+          marks: [`Both one leader per epoch, and followers that take its entries only in order.`],
+        },
+      ],
+      mistakes: `"The higher epoch wins", which is the rule and not the reason for it.`,
+    };
+  },
+};
+
+export const templates = [manager, choosePolicy, fencing, staleRead, divergence];

@@ -1,0 +1,79 @@
+/* Questions for exams, with their model answers. No handout has this file. */
+
+import type { ShortAnswerTemplate } from "#quiz/short-answer.ts";
+
+const aggregates: ShortAnswerTemplate = {
+  name: "06.3/aggregates",
+  points: 3,
+  make({ shared, random }) {
+    const [key, column] = random.shuffle(["customer", "store", "courier"]);
+    const shards = random.between(5, 12);
+    const limit = random.between(3, 9);
+    const holistic = shared.pick(["MEDIAN(price)", "COUNT(DISTINCT price)"]);
+    const distributive = random.pick(["MAX(price)", "MIN(price)", "SUM(price)"]);
+    const isLocal = random.chance(0.5);
+    return {
+      setting: `A table of sales is hash-sharded by ${key} over ${shards} shards. One query asks for
+        ${random.shuffle([holistic, distributive, "AVG(price)"]).join(", ")} over the whole table.`,
+      tasks: [
+        {
+          ask: `Name and define the three classes of aggregates, and put each of these in its class.`,
+          answer: `${distributive} is distributive: the shards' own results are all that the router needs. AVG is
+            algebraic: a summary of fixed size will do, here a sum and a count. ${holistic} is holistic: no summary of
+            fixed size will do.`,
+          marks: [
+            `Distributive, algebraic and holistic, each with the right aggregate.`,
+            `All three classes are defined by what a shard has to ship.`,
+          ],
+        },
+        {
+          ask: `Another query wants the ${limit} ${isLocal ? key : column}s with the highest SUM(price). What can be
+            pushed down, and what does each shard ship? Defend your plan.`,
+          answer: isLocal
+            ? `Everything, including the limit. The grouping column is the shard key, so each group is complete on one
+              shard, and a shard ships its top ${limit}.`
+            : `The grouping and the sums, but not the limit. A ${column}'s sales are spread over the shards, so it can
+              miss every top ${limit} and still win overall. A shard ships a row for every group.`,
+          marks: [`The right number of rows, with a reason that turns on whether a group lies on one shard.`],
+        },
+      ],
+      mistakes: `Calling AVG distributive, or averaging the averages. Pushing a limit down, or refusing to, without
+        looking at the shard key.`,
+    };
+  },
+};
+
+const chooseIndex: ShortAnswerTemplate = {
+  name: "06.3/choose-index",
+  points: 2,
+  make({ random, people: [ann] }) {
+    const shards = 10 * random.between(3, 8);
+    const often = `${1000 * random.between(2, 9)} times a second`;
+    const isGlobal = random.chance(0.5);
+    return {
+      setting: `A table of devices is sharded by ID over ${shards} shards. It is searched by address
+        ${isGlobal ? often : "once an hour"}, and some device changes its address ${isGlobal ? "once an hour" : often}.`,
+      tasks: [
+        {
+          ask: `Name the two kinds of secondary index for a sharded table. Choose one, and defend it by what a search
+            and a change cost under each.`,
+          answer: `A local index makes a change one atomic write, but a search visits all ${shards} shards. A global one
+            needs about two requests for a search, but a change involves several shards. So choose a
+            ${isGlobal ? "global" : "local"} index.`,
+          marks: [`The right choice, with the costs of both kinds.`],
+        },
+        {
+          ask: `Only one of the two kinds can suffer from the ABA problem. Show how it would hide ${ann}'s device from a
+            search, and say what prevents it.`,
+          answer: `With a global index, the address changes from A to B, and the removal of A's entry is delayed. It
+            changes back to A, and the old removal then deletes the entry that is needed. To prevent that, entries and
+            removals carry the row's version, and the index ignores an older removal.`,
+          marks: [`A late removal after a change back, and versions as the cure.`],
+        },
+      ],
+      mistakes: `Worrying about a leftover entry, which is harmless because a search checks the row.`,
+    };
+  },
+};
+
+export const templates = [aggregates, chooseIndex];

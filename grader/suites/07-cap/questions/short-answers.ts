@@ -1,0 +1,134 @@
+/* Questions for exams, with their model answers. No handout has this file. */
+
+import type { ShortAnswerTemplate } from "#quiz/short-answer.ts";
+
+const definitions: ShortAnswerTemplate = {
+  name: "07.1/definitions",
+  points: 2,
+  make({ shared, random, nodes: [a, , , , e] }) {
+    const minutes = random.between(2, 9);
+    const [behavior, availability, consistency] = shared.pick([
+      [
+        `${a} answers every request at once with an error`,
+        `No, since an error isn't a response, and ${a} hasn't failed.`,
+        `Yes, since ${a} returns no value that could be stale.`,
+      ],
+      [
+        `${a} rejects writes, and answers reads from its own replica`,
+        `No, since a write at ${a} gets only an error, and ${a} hasn't failed.`,
+        `No, since a read at ${a} can miss a write that the others have completed.`,
+      ],
+      [
+        `${a} takes ${minutes} minutes over each request, and then serves it from its own replica`,
+        `Yes, since the definition has no time limit.`,
+        `No, since a read at ${a} can miss a write that the others have completed.`,
+      ],
+    ] as const);
+    return {
+      setting: `A store has the replicas ${a} to ${e}. When ${a} is partitioned from the others, they go on serving all
+        their requests as a single machine would, and ${behavior}.`,
+      tasks: [
+        {
+          ask: `State precisely what availability means in the CAP theorem. Does this store have it during the
+            partition, and why?`,
+          answer: `Every request that a non-failing node receives eventually gets a response, which is a result and not
+            an error. ${availability}`,
+          marks: [`Every request, at every live node, eventually, and the right verdict.`],
+        },
+        {
+          ask: `Do the same for consistency.`,
+          answer: `It is linearizability: each operation appears to take effect at one instant between its invocation
+            and its response. ${consistency}`,
+          marks: [
+            `Linearizability, by name or by a definition that includes real time, and the right verdict.`,
+          ],
+        },
+      ],
+      mistakes: `Availability as uptime, or as a majority that responds. Consistency as replicas that are identical, or
+        as the C of ACID.`,
+    };
+  },
+};
+
+const proof: ShortAnswerTemplate = {
+  name: "07.1/proof",
+  points: 2,
+  make({ shared, random, nodes }) {
+    const [a, b] = random.shuffle(nodes);
+    const [claim, remark] = shared.pick([
+      [`both have perfectly synchronized clocks`, `A clock reads the same in both runs, so it doesn't help.`],
+      [
+        `only the messages from ${a} to ${b} are ever lost, and never those from ${b} to ${a}`,
+        `The write has to be at ${a}, since the news of one at ${b} could get through.`,
+      ],
+    ] as const);
+    return {
+      setting: `A vendor says that its store, on the nodes ${a} and ${b}, escapes the CAP theorem because ${claim}.`,
+      tasks: [
+        {
+          ask: `State the theorem precisely: for which object, on which network, are which guarantees impossible?`,
+          answer: `On a network that may lose any number of messages, no read/write register is both linearizable and
+            available, meaning that every request to a non-failing node eventually gets a result.`,
+          marks: [
+            `Lost messages or a partition, linearizability, and a response from every live node. Forgive a missing
+              "register".`,
+          ],
+        },
+        {
+          ask: `Prove that the vendor is wrong.`,
+          answer: `Lose every message from ${a} to ${b}. A write at ${a} completes, by availability. A later read at
+            ${b} returns too. ${b} has seen just what it would have seen without the write, so it returns the old value,
+            which isn't linearizable. ${remark}`,
+          marks: [
+            `A completed write, a later read across the partition, and the point that the reader can't tell this run
+              from one without the write.`,
+          ],
+        },
+      ],
+      mistakes: `"Pick two of three", which is a slogan. Showing that one particular design fails.`,
+    };
+  },
+};
+
+const mergeLaws: ShortAnswerTemplate = {
+  name: "07.2/merge-laws",
+  points: 2,
+  make({ shared, random, people: [ann] }) {
+    const x = 4 * random.between(1, 5);
+    const [merge, failure] = shared.pick([
+      [
+        "the sum of the two",
+        `It isn't idempotent: merge(${x}, ${x}) is ${2 * x}, so a duplicated message changes the state.`,
+      ],
+      [
+        "the mean of the two",
+        `It isn't associative: merging 0 with 0 and then with ${x} gives ${x / 2}, but merging 0 with merge(0, ${x})
+          gives ${x / 4}.`,
+      ],
+      [
+        "the state that has just arrived",
+        `It isn't commutative: merge(0, ${x}) is ${x}, but merge(${x}, 0) is 0, so the result depends on the order of
+          the messages.`,
+      ],
+    ] as const);
+    return {
+      setting: `${ann} proposes a CRDT whose state is one number. When a replica hears another's state, it keeps ${merge}.`,
+      tasks: [
+        {
+          ask: `State the three laws that a CRDT's merge must obey. Show with numbers which one this merge breaks.`,
+          answer: `It must be commutative, associative and idempotent. ${failure}`,
+          marks: [`All three laws, and a counterexample.`],
+        },
+        {
+          ask: `The laws aren't enough. What must also hold of every update, and how does an OR-Set's removal meet that?`,
+          answer: `An update must only add to the state, so that merging with an older state can't undo it. A removal
+            deletes nothing, but records the IDs of the additions that it has seen as canceled.`,
+          marks: [`A state that only grows, and a removal that cancels particular additions.`],
+        },
+      ],
+      mistakes: `A set of removed items, under which an item can never be added again.`,
+    };
+  },
+};
+
+export const templates = [definitions, proof, mergeLaws];

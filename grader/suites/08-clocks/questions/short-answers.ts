@@ -1,0 +1,96 @@
+/* Questions for exams, with their model answers. No handout has this file. */
+
+import { askToBreak, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
+
+const chooseClock: ShortAnswerTemplate = {
+  name: "08.2/choose-clock",
+  points: 2,
+  make({ shared, nodes: [a, b], people: [ann, bob] }) {
+    const [need, choice, lamport] = shared.pick([
+      [
+        `When ${ann} and ${bob} edit a note at different replicas, the store must tell whether one had seen the other's
+          edit, and keep both if not.`,
+        `Version vectors, or vector clocks. One vector is less than another if and only if its event happens before the
+          other's. They cost an entry per replica.`,
+        `A smaller timestamp needn't be a cause. An edit with 2 and one with 3 look the same whether they are concurrent
+          or not.`,
+      ],
+      [
+        `If ${ann} commits at ${a} and then phones ${bob}, who commits at ${b}, the second commit must get the higher
+          timestamp. The servers may not consult each other.`,
+        `TrueTime with commit wait, which gives external consistency. It needs a known bound ε on each clock's error,
+          and delays each commit by about 2ε.`,
+        `No message carries the first timestamp to ${b}. If ${a} is at 40 and ${b} at 5, the later commit gets 6.`,
+      ],
+      [
+        `An effect must get a higher timestamp than its cause, no write may wait, and ${ann} must be able to ask for the
+          data as of about six o'clock.`,
+        `A hybrid logical clock, which meets the clock condition and stays close to physical time. It can't detect
+          concurrency, and needs a maximum offset so that one fast clock can't drag the rest ahead.`,
+        `Its numbers count events, and say nothing about the time of day, so none of them corresponds to six o'clock.`,
+      ],
+    ] as const);
+    return {
+      setting: `The replicas ${a} and ${b} both accept writes, and their wall clocks disagree a little. ${need}`,
+      tasks: [
+        {
+          ask: `Choose one of chapter 8's kinds of clock. State what it guarantees, and one cost or limitation.`,
+          answer: choice,
+          marks: [`The clock, its guarantee, and any real cost or limitation.`],
+        },
+        {
+          ask: `State the clock condition, and explain why a Lamport clock, which meets it, won't do here.`,
+          answer: `If a happens before b, then C(a) < C(b). ${lamport}`,
+          marks: [`The implication in the right direction, and the reason.`],
+        },
+      ],
+      mistakes: `Wall clocks with NTP, which doesn't bound the skew. Stating the clock condition with "if and only if".`,
+    };
+  },
+};
+
+const commitWait: ShortAnswerTemplate = {
+  name: "08.2/commit-wait",
+  points: 3,
+  make(draw) {
+    const [a, b] = draw.nodes;
+    const error = 5 * draw.random.between(2, 8);
+    const start = `${a}'s clock is ${error} ms fast, and ${b}'s is ${error} ms slow. At true time 100, ${a}'s interval
+      is [100, ${100 + 2 * error}].`;
+    const common = {
+      trigger:
+        "the first server's clock is ahead of the second's, both within ε, and T2 starts soon after T1 is acknowledged",
+      harm: "a timestamp for T2 that is below T1's, with numbers that follow from the intervals",
+      fix: `Take latest as the timestamp, and reply only once earliest has passed it.`,
+      mistakes: `Transactions that overlap, which may get either order. A clock that is off by more than ε.`,
+    };
+    return askToBreak(
+      draw,
+      `A database on ${a} and ${b} takes commit timestamps from TrueTime, with ε = ${error} ms.`,
+      [
+        {
+          ...common,
+          change: `a server takes earliest as the timestamp, and replies at once.`,
+          run: [
+            start,
+            `T1 gets 100, and is acknowledged.`,
+            `At 105, T2 starts at ${b}, whose interval is [${105 - 2 * error}, 105], and gets ${105 - 2 * error}. That
+              violates external consistency.`,
+          ],
+        },
+        {
+          ...common,
+          change: `a server replies once the middle of its interval has passed the timestamp.`,
+          run: [
+            start,
+            `T1 gets ${100 + 2 * error}, and is acknowledged at ${101 + error}.`,
+            `At ${105 + error}, T2 starts at ${b}, whose latest is ${105 + error}, and gets that. That violates external
+              consistency.`,
+          ],
+        },
+      ],
+    );
+  },
+};
+
+export const templates = [chooseClock, commitWait];
