@@ -18,8 +18,8 @@ test("class exam writes an exam on real parts", () => {
   const flags = [
     `--class=${folder}`,
     "--name=midterm",
-    "--chapters=03.7,08.1",
-    "--points=5",
+    "--chapters=03.7,08.2",
+    "--points=4",
     "--version-count=2",
   ];
   const { status, stdout, stderr } = runProcessSync(
@@ -28,9 +28,9 @@ test("class exam writes an exam on real parts", () => {
     { cwd: projectRoot },
   );
   expect(status, stderr).toBe(0);
-  expect(stdout).toMatch(/03-leader-follower +75% +80% +03\.7\n/);
-  expect(stdout).toMatch(/08-clocks +25% +20% +08\.1\n/);
-  expect(stdout).toContain("Short answers are worth 4 points.");
+  expect(stdout).toMatch(/03-leader-follower +67% +75% +03\.7\n/);
+  expect(stdout).toMatch(/08-clocks +33% +25% +08\.2\n/);
+  expect(stdout).toContain("Short answers are worth 3 points.");
   const paper = readFileSync(join(folder, "reports/exams/midterm/version-B.html"), "utf8");
   expect(paper.match(/<article/g)).toHaveLength(2);
   expect(paper).not.toMatch(/<script|<link|url\(/);

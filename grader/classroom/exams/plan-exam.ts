@@ -37,11 +37,9 @@ function findLowest<T>(
   items: readonly T[],
   getRank: (item: T) => readonly (number | boolean)[],
 ): T | undefined {
-  const compare = (a: T, b: T) => {
-    const other = getRank(b);
-    return getRank(a).reduce<number>((result, value, i) => result || Number(value) - Number(other[i]), 0);
-  };
-  return items.toSorted(compare)[0];
+  const ranked = items.map((item) => ({ item, rank: getRank(item).map(Number) }));
+  ranked.sort((a, b) => a.rank.reduce((result, value, i) => result || value - Number(b.rank[i]), 0));
+  return ranked[0]?.item;
 }
 
 /** Adds the rows of an exam one at a time, each for the outcome or the chapter that needs it most. */
@@ -126,11 +124,30 @@ export class ExamPlanner {
     return this.#history.templates.includes(name);
   }
 
-  /** Returns how many points some parts still lack of their share of the hours. It is negative if they have too many. */
-  #getShortfall(accepts: (part: string) => boolean, total: number): number {
-    const sumMinutes = (parts: readonly ExamPart[]) => parts.reduce((sum, { minutes }) => sum + minutes, 0);
-    const share = sumMinutes(this.#parts.filter(({ part }) => accepts(part))) / sumMinutes(this.#parts);
-    return total * share - this.sumPoints(({ part }) => accepts(part));
+  #sumMinutes(accepts: (part: string) => boolean): number {
+    return this.#parts.reduce((sum, { part, minutes }) => sum + (accepts(part) ? minutes : 0), 0);
+  }
+
+  /**
+   * Returns how many points each chapter still lacks, which is negative if it has too many. An outcome can take a light
+   * chapter beyond its share of the hours. The other chapters then divide what is left, so that they all pay for it.
+   */
+  #measureShortfalls(total: number): Map<string, number> {
+    const chapters = [...new Set(this.#parts.map(({ part }) => getChapter(part)))].map((chapter) => ({
+      chapter,
+      minutes: this.#sumMinutes((part) => getChapter(part) === chapter),
+      points: this.sumPoints(({ part }) => getChapter(part) === chapter),
+    }));
+    const allMinutes = this.#sumMinutes(() => true);
+    const over = chapters.filter(({ minutes, points }) => points * allMinutes > total * minutes);
+    const pointsLeft = over.reduce((left, { points }) => left - points, total);
+    const minutesLeft = over.reduce((left, { minutes }) => left - minutes, allMinutes);
+    return new Map(
+      chapters.map(({ chapter, minutes, points }) => [
+        chapter,
+        (pointsLeft * minutes) / minutesLeft - points,
+      ]),
+    );
   }
 
   #choosePool(total: number): QuestionPool | undefined {
@@ -138,10 +155,12 @@ export class ExamPlanner {
     const open = this.#listOpenPools().filter(({ points }) => points <= room);
     const fresh = open.filter((pool) => !this.#wasUsedEarlier(pool) && !this.#isOnPaper(pool));
     const lacksShortAnswers = this.sumPoints((pool) => pool.isShortAnswer) < total * minShortAnswerShare;
+    const shortfalls = this.#measureShortfalls(total);
+    const outcomeCount = new Set(this.#parts.map(({ part }) => findOutcome(part))).size;
     const hasOnePointer = open.some(({ points }) => points === 1);
     return findLowest(open, (pool) => {
       const isInChapter = (part: string) => getChapter(part) === getChapter(pool.part);
-      const shortfall = this.#getShortfall(isInChapter, total);
+      const shortfall = shortfalls.get(getChapter(pool.part)) as number;
       const outcome = findOutcome(pool.part);
       const sharesOutcome = ({ part }: QuestionPool) =>
         outcome !== undefined && findOutcome(part) === outcome;
@@ -154,14 +173,18 @@ export class ExamPlanner {
         room - pool.points === 1 && !hasOnePointer,
         !opensOutcome,
         opensOutcome && !isLead(pool),
+        // Light outcomes go first, unless there may be no room for all, so that the heavy ones know what is left.
+        opensOutcome && total >= 2 * outcomeCount
+          ? this.#sumMinutes((part) => findOutcome(part) === outcome)
+          : 0,
         !opensOutcome && lacksShortAnswers && !pool.isShortAnswer,
         !fresh.includes(pool) && !mayRepeat,
+        // The term's first exam leaves the next one a question for this outcome.
+        this.#history.templates.length === 0 && leads.length === 1 && leads[0] === pool,
         // This is by how much the question would exceed its chapter's share, beyond rounding.
         Math.max(0, pool.points - shortfall - 0.5),
         -shortfall,
         !fresh.includes(pool),
-        // The next exam needs a question for this outcome too.
-        leads.length === 1 && leads[0] === pool,
         // A heavy chapter gets a question with a run or a design before small ones. The secret decides the rest.
         shortfall >= 2.5 && pool.points < 3,
         this.sumPoints((other) => other === pool),

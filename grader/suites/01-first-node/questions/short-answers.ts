@@ -51,6 +51,40 @@ const lowWaterMark: ShortAnswerTemplate = {
   },
 };
 
+const exactlyOnce: ShortAnswerTemplate = {
+  name: "01.4/exactly-once",
+  points: 2,
+  make({ random, nodes: [server, client] }) {
+    const id = random.between(11, 80);
+    const mark = id + random.between(1, 3);
+    const kept = Array.from({ length: id + 5 - mark }, (_, i) => mark + i);
+    return {
+      setting: `The RPC server ${server} provides exactly-once semantics, as in chapter 1. It has executed the requests
+        ${id} to ${id + 3} of the client ${client}, which all had firstIncomplete ${id}. It now executes request
+        ${id + 4}, with firstIncomplete ${mark}.`,
+      tasks: [
+        {
+          ask: `Define exactly-once semantics for an RPC, including what the client knows if no reply arrives.`,
+          answer: `However often it is retried and whichever nodes crash, it is executed at most once, and every reply
+            is the result of that one execution. Without a reply, it has been executed either once or not at all.`,
+          marks: [
+            `At most one execution, whose result every reply has, and an unknown outcome without a reply.`,
+          ],
+        },
+        {
+          ask: `What does ${server} now store about ${client}? What does it do with a duplicate of request ${mark - 1},
+            and with one of request ${mark}?`,
+          answer: `The low-water mark ${mark}, and the completion records of ${kept.join(", ")}. It ignores the
+            duplicate of ${mark - 1}, which is below the mark, and answers that of ${mark} with the saved reply.`,
+          marks: [`The mark, exactly those records, and both duplicates.`],
+        },
+      ],
+      mistakes: `"Every request is executed once", which no protocol can guarantee. Keeping only the latest record, or
+        all of them.`,
+    };
+  },
+};
+
 const systemModel: ShortAnswerTemplate = {
   name: "01.2/system-model",
   points: 2,
@@ -129,4 +163,4 @@ const timedOut: ShortAnswerTemplate = {
   },
 };
 
-export const templates = [lowWaterMark, systemModel, timedOut];
+export const templates = [lowWaterMark, exactlyOnce, systemModel, timedOut];

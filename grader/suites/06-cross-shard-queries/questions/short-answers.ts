@@ -43,6 +43,40 @@ const aggregates: ShortAnswerTemplate = {
   },
 };
 
+const countDistinct: ShortAnswerTemplate = {
+  name: "06.3/count-distinct",
+  points: 2,
+  make({ random }) {
+    const most = random.between(8, 12);
+    const zeros = random.shuffle([most, most - 1, most - 3]);
+    const isLocal = random.chance(0.5);
+    const cost = isLocal
+      ? "No, because each visitor's rows are on one shard, which ships only its top few finished groups."
+      : "Yes, because a visitor's rows can be on any shard, so each ships all its visitors' times, with their counts.";
+    return {
+      setting: `A table of page views is hash-sharded by ${isLocal ? "visitor" : "page"} over three shards. A report
+        wants each visitor's median time on a page, but only for the ${random.between(5, 20)} visitors with the highest
+        medians. Another estimates the number of distinct visitors.`,
+      tasks: [
+        {
+          ask: `Name and define the class of aggregates that the median belongs to. Does that make the first report
+            expensive here? Say what each shard ships.`,
+          answer: `It is holistic: no summary of a fixed size will do. ${cost}`,
+          marks: [`"Holistic" with its meaning, and a cost that turns on the shard key.`],
+        },
+        {
+          ask: `The second report uses HyperLogLog with a single bucket, and the shards reply ${zeros.join(", ")}. What
+            does such a number measure, and what is the router's estimate?`,
+          answer: `It is the most zero bits that the hash of any of the shard's visitors starts with. The router takes
+            the maximum, ${most}, and estimates roughly 2 to that power, or ${2 ** most}.`,
+          marks: [`Leading zeros of a hash, and 2 to the power of the maximum.`],
+        },
+      ],
+      mistakes: `Taking the median of the shards' medians. Adding the shards' numbers.`,
+    };
+  },
+};
+
 const chooseIndex: ShortAnswerTemplate = {
   name: "06.3/choose-index",
   points: 2,
@@ -76,4 +110,4 @@ const chooseIndex: ShortAnswerTemplate = {
   },
 };
 
-export const templates = [aggregates, chooseIndex];
+export const templates = [aggregates, countDistinct, chooseIndex];

@@ -8,7 +8,6 @@ import { lastWriter, siblings } from "./runs.ts";
 /** Asks whether the clock condition determines the order of two Lamport timestamps. */
 const lamport: QuestionTemplate<Exercise> = {
   name: "08.1/lamport",
-  needsCourse: true,
   make(work, { random }) {
     const events = generateEvents<readonly [number, Vector]>(random, (id) => {
       const times = work.createLamportClock();

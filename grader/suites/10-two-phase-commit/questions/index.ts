@@ -129,7 +129,6 @@ const coordinatorRestart: QuestionTemplate<Exercise> = {
 /** Asks what the participants can work out after losing the coordinator permanently. */
 const coordinatorLoss: QuestionTemplate<Exercise> = {
   name: "10.5/alone",
-  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const participants = pickParticipants(random);

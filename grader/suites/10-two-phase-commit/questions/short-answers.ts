@@ -162,6 +162,46 @@ const blocking: ShortAnswerTemplate = {
   },
 };
 
+const forcedWrites: ShortAnswerTemplate = {
+  name: "10.3/forced-writes",
+  points: 2,
+  make({ shared, random, nodes }) {
+    const [c, p] = random.shuffle(nodes);
+    const count = random.between(3, 7);
+    const [write, reason] = shared.pick([
+      [
+        `${p}'s record of an abort`,
+        `If a crash loses it, ${p} is in doubt again. It inquires, and ${c}, which has no commit record, answers Abort
+          again.`,
+      ],
+      [
+        `${c}'s deletion of a commit record`,
+        `If a crash undoes it, ${c} repeats Commit. Every participant has committed already, and only acknowledges it
+          again.`,
+      ],
+    ] as const);
+    return {
+      setting: `${c} coordinates two-phase commit with presumed abort for ${count} participants, one of which is ${p}.`,
+      tasks: [
+        {
+          ask: `How many forced writes does a transaction that commits take in all? Say what each records, and which
+            message has to wait for it.`,
+          answer: `${2 * count + 1}. Each participant forces its prepare record before its yes vote, and its commit
+            before its Ack. The coordinator forces its commit record before any Commit.`,
+          marks: [`All three kinds, each with its message. Forgive a slip in the total.`],
+        },
+        {
+          ask: `State the rule of presumed abort, and argue that ${write} needn't be forced.`,
+          answer: `A transaction that the coordinator knows nothing about has aborted. ${reason}`,
+          marks: [`The rule, and what happens after a crash loses that write.`],
+        },
+      ],
+      mistakes: `Leaving out the participants' commits, although an Ack lets the coordinator forget. "A participant
+        aborts when it times out."`,
+    };
+  },
+};
+
 const precedence: ShortAnswerTemplate = {
   name: "10.1/precedence",
   points: 2,
@@ -201,4 +241,4 @@ const precedence: ShortAnswerTemplate = {
   },
 };
 
-export const templates = [recovery, coordinator, blocking, precedence];
+export const templates = [recovery, coordinator, blocking, forcedWrites, precedence];

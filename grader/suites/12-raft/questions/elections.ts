@@ -71,7 +71,6 @@ export function createVoteQuestion(part: string, crashes: boolean): QuestionTemp
 /** Asks which servers the election restriction allows to win. */
 export const whoCanWin: QuestionTemplate<Exercise> = {
   name: "12.2/who-can-win",
-  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const ids = numberedIds(random.chance(0.3) ? 3 : 5);

@@ -219,7 +219,6 @@ export const abandonedLock: QuestionTemplate<Exercise> = {
 /** Two opposite transfers each hold the lock that the other needs. */
 export const deadlock: QuestionTemplate<Exercise> = {
   name: "14.6/circle",
-  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const cluster = startBank(work, draw, {

@@ -89,7 +89,6 @@ export const retransmission: QuestionTemplate<Exercise> = {
 /** A gateway crashes halfway through a dual write, while the other two are in different phases. */
 export const dualWrites: QuestionTemplate<Exercise> = {
   name: "18.1/dual-writes",
-  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const cluster = new MigrationRun(work, draw, ["Reply", { type: "SetPhase", phase: "dualWrite" }], true);
