@@ -17,7 +17,7 @@ const oracle: ShortAnswerTemplate = {
       [
         `each node reserve ${size} timestamps at a time through the log, and hand them out as requests arrive`,
         `${a} reserves 1 to ${size}, and ${b} the next ${size}. ${ann}'s deposit commits at ${size + 2}. ${bob} then
-          begins at ${a}, which issues 1.`,
+          begins at ${a}, which hands out 1.`,
         `A batch may serve only the requests that were already waiting when it was sent.`,
       ],
     ] as const);
