@@ -26,20 +26,6 @@ export function permutations<T>(items: readonly T[]): T[][] {
   return items.flatMap((first, i) => permutations(items.toSpliced(i, 1)).map((rest) => [first, ...rest]));
 }
 
-/**
- * Returns three lists that differ from the `correct` subset of `all` in one doubtful item, in the other, and in both.
- * Each of the two is then in half of the choices, so comparing the choices reveals nothing.
- */
-export function listNearMisses(
-  all: readonly string[],
-  correct: readonly string[],
-  doubtful: readonly [string, string],
-): string[] {
-  return [[doubtful[0]], [doubtful[1]], doubtful].map((toggled) =>
-    formatList(all.filter((item) => correct.includes(item) !== toggled.includes(item))),
-  );
-}
-
 /** Calls `draw` until it returns a case, for a template whose good cases are rare. Returns undefined if it never does. */
 export function findCase<T>(draw: () => T | undefined): T | undefined {
   for (let attempt = 0; attempt < 500; attempt++) {

@@ -86,7 +86,7 @@ function listRepairTasks(ask: string, verdict: string, flaw: UnsafeChange): Shor
       ask: `${ask} Number its steps, and end by saying which guarantee is violated.`,
       answer: flaw.run.map((step, i) => (i === 0 ? `${verdict} ${step}` : step)),
       marks: [
-        `A run in which ${flaw.trigger}.`,
+        `A run in which ${flaw.trigger}. Any other correct run that this change makes possible earns both points too.`,
         `The run continues to ${flaw.harm}, and every other rule of the protocol is obeyed.`,
       ],
     },

@@ -334,7 +334,10 @@ export interface LearningOutcome {
   readonly ability: string;
   /** The chapters and parts that teach it. A part that no outcome lists belongs to its chapter's. */
   readonly taughtIn: readonly string[];
-  /** The question templates that test it most directly, one of which an exam uses first. Default: any about its parts. */
+  /**
+   * The question templates that test it most directly, one of which an exam uses first, unless earlier exams have used them all.
+   * Default: any about its parts.
+   */
   readonly leadTemplates?: readonly string[];
 }
 
@@ -348,14 +351,14 @@ export const learningOutcomes: readonly LearningOutcome[] = [
     name: "Linearizability",
     ability: "decide whether a history is linearizable",
     taughtIn: ["01.3", "09.4"],
-    leadTemplates: ["01.3/possible-values", "01.3/culprit"],
+    leadTemplates: ["01.3/timed-out", "01.3/linearization-points"],
   },
   {
     name: "Replication",
     ability:
       "implement single-leader and quorum replication, and explain how each can lose a write or return a stale one",
     taughtIn: ["03", "04"],
-    leadTemplates: ["03.7/fencing", "03.7/manager", "04.3/inversion", "04.3/purge"],
+    leadTemplates: ["03.7/fencing", "03.7/manager", "04.3/inversion", "04.3/tombstone"],
   },
   {
     name: "Partitioning",
@@ -372,7 +375,7 @@ export const learningOutcomes: readonly LearningOutcome[] = [
     name: "Clocks",
     ability: "order events with logical clocks, and tell concurrent events from causally related ones",
     taughtIn: ["08"],
-    leadTemplates: ["08.2/concurrent", "08.2/vector"],
+    leadTemplates: ["08.1/happens-before", "08.2/causal-past"],
   },
   {
     name: "Consistency",
@@ -381,10 +384,15 @@ export const learningOutcomes: readonly LearningOutcome[] = [
     leadTemplates: ["09.1/strongest", "09.1/separates"],
   },
   {
+    name: "Atomic commit",
+    ability: "implement two-phase commit, and explain how it recovers from a crash and when it blocks",
+    taughtIn: ["10"],
+    leadTemplates: ["10.3/coordinator", "10.3/forced-writes", "10.4/blocking", "10.4/recovery"],
+  },
+  {
     name: "Transactions",
-    ability:
-      "implement two-phase commit and snapshot isolation, and recognize the anomalies that an isolation level permits",
-    taughtIn: ["10", "14"],
+    ability: "implement snapshot isolation, and recognize the anomalies that an isolation level permits",
+    taughtIn: ["14"],
   },
   {
     name: "Consensus",
@@ -396,7 +404,7 @@ export const learningOutcomes: readonly LearningOutcome[] = [
     name: "Raft",
     ability: "implement Raft, and argue that it never loses a committed entry",
     taughtIn: ["12"],
-    leadTemplates: ["12.2/completeness"],
+    leadTemplates: ["12.2/completeness", "12.2/replication", "12.3/persistence"],
   },
   { name: "Architecture", ability: "combine these layers into a database", taughtIn: ["19"] },
   {

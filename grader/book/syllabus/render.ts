@@ -104,8 +104,8 @@ function renderSyllabus(weeks: readonly ScheduledWeek[], lectures: readonly Sche
     "For the instructor, these commands set up the deadlines and weights, and write both exams:",
     [
       `    npm run class init ../class -- --weeks=${weeks.length} --start=2027-01-11`,
-      exam(`--name=midterm --chapters="${midterm.join(",")}" --points=25`),
-      exam("--name=final --avoid=midterm --points=42"),
+      exam(`--name=midterm --chapters="${midterm.join(",")}" --points=21`),
+      exam("--name=final --avoid=midterm --points=35"),
     ].join("\n"),
     ...weeks.map((week) => renderWeek(week, weeks.length, lectures)),
   ].join("\n\n");

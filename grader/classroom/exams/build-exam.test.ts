@@ -19,8 +19,8 @@ const alternative = {};
 const wrongAnswer = {};
 
 /**
- * Creates a template with `size` cases. One case in ten depends on timing, another on the implementation, and a third is
- * so easy that the wrong answer gets it right.
+ * Creates a template with `size` cases. One case in ten depends on timing, another on the implementation, a third is
+ * so easy that the wrong answer gets it right, and a fourth has too few choices.
  */
 function createTemplate(name: string, size: number): QuestionTemplate<object> {
   return {
@@ -37,7 +37,7 @@ function createTemplate(name: string, size: number): QuestionTemplate<object> {
         run: [],
         question: `What follows ${number}?`,
         answer: `entry ${number + (isOff ? 2_000 : 1_000)}`,
-        distractors: ["nothing", "a gap"].slice(number % 2),
+        distractors: ["nothing", "a gap", "a hole"].slice(number % 10 === 7 ? 2 : 0),
         next: [],
         explanation: "Entries are consecutive.",
       };
@@ -112,11 +112,8 @@ test("versions have the same structure, spread evenly over equal parts, with bal
     );
     for (const { question, choices, answer } of questions)
       expect(choices[answer]).toBe(`entry ${Number(/\d+/.exec(question)) + 1_000}`);
-    for (const size of [3, 4]) {
-      const group = questions.filter(({ choices }) => choices.length === size);
-      const counts = [...Array(size).keys()].map((i) => group.filter(({ answer }) => answer === i).length);
-      expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
-    }
+    const counts = [0, 1, 2, 3].map((i) => questions.filter(({ answer }) => answer === i).length);
+    expect(counts).toEqual([4, 4, 4, 4]);
   }
 });
 
@@ -203,7 +200,40 @@ test("the versions of a short answer share their flaw but not their numbers, and
   await expect(buildExam({ ...written, own })).rejects.toThrow("Question 2 is a short answer");
 });
 
-test("no question is public, repeated, ambiguous or too easy, even if a chapter runs out", async () => {
+test("a redraw goes by the printed numbers, and never returns to a template", async () => {
+  const written = { ...request, chapters: [createWrittenChapter("90-log", 60, [3, 3, 3, 3])], points: 7 };
+  const listTemplates = async (changes: Partial<ExamRequest>) =>
+    ((await buildExam({ ...written, ...changes })).versions[0] ?? []).map(({ template }) => template);
+  const own = parseOwn(`## 90.1\n${ownQuestion}`);
+  const original = await listTemplates({ own });
+  const once = await listTemplates({ own, redrawn: [3] });
+  const twice = await listTemplates({ own, redrawn: [3, 3] });
+  for (const templates of [once, twice]) expect(templates.toSpliced(2, 1)).toEqual(original.toSpliced(2, 1));
+  expect(new Set([original[2], once[2], twice[2]]).size).toBe(3);
+  await expect(listTemplates({ own, redrawn: [3, 3, 3] })).rejects.toThrow("no other 3-point short answer");
+  await expect(listTemplates({ own, redrawn: [2] })).rejects.toThrow("Question 2 is one that you added");
+});
+
+test("short answers add up to the points whenever some of them can", async () => {
+  const chapters = [{ ...createWrittenChapter("90-log", 60, [4, 3, 3, 2, 2]), templates: [] }];
+  for (const name of "abcdefgh")
+    for (const points of [4, 8, 11, 12]) {
+      const [paper = []] = (await buildExam({ ...request, name, chapters, points })).versions;
+      expect(sumPoints(paper)).toBe(points);
+    }
+});
+
+test("an outcome's lead template comes first only until an earlier exam has used it", async () => {
+  const shortAnswers = ["12.2/completeness", "12.1/election"].map((name) => createShortAnswer(name, 3));
+  const chapters = [{ ...createChapter("12-raft", 200), templates: [], shortAnswers }];
+  const ask = async (templates: string[]) =>
+    (await buildExam({ ...request, chapters, points: 3, history: { fingerprints: [], templates } }))
+      .versions[0]?.[0]?.template;
+  expect(await ask([])).toBe("12.2/completeness");
+  expect(await ask(["12.2/completeness"])).toBe("12.1/election");
+});
+
+test("no question is public, repeated, ambiguous, too easy or short of choices, even if a chapter runs out", async () => {
   const exam = await buildExam({ ...request, chapters: [large, small], points: 30, versionCount: 1 });
   const cases = listCases(exam);
   expect(new Set(cases).size).toBe(30);
@@ -212,7 +242,7 @@ test("no question is public, repeated, ambiguous or too easy, even if a chapter 
       templates.flatMap((template) => [1, 2, 3, 4].map((seed) => draftQuestion(template, seed, solution))),
     )
     .map((draft) => `${draft?.setting} ${draft?.question}`);
-  expect(cases.filter((text) => published.includes(text) || /[089]\?/.test(text))).toEqual([]);
+  expect(cases.filter((text) => published.includes(text) || /[0789]\?/.test(text))).toEqual([]);
   await expect(buildExam({ ...request, chapters: [small] })).rejects.toThrow(/ran out at \d points/);
 });
 
@@ -225,9 +255,8 @@ test("an instructor's changes leave the other questions alone", async () => {
   // Version B starts halfway, so A's questions 2 and 3 are its 10 and 11.
   const original = await listVersionB({});
   const once = await listVersionB({ redrawn: [3] });
-  const twice = await listVersionB({ redrawn: [3, 3] });
-  expect(new Set([...original, once[10], twice[10]]).size).toBe(18);
-  for (const cases of [once, twice]) expect(cases.toSpliced(10, 1)).toEqual(original.toSpliced(10, 1));
+  expect(new Set([...original, once[10]]).size).toBe(17);
+  expect(once.toSpliced(10, 1)).toEqual(original.toSpliced(10, 1));
 
   const own = parseOwn(`# Mine\n## 90.1 replaces 2\n${ownQuestion}\n## 92.2\n${ownQuestion}`);
   const exam = await buildExam({ ...request, own });

@@ -30,7 +30,10 @@ export interface ExamRequest {
   readonly versionCount: number;
   /** The earlier exams, whose questions this one must not repeat. */
   readonly history: ExamHistory;
-  /** The numbers in version A of the questions to exchange for others about the same chapters. A number may occur more than once. */
+  /**
+   * The questions to exchange for others about the same chapters, by their numbers in version A, where the added
+   * questions count too. A number may occur more than once.
+   */
   readonly redrawn?: readonly number[];
   readonly own?: readonly OwnQuestion[];
 }
@@ -47,9 +50,9 @@ export const toLetter = (index: number) => String.fromCharCode(65 + index);
 
 /**
  * Estimates the minutes that some points take a student who is new to the subject, including reading. Questions are
- * written to this rate, so a run with its fix, for 3 points, is allowed 8 minutes.
+ * written to this rate, so a run with its fix, for 3 points, is allowed 10 minutes.
  */
-export const estimateMinutes = (points: number) => Math.round(2.75 * points);
+export const estimateMinutes = (points: number) => Math.round(3.3 * points);
 
 /** The time that a part counts for if its rubric has no estimate. */
 const defaultMinutes = 60;
@@ -105,7 +108,9 @@ export async function buildExam(request: ExamRequest): Promise<Exam> {
   const rows = planner.rows.toSorted(
     (a, b) => Number(getSortKey(a) > getSortKey(b)) - Number(getSortKey(a) < getSortKey(b)),
   );
-  assertChangesPossible(rows, request);
+  const added = own.flatMap(({ question, replaces }) => (replaces ? [] : question));
+  const findRow = (number: number) => findRowIndex(rows, added.length, number);
+  assertChangesPossible(request, (number) => rows[findRow(number)] as ExamRow);
   // Versions choose among different candidates, so no two of them have the same multiple-choice question.
   const listCandidates = ({ candidates }: ExamRow, version: number) =>
     candidates.filter((_, i) => i % versionCount === version);
@@ -113,22 +118,19 @@ export async function buildExam(request: ExamRequest): Promise<Exam> {
     pickQuestions(rows.map((row) => listCandidates(row, version))),
   );
   for (const number of redrawn) {
-    const old = rows[number - 1] as ExamRow;
-    planner.markUsed(versions.map((questions) => questions[number - 1] as ExamQuestion));
+    const index = findRow(number);
+    const old = rows[index] as ExamRow;
+    planner.markUsed(versions.map((questions) => questions[index] as ExamQuestion));
     const row = await planner.redraw(old);
-    if (!row)
-      throw new UsageError(
-        `Chapter ${old.pool.part.slice(0, 2)} has no other question to put in place of ${number}. Write one, and pass it with --add.`,
-      );
-    rows[number - 1] = row;
+    if (!row) throw new UsageError(describeFailedRedraw(old, number));
+    rows[index] = row;
     for (const [version, questions] of versions.entries())
       versions[version] = pickQuestions(
-        questions.map((question, i) => (i === number - 1 ? listCandidates(row, version) : [question])),
+        questions.map((question, i) => (i === index ? listCandidates(row, version) : [question])),
       );
   }
   for (const questions of versions)
-    for (const { question, replaces } of own) if (replaces) questions[replaces - 1] = question;
-  const added = own.flatMap(({ question, replaces }) => (replaces ? [] : question));
+    for (const { question, replaces } of own) if (replaces) questions[findRow(replaces)] = question;
   const choices = versions.map((questions, version) => [
     ...rotateQuestions(questions.filter(isMultipleChoice), version, versionCount),
     ...added,
@@ -148,15 +150,42 @@ function pickQuestions(lists: readonly (readonly ExamQuestion[])[]): ExamQuestio
   return [...pickWithoutCues(choices), ...lists.flat().filter(isShortAnswer)];
 }
 
-function assertChangesPossible(rows: readonly ExamRow[], { redrawn = [], own = [] }: ExamRequest): void {
+/** Returns the index of the row that version A prints with a number. The added questions precede the short answers. */
+function findRowIndex(rows: readonly ExamRow[], addedCount: number, number: number): number {
+  const last = rows.length + addedCount;
+  if (number > last) throw new UsageError(`There is no question ${number} to replace: the last is ${last}.`);
+  const choiceCount = rows.filter(({ pool }) => !pool.isShortAnswer).length;
+  if (number <= choiceCount) return number - 1;
+  if (number > choiceCount + addedCount) return number - addedCount - 1;
+  throw new UsageError(
+    `Question ${number} is one that you added, so change it in your file. The short answers are numbered after the added questions.`,
+  );
+}
+
+function describeFailedRedraw({ pool }: ExamRow, number: number): string {
+  const kind = pool.isShortAnswer ? `${pool.points}-point short answer` : "multiple-choice question";
+  const remedy = pool.isShortAnswer
+    ? "or draw a whole new exam by changing --name"
+    : "or write a question that replaces it, and pass that with --add";
+  return (
+    `Chapter ${pool.part.slice(0, 2)} has no other ${kind} left to put in place of question ${number}. ` +
+    `Take one ${number} out of --redraw, ${remedy}.`
+  );
+}
+
+function assertChangesPossible(
+  { redrawn = [], own = [] }: ExamRequest,
+  getRow: (number: number) => ExamRow,
+): void {
   const replaced = own.flatMap(({ replaces }) => replaces ?? []);
-  for (const number of [...redrawn, ...replaced])
-    if (number > rows.length)
-      throw new UsageError(`There is no question ${number} to replace: the last is ${rows.length}.`);
   for (const number of replaced) {
     if (replaced.filter((other) => other === number).length > 1)
       throw new UsageError(`Two of your questions replace question ${number}. Change one of their headings.`);
-    if (rows[number - 1]?.pool.isShortAnswer)
+    if (redrawn.includes(number))
+      throw new UsageError(
+        `One of your questions replaces question ${number}, so take ${number} out of --redraw.`,
+      );
+    if (getRow(number).pool.isShortAnswer)
       throw new UsageError(
         `Question ${number} is a short answer, so a multiple-choice question can't replace it. Exchange it with --redraw.`,
       );

@@ -166,6 +166,11 @@ test("the quiz's questions with code give away no solution", async () => {
   }
 }, 300_000);
 
+test("a handout may not quote a model answer, even if its suites are open", () => {
+  const origins = [...collectSecretLines(projectRoot, "open").origins.values()];
+  expect(origins).toContain("grader/suites/12-raft/questions/short-answers.ts");
+}, 300_000);
+
 test("every question fits on a page of A4 or Letter", async ({ skip }) => {
   skip(missingBrowserReason !== undefined, missingBrowserReason);
   const browser = await openBrowser();

@@ -42,6 +42,15 @@ function findLowest<T>(
   return ranked[0]?.item;
 }
 
+/** Returns whether some of the pools add up to exactly `total` points. A multiple-choice pool can be used repeatedly. */
+function canFill(total: number, pools: readonly QuestionPool[]): boolean {
+  if (pools.some(({ isShortAnswer }) => !isShortAnswer)) return true;
+  const sums = new Set([0]);
+  for (const { points } of pools)
+    for (const sum of [...sums]) if (sum + points <= total) sums.add(sum + points);
+  return sums.has(total);
+}
+
 /** Adds the rows of an exam one at a time, each for the outcome or the chapter that needs it most. */
 export class ExamPlanner {
   readonly rows: ExamRow[] = [];
@@ -50,7 +59,7 @@ export class ExamPlanner {
   readonly #seeds: ExamSeeds;
   readonly #versionCount: number;
   readonly #used: Set<string>;
-  /** The pools that haven't run out. */
+  /** The pools that have neither run out nor been redrawn away. */
   readonly #pools: Set<QuestionPool>;
   #drawCount = 0;
 
@@ -81,9 +90,13 @@ export class ExamPlanner {
     }
   }
 
-  /** Draws other questions with the same chapter, kind and points as a row, from another template if there is one. */
+  /**
+   * Replaces a row with one of the same chapter, kind and points, from a template that hasn't been redrawn away.
+   * Returns undefined if there is none.
+   */
   async redraw(old: ExamRow): Promise<ExamRow | undefined> {
     this.rows.splice(this.rows.indexOf(old), 1);
+    this.#pools.delete(old.pool);
     for (;;) {
       const pool = findLowest(
         this.#listOpenPools().filter(
@@ -95,7 +108,8 @@ export class ExamPlanner {
         (each) => [
           this.#wasUsedEarlier(each),
           this.#isOnPaper(each),
-          each === old.pool,
+          findOutcome(each.part) !== findOutcome(old.pool.part),
+          isLead(old.pool) && !isLead(each),
           each.part !== old.pool.part,
         ],
       );
@@ -157,7 +171,7 @@ export class ExamPlanner {
     const lacksShortAnswers = this.sumPoints((pool) => pool.isShortAnswer) < total * minShortAnswerShare;
     const shortfalls = this.#measureShortfalls(total);
     const outcomeCount = new Set(this.#parts.map(({ part }) => findOutcome(part))).size;
-    const hasOnePointer = open.some(({ points }) => points === 1);
+
     return findLowest(open, (pool) => {
       const isInChapter = (part: string) => getChapter(part) === getChapter(pool.part);
       const shortfall = shortfalls.get(getChapter(pool.part)) as number;
@@ -169,10 +183,12 @@ export class ExamPlanner {
       // A chapter that an earlier exam has exhausted must still get its share.
       const mayRepeat = shortfall >= 2 && !fresh.some(({ part }) => isInChapter(part));
       return [
-        // Nothing could fill the last point.
-        room - pool.points === 1 && !hasOnePointer,
+        !canFill(
+          room - pool.points,
+          open.filter((other) => other !== pool || !pool.isShortAnswer),
+        ),
         !opensOutcome,
-        opensOutcome && !isLead(pool),
+        opensOutcome && !leads.includes(pool),
         // Light outcomes go first, unless there may be no room for all, so that the heavy ones know what is left.
         opensOutcome && total >= 2 * outcomeCount
           ? this.#sumMinutes((part) => findOutcome(part) === outcome)

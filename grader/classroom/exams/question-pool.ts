@@ -130,6 +130,8 @@ function createShortAnswerPool(template: ShortAnswerTemplate): QuestionPool {
 
 /** The number of questions to draw for each version, from which the one with the fewest cues is picked. */
 const candidatesPerVersion = 4;
+/** With fewer choices, a guess would be worth too much. The quiz's generators never offer more. */
+const choiceCount = 4;
 /** The number of seeds that a template gets for each question that is asked of it. */
 const attemptsPerQuestion = 10;
 
@@ -164,23 +166,13 @@ function createChoicePool(
         if (fingerprint === undefined || seen.has(fingerprint)) continue;
         seen.add(fingerprint);
         const question = generateQuestion(template, getSeed(attempt), impls);
-        if (typeof question === "string") continue;
+        if (typeof question === "string" || question.choices.length < choiceCount) continue;
         const { id: _id, missed, ...printable } = question;
         // If every wrong answer gets a question right, so can a student who has misunderstood the part.
         if (missed > 0 || template.picksHardCases)
           questions.push({ ...printable, fingerprint, template: name });
       }
-      return keepEqualChoiceCounts(questions, versionCount);
+      return questions.length >= versionCount ? questions : [];
     },
   };
-}
-
-/** Returns a group of questions with equally many choices, so that a guess is worth the same in every version. */
-function keepEqualChoiceCounts(questions: readonly ChoiceQuestion[], versionCount: number): ChoiceQuestion[] {
-  const countChoices = (group: readonly ChoiceQuestion[]) => group.flatMap(({ choices }) => choices).length;
-  const [best = []] = questions
-    .map(({ choices }) => questions.filter((other) => other.choices.length === choices.length))
-    .filter((group) => group.length >= versionCount)
-    .sort((a, b) => countChoices(b) - countChoices(a));
-  return best;
 }

@@ -37,8 +37,8 @@ export async function planDeadlines(root: string, weeks = "", start = ""): Promi
     programming: { weight: 25 },
     written: { weight: 10, points: 10, count: plan.length, dropLowest: 1 },
     interview: { weight: 15, points: 4, count: 3, supervised: true },
-    midterm: { weight: 20, points: 25, supervised: true },
-    final: { weight: 30, points: 42, supervised: true },
+    midterm: { weight: 20, points: 21, supervised: true },
+    final: { weight: 30, points: 35, supervised: true },
   };
   return { chapters, components };
 }

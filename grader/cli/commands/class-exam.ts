@@ -27,7 +27,7 @@ const options = {
   },
   points: {
     placeholder: "N",
-    description: "the exam's points, each of which takes nearly three minutes (default: 25)",
+    description: "the exam's points, each of which takes a little over three minutes (default: 21)",
   },
   // npm would take --versions for itself.
   "version-count": { placeholder: "N", description: "the number of versions: A, B and so on (default: 1)" },
@@ -48,7 +48,7 @@ const options = {
 export async function command(args: string[]): Promise<number> {
   const { values } = parseArguments("class exam", args, options, 0);
   const name = parseName("name", values.name ?? "");
-  const points = parseCount("points", values.points ?? "25", examLimits.points);
+  const points = parseCount("points", values.points ?? "21", examLimits.points);
   const versionCount = parseCount("version-count", values["version-count"] ?? "1", examLimits.versions);
   const earlier = values.avoid === undefined ? [] : splitList(values.avoid);
   if (earlier.includes(name))

@@ -56,31 +56,31 @@ const exactlyOnce: ShortAnswerTemplate = {
   points: 2,
   make({ random, nodes: [server, client] }) {
     const id = random.between(11, 80);
-    const mark = id + random.between(1, 3);
-    const kept = Array.from({ length: id + 5 - mark }, (_, i) => mark + i);
+    const [waiting, answered] = random.shuffle([id + 1, id + 2]) as [number, number];
+    const kept = Array.from({ length: id + 5 - waiting }, (_, i) => waiting + i);
     return {
-      setting: `The RPC server ${server} provides exactly-once semantics, as in chapter 1. It has executed the requests
-        ${id} to ${id + 3} of the client ${client}, which all had firstIncomplete ${id}. It now executes request
-        ${id + 4}, with firstIncomplete ${mark}.`,
+      setting: `${server} is chapter 1's exactly-once RPC server. It has executed the requests ${id} to ${id + 3} of the
+        client ${client}, which sent them all at once, and had sent none before. ${client} has given up on ${id}, is
+        still retrying ${waiting}, and has the replies to ${answered} and ${id + 3}. It now sends request ${id + 4}.`,
       tasks: [
         {
-          ask: `Define exactly-once semantics for an RPC, including what the client knows if no reply arrives.`,
-          answer: `However often it is retried and whichever nodes crash, it is executed at most once, and every reply
-            is the result of that one execution. Without a reply, it has been executed either once or not at all.`,
-          marks: [
-            `At most one execution, whose result every reply has, and an unknown outcome without a reply.`,
-          ],
+          ask: `Besides its ID, a request carries one more number for the sake of exactly-once semantics. Define it, and
+            give its value in request ${id + 4}.`,
+          answer: `It is firstIncomplete, the lowest ID that the client is still waiting on, which is ${waiting}.`,
+          marks: [`The definition and ${waiting}. The field's name isn't needed.`],
         },
         {
-          ask: `What does ${server} now store about ${client}? What does it do with a duplicate of request ${mark - 1},
-            and with one of request ${mark}?`,
-          answer: `The low-water mark ${mark}, and the completion records of ${kept.join(", ")}. It ignores the
-            duplicate of ${mark - 1}, which is below the mark, and answers that of ${mark} with the saved reply.`,
-          marks: [`The mark, exactly those records, and both duplicates.`],
+          ask: `${server} executes request ${id + 4}. Exactly what does it now store about ${client}, and what does it
+            do with a late duplicate of request ${id}?`,
+          answer: `The low-water mark ${waiting}, and the completion records of ${kept.join(", ")}. The duplicate is
+            below the mark, so ${server} ignores it, without even replying.`,
+          marks: [
+            `The mark, exactly the records from the student's own mark up, and no reply to the duplicate.`,
+          ],
         },
       ],
-      mistakes: `"Every request is executed once", which no protocol can guarantee. Keeping only the latest record, or
-        all of them.`,
+      mistakes: `Counting ${id} as incomplete, although nobody waits for it. Dropping the record of ${id + 3}, whose
+        reply the server can't know has arrived. Resending the reply to ${id}.`,
     };
   },
 };
@@ -128,39 +128,62 @@ const systemModel: ShortAnswerTemplate = {
 
 const timedOut: ShortAnswerTemplate = {
   name: "01.3/timed-out",
-  points: 2,
+  points: 1,
   make({ random, people: [ann, bob] }) {
     const start = random.between(2, 9);
     const amount = random.between(10, 30);
-    const isLinearizable = random.chance(0.5);
-    const reads = isLinearizable ? [start, start + amount] : [start + amount, start];
     return {
       setting: `A counter starts at ${start}. ${ann} adds ${amount}, and the call times out. Afterward, ${bob} reads
-        ${reads[0]}, and then reads ${reads[1]}. There are no other operations.`,
+        ${start}, and then reads ${start + amount}. There are no other operations.`,
       tasks: [
         {
-          ask: `Define a linearizable history, including what becomes of incomplete operations.`,
-          answer: `The completed operations, with any subset of the incomplete ones, can be put in a sequence that gives
-            each completed operation its result, and in which an operation that returned before another was invoked
-            comes first.`,
+          ask: `Define a linearizable history, and argue from your definition whether this is one.`,
+          answer: `The completed operations, with any subset of the incomplete ones, can be put in a sequence that
+            explains the results, and in which an operation that returned before another was invoked comes first. This
+            is one: the add never returned, so it can go between the reads.`,
           marks: [
-            `All three of: a sequence that explains the results, real-time order, and incomplete operations that may be
-              left out. A definition by linearization points is as good.`,
+            `A definition with both a sequence that explains the results and real-time order, and an add that takes
+              effect after its timeout. A definition by linearization points is as good.`,
           ],
         },
-        {
-          ask: `Is this history linearizable? Give a linearization, or show that there is none.`,
-          answer: isLinearizable
-            ? `Yes: the first read, the add, and the second read. The add never returned, so it may take effect after
-              its timeout.`
-            : `No. The first read needs the add before it, and real-time order puts the second read after both, so that
-              has to return ${start + amount} too.`,
-          marks: [`The verdict, with the order or the contradiction.`],
-        },
       ],
-      mistakes: `Treating the timeout as the add's return, or as proof that it failed.`,
+      mistakes: `Treating the timeout as the add's return, or as proof that it failed. The verdict earns nothing by itself.`,
     };
   },
 };
 
-export const templates = [lowWaterMark, exactlyOnce, systemModel, timedOut];
+const linearizationPoints: ShortAnswerTemplate = {
+  name: "01.3/linearization-points",
+  points: 1,
+  make({ random, people: [ann, bob] }) {
+    const amount = random.between(2, 9);
+    const at = 10 * random.between(1, 5);
+    const isLinearizable = random.chance(0.5);
+    const start = at + (isLinearizable ? 15 : 25);
+    return {
+      setting: `A counter starts at 0. These are all the operations of three clients, with their times in milliseconds.`,
+      table: [
+        `0 to ${at + 60}    ${ann} adds ${amount}`,
+        `${at} to ${at + 20}   ${bob} reads ${amount}`,
+        `${start} to ${at + 40}   Kim reads 0`,
+      ],
+      tasks: [
+        {
+          ask: `Define linearizability by means of linearization points. Give such points for this history, or show that
+            there are none.`,
+          answer: `Each operation has an instant between its invocation and its return, such that running the operations
+            one at a time in that order gives the same results. ${
+              isLinearizable
+                ? `Here, Kim's read can be at ${at + 16}, the add at ${at + 17}, and ${bob}'s read at ${at + 18}.`
+                : `Here, the add's point must be before ${at + 20} for ${bob}, and after ${start} for Kim, so there are
+                  none.`
+            }`,
+          marks: [`Both conditions on the points, and the points or the contradiction.`],
+        },
+      ],
+      mistakes: `Ordering the operations by their invocations or their returns. The verdict earns nothing by itself.`,
+    };
+  },
+};
+
+export const templates = [lowWaterMark, exactlyOnce, systemModel, timedOut, linearizationPoints];

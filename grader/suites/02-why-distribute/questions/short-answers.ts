@@ -4,7 +4,7 @@ import type { ShortAnswerTemplate } from "#quiz/short-answer.ts";
 
 const upOrOut: ShortAnswerTemplate = {
   name: "02.1/up-or-out",
-  points: 2,
+  points: 1,
   make({ random }) {
     const count = random.between(10, 12);
     const alpha = random.pick([0.02, 0.03, 0.05]);
@@ -24,23 +24,15 @@ const upOrOut: ShortAnswerTemplate = {
             `The formula, and the choice that follows from the student's estimate. Forgive a slip in the arithmetic.`,
           ],
         },
-        {
-          ask: `A colleague says that enough small machines could serve any load. Judge that, and say what α and β each
-            stand for.`,
-          answer: `It is false. α is contention for something that only one node can use at a time, which makes
-            throughput level off. β is the coherency cost of keeping the nodes up to date with one another, which makes
-            it fall after a peak.`,
-          marks: [`Contention and coherency, in any words, and a throughput that peaks and then falls.`],
-        },
       ],
-      mistakes: `Multiplying λ by ${count}. Saying that throughput only levels off, which is the case β = 0.`,
+      mistakes: `Multiplying λ by ${count}. Leaving out the term with β, which makes throughput fall after a peak.`,
     };
   },
 };
 
 const headroom: ShortAnswerTemplate = {
   name: "02.1/headroom",
-  points: 2,
+  points: 1,
   make({ random }) {
     const serviceMs = random.pick([2, 4, 5, 10]);
     const percent = random.pick([75, 80, 90]);
@@ -58,18 +50,34 @@ const headroom: ShortAnswerTemplate = {
             the service time divided by the idle fraction, or ${meanMs} ms.`,
           marks: [`An estimate of about ${meanMs} ms, and the verdict.`],
         },
-        {
-          ask: `Clients retry once after a timeout. Define a metastable failure, and say below which load this server
-            would recover from one.`,
-          answer: `It is an overload that sustains itself after its trigger has gone, here because the queue causes
-            timeouts, and their retries feed the queue. Every request is sent twice, so the customers' load has to fall
-            below ${capacity / 2} per second.`,
-          marks: [`An overload that outlasts its cause, and half of the capacity.`],
-        },
       ],
-      mistakes: `"Yes, because it isn't fully busy", which ignores queueing delay. Recovery at ${capacity} per second.`,
+      mistakes: `"Yes, because it isn't fully busy", which ignores queueing delay.`,
     };
   },
 };
 
-export const templates = [upOrOut, headroom];
+const metastable: ShortAnswerTemplate = {
+  name: "02.1/metastable",
+  points: 1,
+  make({ random }) {
+    const attempts = random.between(2, 4);
+    const safeRate = 50 * random.between(2, 9);
+    return {
+      setting: `A server can handle ${attempts * safeRate} requests per second. Its clients make up to ${attempts}
+        attempts at each request, and it does the work for every attempt.`,
+      tasks: [
+        {
+          ask: `Define a metastable failure. To end one here, how low must the rate of new requests fall, not counting
+            retries?`,
+          answer: `It is an overload that sustains itself after its trigger has gone, here because the queue causes
+            timeouts, and their retries feed the queue. Every request is sent ${attempts} times, so the rate has to fall
+            below ${safeRate} per second.`,
+          marks: [`An overload that outlasts its cause, and ${safeRate} per second.`],
+        },
+      ],
+      mistakes: `Recovery at ${attempts * safeRate} new requests per second.`,
+    };
+  },
+};
+
+export const templates = [upOrOut, headroom, metastable];

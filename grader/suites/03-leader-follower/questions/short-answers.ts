@@ -51,7 +51,8 @@ const manager: ShortAnswerTemplate = {
             too.`,
         },
         {
-          change: `The manager reports the new leader as soon as it has Promoted, before any server has replied Following.`,
+          change: `The manager reports the new leader as soon as it has the Promoted reply, before any server has
+            replied Following.`,
           reason: `A quorum is already fenced, so the old leader can acknowledge nothing, and the new one has every
             acknowledged write. Until it has a follower, it merely can't acknowledge new ones.`,
         },
@@ -73,9 +74,9 @@ const choosePolicy: ShortAnswerTemplate = {
     ]);
     const [threat, stage, reason] = shared.pick([
       [
-        `, while the others keep running`,
+        `. Assume that the others never crash or lose power, then or later`,
         "written",
-        "a follower that keeps running doesn't lose what is in its memory",
+        "a follower that never crashes doesn't lose what is in its memory",
       ],
       [
         `, while all the others lose power for a moment`,
@@ -98,8 +99,9 @@ const choosePolicy: ShortAnswerTemplate = {
           marks: [`ANY ${count} over all four followers, and a reason against FIRST.`],
         },
         {
-          ask: `Name the three stages that an entry goes through on a follower. Which should the leader wait for, and why?`,
-          answer: `Written, flushed and applied. It should wait for ${stage}, because ${reason}.`,
+          ask: `Name the three stages that an entry goes through on a follower. Which is the earliest that meets the
+            requirement, and why?`,
+          answer: `Written, flushed and applied. The leader need only wait for ${stage}, because ${reason}.`,
           marks: [`All three stages, in any words, and "${stage}" with its reason.`],
         },
         {
@@ -122,7 +124,7 @@ const fencing: ShortAnswerTemplate = {
     const epoch = random.between(3, 9);
     const [flaw, lapse] = shared.pick([
       [
-        `a server's epoch changes only on a Promote or a Follow`,
+        `a Fence is answered, but a server's epoch changes only on a Promote or a Follow`,
         `${c} replies Fenced, but stays in epoch ${epoch}.`,
       ],
       [

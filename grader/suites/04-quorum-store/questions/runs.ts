@@ -90,7 +90,6 @@ function explainReads(firstSeesWrite: boolean, secondSeesWrite: boolean, writeBa
 /** Asks whether two reads after a partial write show a new/old inversion. */
 export const newOldInversion: QuestionTemplate<Exercise> = {
   name: "04.3/then-old",
-  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const replicas = replicaIds(random.pick([3, 5]));

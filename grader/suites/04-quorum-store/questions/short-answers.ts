@@ -1,6 +1,6 @@
 /* Questions for exams, with their model answers. No handout has this file. */
 
-import { askToBreak, askWhichBreaks, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
+import { askWhichBreaks, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
 
 const coordinator: ShortAnswerTemplate = {
   name: "04.2/coordinator",
@@ -108,52 +108,44 @@ const inversion: ShortAnswerTemplate = {
   },
 };
 
-const purge: ShortAnswerTemplate = {
-  name: "04.3/purge",
-  points: 3,
-  make(draw) {
-    const [a, b, c] = draw.random.shuffle(draw.nodes.slice(0, 3));
-    const [ann, bob] = draw.people;
-    const harm = "a read that returns the deleted value, which is called resurrection";
-    const fix = `Keep a tombstone for as long as an older row could turn up, whether from a replica that missed the
-      delete or in a delayed message. Both sources must be covered.`;
-    const end = `Any row beats no row, so ${bob} gets the deleted value. A read must reflect the latest acknowledged
-      write, which was the delete.`;
-    return askToBreak(
-      draw,
-      `A Dynamo-style store has the replicas ${draw.nodes.slice(0, 3).join(", ")}, with W = R = 2 and read repair.`,
-      [
+const tombstone: ShortAnswerTemplate = {
+  name: "04.3/tombstone",
+  points: 2,
+  make({ random, nodes, people: [ann, bob] }) {
+    const [a, b, c] = random.shuffle(nodes.slice(0, 3));
+    const [, , , d, e] = nodes;
+    const n = random.between(4, 40);
+    const used = n + random.between(3, 9);
+    const version = `(${used + 1}, ${d})`;
+    return {
+      setting: `Chapter 4's store has the replicas ${nodes.slice(0, 3).join(", ")}, with W = R = 2 and read repair. All
+        three have x with the version (${n}, ${e}). ${d} and ${e} only coordinate. ${d}'s latest write, of x with the version (${used}, ${d}), timed out without reaching any replica. ${ann} now deletes x through ${d}, while ${c} is down.`,
+      tasks: [
         {
-          change: `a tombstone is purged everywhere as soon as a write quorum has acknowledged it.`,
-          run: [
-            `All three replicas have x. ${ann} deletes it while ${c} is down, and is told ok.`,
-            `${a} and ${b} purge their tombstones, and ${c} comes back with the old row.`,
-            `${bob} reads from ${b} and ${c}. ${end}`,
+          ask: `Describe both phases of the delete. Exactly what does ${a} store for x afterward?`,
+          answer: `A read phase asks a quorum for their versions, and finds the counter ${n}. ${d} chooses a counter
+            above both that and its own ${used}. The write phase stores a tombstone, which is a row with no value, and
+            the version ${version}.`,
+          marks: [
+            `A read phase for the version, and then a tombstone with ${d}'s ID and a counter above ${used}.`,
           ],
-          trigger:
-            "an older row outlives the tombstones, on a replica that missed the delete or in a message",
-          harm,
-          fix,
-          mistakes: `Letting "no row" win, which loses any write that missed a replica. Waiting for all replicas, which
-            overlooks delayed messages.`,
         },
         {
-          change: `a tombstone is purged everywhere as soon as all three replicas have acknowledged it.`,
-          run: [
-            `${ann} writes x, and the network holds on to a duplicate of the ReplicaWrite for ${c}.`,
-            `${ann} deletes x. All three replicas acknowledge the tombstone, and purge it.`,
-            `The duplicate reaches ${c}, which has no version to compare it with, and stores it.`,
-            `${bob} reads from ${b} and ${c}. ${end}`,
+          ask: `${c} returns. ${bob}'s Get of x at ${e} hears from ${a} and ${b}, and later from ${c}. List what ${e}
+            sends from the second response on, with any versions, and say what it waits for.`,
+          answer: `After the second response, it tells ${bob} that there is no value. When ${c}'s late response shows
+            the old row, it sends ${c} a ReplicaWrite with the tombstone and its original version, ${version}. It waits
+            for no ack.`,
+          marks: [
+            `A reply before the repair, and a repair of ${c} alone that keeps the tombstone's version and isn't awaited.`,
           ],
-          trigger: "an older write or repair arrives after the purge",
-          harm,
-          fix,
-          mistakes: `A replica that missed the delete, which this rule covers. Letting "no row" win, which loses any
-            write that missed a replica.`,
         },
       ],
-    );
+      mistakes: `Removing the row. The counter ${n + 1}, which the write that timed out would beat if it turned up.
+        Ignoring the late response, or
+        giving the repair a new version.`,
+    };
   },
 };
 
-export const templates = [coordinator, inversion, purge];
+export const templates = [coordinator, inversion, tombstone];

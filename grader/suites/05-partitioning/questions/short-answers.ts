@@ -46,11 +46,12 @@ const chooseScheme: ShortAnswerTemplate = {
         cost: `A scan becomes one scan for each prefix, whose results have to be merged. Clients also need a shard map.`,
       },
       {
-        need: `Orders are read only by number. Operators must be able to move a chosen share of the new writes off a
-          weak node, and shards are never split.`,
+        need: `Orders are read only by number. Operators must be able to pick a small group of keys, and move just those
+          to a node of their choice. Shards are never split.`,
         choice: `Hash slots, with many more slots than nodes. Hashing spreads the sequential keys, and the table of
-          owners lets an operator move any slot.`,
-        rivals: `Under hash mod N and consistent hashing, the hash decides where everything goes. Under key ranges,
+          owners lets an operator move any slot to any node. Salted ranges with as many prefixes amount to the same, and are right too.`,
+        rivals: `Under hash mod N and consistent hashing, the hash decides which keys move and where to, even if a node
+          is given fewer virtual nodes. Under plain key ranges,
           every new order lands in the last shard.`,
         cost: `Somebody has to store the table and get it to every client. The number of slots is also fixed, and a scan
           would visit every node.`,
@@ -89,42 +90,39 @@ const chooseScheme: ShortAnswerTemplate = {
 const migration: ShortAnswerTemplate = {
   name: "05.4/migration",
   points: 3,
-  make({ shared, random, nodes, people: [ann] }) {
+  make({ random, nodes, people: [ann] }) {
     const [source, target] = random.shuffle(nodes);
-    const rate = random.pick([50, 100, 200]);
-    const seconds = 20 * random.between(3, 9);
-    const canPause = shared.chance(0.5);
     return {
-      setting: `${ann}'s shard of ${(rate * seconds) / 1000} GB has to move from ${source} to ${target}, at ${rate} MB
-        per second. Clients change 1 MB of it per second, and it may be unavailable for ${canPause ? 2 * seconds : 10}
-        seconds. You want the simplest method that will do.`,
+      setting: `${ann}'s shard is moving from ${source} to ${target}, by chapter 5's live migration. ${target} has
+        nearly caught up, so ${source} freezes the shard. It still has every row.`,
       tasks: [
         {
-          ask: `Name chapter 5's two methods of shard migration. Choose one, and list its steps in order.`,
-          answer: canPause
-            ? `Stop-and-copy will do, since it takes ${seconds} seconds, so live migration isn't needed. Freeze the
-              source, copy until the target has everything on disk, cut over by changing the map, and let the target serve.`
-            : `Stop-and-copy would freeze the shard for ${seconds} seconds, so use live migration. Copy while serving,
-              catch up, freeze, wait until the target has the last change, cut over by changing the map, and let the
-              target serve.`,
+          ask: `What does ${source} now do with a read of ${ann}'s row? Defend that rule with a run.`,
+          answer: `It rejects it, like a write. It can't know whether the cutover has happened, so ${target} may have
+            accepted a newer write, which a router with the old map would miss at ${source}.`,
+          marks: [`It rejects reads too, and a read at the source that would miss a write at the target.`],
+        },
+        {
+          ask: `Which state of chapter 1's RPC server has to move along with the rows? Give a run that goes wrong
+            without it.`,
+          answer: `Its completion records. ${source} executes ${ann}'s purchase just before the freeze, and the reply is
+            lost. The retry reaches ${target}, which executes it again.`,
           marks: [
-            `Both methods, and the right one with its steps. The source must stop before the target starts.`,
+            `The completion records or the low-water marks, in any words, and a request that is executed on both servers.`,
           ],
         },
         {
-          ask: `The source must send the target more than the rows. What else? Give a run that goes wrong without it.`,
-          answer: `Its completion records. ${source} executes ${ann}'s purchase just before the freeze, and the reply is
-            lost. The retry reaches ${target}, which executes it again.`,
-          marks: [`The saved replies, and a retry that is executed on both servers.`],
-        },
-        {
-          ask: `The directory never tells the routers of the move. Which messages get a request to ${target} anyway?`,
-          answer: `${source} replies WrongShard, so the router sends GetMap, caches the newer version, and resends.`,
-          marks: [`A rejection by the source, followed by a fetch of the map.`],
+          ask: `After the cutover, a router still has the old map. Name the messages that get its request to ${target},
+            and say what the router compares before it sends the first of its own.`,
+          answer: `${source} replies WrongShard, with the map version that the request carried. That is still the cached
+            map's version, so the router sends the directory a GetMap, caches the newer map in the MapReply, and resends.`,
+          marks: [
+            `A rejection and a fetch of the map, and a comparison of the rejected request's version with the cached one.`,
+          ],
         },
       ],
-      mistakes: `Starting the target first "to avoid downtime", which makes two owners. Having the source forward
-        requests, which isn't the course's protocol.`,
+      mistakes: `Serving reads because the rows can't change at ${source}. Having the source forward requests or name
+        the new owner, which isn't the course's protocol.`,
     };
   },
 };
@@ -140,14 +138,16 @@ const router: ShortAnswerTemplate = {
         pending command, whose shard that map puts on ${b}. It isn't waiting for a map.`,
       tasks: [
         {
-          ask: `${isOld ? a : b} answers the command with a WrongShard whose version is
+          ask: `${isOld ? `${a}, which the router had tried earlier,` : b} answers the command with a WrongShard whose
+            version is
             ${isOld ? version - 1 : version}. Whose version is that? What should the router do, and why?`,
           answer: isOld
             ? `It is copied from the request, so it is the version by which the router sent it. That says nothing
-              against the current map, so the router routes the command to ${b}, without asking the directory.`
+              against the current map, so the router sends no GetMap. It may send the command to ${b} now,
+              or leave that to its retry timer.`
             : `It is copied from the request, so it is the version by which the router sent it. The cached map may
               therefore be out of date, and the router sends the directory one GetMap.`,
-          marks: [`The router's own version at the time of the request, and the right action.`],
+          marks: [`The router's own version at the time of the request, and ${isOld ? "no" : "one"} GetMap.`],
         },
         {
           ask: `Later, with the command still pending, a MapReply brings version ${version}. When should the command be

@@ -52,11 +52,12 @@ const countDistinct: ShortAnswerTemplate = {
     const isLocal = random.chance(0.5);
     const cost = isLocal
       ? "No, because each visitor's rows are on one shard, which ships only its top few finished groups."
-      : "Yes, because a visitor's rows can be on any shard, so each ships all its visitors' times, with their counts.";
+      : "Yes, because a visitor's rows can be on any shard, so each ships all its visitors' durations, with their counts.";
     return {
       setting: `A table of page views is hash-sharded by ${isLocal ? "visitor" : "page"} over three shards. A report
-        wants each visitor's median time on a page, but only for the ${random.between(5, 20)} visitors with the highest
-        medians. Another estimates the number of distinct visitors.`,
+        wants the median duration of each visitor's views, over all pages, but only for the
+        ${random.between(5, 20)} visitors with the highest medians. Another estimates the number of
+        distinct search terms that led to a view.`,
       tasks: [
         {
           ask: `Name and define the class of aggregates that the median belongs to. Does that make the first report
@@ -67,7 +68,7 @@ const countDistinct: ShortAnswerTemplate = {
         {
           ask: `The second report uses HyperLogLog with a single bucket, and the shards reply ${zeros.join(", ")}. What
             does such a number measure, and what is the router's estimate?`,
-          answer: `It is the most zero bits that the hash of any of the shard's visitors starts with. The router takes
+          answer: `It is the most zero bits that the hash of any of the shard's search terms starts with. The router takes
             the maximum, ${most}, and estimates roughly 2 to that power, or ${2 ** most}.`,
           marks: [`Leading zeros of a hash, and 2 to the power of the maximum.`],
         },
@@ -80,7 +81,7 @@ const countDistinct: ShortAnswerTemplate = {
 const chooseIndex: ShortAnswerTemplate = {
   name: "06.3/choose-index",
   points: 2,
-  make({ random, people: [ann] }) {
+  make({ random }) {
     const shards = 10 * random.between(3, 8);
     const often = `${1000 * random.between(2, 9)} times a second`;
     const isGlobal = random.chance(0.5);
@@ -97,7 +98,7 @@ const chooseIndex: ShortAnswerTemplate = {
           marks: [`The right choice, with the costs of both kinds.`],
         },
         {
-          ask: `Only one of the two kinds can suffer from the ABA problem. Show how it would hide ${ann}'s device from a
+          ask: `Only one of the two kinds can suffer from the ABA problem. Show how it would hide a device from a
             search, and say what prevents it.`,
           answer: `With a global index, the address changes from A to B, and the removal of A's entry is delayed. It
             changes back to A, and the old removal then deletes the entry that is needed. To prevent that, entries and

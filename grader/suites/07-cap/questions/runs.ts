@@ -7,7 +7,6 @@ import { QuestionRun } from "#quiz/question-run.ts";
 /** Asks what happens when a partition interrupts a write. */
 export const cpRegister: QuestionTemplate<Exercise> = {
   name: "07.3/refuse",
-  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const nodes = ["n1", "n2", "n3", "n4", "n5"].slice(0, random.pick([3, 5, 5]));

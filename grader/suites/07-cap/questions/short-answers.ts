@@ -25,8 +25,9 @@ const definitions: ShortAnswerTemplate = {
       ],
     ] as const);
     return {
-      setting: `A store has the replicas ${a} to ${e}. When ${a} is partitioned from the others, they go on serving all
-        their requests as a single machine would, and ${behavior}.`,
+      setting: `A store has the replicas ${a} to ${e}. When ${a} is partitioned from the others, they go on serving
+        reads and writes, and by themselves they meet all of the CAP theorem's requirements. Meanwhile, ${behavior}. A
+        request that is rejected has no effect.`,
       tasks: [
         {
           ask: `State precisely what availability means in the CAP theorem. Does this store have it during the
@@ -36,7 +37,8 @@ const definitions: ShortAnswerTemplate = {
           marks: [`Every request, at every live node, eventually, and the right verdict.`],
         },
         {
-          ask: `Do the same for consistency.`,
+          ask: `State precisely what consistency means in the theorem. Judging only by the requests that get a result,
+            does this store have it, and why?`,
           answer: `It is linearizability: each operation appears to take effect at one instant between its invocation
             and its response. ${consistency}`,
           marks: [
@@ -55,11 +57,16 @@ const proof: ShortAnswerTemplate = {
   points: 2,
   make({ shared, random, nodes }) {
     const [a, b] = random.shuffle(nodes);
-    const [claim, remark] = shared.pick([
-      [`both have perfectly synchronized clocks`, `A clock reads the same in both runs, so it doesn't help.`],
+    const [claim, remark, mention] = shared.pick([
+      [
+        `both have perfectly synchronized clocks`,
+        `A clock reads the same in both runs, so it doesn't help.`,
+        `It must say why the clocks don't help.`,
+      ],
       [
         `only the messages from ${a} to ${b} are ever lost, and never those from ${b} to ${a}`,
         `The write has to be at ${a}, since the news of one at ${b} could get through.`,
+        `The write must be at ${a}.`,
       ],
     ] as const);
     return {
@@ -81,7 +88,7 @@ const proof: ShortAnswerTemplate = {
             which isn't linearizable. ${remark}`,
           marks: [
             `A completed write, a later read across the partition, and the point that the reader can't tell this run
-              from one without the write.`,
+              from one without the write. ${mention}`,
           ],
         },
       ],

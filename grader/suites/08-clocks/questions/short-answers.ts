@@ -2,6 +2,54 @@
 
 import { askToBreak, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
 
+const happensBefore: ShortAnswerTemplate = {
+  name: "08.1/happens-before",
+  points: 1,
+  make({ random, nodes }) {
+    const [a, b] = random.shuffle(nodes);
+    const [e, f] = random.shuffle([random.between(3, 9), random.between(20, 40)]) as [number, number];
+    const [low, high] = e < f ? ["e", "f"] : ["f", "e"];
+    return {
+      setting: `The event e on ${a} has the Lamport timestamp ${e}, and the event f on ${b} has ${f}.`,
+      tasks: [
+        {
+          ask: `Define "happens before". Which relations between e and f do these timestamps leave possible?`,
+          answer: `One event happens before another if it is earlier on the same node, if it is the send of a message
+            that the other receives, or if a chain of such steps leads from it to the other. Either ${low} happens
+            before ${high}, or they are concurrent.`,
+          marks: [`All three clauses of the definition, and exactly those two possibilities.`],
+        },
+      ],
+      mistakes: `A definition by the time of day. Concluding that ${low} happens before ${high}, which reverses the
+        clock condition.`,
+    };
+  },
+};
+
+const causalPast: ShortAnswerTemplate = {
+  name: "08.2/causal-past",
+  points: 1,
+  make({ random, nodes: [a, b, c] }) {
+    const [x, y, z] = [random.between(2, 4), random.between(2, 4), random.between(1, 3)];
+    const e = `{ ${a}: ${x + random.between(2, 4)}, ${b}: ${y}, ${c}: ${z} }`;
+    const f = `{ ${a}: ${x}, ${b}: ${y + random.between(3, 5)}, ${c}: ${z + 2} }`;
+    return {
+      setting: `Three nodes have vector clocks. The event e on ${a} has the timestamp ${e}, and f on ${b} has ${f}.`,
+      tasks: [
+        {
+          ask: `Say exactly what an entry of such a timestamp counts. How are e and f related, and how many events
+            happen before both?`,
+          answer: `It counts that node's events that are the stamped event or happen before it. Each vector is ahead in
+            some entry, so e and f are concurrent. Their causal pasts share the lesser count of each node, which makes
+            ${x} + ${y} + ${z} = ${x + y + z} events.`,
+          marks: [`A node's events in the causal past, "concurrent", and ${x + y + z}.`],
+        },
+      ],
+      mistakes: `Counting messages, or all that a node has done so far. Ordering the events by the sums of their entries.`,
+    };
+  },
+};
+
 const chooseClock: ShortAnswerTemplate = {
   name: "08.2/choose-clock",
   points: 2,
@@ -93,4 +141,4 @@ const commitWait: ShortAnswerTemplate = {
   },
 };
 
-export const templates = [chooseClock, commitWait];
+export const templates = [happensBefore, causalPast, chooseClock, commitWait];

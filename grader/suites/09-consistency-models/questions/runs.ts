@@ -53,7 +53,6 @@ function createSite(work: Exercise, draw: QuestionDraw, enabled: readonly Guaran
 /** Asks whether a partitioned replica can serve a session's next request. */
 export const sessionQuestion: QuestionTemplate<Exercise> = {
   name: "09.2/waits-for",
-  needsCourse: true,
   codePart: "09.6",
   make(work, draw) {
     const { random } = draw;

@@ -79,7 +79,6 @@ const chosen: QuestionTemplate<Exercise> = {
 /** Asks how an acceptor replies, given earlier requests from two proposers. */
 const acceptor: QuestionTemplate<Exercise> = {
   name: "11.2/acceptor",
-  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const quizRun = new QuestionRun<AcceptorMessage>(draw, {
@@ -151,7 +150,6 @@ const acceptor: QuestionTemplate<Exercise> = {
 /** Asks which value a proposer must propose. */
 const valueSelection: QuestionTemplate<Exercise> = {
   name: "11.1/bound",
-  needsCourse: true,
   make(work, { random }) {
     const ids = createNodeIds(random.chance(0.5) ? 3 : 5);
     const ballot = { round: 9, proposer: "p3" };
@@ -254,7 +252,6 @@ const takeover: QuestionTemplate<Exercise> = {
 /** Asks for the phase 1 quorum size in Flexible Paxos. */
 const quorums: QuestionTemplate<Exercise> = {
   name: "11.6/quorums",
-  needsCourse: true,
   make(work, { random }) {
     const count = random.between(3, 12);
     const phase2 = random.between(1, count);

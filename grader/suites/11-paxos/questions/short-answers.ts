@@ -4,7 +4,36 @@ import type { ShortAnswerTemplate } from "#quiz/short-answer.ts";
 
 const define: ShortAnswerTemplate = {
   name: "11.1/define",
-  points: 2,
+  points: 1,
+  make({ shared, random, people: [ann] }) {
+    const [rule, verdict] = shared.pick([
+      [
+        `every node at once decides ${random.between(2, 9)}`,
+        `validity, since nobody may have proposed that number`,
+      ],
+      [
+        `every node sends its number to all the others, and decides the lowest once it has them all`,
+        `termination, since the others wait forever for a node that crashes before sending`,
+      ],
+    ] as const);
+    return {
+      setting: `Each of ${random.between(3, 7)} nodes proposes a number, and one may crash. In ${ann}'s algorithm, ${rule}.`,
+      tasks: [
+        {
+          ask: `Define consensus by its three properties, and say which of them this algorithm lacks.`,
+          answer: `Agreement: no two nodes decide differently. Validity: a decided value was proposed by some node.
+            Termination: every node that doesn't crash eventually decides. It lacks ${verdict}.`,
+          marks: [`All three meanings, whatever they are called, and the one that is lacking.`],
+        },
+      ],
+      mistakes: `"A majority agrees", which is a method and not a property. Requiring a crashed node to decide.`,
+    };
+  },
+};
+
+const chosen: ShortAnswerTemplate = {
+  name: "11.1/chosen",
+  points: 1,
   make({ random, nodes, people: [ann, bob] }) {
     const low = random.between(2, 6);
     const high = low + random.between(1, 3);
@@ -18,12 +47,6 @@ const define: ShortAnswerTemplate = {
         `${c}   accepted ${bob} in ballot ${high}`,
       ].sort(),
       tasks: [
-        {
-          ask: `Define consensus by its three properties.`,
-          answer: `Agreement: no two nodes decide differently. Validity: a decided value was proposed by some node.
-            Termination: every node that doesn't crash eventually decides.`,
-          marks: [`All three meanings, whatever they are called.`],
-        },
         {
           ask: `Whom must the proposer propose? Argue that the other can't have been chosen.`,
           answer: `${bob}, who has the highest ballot. Ballot ${high} could propose ${bob} only because a majority had
@@ -39,8 +62,8 @@ const define: ShortAnswerTemplate = {
 
 const flp: ShortAnswerTemplate = {
   name: "11.1/flp",
-  points: 2,
-  make({ shared, nodes: [p, q], people: [ann] }) {
+  points: 1,
+  make({ shared, people: [ann] }) {
     const [claim, verdict] = shared.pick([
       [
         `by the FLP theorem, Paxos must sometimes choose two values`,
@@ -55,18 +78,12 @@ const flp: ShortAnswerTemplate = {
       setting: `${ann} claims that ${claim}.`,
       tasks: [
         {
-          ask: `State the theorem precisely, with its assumptions, and define the property of consensus that it says
-            can't be guaranteed along with the other two.`,
+          ask: `State the theorem precisely, with its assumptions, and judge the claim.`,
           answer: `In the asynchronous model, no deterministic algorithm solves consensus if even one node may crash.
-            One that guarantees agreement and validity has a run without termination, which requires every node that
-            doesn't crash to decide eventually.`,
-          marks: [`Asynchronous, deterministic, one possible crash, and termination with its meaning.`],
-        },
-        {
-          ask: `Judge the claim. Support your verdict with a run of the proposers ${p} and ${q} in which nobody crashes.`,
-          answer: `It is false. ${verdict} ${p} gets promises for ballot 1, and ${q} for 2. ${p}'s Accept is rejected,
-            so it prepares 3, which gets ${q}'s Accept rejected, and so on forever, with nothing chosen.`,
-          marks: [`False, with dueling proposers whose Prepares spoil each other's Accepts.`],
+            The claim is false. ${verdict}`,
+          marks: [
+            `Asynchronous, deterministic and one possible crash, and that Paxos gives up guaranteed termination.`,
+          ],
         },
       ],
       mistakes: `"Consensus is impossible", without the assumptions. Confusing FLP with CAP.`,
@@ -74,4 +91,4 @@ const flp: ShortAnswerTemplate = {
   },
 };
 
-export const templates = [define, flp];
+export const templates = [define, chosen, flp];

@@ -144,7 +144,6 @@ function runElection(
 /** Asks whether a server that rejoins after a partition disrupts the leader. */
 export const rejoin: QuestionTemplate<Exercise> = {
   name: "12.7/comes-back",
-  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const preVote = random.chance(0.5);

@@ -111,7 +111,6 @@ function runFailover(
 /** Asks what a follower's log contains after an AppendEntries from a new leader. */
 export const overwritten: QuestionTemplate<Exercise> = {
   name: "12.2/overwritten",
-  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const play = createLoneServer(work, draw, "n2", numberedIds(3), { show: ["none"] });

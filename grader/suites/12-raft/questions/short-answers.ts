@@ -14,7 +14,8 @@ const completeness: ShortAnswerTemplate = {
       [
         `a server accepted AppendEntries from an earlier term than its own`,
         `The second step fails. The witness could vote first, and store the entry afterward, so its vote would say
-          nothing about the entry.`,
+          nothing about the entry. The third step fails too, since a deposed leader's request could remove the entry
+          from the witness. Accept either.`,
       ],
       [
         `voters compared only the lengths of logs`,
@@ -113,7 +114,8 @@ const replication: ShortAnswerTemplate = {
     const t = draw.random.between(2, 7);
     return askWhichBreaks(
       draw,
-      `A Raft cluster has the servers ${a}, ${b} and ${c}. ${a} leads term ${t}, and all have committed entries 1 to ${i}.`,
+      `A Raft cluster has the servers ${a}, ${b} and ${c}. ${a} leads term ${t}, and all have committed entries 1 to
+        ${i}. In any AppendEntries, a leader may send fewer entries than it has, even none.`,
       [
         {
           change: `A leader raises its commit index to the highest index that a majority of the servers match. It

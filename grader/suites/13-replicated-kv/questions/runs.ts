@@ -107,7 +107,6 @@ export const retry: QuestionTemplate<Exercise> = {
 /** Two gets race with the log's responses. */
 export const reads: QuestionTemplate<Exercise> = {
   name: "13.4/reads",
-  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const run = new QuestionRun<Message>(draw, {

@@ -135,7 +135,6 @@ const explanations: { readonly [anomaly in Anomaly]: string } = {
 /** Asks which anomaly a history has. Most random histories have none, so it picks the answer first. */
 const anomaly: QuestionTemplate<Exercise> = {
   name: "14.7/anomaly",
-  needsCourse: true,
   make(work, { random }) {
     const anomalies = Object.keys(explanations) as Anomaly[];
     const wanted = random.pick(anomalies);

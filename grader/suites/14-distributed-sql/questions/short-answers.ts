@@ -109,62 +109,44 @@ const resolution: ShortAnswerTemplate = {
   },
 };
 
-const chooseIsolation: ShortAnswerTemplate = {
-  name: "14.7/choose-isolation",
+const isolation: ShortAnswerTemplate = {
+  name: "14.7/isolation",
   points: 3,
-  make({ shared, random, people: [ann, bob] }) {
-    const n = random.between(5, 30);
-    const [work, level, run, mechanism] = shared.pick([
-      [
-        `Each of two teams has a row with its number of desks, and together they may have ${2 * n + 1}. A transaction
-          reads both rows, and if there is room, adds a desk to its own team's row.`,
-        `Serializable. Snapshot isolation permits write skew.`,
-        `Both rows hold ${n}. ${ann} and ${bob} each read both, see room, and write ${n + 1} to different rows. Both
-          commit, which makes ${2 * n + 2}.`,
-        `Read locks: a transaction that writes also prewrites the keys that it only read. One of the two then meets the
-          other's lock, or a version committed after its start timestamp, and has to start over.`,
-      ],
-      [
-        `Each item has a row with its stock. A transaction reads one row, lets the application subtract 1, and writes
-          the result to that row. No sale may go uncounted.`,
-        `Snapshot isolation. Read committed permits a lost update.`,
-        `The stock is ${n}. ${ann} and ${bob} each read it, and each write ${n - 1}. Both commit, so two sales count as
-          one.`,
-        `First committer wins: a shard answers a Prewrite with WriteConflict if the key has a version committed after
-          the transaction's start timestamp.`,
-      ],
-      [
-        `One transaction at a time moves stock between two warehouses' rows. A report reads the rows in two statements,
-          and must find the true total.`,
-        `Snapshot isolation. Read committed permits read skew.`,
-        `Both rows hold ${n}. ${ann}'s report reads the first. ${bob} moves 2 to the second, and commits. The report
-          reads ${n + 2} there, and counts ${2 * n + 2}.`,
-        `MVCC: every Get returns the newest version committed at or before the report's start timestamp, and waits for
-          an intent that might commit before then.`,
-      ],
-    ] as const);
+  make({ random, people: [ann, bob] }) {
+    const [x, y] = random.shuffle(["A", "B", "C", "D"]);
+    const ts = random.between(10, 80);
     return {
-      setting: work,
+      setting: `In the course's Percolator database, ${ann}'s interactive transaction has start timestamp ${ts}. Its
+        first request reads the rows ${x} and ${y}, and its last request updates ${x}. Ignore the catalog row.`,
       tasks: [
         {
-          ask: `Choose the weakest of chapter 14's three isolation levels that will do. Name the anomaly that rules out
-            the level below it.`,
-          answer: level,
-          marks: [`Both the level and the anomaly.`],
+          ask: `Which Prewrites does the gateway send at the serializable level, and which at snapshot isolation? Name
+            the anomaly that the difference prevents.`,
+          answer: `At both levels, one for ${x} with the new row. At the serializable level, also one for ${y} with no
+            row, which is a read lock. It prevents write skew.`,
+          marks: [`A Prewrite without a row for ${y}, at the serializable level only, and write skew.`],
         },
         {
-          ask: `Give a run with that anomaly, which the lower level allows.`,
-          answer: run,
-          marks: [`Any interleaving that breaks the requirement, and that the lower level really allows.`],
+          ask: `The transaction is serializable, and has been told Prewritten for all its keys. ${bob}'s has start
+            timestamp ${ts + 1}. What happens to a Get of ${y} from it now, to a Prewrite of ${y} now, and to that
+            Prewrite after ${ann}'s has committed everywhere at ${ts + 2}?`,
+          answer: `The Get is answered, since a read lock can't change the row. The Prewrite is told Locked, since a
+            read lock is exclusive. Afterward it succeeds, since a read lock leaves no version to conflict with.`,
+          marks: [`All three outcomes.`],
         },
         {
-          ask: `Which rule of the course's Percolator database stops your run? Say what a shard compares or stores.`,
-          answer: mechanism,
-          marks: [`The mechanism, in terms of timestamps, versions or intents.`],
+          ask: `Suppose instead that the Prewrite of ${x} gets WriteConflict. What has the shard compared? What does the
+            gateway do, and what would it do if the transaction were a single request?`,
+          answer: `The newest version of ${x} was committed after the start timestamp, ${ts}. The application has seen
+            that snapshot, so the gateway rolls back and reports a SerializationFailure. It would run a single request
+            again by itself, on a fresh snapshot.`,
+          marks: [
+            `A commit timestamp against the start timestamp, and a failure in one case but a retry in the other.`,
+          ],
         },
       ],
-      mistakes: `Choosing serializable just to be safe. A run with a dirty read, which all three levels prevent. "It
-        uses locks", with no more detail.`,
+      mistakes: `Shared locks that are taken at the time of the read, as in two-phase locking. A WriteConflict with a
+        read lock that has been released.`,
     };
   },
 };
@@ -179,16 +161,17 @@ const woundWait: ShortAnswerTemplate = {
       setting: `Two transactions in the course's Percolator database each hold a lock that the other needs. Both
         gateways are healthy.`,
       table: [
-        `${older}   startTs ${ts + 9}   priorityTs ${ts}`,
-        `${younger}   startTs ${ts + 4}   priorityTs ${ts + 4}`,
+        `${older}   startTs ${ts + 9}   priorityTs ${ts}   holds A (its primary) and C, needs D`,
+        `${younger}   startTs ${ts + 4}   priorityTs ${ts + 4}   holds B (its primary) and D, needs C`,
       ].sort(),
       tasks: [
         {
           ask: `Under wound-wait, what does each gateway do? Say which command goes to which key.`,
-          answer: `${older}'s transaction is older, by priorityTs, so its gateway at once sends a Rollback to the
-            primary of ${younger}'s, and then clears the lock. ${younger}'s gateway waits, learns of the abort, and
+          answer: `${older}'s transaction is older, by priorityTs, so its gateway at once sends a Rollback to B, the
+            primary of ${younger}'s. When that is answered Aborted, it sends one to D, and prewrites D again.
+            ${younger}'s gateway waits, learns of the abort, and
             retries.`,
-          marks: [`${older} wounds ${younger} by a Rollback at the primary, while ${younger} waits.`],
+          marks: [`${older} wounds ${younger} by a Rollback that goes to B first, while ${younger} waits.`],
         },
         {
           ask: `Argue that wound-wait can't deadlock, and explain why it doesn't go by startTs.`,
@@ -202,4 +185,4 @@ const woundWait: ShortAnswerTemplate = {
   },
 };
 
-export const templates = [percolator, resolution, chooseIsolation, woundWait];
+export const templates = [percolator, resolution, isolation, woundWait];

@@ -188,7 +188,6 @@ const slice: QuestionTemplate<Exercise> = {
 /** Asks for the output of a compaction. */
 const merge: QuestionTemplate<Exercise> = {
   name: "16.6/merge",
-  needsCourse: true,
   make(work, { random }) {
     const keys = [..."abcd"];
     const sstables: SSTable[] = Array.from({ length: random.between(2, 3) }, () =>

@@ -100,7 +100,6 @@ function explainWinner(all: readonly MemberUpdate[], lost: MemberUpdate, finalSt
 /** Asks for the outcome of a race between membership updates and the suspicion timeout. */
 export const gossipQuestion: QuestionTemplate<Exercise> = {
   name: "17.1/rumors",
-  needsCourse: true,
   codePart: "17.4",
   make(work, draw) {
     const { random } = draw;

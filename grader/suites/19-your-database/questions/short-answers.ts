@@ -12,7 +12,8 @@ const oracle: ShortAnswerTemplate = {
         `the leader of term t count in memory from ${size} × t. No term needs ${size} timestamps`,
         `${a} leads term 1 and is cut off, and ${b} wins term 2. ${ann}'s deposit commits at ${2 * size + 2}. ${bob}
           then begins at ${a}, which issues ${size + 1}.`,
-        `Each number must be chosen when an entry of the log is applied.`,
+        `Choose each number when an entry of the log is applied. It is also right to keep the ranges, and have the
+          leader confirm that it still leads, by ReadIndex or a lease, before it answers.`,
       ],
       [
         `each node reserve ${size} timestamps at a time through the log, and hand them out as requests arrive`,
@@ -38,7 +39,9 @@ const oracle: ShortAnswerTemplate = {
             the design.`,
           answer: `${run} ${bob}'s snapshot has only the versions committed up to that number, so it lacks the finished
             deposit. ${fix}`,
-          marks: [`A later transaction whose snapshot lacks an earlier commit, and the fix.`],
+          marks: [
+            `A later transaction whose snapshot lacks an earlier commit, and any fix that makes the timestamps fresh.`,
+          ],
         },
       ],
       mistakes: `Looking for a timestamp that is issued twice: they are all unique.`,
@@ -96,46 +99,43 @@ const snapshot: ShortAnswerTemplate = {
 const exactlyOnce: ShortAnswerTemplate = {
   name: "19.5/exactly-once",
   points: 3,
-  make(draw) {
-    const [a, b] = draw.random.shuffle(draw.nodes);
-    const [ann] = draw.people;
-    const seq = draw.random.between(2, 30);
-    const harm = "a payment that commits twice";
-    return askToBreak(
-      draw,
-      `The database of chapter 19 runs on nodes that include ${a} and ${b}. ${ann} is about to make a payment, in a
-        Transact with seq ${seq}.`,
-      [
+  make({ random, nodes, people: [ann] }) {
+    const [a, b] = random.shuffle(nodes);
+    const seq = random.between(2, 9);
+    const ts = random.between(20, 80);
+    return {
+      setting: `In the database of chapter 19, a client has SQL run exactly once by sending any node a Transact, with
+        the client's name and a sequence number, seq. That node submits SQL to its own gateway in messages called
+        Execute. ${ann} sends a payment with seq ${seq} to the node ${a}, hears nothing, and sends it again to the node
+        ${b}. Both nodes are up, and work on it at the same time.`,
+      tasks: [
         {
-          change: `each Execute of a Transact gets a snapshot of its own.`,
-          run: [
-            `${a} checks ${ann}'s session, finds that ${seq} is new, and is then slow.`,
-            `${ann} retries at ${b}, which also finds it new. ${b} pays, records ${seq}, and commits.`,
-            `${a}'s second Execute gets a fresh snapshot, so nothing conflicts, and it pays too. That violates
-              exactly-once execution.`,
-          ],
-          trigger: "two nodes both check the session before either has committed",
-          harm,
-          fix: `Make the check and the payment one interactive transaction, with the check's startTs. After a
-            SerializationFailure, go back to the check.`,
-          mistakes: `A retry that arrives after the commit, which the check catches. Relying on a WriteConflict, after
-            which the gateway just runs the payment again.`,
+          ask: `A node sends two Executes for a new Transact. What does each contain, and what makes them one transaction?`,
+          answer: `The first reads ${ann}'s session row. The second has the payment, and writes ${seq} to that row. They
+            are the steps of an interactive transaction: the second names the startTs that the first reported.`,
+          marks: [`A read of the session, a write of it along with the payment, and one startTs for both.`],
         },
         {
-          change: `after a SerializationFailure, a node repeats only the second Execute of the Transact, on a fresh
-            snapshot.`,
-          run: [
-            `${ann}'s request reaches both ${a} and ${b}, and both find that ${seq} is new.`,
-            `${b} pays, records ${seq}, and commits. ${a}'s attempt conflicts on the session's row, and fails.`,
-            `${a} repeats the payment without the check, and commits. That violates exactly-once execution.`,
-          ],
-          trigger: "two nodes both check the session, and the failure of one is caused by the other's commit",
-          harm,
-          fix: `After a failure, go back to reading the session, and pay only if the request is still new in that snapshot.`,
-          mistakes: `Reporting success after any failure, which loses the payment if the conflict was with another client.`,
+          ask: `${a} starts at timestamp ${ts}, and ${b} at ${ts + 1}. ${a} commits at ${ts + 2}, just before ${b}'s
+            second Execute. Whatever the payment's SQL is, which command at which key is sure to be refused, and why
+            doesn't ${b}'s gateway just retry?`,
+          answer: `The Prewrite of the session row, which has a version at ${ts + 2}, after ${ts + 1}. A gateway doesn't
+            retry a step that names its startTs, since its application has acted on that snapshot. It reports a
+            SerializationFailure.`,
+          marks: [`A write conflict on the session row, and no retry because the snapshot has been seen.`],
+        },
+        {
+          ask: `What does ${ann} finally get from ${b}, in place of the payment's results? If ${b} had lost to another
+            client instead, which value would it carry over to its next attempt, and what for?`,
+          answer: `${b} reads the session again, finds ${seq}, and reports success with null for the results, which the
+            session doesn't keep. It would carry over ${ts + 1}, as the priorityTs, so that the payment keeps its age
+            for wound-wait.`,
+          marks: [`Success without results, and the first startTs as the priority.`],
         },
       ],
-    );
+      mistakes: `A table of requests in a node's memory, which the other node can't see. Relying on a conflict over the
+        accounts, which depends on the SQL.`,
+    };
   },
 };
 

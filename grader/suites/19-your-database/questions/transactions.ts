@@ -8,7 +8,6 @@ import { DatabaseRun } from "./database-run.ts";
 /** Asks what a reader sees of a transfer that was abandoned, when some groups may be unavailable too. */
 export const abandonedTransfer: QuestionTemplate<Exercise> = {
   name: "19.4/abandoned-transfer",
-  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const run = new DatabaseRun(work, draw, threeGroups);

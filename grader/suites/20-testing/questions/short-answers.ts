@@ -7,9 +7,9 @@ const attack: ShortAnswerTemplate = {
   points: 2,
   make({ shared, random }) {
     const [subject, message, record] = shared.pick([
-      ["Raft", "a RequestVoteReply that grants a vote", "its term and vote"],
-      ["Paxos acceptor", "a PromiseReply", "its promise"],
-      ["participant in two-phase commit", "a yes vote", "its prepare record"],
+      ["Raft", "a RequestVoteReply that grants a vote", "the reply's term and its vote for that candidate"],
+      ["Paxos acceptor", "a PromiseReply", "a promised ballot at least as high as the reply's"],
+      ["participant in two-phase commit", "a yes vote", "its prepare record for that transaction"],
     ] as const);
     return {
       setting: `A colleague's ${subject} has passed ${1000 * random.between(2, 9)} simulated runs, each with every kind
@@ -20,7 +20,7 @@ const attack: ShortAnswerTemplate = {
             and which actions it compares.`,
           answer: `A precedence: before a node sends ${message}, there must be an action in which that same node makes
             ${record} durable.`,
-          marks: [`An order between the send and the sync of the right state, on the same node.`],
+          marks: [`An order between the send and the sync of ${record}, in any words, on the same node.`],
         },
         {
           ask: `Say what swarm testing is, and why it can find more than the colleague's runs.`,
