@@ -119,7 +119,9 @@ const tombstone: ShortAnswerTemplate = {
     const version = `(${used + 1}, ${d})`;
     return {
       setting: `Chapter 4's store has the replicas ${nodes.slice(0, 3).join(", ")}, with W = R = 2 and read repair. All
-        three have x with the version (${n}, ${e}). ${d} and ${e} only coordinate. ${d}'s latest write, of x with the version (${used}, ${d}), timed out without reaching any replica. ${ann} now deletes x through ${d}, while ${c} is down.`,
+        three have x with the version (${n}, ${e}). ${d} and ${e} only coordinate. ${d}'s latest
+        write, of x with the version (${used}, ${d}), timed out without reaching any replica. ${ann} now deletes x
+        through ${d}, while ${c} is down.`,
       tasks: [
         {
           ask: `Describe both phases of the delete. Exactly what does ${a} store for x afterward?`,

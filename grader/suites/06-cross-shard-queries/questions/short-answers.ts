@@ -43,37 +43,49 @@ const aggregates: ShortAnswerTemplate = {
   },
 };
 
-const countDistinct: ShortAnswerTemplate = {
-  name: "06.3/count-distinct",
-  points: 2,
+const median: ShortAnswerTemplate = {
+  name: "06.3/median",
+  points: 1,
   make({ random }) {
-    const most = random.between(8, 12);
-    const zeros = random.shuffle([most, most - 1, most - 3]);
     const isLocal = random.chance(0.5);
     const cost = isLocal
-      ? "No, because each visitor's rows are on one shard, which ships only its top few finished groups."
-      : "Yes, because a visitor's rows can be on any shard, so each ships all its visitors' durations, with their counts.";
+      ? "Here, each visitor's rows are on one shard, which ships only its top few finished groups."
+      : "A visitor's rows can be on any shard, so each ships all its visitors' durations, with their counts.";
     return {
-      setting: `A table of page views is hash-sharded by ${isLocal ? "visitor" : "page"} over three shards. A report
-        wants the median duration of each visitor's views, over all pages, but only for the
-        ${random.between(5, 20)} visitors with the highest medians. Another estimates the number of
-        distinct search terms that led to a view.`,
+      setting: `A table of page views is hash-sharded by ${isLocal ? "visitor" : "page"}. A report takes the median
+        duration of each visitor's views, over all pages, and lists the ${random.between(5, 20)} visitors with the
+        highest medians.`,
       tasks: [
         {
-          ask: `Name and define the class of aggregates that the median belongs to. Does that make the first report
-            expensive here? Say what each shard ships.`,
+          ask: `Name and define the class of aggregates that the median belongs to. What does each shard ship for this
+            report?`,
           answer: `It is holistic: no summary of a fixed size will do. ${cost}`,
           marks: [`"Holistic" with its meaning, and a cost that turns on the shard key.`],
         },
+      ],
+      mistakes: `Taking the median of the shards' medians.`,
+    };
+  },
+};
+
+const countDistinct: ShortAnswerTemplate = {
+  name: "06.3/count-distinct",
+  points: 1,
+  make({ random }) {
+    const most = random.between(8, 12);
+    const zeros = random.shuffle([most, most - 1, most - 3]);
+    return {
+      setting: `A table of searches is hash-sharded by visitor over three shards. A report estimates the number of
+        distinct search terms, by HyperLogLog with a single bucket. The shards reply ${zeros.join(", ")}.`,
+      tasks: [
         {
-          ask: `The second report uses HyperLogLog with a single bucket, and the shards reply ${zeros.join(", ")}. What
-            does such a number measure, and what is the router's estimate?`,
-          answer: `It is the most zero bits that the hash of any of the shard's search terms starts with. The router takes
-            the maximum, ${most}, and estimates roughly 2 to that power, or ${2 ** most}.`,
+          ask: `What does such a number measure, and what is the router's estimate?`,
+          answer: `It is the most zero bits that the hash of any of the shard's terms starts with. The router takes the
+            maximum, ${most}, and estimates roughly 2 to that power, or ${2 ** most}.`,
           marks: [`Leading zeros of a hash, and 2 to the power of the maximum.`],
         },
       ],
-      mistakes: `Taking the median of the shards' medians. Adding the shards' numbers.`,
+      mistakes: `Adding the shards' numbers or their estimates, although one term can be on several shards.`,
     };
   },
 };
@@ -111,4 +123,4 @@ const chooseIndex: ShortAnswerTemplate = {
   },
 };
 
-export const templates = [aggregates, countDistinct, chooseIndex];
+export const templates = [aggregates, median, countDistinct, chooseIndex];

@@ -30,7 +30,9 @@ const causalPast: ShortAnswerTemplate = {
   name: "08.2/causal-past",
   points: 1,
   make({ random, nodes: [a, b, c] }) {
-    const [x, y, z] = [random.between(2, 4), random.between(2, 4), random.between(1, 3)];
+    const x = random.between(2, 4);
+    const y = random.between(2, 4);
+    const z = random.between(1, 3);
     const e = `{ ${a}: ${x + random.between(2, 4)}, ${b}: ${y}, ${c}: ${z} }`;
     const f = `{ ${a}: ${x}, ${b}: ${y + random.between(3, 5)}, ${c}: ${z + 2} }`;
     return {

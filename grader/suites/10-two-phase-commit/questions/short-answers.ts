@@ -75,17 +75,17 @@ const coordinator: ShortAnswerTemplate = {
       `A bank runs two-phase commit with presumed abort. ${c} is the coordinator, and ${p} and ${q} are the participants.`,
       [
         {
-          change: `the coordinator deletes a commit record when it has sent Commit ${draw.random.between(3, 9)} times to
-            each participant.`,
+          change: `the coordinator counts a participant's Inquire as its Ack, once it has sent Commit in answer.`,
           run: [
-            `Both vote yes, and ${c} commits. ${p} commits, but every Commit to ${q} is lost.`,
-            `${c} deletes the record.`,
+            `Both vote yes, and ${c} commits. ${p} commits and acknowledges, but the Commit to ${q} is lost.`,
+            `${q} inquires. ${c} answers Commit, and deletes the record. That Commit is lost too.`,
             end,
           ],
-          trigger: "one participant hears none of the Commits before the record is deleted",
+          trigger:
+            "the answer to an Inquire is lost, or its receiver crashes before syncing, and the record is deleted",
           harm,
-          fix: `Keep the record until every participant has sent Ack, which says that its commit is durable.`,
-          mistakes: `Leaving ${q} waiting forever: it asks. Sending more often isn't a fix.`,
+          fix: `Keep the record until every participant has said that its commit is durable, which only an Ack does.`,
+          mistakes: `Leaving ${q} waiting forever: it asks again.`,
         },
         {
           change: `the coordinator writes and syncs a commit record when the first Ack arrives.`,
