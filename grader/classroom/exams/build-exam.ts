@@ -69,7 +69,6 @@ export async function loadExamChapters(
   const chapters: ExamChapter[] = [];
   for (const slug of [...new Set(targets.map((target) => target.slug))].sort()) {
     const rubric = await loadRubric(root, slug);
-    const number = slug.slice(0, 2);
     const required = rubric.parts.filter((part) => isAssignedInClass(assigned, part)).map(({ part }) => part);
     const own = targets.filter((target) => target.slug === slug);
     const named = own.flatMap((target) => target.parts ?? required);

@@ -167,11 +167,11 @@ export class ExamPlanner {
   #choosePool(total: number): QuestionPool | undefined {
     const room = total - this.sumPoints();
     const open = this.#listOpenPools().filter(({ points }) => points <= room);
-    const fresh = open.filter((pool) => !this.#wasUsedEarlier(pool) && !this.#isOnPaper(pool));
+    const unused = [...this.#pools].filter((pool) => !this.#wasUsedEarlier(pool) && !this.#isOnPaper(pool));
+    const fresh = unused.filter(({ points }) => points <= room);
     const lacksShortAnswers = this.sumPoints((pool) => pool.isShortAnswer) < total * minShortAnswerShare;
     const shortfalls = this.#measureShortfalls(total);
     const outcomeCount = new Set(this.#parts.map(({ part }) => findOutcome(part))).size;
-
     return findLowest(open, (pool) => {
       const isInChapter = (part: string) => getChapter(part) === getChapter(pool.part);
       const shortfall = shortfalls.get(getChapter(pool.part)) as number;
@@ -179,7 +179,7 @@ export class ExamPlanner {
       const sharesOutcome = ({ part }: QuestionPool) =>
         outcome !== undefined && findOutcome(part) === outcome;
       const opensOutcome = outcome !== undefined && this.sumPoints(sharesOutcome) === 0;
-      const leads = fresh.filter((other) => sharesOutcome(other) && isLead(other));
+      const leads = unused.filter((other) => sharesOutcome(other) && isLead(other));
       // A chapter that an earlier exam has exhausted must still get its share.
       const mayRepeat = shortfall >= 2 && !fresh.some(({ part }) => isInChapter(part));
       return [

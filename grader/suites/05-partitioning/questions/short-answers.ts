@@ -113,7 +113,7 @@ const migration: ShortAnswerTemplate = {
         },
         {
           ask: `After the cutover, a router still has the old map. Name the messages that get its request to ${target},
-            and say what the router compares before it sends the first of its own.`,
+            and say what the router checks in the first reply.`,
           answer: `${source} replies WrongShard, with the map version that the request carried. That is still the cached
             map's version, so the router sends the directory a GetMap, caches the newer map in the MapReply, and resends.`,
           marks: [
