@@ -129,7 +129,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the lectures", () => {
       await goToSlide(page, number);
       problems.push(...(await page.evaluate<string[]>(stepThroughSlide)));
     }
-    expect(problems).toEqual([]);
+    expect(problems, problems.join("\n")).toEqual([]);
   });
 
   test.each(pages)(
